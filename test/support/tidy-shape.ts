@@ -4,9 +4,9 @@ import { at, isCode, isNode, nodesOf, parse, type Rule, type SourceText } from "
 
 /** Compiled on the user's machine by the compiler that is there, so a user must be able to read it first. */
 const C_LINES_MAX = 90;
-const FORBIDDEN_FOLDERS = ["utils", "helpers", "types", "hooks", "services", "constants", "docs"];
+const FORBIDDEN_FOLDERS = ["utils", "helpers", "types", "hooks", "services", "constants"];
 const TOP_LEVEL = [
-  ...["app", "components", "lib", "test", "public"],
+  ...["app", "components", "lib", "test", "public", "docs"],
   ...["README.md", "LICENSE", "package.json", "package-lock.json"],
   ...["tsconfig.json", "next.config.js", "biome.json", "instrumentation.ts"],
 ];
