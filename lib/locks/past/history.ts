@@ -28,6 +28,8 @@ export interface ResourceFacts extends UsualFor {
   /** Epoch ms at which the present token was seen first. */
   readonly firstSeenAt: number | null;
   readonly renewals: number;
+  /** Epoch ms at which the present token was last seen renewed on a quorum; null if it never was. */
+  readonly lastRenewedAt: number | null;
   /** Largest remaining time seen of the present token, milliseconds. */
   readonly fullMs: number | null;
   /** Null when it is not known how often the lock is renewed. */
@@ -41,6 +43,7 @@ interface Present {
   /** Nodes with the token in the last event of the timeline. */
   votes: number;
   renewals: number;
+  lastRenewedAt: number | null;
   renewedAtPercent: number | null;
   renewalTimes: RenewalTimes | null;
   fullMs: number | null;
@@ -70,9 +73,10 @@ export class History {
   }
 
   factsOf(resource: string): ResourceFacts {
-    const { firstSeenAt = null, renewals = 0, fullMs = null, renewalTimes = null } = this.#present.get(resource) ?? {};
+    const present = this.#present.get(resource);
+    const { firstSeenAt = null, renewals = 0, lastRenewedAt = null, fullMs = null, renewalTimes = null } = present ?? {};
     const unrenewed = renewals === 0 ? null : this.#intervals.unrenewed(resource, renewalTimes);
-    return { firstSeenAt, renewals, fullMs, unrenewed, ...this.#usual.of(resource) };
+    return { firstSeenAt, renewals, lastRenewedAt, fullMs, unrenewed, ...this.#usual.of(resource) };
   }
 
   timelineOf(resource: string): readonly LockEvent[] {
@@ -99,6 +103,7 @@ export class History {
     if (seen.isRenewed) {
       if (present.renewals === 0) present.renewedAtPercent = overAt(present, seen.at);
       present.renewals += 1;
+      present.lastRenewedAt = seen.at;
       this.#note(resource, seen, "renewed", renewedText(seen));
     }
     present.renewalTimes = this.#intervals.after(resource, present.renewalTimes, seen);
@@ -202,6 +207,7 @@ export class History {
       verdict,
       votes,
       renewals: 0,
+      lastRenewedAt: null,
       renewedAtPercent: null,
       renewalTimes: this.#intervals.after(resource, null, seen),
       fullMs: remainingMs,
