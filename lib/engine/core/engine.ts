@@ -5,7 +5,7 @@ import type { Holding } from "./holding";
 import type { Settings } from "./options";
 import type { AcquireOutcome, ExtendOutcome, ReleaseOutcome } from "./outcomes";
 import type { TimeLimit } from "./poll";
-import type { Clock, Random } from "./ports";
+import type { Clock, LockNode, Random } from "./ports";
 import type { RunningFunctions } from "./shutdown";
 import type { NodeId, Token } from "./units";
 import type { WaitingLines } from "./waiting-line";
@@ -45,6 +45,8 @@ export interface EngineOptions {
   readonly clientOf?: (node: NodeId) => unknown;
   /** The first requests wait for this. Left out, they are sent at once. */
   readonly firstContact?: Promise<void>;
+  /** The nodes for a new lock, where they can change: the same list object for the same nodes. A held lock stays on its own. */
+  readonly currentNodes?: () => readonly LockNode[] | Promise<readonly LockNode[]>;
 }
 
 /** What the operations of one engine share. */

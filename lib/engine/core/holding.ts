@@ -1,5 +1,5 @@
 import type { AcquireCall, WonAttempt } from "./acquire";
-import type { Cancellation } from "./engine";
+import type { Cancellation, Engine } from "./engine";
 import { LockLostError } from "./errors";
 import type { Settings } from "./options";
 import type { LockKey, ReleaseOutcome } from "./outcomes";
@@ -17,6 +17,8 @@ type End = { readonly kind: "released" } | { readonly kind: "lost"; readonly err
  * An end is final. A timer finds the end of the validity, and so does every read before the timer.
  */
 export class Holding implements LockKey {
+  /** With the nodes on which the lock was acquired. */
+  readonly engine: Engine;
   readonly resources: readonly string[];
   readonly token: Token;
   readonly startedAt: MonotonicMs;
@@ -38,8 +40,9 @@ export class Holding implements LockKey {
   #cancelTimer: (() => void) | null = null;
   #onEnd: Set<(loss: LockLostError | null) => void> | null = null;
 
-  constructor(clock: Clock, call: AcquireCall, win: WonAttempt) {
-    this.#clock = clock;
+  constructor(engine: Engine, call: AcquireCall, win: WonAttempt) {
+    this.engine = engine;
+    this.#clock = engine.clock;
     this.resources = call.resources;
     this.token = win.token;
     this.startedAt = win.startedAt;

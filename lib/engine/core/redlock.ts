@@ -33,6 +33,8 @@ export class RedlockEngine implements LockOperations {
   /** For `tryAcquire` without settings of its own, which is the most frequent call. */
   readonly #settingsOfTry: Settings;
   readonly #engine: Engine;
+  /** By list of nodes. They share everything else with `#engine`. */
+  readonly #engines = new WeakMap<readonly LockNode[], Engine>();
   readonly #options: EngineOptions;
   readonly #onEvent: EngineOptions["onEvent"];
   /** Null once it has resolved, so that it costs no promise after that. */
@@ -53,13 +55,11 @@ export class RedlockEngine implements LockOperations {
       this.#firstContact = null;
     };
     this.#firstContact = options.firstContact?.then(forget) ?? null;
-    const breakers = nodes.map((node) => new BreakerNode(node, clock, settings?.nodeTimeoutMs));
     this.#engine = {
-      nodes: breakers,
+      ...this.#wrapNodes(nodes),
       clock,
       random,
       quorum: this.settings.quorum,
-      timeLimit: new TimeLimit(clock, breakers),
       cancellations: new Cancellations(),
       lines: new WaitingLines(),
       running: new RunningFunctions(),
@@ -67,6 +67,7 @@ export class RedlockEngine implements LockOperations {
       defaultHandOverMs: settings?.handOverMs === undefined ? this.settings.handOverMs : null,
       fences: wallClock === undefined ? null : new FenceClock(wallClock),
     };
+    this.#engines.set(nodes, this.#engine);
     this.#checkFencing(this.settings);
   }
 
@@ -76,14 +77,15 @@ export class RedlockEngine implements LockOperations {
     ttlMs: number,
     options: CallSettings = NONE,
   ): Promise<AcquireOutcome<Lock>> {
-    if (this.#firstContact !== null) await this.#firstContact;
+    const found = this.#findEngine();
+    const engine = found instanceof Promise ? await found : found;
     const isPlain = options === NONE;
     const settings = isPlain ? this.#settingsOfTry : settingsOfCall(this.settings, options, { retryCount: 0 });
     const call = this.#callFor(resources, ttlMs, options, settings);
-    const last = await acquireWithRetries(this.#engine, call);
+    const last = await acquireWithRetries(engine, call);
     this.#reportAcquire(call, last);
     if (last.kind === "lost") return notAcquired(last);
-    const [lock, { attempts, poll }] = [this.#lockOf(call, last), last];
+    const [lock, { attempts, poll }] = [this.#lockOf(engine, call, last), last];
     return { kind: "acquired", lock, attempts, ballots: poll.ballots(), settled: () => poll.settled() };
   }
 
@@ -93,12 +95,13 @@ export class RedlockEngine implements LockOperations {
    * @throws ResourceLockedError when others hold it, otherwise ExecutionError; each contains the outcome
    */
   async acquire(resources: readonly string[], ttlMs: number, settings: CallSettings = NONE): Promise<Lock> {
-    if (this.#firstContact !== null) await this.#firstContact;
+    const found = this.#findEngine();
+    const engine = found instanceof Promise ? await found : found;
     const all = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
     const call = this.#callFor(resources, ttlMs, settings, all);
-    const last = await acquireWithRetries(this.#engine, call);
+    const last = await acquireWithRetries(engine, call);
     this.#reportAcquire(call, last);
-    if (last.kind === "won") return this.#lockOf(call, last);
+    if (last.kind === "won") return this.#lockOf(engine, call, last);
     const cause = this.#engine.lines.isShutDown ? new ShutdownError() : settings.signal?.reason;
     throw acquireError(call.resources, notAcquired(last), {
       cause,
@@ -112,11 +115,12 @@ export class RedlockEngine implements LockOperations {
    * @returns `lost` when the lock has ended, or so many nodes no longer have it that no majority is left. Nothing is released then.
    */
   async tryExtend(key: LockKey, ttlMs: number): Promise<ExtendOutcome> {
-    if (this.#firstContact !== null) await this.#firstContact;
     const holding = Lock.holdingOf(key);
+    const found = holding?.engine ?? this.#findEngine();
+    const engine = found instanceof Promise ? await found : found;
     const settings = holding?.settings ?? this.settings;
     checkTtl(ttlMs, settings);
-    const outcome = await extendOnce(this.#engine, { key: checkKey(key), holding, ttlMs, settings });
+    const outcome = await extendOnce(engine, { key: checkKey(key), holding, ttlMs, settings });
     notify(this.#onEvent, { kind: "extend", resources: key.resources, outcome: outcome.kind });
     return outcome;
   }
@@ -128,7 +132,7 @@ export class RedlockEngine implements LockOperations {
     // Not the `retryCount` of the acquire: a lock from a single attempt should still survive one failed extension.
     const { retryCount } = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
     const call = { key: holding, holding, ttlMs, settings: holding.settings, retryCount };
-    const outcome = await extendWithRetries(this.#engine, call);
+    const outcome = await extendWithRetries(holding.engine, call);
     notify(this.#onEvent, { kind: "extend", resources: lock.resources, outcome: outcome.kind });
     if (outcome.kind === "extended") return lock;
     throw extendError(lock.resources, outcome, { attempts: statsOf(outcome, lock.resources, this.#options.clientOf) });
@@ -136,9 +140,11 @@ export class RedlockEngine implements LockOperations {
 
   /** Releases on all nodes. Takes a `Lock`, or a plain object with resources and token. Never rejects for an expired lock: that is an outcome. */
   release(key: LockKey, _unusedAsInNodeRedlock?: CallSettings): Promise<ReleaseOutcome> {
-    if (this.#firstContact !== null) return this.#firstContact.then(() => this.release(key));
+    const holding = Lock.holdingOf(key);
+    const engine = holding?.engine ?? this.#findEngine();
+    if (engine instanceof Promise) return engine.then(() => this.release(key));
     try {
-      const releasing = releaseEverywhere(this.#engine, checkKey(key), Lock.holdingOf(key));
+      const releasing = releaseEverywhere(engine, checkKey(key), holding);
       const { resources } = key;
       if (this.#onEvent !== undefined) {
         void releasing.then(({ kind }) => notify(this.#onEvent, { kind: "release", resources, outcome: kind }));
@@ -157,7 +163,7 @@ export class RedlockEngine implements LockOperations {
       notify(this.#onEvent, { kind: "extend", resources: lock.resources, outcome: outcome.kind });
       options.onExtend?.(outcome);
     };
-    return keepExtending(this.#engine, holding, ttlMs, { ...options, onExtend });
+    return keepExtending(holding.engine, holding, ttlMs, { ...options, onExtend });
   }
 
   /**
@@ -184,7 +190,7 @@ export class RedlockEngine implements LockOperations {
     if (typeof routine !== "function") throw new TypeError("INVARIANT: routine is not a function.");
     const lock = await this.acquire(resources, ttlMs, isShort ? {} : settingsOrRoutine);
     this.keepAlive(lock, ttlMs);
-    return runUnderLock(this.#engine, lock, routine);
+    return runUnderLock(holdingOf(lock).engine, lock, routine);
   }
 
   wallTime(): number {
@@ -201,6 +207,27 @@ export class RedlockEngine implements LockOperations {
   /** For a subclass that has closed its nodes: every caller that still waits for a lock makes one last attempt. */
   protected stopWaiting(): void {
     this.#engine.lines.close();
+  }
+
+  /** The engine for a new lock. A promise only while its nodes are connecting. */
+  #findEngine(): Engine | Promise<Engine> {
+    const nodes = this.#options.currentNodes?.();
+    if (nodes === undefined) return this.#firstContact?.then(() => this.#engine) ?? this.#engine;
+    return nodes instanceof Promise ? nodes.then((ready) => this.#engineFor(ready)) : this.#engineFor(nodes);
+  }
+
+  #engineFor(nodes: readonly LockNode[]): Engine {
+    const known = this.#engines.get(nodes);
+    if (known !== undefined) return known;
+    const engine = { ...this.#engine, ...this.#wrapNodes(nodes) };
+    this.#engines.set(nodes, engine);
+    return engine;
+  }
+
+  #wrapNodes(nodes: readonly LockNode[]): Pick<Engine, "nodes" | "timeLimit"> {
+    const { clock, settings } = this.#options;
+    const breakers = nodes.map((node) => new BreakerNode(node, clock, settings?.nodeTimeoutMs));
+    return { nodes: breakers, timeLimit: new TimeLimit(clock, breakers) };
   }
 
   /** @throws RangeError or TypeError for a bad argument */
@@ -228,8 +255,8 @@ export class RedlockEngine implements LockOperations {
     });
   }
 
-  #lockOf(call: AcquireCall, won: WonAttempt): Lock {
-    const holding = new Holding(this.#engine.clock, call, won);
+  #lockOf(engine: Engine, call: AcquireCall, won: WonAttempt): Lock {
+    const holding = new Holding(engine, call, won);
     this.#engine.cancellations.hold(holding);
     return new Lock(holding, this);
   }

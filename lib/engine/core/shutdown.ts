@@ -40,7 +40,7 @@ export async function endLocks(engine: Engine, graceMs: number): Promise<void> {
   stopWaiting();
   for (const holding of cancellations.held()) {
     holding.askToStop(reason);
-    void releaseEverywhere(engine, holding, holding);
+    void releaseEverywhere(holding.engine, holding, holding);
   }
   await cancellations.idle();
 }

@@ -1,14 +1,7 @@
-import {
-  type BootstrapResult,
-  type NodeGroup,
-  type NodeId,
-  type NodeStatus,
-  nearestName,
-  quorumOf,
-} from "@/lib/engine/core";
+import { type BootstrapResult, type NodeId, type NodeStatus, nearestName, quorumOf } from "@/lib/engine/core";
 import { ClusterNode } from "./cluster-node";
 import { withinLimit } from "./connection/time-limit";
-import { type GivenClient, type IoredisClient, isIoredis, type Target, targetOf } from "./given-clients";
+import { type GivenClient, type IoredisClient, isIoredis, type Target } from "./given-clients";
 import { Clocks } from "./guard/clocks";
 import { checkGuard, Guard, type GuardMode, memberOf, noGuard } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
@@ -32,18 +25,18 @@ const QUIT_WITHIN_MS = 1000;
 type GivenNode = VotingNode | ClusterNode;
 
 /** The nodes behind the clients and URLs that a program has given. */
-export class ClientNodes implements NodeGroup {
+export class ClientNodes {
   readonly nodes: readonly GivenNode[];
-  readonly firstContact: Promise<void>;
+  /** Null once it has resolved. */
+  #firstContact: Promise<readonly GivenNode[]> | null;
   /** The given ioredis clients. */
   readonly clients: ReadonlySet<IoredisClient>;
   readonly #given: readonly GivenClient[];
 
   /** @throws RangeError or TypeError for a bad URL or client, and for two clients with one address, even with different databases */
-  constructor(given: readonly GivenClient[], options: RedlockSettings) {
+  constructor(given: readonly GivenClient[], targets: readonly Target[], options: RedlockSettings) {
     // node-redlock's message, which programs compare.
     if (given.length === 0) throw new RangeError("Redlock must be instantiated with at least one redis client.");
-    const targets = given.map(targetOf);
     checkAddresses(targets);
     const { nodeTimeoutMs, clockErrorMs, coalesce } = options;
     const guard = guardFor(targets, options);
@@ -56,7 +49,15 @@ export class ClientNodes implements NodeGroup {
     );
     this.#given = given;
     this.clients = new Set(given.filter((client) => typeof client !== "string").filter(isIoredis));
-    this.firstContact = this.#waitForContact();
+    this.#firstContact = this.#waitForContact().then(() => {
+      this.#firstContact = null;
+      return this.nodes;
+    });
+  }
+
+  /** The nodes, once they have connected or failed to. */
+  whenContacted(): readonly GivenNode[] | Promise<readonly GivenNode[]> {
+    return this.#firstContact ?? this.nodes;
   }
 
   /** What represents a node in `ExecutionError.attempts`. */
@@ -91,9 +92,8 @@ export class ClientNodes implements NodeGroup {
     return Promise.all(this.nodes.map(async (node) => ({ node: node.id, ...(await node.bootstrap()) })));
   }
 
-  /** Closes the connections and, as in node-redlock, the given clients. */
-  async close(): Promise<void> {
-    await this.disconnect();
+  /** Closes the given clients, as node-redlock does. */
+  async quitClients(): Promise<void> {
     await Promise.all(this.#given.map((client) => (typeof client === "string" ? undefined : quitClient(client))));
   }
 

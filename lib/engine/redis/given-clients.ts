@@ -65,6 +65,11 @@ export function targetOf(client: GivenClient): Target {
   return client.isCluster ? ofCluster(client as unknown as Cluster) : ofIoredis(client as unknown as Redis);
 }
 
+/** The same master, in another logical database. */
+export function withDatabase(target: Extract<Target, { kind: "master" }>, db: number): Target {
+  return { ...target, ...named(target.address, db), createClient: (safe) => target.createClient({ ...safe, db }) };
+}
+
 export function isIoredis(client: Exclude<GivenClient, string>): client is IoredisClient {
   return "status" in client;
 }

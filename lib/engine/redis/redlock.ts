@@ -1,5 +1,5 @@
 import { RedlockClient, type Settings, TTL_MS_MAX } from "@/lib/engine/core";
-import { ClientNodes } from "./client-nodes";
+import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
 import type { GuardMode } from "./guard/guard";
 import { systemClock, systemRandom } from "./system";
@@ -48,20 +48,21 @@ export class Redlock extends RedlockClient {
     const changed = Object.entries(scripts).find(([, script]) => typeof script === "function");
     if (changed !== undefined)
       throw new TypeError(`${changed[0]} cannot be changed: remove it from the third argument`);
-    const nodes = new ClientNodes([...given], settings);
+    const nodes = new DatabaseNodes([...given], settings);
     try {
       super(nodes, {
         clock: systemClock,
         random: systemRandom,
         wallClock: Date.now,
         settings: { ...settings, maxTtlMs: maxTtlOf(settings) },
-        clientOf: (node) => nodes.clientOf(node),
+        clientOf: (node) => nodes.current.clientOf(node),
+        currentNodes: () => nodes.currentNodes(),
       });
     } catch (error) {
       void nodes.disconnect();
       throw error;
     }
-    this.clients = nodes.clients;
+    this.clients = nodes.current.clients;
   }
 }
 
