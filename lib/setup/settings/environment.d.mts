@@ -45,6 +45,8 @@ export interface EnvironmentConfig extends ClusterSettings, AccessSettings {
   readonly allowInsecure: boolean;
   /** Every request needs a login or a token, also while the lists of users and tokens are empty. */
   readonly hasLogin: boolean;
+  /** Access settings that could not be read at all; absent when there are none. A running console keeps their previous values. */
+  readonly unreadable?: readonly ("users" | "tokens" | "roles" | "provider")[];
   /** Who runs a command; null when it is not given. */
   readonly token: string | null;
   /** `GET /metrics` needs no login. */
