@@ -1,0 +1,59 @@
+import { globMatcher } from "./glob";
+import type { Confidence, LocksOn } from "./layout";
+import { REVOKED_LAYOUT_ID } from "./operator";
+import { alphabetTokens, hexTokens, uuidTokens } from "./random-tokens";
+
+/** A key on all nodes. A lock of the HTTP API has this shape. */
+export interface ObservedKey {
+  readonly resource: string;
+  readonly layout: { readonly id: string; readonly confidence: Confidence; readonly locksOn?: LocksOn } | null;
+  /** `notCounted` is set for a node that is not an independent master, such as a replica. */
+  readonly nodes: readonly { readonly fingerprint: string | null; readonly notCounted?: string }[];
+}
+
+const RANDOM_TOKENS = [...hexTokens, ...alphabetTokens, ...uuidTokens];
+
+/** Layouts that only show that the value is a token. API keys, session IDs and cached hashes look the same. */
+const TOKEN_LAYOUTS: ReadonlySet<string> = new Set([
+  ...RANDOM_TOKENS.map(({ id }) => id),
+  "laravel",
+  "redlock-universal-metadata",
+  REVOKED_LAYOUT_ID,
+]);
+
+const LOCK_WORD = /^(?:(?:red)?locks?|mutex(?:es)?|semaphores?)$/i;
+const WORD_BOUNDARY = /\P{L}+|(?<=\p{Ll})(?=\p{Lu})|(?<=\p{Lu})(?=\p{Lu}\p{Ll})/u;
+
+/**
+ * Whether nothing confirms that a key is a lock. It is confirmed by configuration, by a layout specific to one library, by the same token on
+ * independent masters, or by a lock word in its name together with a token as its value.
+ *
+ * @param patterns the configured key patterns; one that matches every name confirms nothing
+ */
+export function mayNotBeLock(key: ObservedKey, patterns: readonly string[]): boolean {
+  const { resource, layout } = key;
+  if (layout !== null && layout.id !== "number") {
+    if (isLibrarySpecific(layout) || isOnIndependentMasters(key)) return false;
+    if (TOKEN_LAYOUTS.has(layout.id) && hasLockWord(resource)) return false;
+  }
+  return !patterns.some((pattern) => /[^*?:]/.test(pattern) && globMatcher(pattern)(resource));
+}
+
+function isLibrarySpecific({ id, confidence }: NonNullable<ObservedKey["layout"]>): boolean {
+  // Any string can be revoked, and a replica has the same value as its master.
+  if (id === REVOKED_LAYOUT_ID || id === "redlock-unknown") return false;
+  return confidence === "certain" || (confidence === "probable" && !TOKEN_LAYOUTS.has(id));
+}
+
+function isOnIndependentMasters({ layout, nodes }: ObservedKey): boolean {
+  // `either` becomes `majority` once the token was seen on several masters, even if only one still has it.
+  const isUndecidedByFormat = RANDOM_TOKENS.some(({ id, locksOn }) => id === layout?.id && locksOn === "either");
+  if (isUndecidedByFormat && layout?.locksOn === "majority") return true;
+  const tokens = nodes.flatMap(({ fingerprint, notCounted }) => (notCounted === undefined ? (fingerprint ?? []) : []));
+  return new Set(tokens).size < tokens.length;
+}
+
+/** Whole words in any naming convention: `job:lock`, `JOB_LOCK` and `jobLock`, but not `sherlock` or `locked`. */
+function hasLockWord(resource: string): boolean {
+  return resource.split(WORD_BOUNDARY).some((word) => LOCK_WORD.test(word));
+}
