@@ -6,10 +6,14 @@ import { earliestEnd, isRenewed, type KeyState, type NodeKeyState } from "../mir
 export interface Claim {
   readonly fingerprint: string;
   /**
-   * majority: the same token was on several nodes at once. alone: its expiry was moved on while it was on too few nodes for a majority, so its holder
-   * lives and does without one. doubtful: the same, but the clock of the node was wrong, and setting it back lengthens every key.
+   * - majority: the token was on a majority of the nodes. Final: a failed renewal still extends the keys it reaches.
+   * - several: it was on more than one node, so its client needs a majority.
+   * - subset: the same, and it was renewed although it cannot be on a majority. Its client may use only some of the nodes.
+   * - undetermined: it was first seen on one node while most nodes could not be read.
+   * - alone: it was renewed on its only node, so its client needs no majority.
+   * - unconfirmed: the same, but the node's clock was wrong, and setting a clock back lengthens every key.
    */
-  readonly kind: "majority" | "alone" | "unconfirmed";
+  readonly kind: "majority" | "several" | "subset" | "undetermined" | "alone" | "unconfirmed";
   /** When a single extension proved it, monotonic milliseconds: the clock may be found wrong a moment later. `LONG_AGO` where more than that did. */
   readonly at: number;
 }
@@ -76,23 +80,42 @@ function claimOf(
   context: Context,
 ): Claim | null {
   const known = before?.claims.find((claim) => claim.fingerprint === fingerprint) ?? null;
+  if (known?.kind === "majority") return known;
+  const claim = (kind: Claim["kind"]): Claim => (known?.kind === kind ? known : { fingerprint, kind, at: LONG_AGO });
+  const quorum = quorumOf(states.length);
   const there = states.filter((state) => isThere(state, fingerprint, context));
-  const isOnMajority = there.length >= quorumOf(states.length);
-  const isClockWrong = () => there.some(({ node }) => context.isClockWrong?.(node) === true);
-  if (!isOnMajority && there.some((state) => isExtended(before?.states[states.indexOf(state)], state))) {
-    const isProvedAgain = known !== null && known.kind !== "majority";
-    if (isProvedAgain) return { fingerprint, kind: "alone", at: LONG_AGO };
+  const recognition = there[0]?.key?.recognition ?? null;
+  // A constant value on several nodes may belong to a different holder on each.
+  const isOneHolder = recognition?.mayRepeat !== true || recognition.locksOn === "majority";
+  if (there.length >= quorum) return states.length > 1 && isOneHolder ? claim("majority") : known;
+
+  const unread = states.filter(({ silent }) => silent !== null).length;
+  const isRenewedWithoutMajority =
+    there.length + unread < quorum && there.some((state) => isExtended(before?.states[states.indexOf(state)], state));
+  const mayNeedMajority = isOneHolder && recognition !== null && recognition.locksOn !== "one_server";
+  if (needsMajority(known) || (mayNeedMajority && new Set(there.map(ownerOn)).size < there.length)) {
+    return claim(isRenewedWithoutMajority || known?.kind === "subset" ? "subset" : "several");
+  }
+
+  const isClockWrong = (): boolean => there.some(({ node }) => context.isClockWrong?.(node) === true);
+  const wasRenewedAlone = known?.kind === "alone" || known?.kind === "unconfirmed";
+  if (isRenewedWithoutMajority) {
+    if (wasRenewedAlone) return { fingerprint, kind: "alone", at: LONG_AGO };
     return { fingerprint, kind: isClockWrong() ? "unconfirmed" : "alone", at: context.now };
   }
-  if (known !== null) {
+  if (wasRenewedAlone) {
     const isRecent = known.kind === "alone" && context.now - known.at < CLOCK_FOUND_MS;
     return isRecent && isClockWrong() ? { ...known, kind: "unconfirmed" } : known;
   }
-  const recognition = there[0]?.key?.recognition ?? null;
-  const isToBeProved = states.length > 1 && recognition?.locksOn === "either" && recognition.mayRepeat !== true;
-  if (!isToBeProved) return null;
-  const isOnSeveral = isOnMajority || new Set(there.map(ownerOn)).size < there.length;
-  return isOnSeveral ? { fingerprint, kind: "majority", at: LONG_AGO } : null;
+
+  if (states.length - unread >= quorum) return null;
+  const isNew = !tokensOf(before?.states ?? []).includes(fingerprint);
+  return isNew && isOneHolder && recognition?.locksOn !== "one_server" ? claim("undetermined") : known;
+}
+
+/** Whether readings have shown that the token's client locks on several nodes. */
+export function needsMajority(claim: Claim | null | undefined): boolean {
+  return claim?.kind === "majority" || claim?.kind === "several" || claim?.kind === "subset";
 }
 
 /** Tokens on any node, also on those that do not answer now. */

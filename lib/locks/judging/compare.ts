@@ -4,25 +4,28 @@ import type { LockRow } from "../list/row";
 import { earliestEnd, isRenewed, JUMP_MS, type KeyState, latestEnd, type NodeKeyState } from "../mirror/key-state";
 
 /**
- * Whether the lock as a whole lives longer than before: the extension of one node after another is one renewal. PERSIST is none: no client takes
- * the expiry from a lock that it holds.
+ * Whether the expiry that decides the lock moved forward: the quorum-th latest, or the latest of a token on fewer nodes. A renewal that reaches one
+ * node after another therefore counts once, when it reaches a quorum. PERSIST is no renewal: no client runs it on its own lock.
  */
 export function isExtended(
   before: readonly NodeKeyState[],
   after: readonly NodeKeyState[],
   fingerprint: string | null,
 ): boolean {
-  const isOwn = (state: NodeKeyState | undefined) => state?.key?.fingerprint === fingerprint;
-  const longest = (states: readonly NodeKeyState[], endOf: typeof earliestEnd) =>
-    states.reduce<NodeKeyState["key"]>((best, state) => {
-      const { key } = state;
-      if (key === null || !isOwn(state)) return best;
-      return best === null || endOf(key) > endOf(best) ? key : best;
-    }, null);
-  // A node that gets the key only now, in the course of one slow acquire, renews nothing.
-  const known = after.filter((_, index) => isOwn(before[index]));
-  const [old, young] = [longest(before, latestEnd), longest(known, earliestEnd)];
-  return fingerprint !== null && old !== null && young !== null && young.remainingMs !== null && isRenewed(old, young);
+  if (fingerprint === null) return false;
+  const oldEnds: number[] = [];
+  const newEnds: number[] = [];
+  for (const [index, { key: old }] of before.entries()) {
+    // A node that gets the key only now, in the course of one slow acquire, renews nothing.
+    if (old?.fingerprint !== fingerprint) continue;
+    oldEnds.push(latestEnd(old));
+    const key = after[index]?.key;
+    if (key?.fingerprint === fingerprint) newEnds.push(earliestEnd(key));
+  }
+  const quorum = quorumOf(after.length);
+  const rank = newEnds.length >= quorum ? quorum : 1;
+  const [oldEnd, newEnd] = [oldEnds, newEnds].map((ends) => ends.sort((a, b) => b - a)[rank - 1]);
+  return oldEnd !== undefined && newEnd !== undefined && Number.isFinite(newEnd) && newEnd > oldEnd + JUMP_MS;
 }
 
 /** Whether an expiry was moved on any node, to either side: without that nothing is extended. */

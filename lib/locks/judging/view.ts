@@ -4,7 +4,7 @@ import { REVOKED_LAYOUT_ID, type Recognition, recogniseByAgreement } from "@/lib
 import type { ViewContext } from "../context";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../mirror/key-state";
 import type { ResourceFacts } from "../past/history";
-import { isEnough, type Known } from "./claims";
+import { isEnough, type Known, needsMajority } from "./claims";
 import { isOutliving } from "./complete-reading";
 
 /** A key as `verdictOf` takes it, at `now`. @param isEnough whether its key, if it has one, holds the lock by itself */
@@ -30,6 +30,13 @@ function verdictAt(states: readonly NodeKeyState[], context: ViewContext, known:
     return isPerhapsVote && reading.isEnough !== true ? { kind: "unknown", reason } : { ...reading, mayVote: false };
   });
   const verdict = verdictOf(readings, { votingNodes, holder: known.holder });
+  if (
+    verdict.kind === "leftover" &&
+    known.claims.some(({ kind, fingerprint }) => kind === "subset" && fingerprint === verdict.fingerprint)
+  ) {
+    // Its client is running, and may have a quorum in a node list other than ours.
+    return { ...verdict, kind: "possibly_held" };
+  }
   // Its master has the key: too few votes for a majority, but not free everywhere.
   return verdict.kind === "free" && hasPerhapsVote ? { ...verdict, kind: "leftover" } : verdict;
 }
@@ -134,8 +141,8 @@ function layoutOf(
   { fingerprint }: Verdict,
   { claims }: Known,
 ): LockState["layout"] {
-  const claim = claims.find((one) => one.fingerprint === fingerprint)?.kind;
-  const locksOn = claim === "majority" ? "majority" : claim === "alone" ? "one_server" : byForm;
+  const claim = claims.find((one) => one.fingerprint === fingerprint);
+  const locksOn = needsMajority(claim) ? "majority" : claim?.kind === "alone" ? "one_server" : byForm;
   return { id, label, confidence, ...(locksOn === "one_server" ? { isOneServer: true } : {}), locksOn };
 }
 

@@ -74,7 +74,13 @@ export class History {
 
   factsOf(resource: string): ResourceFacts {
     const present = this.#present.get(resource);
-    const { firstSeenAt = null, renewals = 0, lastRenewedAt = null, fullMs = null, renewalTimes = null } = present ?? {};
+    const {
+      firstSeenAt = null,
+      renewals = 0,
+      lastRenewedAt = null,
+      fullMs = null,
+      renewalTimes = null,
+    } = present ?? {};
     const unrenewed = renewals === 0 ? null : this.#intervals.unrenewed(resource, renewalTimes);
     return { firstSeenAt, renewals, lastRenewedAt, fullMs, unrenewed, ...this.#usual.of(resource) };
   }
@@ -100,13 +106,19 @@ export class History {
       this.#begin(resource, seen);
       return;
     }
-    if (seen.isRenewed) {
+    // A failed renewal still extends the keys on the minority that it reaches.
+    const isRenewed = seen.isRenewed && (seen.verdict === "held" || seen.verdict === "at_risk");
+    if (isRenewed) {
       if (present.renewals === 0) present.renewedAtPercent = overAt(present, seen.at);
       present.renewals += 1;
       present.lastRenewedAt = seen.at;
       this.#note(resource, seen, "renewed", renewedText(seen));
     }
-    present.renewalTimes = this.#intervals.after(resource, present.renewalTimes, seen);
+    present.renewalTimes = this.#intervals.after(resource, present.renewalTimes, {
+      at: seen.at,
+      expiry: seen.expiry,
+      isRenewed,
+    });
     if (this.#isStillArriving(resource, present, seen)) {
       present.votes = seen.votes;
       this.#outages.take(resource, seen.at);

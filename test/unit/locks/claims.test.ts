@@ -106,3 +106,36 @@ test("nobody can tell what a key on a replica of a master outside the list is wo
   expect(read("- t@9000 - - -", "majority", more)).toBe("leftover 0 -");
   expect(read("- u@9000 - - -", "either", more)).toBe("held 1 u");
 });
+
+describe.each(["majority", "either"] as const)("a renewal on a minority, layout %s", (locksOn) => {
+  const ALL = "t@20000 t@20000 t@20000 t@20000 t@20000";
+
+  test.each([
+    ["three nodes stopped", ALL, "t@N t@N ?t@20000 ?t@20000 ?t@20000", "possibly_held 2 t"],
+    ["three nodes lost the key", ALL, "t@N t@N - - -", "leftover 2 t"],
+    ["four nodes lost the key", ALL, "t@N - - - -", "leftover 1 t"],
+    ["three nodes were down from the start", "t@20000 t@20000 ? ? ?", "t@N t@N ? ? ?", "possibly_held 2 t"],
+    ["four nodes were down from the start", "t@20000 ? ? ? ?", "t@N ? ? ? ?", "possibly_held 1 t"],
+    ["its client may use only two nodes", "t@20000 t@20000 - - -", "t@N t@N - - -", "possibly_held 2 t"],
+  ])("neither holds the lock nor counts when %s", (_, first, later, expected) => {
+    read(first, locksOn);
+    for (const end of ["25000", "30000"]) expect(read(later.replaceAll("N", end), locksOn)).toBe(expected);
+    expect(store.history.factsOf("r")).toMatchObject({ renewals: 0, lastRenewedAt: null });
+  });
+
+  test("counts once, when it reaches a quorum", () => {
+    read(ALL, locksOn);
+    read("t@30000 t@30000 t@20000 t@20000 t@20000", locksOn);
+    expect(store.history.factsOf("r").renewals).toBe(0);
+    read("t@30000 t@30000 t@30000 t@20000 t@20000", locksOn);
+    const { readAt } = contextAt(now);
+    read("t@30000 t@30000 t@30000 t@30000 t@30000", locksOn);
+    expect(store.history.factsOf("r")).toMatchObject({ renewals: 1, lastRenewedAt: readAt });
+  });
+});
+
+test("a single-server lock first seen during an outage is held once a quorum can be read, and through the next outage", () => {
+  expect(read("t@9000 - ? ? ?", "either")).toBe("possibly_held 1 t");
+  expect(read("t@9000 - - - -", "either")).toBe("held 1 t");
+  expect(read("t@9000 - ? ? ?", "either")).toBe("held 1 t");
+});

@@ -31,7 +31,7 @@ describe("what is published", () => {
   test("a renewal, once, also when nodes follow one after another", () => {
     judge(onAll("t@5000"));
     now += 1000;
-    expect(judge("t@8000 t@8000 t@5000 t@5000 t@5000")).toMatchObject({ kind: "changed", view: { renewals: 1 } });
+    expect(judge("t@8000 t@8000 t@5000 t@5000 t@5000")).toMatchObject({ kind: "changed", view: { renewals: 0 } });
     expect(judge("t@8000 t@8001 t@8002 t@8000 t@8000")).toMatchObject({ kind: "changed", view: { renewals: 1 } });
     expect(store.history.timelineOf("r").map(({ kind }) => kind)).toEqual(["seen", "renewed"]);
   });
