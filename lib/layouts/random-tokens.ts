@@ -25,7 +25,7 @@ export const hexTokens: readonly Layout[] = [
     // A version 1 UUID without dashes: version digit 1 at position 13, variant digit at 17.
     value: /^[0-9a-f]{12}1[0-9a-f]{3}[89ab][0-9a-f]{15}$/,
     isLikely: ({ value }) => uuid1Ms(value) > UUID1_FROM_MS && uuid1Ms(value) < UUID1_TO_MS,
-    holder: ([value]) => `host with address ${macOf(value)}, since ${isoTime(uuid1Ms(value))}`,
+    holder: ([value]) => describeUuid1(value),
   }),
   randomToken({
     id: "redlock4j",
@@ -133,6 +133,10 @@ function ownWaiter(entry: Bytes, since: number | null): string | null {
   return client === undefined ? null : `client ${client}, wait ${number}, since ${isoTime(since ?? Number.NaN)}`;
 }
 
-function macOf(value: string): string {
-  return (value.slice(20).match(/../g) ?? []).join(":");
+function describeUuid1(value: string): string {
+  const since = `since ${isoTime(uuid1Ms(value))}`;
+  const octets = value.slice(20).match(/../g) ?? [];
+  // The multicast bit marks a random node ID, which Python generates per process when it finds no MAC address.
+  const isRandom = (Number.parseInt(octets[0] ?? "", 16) & 1) === 1;
+  return isRandom ? since : `host with address ${octets.join(":")}, ${since}`;
 }
