@@ -8,7 +8,7 @@ import { alertListOf } from "./list";
 import { maintenanceIn } from "./node-rules";
 import { Outbox, withNews, withResults } from "./outbox";
 import { sightOf } from "./problems";
-import { type Channel, progress } from "./progress";
+import { type Channel, isSuperseded, progress } from "./progress";
 import { type AlertState, type Message, type Mute, readState, type StoredAlert } from "./state";
 import { StateRow } from "./state-row";
 import { type Webhook, webhooksById } from "./webhook";
@@ -76,7 +76,7 @@ export class Alerts {
   /** Of the alerts, by cause, and of the last messages that were given up. Without a request to the store. */
   counts(): { readonly byCause: Readonly<Record<AlertCause, number>>; readonly failed: number } {
     const { alerts, messages } = this.#latest;
-    const lasting = alerts.filter(({ goneAt }) => goneAt === null);
+    const lasting = alerts.filter((alert) => alert.goneAt === null && !isSuperseded(alert, alerts));
     const counted = ALERT_CAUSES.map((cause) => [cause, lasting.filter((alert) => alert.cause === cause).length]);
     const failed = messages.filter(({ nextAt, failure }) => nextAt === null && failure !== null).length;
     return { byCause: Object.fromEntries(counted), failed };

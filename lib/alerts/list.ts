@@ -1,4 +1,5 @@
 import type { AlertList } from "@/lib/contract";
+import { isSuperseded } from "./progress";
 import type { AlertState, Message } from "./state";
 import type { Webhook } from "./webhook";
 
@@ -8,7 +9,8 @@ export function alertListOf(
   webhooks: ReadonlyMap<string, Webhook>,
   { now, browsers }: { readonly now: number; readonly browsers: string },
 ): AlertList {
-  const listed = alerts.map(({ id, cause, title, text, nextStep, page, since, goneAt, told }) => {
+  const shown = alerts.filter((alert) => !isSuperseded(alert, alerts));
+  const listed = shown.map(({ id, cause, title, text, nextStep, page, since, goneAt, told }) => {
     return { id, cause, title, text, nextStep, page, since, endedAt: goneAt, raisedAt: told[browsers]?.since ?? null };
   });
   return {

@@ -53,6 +53,8 @@ export function progress(
   ];
   const news: News[] = [];
   const after = seen.map((alert) => {
+    // Its delay starts again when the worse alert ends, so that nodes returning one by one send no new message.
+    if (isSuperseded(alert, seen)) return { ...alert, since: now };
     if (isMuted(alert)) return alert;
     const told: StoredAlert["told"] = {};
     for (const channel of channels.filter(({ causes }) => causes.includes(alert.cause))) {
@@ -67,6 +69,12 @@ export function progress(
     return { ...alert, told };
   });
   return { alerts: after.filter((alert) => isKept(alert, now)), news };
+}
+
+/** Whether a worse alert replaces this one. It then neither fires nor resolves: "resolved" would be a false all-clear. */
+export function isSuperseded({ cause, goneAt }: StoredAlert, alerts: readonly StoredAlert[]): boolean {
+  if (cause !== "one_failure_away" || goneAt !== null) return false;
+  return alerts.some((other) => other.cause === "no_quorum" && other.goneAt === null);
 }
 
 function lookedAt(alert: StoredAlert, problem: Problem | undefined, { isOver }: Sight, now: number): StoredAlert {

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import { alertListOf } from "@/lib/alerts/list";
 import type { Sight } from "@/lib/alerts/problems";
 import { type Channel, progress } from "@/lib/alerts/progress";
-import type { Problem, StoredAlert } from "@/lib/alerts/state";
+import { type Problem, readState, type StoredAlert } from "@/lib/alerts/state";
 
 const CHAT: Channel = { id: "chat", causes: ["no_quorum", "stuck", "two_holders"], afterMs: 30_000 };
 const PROBLEM: Problem = {
@@ -60,4 +61,29 @@ test("a second holder is told at once", () => {
 
 test("a webhook is told only of its causes", () => {
   expect(told("there 300", { ...PROBLEM, cause: "quarantined" })).toEqual([]);
+});
+
+test("no quorum replaces one failure away, without an all-clear or a new message during recovery", () => {
+  const channels: Channel[] = [{ ...CHAT, causes: ["no_quorum", "one_failure_away"] }];
+  const messages: string[] = [];
+  let alerts: StoredAlert[] = [];
+  const firingAt = (seconds: number, cause: Problem["cause"] | null): string[] => {
+    const now = seconds * 1000;
+    const problems = cause === null ? [] : [{ ...PROBLEM, id: cause, cause }];
+    const after = progress(
+      alerts,
+      { problems, isOver: () => cause !== "no_quorum" },
+      { channels, isMuted: () => false, now },
+    );
+    alerts = after.alerts;
+    messages.push(...after.news.map(({ event, alert }) => `${event} ${alert.id}`));
+    const list = alertListOf({ ...readState(null), alerts }, new Map(), { now, browsers: "browsers" });
+    return list.alerts.filter(({ endedAt }) => endedAt === null).map(({ id }) => id);
+  };
+  expect(firingAt(0, "one_failure_away")).toEqual(["one_failure_away"]);
+  expect(firingAt(5, "no_quorum")).toEqual(["no_quorum"]);
+  expect(firingAt(60, "no_quorum")).toEqual(["no_quorum"]);
+  expect(firingAt(65, "one_failure_away")).toEqual(["one_failure_away"]);
+  expect(firingAt(100, null)).toEqual([]);
+  expect(messages).toEqual(["began no_quorum", "ended no_quorum"]);
 });
