@@ -2,7 +2,7 @@ import type { DoubleHolder, IncidentList, Outage } from "@/lib/contract";
 import { readableKey } from "@/lib/contract";
 import { formatDuration, useIncidents } from "@/lib/web";
 import { CAUSE_LOOKS, overlapWords } from "../history/cause-words";
-import { EVENT_LOOKS } from "../history/event-looks";
+import { EVENT_LOOKS, getIncidentLook } from "../history/event-looks";
 import { ClockTime, TimeAgo } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { Panel, PanelLink, PanelWaiting } from "../ui/panel";
@@ -22,8 +22,8 @@ function Latest({ incidents, since }: IncidentList) {
   if (incidents.length === 0) {
     return (
       <p className="text-mute">
-        None since <ClockTime at={since} />. An incident is a time without a quorum, or a lock that two clients held at
-        the same time.
+        None since <ClockTime at={since} />. An incident is a time without a quorum, or a lock that two clients may have
+        held at the same time.
       </p>
     );
   }
@@ -47,8 +47,9 @@ function historyAround(from: number, to: number): string {
 function Line({ incident }: { readonly incident: DoubleHolder | Outage }) {
   const isOutage = incident.kind === "outage";
   const { icon: Icon, word } = isOutage ? EVENT_LOOKS.outage : CAUSE_LOOKS[incident.cause.kind];
+  const look = isOutage ? EVENT_LOOKS.outage : getIncidentLook(incident);
   const reason = (
-    <span className="inline-flex items-center gap-1.5 align-bottom font-semibold text-bad">
+    <span className={`inline-flex items-center gap-1.5 align-bottom font-semibold ${look.color}`}>
       <Icon aria-hidden className="size-4 shrink-0" />
       {word}
     </span>
@@ -75,7 +76,7 @@ function Line({ incident }: { readonly incident: DoubleHolder | Outage }) {
           outageWords(incident)
         ) : (
           <>
-            {reason}: two holders for up to {overlapWords(incident.overlapMs)}
+            {reason}: {look.word} for up to {overlapWords(incident.overlapMs)}
           </>
         )}
       </p>

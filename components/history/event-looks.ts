@@ -8,7 +8,7 @@ import {
   UserRound,
   UsersRound,
 } from "lucide-react";
-import { formatDuration, type HistoryEvent, readableKey } from "@/lib/contract";
+import { type DoubleHolder, formatDuration, type HistoryEvent, isPossibleOverlap, readableKey } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { actionWords, withMore } from "./action-words";
 
@@ -27,6 +27,16 @@ export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   gap: { word: "not measured", icon: CircleOff, color: "text-mute" },
   more: { word: "more", icon: Ellipsis, color: "text-mute" },
 };
+
+const POSSIBLE_OVERLAP: EventLook = { word: "possible overlap", icon: UsersRound, color: "text-risk" };
+
+export function getIncidentLook(incident: DoubleHolder): EventLook {
+  return isPossibleOverlap(incident) ? POSSIBLE_OVERLAP : EVENT_LOOKS.double_holder;
+}
+
+export function getEventLook(event: HistoryEvent): EventLook {
+  return event.kind === "double_holder" ? getIncidentLook(event.incident) : EVENT_LOOKS[event.kind];
+}
 
 /** What was wrong with a node, by its state. */
 export const STATE_WORDS: Readonly<Record<string, string>> = {

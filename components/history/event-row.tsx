@@ -3,7 +3,7 @@ import { type ReactNode, useState } from "react";
 import type { HistoryEvent } from "@/lib/contract";
 import { ClockTime } from "../ui/clock-time";
 import { ActionDetails } from "./action-details";
-import { EVENT_LOOKS, eventWords, lengthWords } from "./event-looks";
+import { eventWords, getEventLook, lengthWords } from "./event-looks";
 import { HoldersDetails } from "./holders-details";
 import { useRange } from "./use-range";
 
@@ -15,7 +15,7 @@ type Props = {
 
 /** One event. Opened, an action shows the request and each node's reply, and a lock with two holders what was seen. */
 export function EventRow({ event, to }: Props) {
-  const { icon: Icon, word, color } = EVENT_LOOKS[event.kind];
+  const { icon: Icon, word, color } = getEventLook(event);
   const { subject, text } = eventWords(event);
   const line = (
     <>
@@ -68,7 +68,7 @@ function Opened({ line, children }: { readonly line: ReactNode; readonly childre
           aria-hidden
           className="size-4 self-center text-mute transition-transform group-open:rotate-90 motion-reduce:transition-none"
         />
-        <span className="grid gap-x-4 gap-y-0.5 md:grid-cols-[9.5rem_7.5rem_minmax(0,1fr)_auto]">{line}</span>
+        <span className="grid gap-x-4 gap-y-0.5 md:grid-cols-[9.5rem_9.5rem_minmax(0,1fr)_auto]">{line}</span>
       </summary>
       {isOpen && <div className="mb-3 grid gap-3 rounded-lg bg-track p-3 md:ml-6">{children}</div>}
     </details>

@@ -1,5 +1,5 @@
 import { type CSSProperties, Fragment } from "react";
-import type { DoubleHolder } from "@/lib/contract";
+import { type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import { tokenHues } from "../locks/token-hue";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
@@ -14,7 +14,7 @@ export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }
   return (
     <>
       <p className="flex flex-wrap items-center gap-x-3 gap-y-1">
-        <Badge tone="bad">
+        <Badge tone={isPossibleOverlap(incident) ? "plain" : "bad"}>
           <Icon aria-hidden className="size-3.5" />
           {word}
         </Badge>
@@ -28,6 +28,9 @@ export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }
         <Token fingerprint={incident.second.fingerprint} label={incident.second.label} /> got the lock: for so long both
         may have worked under it.
       </p>
+      {isPossibleOverlap(incident) && (
+        <p>No activity of the old holder was seen. If it had already exited, there was no overlap.</p>
+      )}
       <IncidentPicture incident={incident} />
       <p>
         <b>Probable cause:</b> {cause.text}
@@ -123,7 +126,7 @@ function IncidentPicture({ incident }: { readonly incident: DoubleHolder }) {
       <span />
       <span className="relative h-5 text-[12.5px]">
         <span className="absolute whitespace-nowrap font-semibold text-bad" style={{ left: `${secondAt}%` }}>
-          both, {overlapWords(overlapMs)}
+          {isPossibleOverlap(incident) ? "possibly both" : "both"}, {overlapWords(overlapMs)}
         </span>
       </span>
     </div>

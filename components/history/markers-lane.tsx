@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import type { HistoryEvent } from "@/lib/contract";
-import { EVENT_LOOKS } from "./event-looks";
+import { getEventLook } from "./event-looks";
 import { Lane } from "./lane";
 import type { TimeScale } from "./time-axis";
 
@@ -33,7 +33,7 @@ export function MarkersLane({ label, events, scale }: Props) {
       className="h-5 border-line border-b"
     >
       {places.map(({ share, event, count }) => {
-        const { icon: Icon, color } = EVENT_LOOKS[event.kind];
+        const { icon: Icon, color } = getEventLook(event);
         const isAtEnd = share > NEAR_END;
         return (
           <span

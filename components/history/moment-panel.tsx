@@ -5,7 +5,7 @@ import { VERDICT_LOOKS } from "../locks/verdicts";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
-import { STATE_WORDS } from "./event-looks";
+import { getIncidentLook, STATE_WORDS } from "./event-looks";
 
 const GROUPS_MAX = 12;
 
@@ -69,10 +69,10 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
   }
   return (
     <ul className="mt-1.5 grid gap-1.5">
-      {doubleHolders.map(({ id, lock, cause }) => (
-        <li key={id} className="break-words">
-          <b className="text-bad">two holders</b> <code>{readableKey(lock.resource)}</code>{" "}
-          <span className="text-mute">{cause.text}</span>
+      {doubleHolders.map((incident) => (
+        <li key={incident.id} className="break-words">
+          <b className={getIncidentLook(incident).color}>{getIncidentLook(incident).word}</b>{" "}
+          <code>{readableKey(incident.lock.resource)}</code> <span className="text-mute">{incident.cause.text}</span>
         </li>
       ))}
       {groups.slice(0, GROUPS_MAX).map(([key, group]) => {

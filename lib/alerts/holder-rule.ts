@@ -1,4 +1,4 @@
-import { type DoubleHolder, resourceIdOf } from "@/lib/contract";
+import { type DoubleHolder, isPossibleOverlap, resourceIdOf } from "@/lib/contract";
 import type { Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import type { Problem } from "./state";
@@ -14,7 +14,7 @@ export const twoHolders: Rule = {
   find({ incidents, now }) {
     const groups = new Map<string, DoubleHolder[]>();
     for (const incident of incidents) {
-      if (endOf(incident) <= now) continue;
+      if (isPossibleOverlap(incident) || endOf(incident) <= now) continue;
       const { kind } = incident.cause;
       groups.set(kind, [...(groups.get(kind) ?? []), incident]);
     }
@@ -24,8 +24,8 @@ export const twoHolders: Rule = {
 };
 
 /** Until when both may rely on the lock. */
-function endOf({ at, first }: DoubleHolder): number {
-  return Math.max(at + LASTS_MS, first.promisedUntil ?? at + ENDLESS_MS);
+function endOf({ at, first, oldHolderActiveAt = at }: DoubleHolder): number {
+  return Math.max(oldHolderActiveAt + LASTS_MS, first.promisedUntil ?? at + ENDLESS_MS);
 }
 
 function problemOf(kind: string, incidents: readonly DoubleHolder[]): Problem | null {
@@ -37,9 +37,16 @@ function problemOf(kind: string, incidents: readonly DoubleHolder[]): Problem | 
   return {
     ...{ id: `two_holders-${kind}`, cause: "two_holders", nodes: [], locks: [] },
     title: `Two clients held ${names.length === 1 ? "a lock" : `each of ${names.length} locks`} at the same time: ${shown}`,
-    text: first.cause.text,
+    text: incidents.every(({ cause }) => cause.text === first.cause.text) ? first.cause.text : listCauses(incidents),
     nextStep: first.cause.nextStep,
     page: names.length === 1 ? `/locks/${resourceIdOf(first.lock.resource)}` : "/history",
     until: Math.max(...incidents.map(endOf)),
   };
+}
+
+/** Each lock with its own cause, so that no operator or node is blamed for the others. */
+function listCauses(incidents: readonly DoubleHolder[]): string {
+  const named = incidents.slice(0, NAMED_MAX).map(({ lock, cause }) => `${shownName(lock.resource)}: ${cause.text}`);
+  const more = incidents.length - named.length;
+  return [...named, ...(more > 0 ? [`See History for ${more} more.`] : [])].join(" ");
 }

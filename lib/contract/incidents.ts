@@ -26,6 +26,8 @@ export const doubleHolderSchema = z.strictObject({
   second: claimSchema,
   /** How long both may have relied on the lock, at most, milliseconds; null = no end. */
   overlapMs: z.number().int().nonnegative().nullable(),
+  /** When the first token was seen renewed or written again while another one held the lock. Absent if it never was. */
+  oldHolderActiveAt: epochMs.optional(),
   cause: z.strictObject({
     kind: z.enum(INCIDENT_CAUSES),
     text: z.string(),
@@ -71,3 +73,8 @@ export type DoubleHolder = z.infer<typeof doubleHolderSchema>;
 export type Outage = z.infer<typeof outageSchema>;
 export type IncidentCause = (typeof INCIDENT_CAUSES)[number];
 export type IncidentList = z.infer<typeof incidentListSchema>;
+
+/** An operator removed the lock and its holder has shown no activity since. That is the normal result for a dead holder, so it raises no alert. */
+export function isPossibleOverlap({ cause, oldHolderActiveAt }: DoubleHolder): boolean {
+  return cause.kind === "forced" && oldHolderActiveAt === undefined;
+}

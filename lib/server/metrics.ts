@@ -103,9 +103,14 @@ function alertFamilies({ byCause, failed }: ReturnType<Runtime["alerts"]["counts
   ];
 }
 
-function countedFamilies({ incidents, actions, votes, extensions }: Tally): Family[] {
+function countedFamilies({ incidents, possibleOverlaps, actions, votes, extensions }: Tally): Family[] {
   const counters = [
     ["redlock_incidents_total", "Second holders before the first one's time was over, by cause.", incidents],
+    [
+      "redlock_possible_overlaps_total",
+      "Locks acquired after a force-expire, with no activity of the old holder.",
+      possibleOverlaps,
+    ],
     ["redlock_actions_total", "What was asked of this console and what came of it.", actions],
     ["redlock_votes_total", "What the nodes answered to acquires, extensions and releases.", votes],
     ["redlock_extensions_total", "Extensions, also of locks that the console keeps alive.", extensions],

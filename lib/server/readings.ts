@@ -1,3 +1,4 @@
+import { isPossibleOverlap } from "@/lib/contract";
 import { type Master, systemClock } from "@/lib/engine/redis";
 import type { HoldTimes } from "@/lib/history";
 import type { Layouts } from "@/lib/layouts";
@@ -35,9 +36,11 @@ export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
 export function incidentsOf(masters: readonly Master[]): IncidentWatch {
   const nodes = () => masters.map((master) => ({ ...master.status(), node: master.id }));
   const incidents = new IncidentWatch({ nodes, since: Date.now() });
-  incidents.onIncident(({ lock, cause, overlapMs }) =>
-    log("warn", "Two tokens held a lock at the same time.", { resource: lock.resource, cause: cause.text, overlapMs }),
-  );
+  incidents.onIncident((incident) => {
+    const fields = { resource: incident.lock.resource, cause: incident.cause.text, overlapMs: incident.overlapMs };
+    if (isPossibleOverlap(incident)) log("info", "Possible overlap after an operator removed a lock.", fields);
+    else log("warn", "Two tokens held a lock at the same time.", fields);
+  });
   return incidents;
 }
 

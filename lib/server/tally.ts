@@ -1,4 +1,4 @@
-import { type AuditEntry, INCIDENT_CAUSES } from "@/lib/contract";
+import { type AuditEntry, INCIDENT_CAUSES, isPossibleOverlap } from "@/lib/contract";
 import type { EngineEvent } from "@/lib/engine/core";
 import type { IncidentWatch } from "@/lib/locks";
 import type { Series } from "./exposition";
@@ -25,12 +25,17 @@ export class Tally {
   readonly votes = new Counter();
   readonly extensions = new Counter();
   readonly incidents = new Counter();
+  readonly possibleOverlaps = new Counter();
 
   constructor(watch: Pick<IncidentWatch, "onIncident">) {
     // Each series begins with 0: Prometheus computes no increase for the first value of a series.
     for (const cause of INCIDENT_CAUSES) this.incidents.add({ cause }, 0);
     for (const outcome of ["extended", "lost", "unknown"]) this.extensions.add({ outcome }, 0);
-    watch.onIncident(({ cause }) => this.incidents.add({ cause: cause.kind }));
+    this.possibleOverlaps.add({}, 0);
+    watch.onIncident((incident) => {
+      if (isPossibleOverlap(incident)) this.possibleOverlaps.add({});
+      else this.incidents.add({ cause: incident.cause.kind });
+    });
   }
 
   /** @param entry the outcome of an action, as it is in the record */

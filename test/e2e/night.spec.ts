@@ -94,7 +94,7 @@ async function hangAndFree(round: number) {
   if (round > 0) return;
   const take = () => Promise.all(servers.servers.map(({ client }) => client.set(name, "2".repeat(40), "PX", 60_000)));
   const isDouble = (event: HistoryEvent) => event.kind === "double_holder" && event.incident.lock.resource === name;
-  await expectEvent(new RegExp(`two holders.*${name}`), take, isDouble);
+  await expectEvent(new RegExp(`possible overlap.*${name}`), take, isDouble);
 }
 
 async function endConsole(signal: "SIGKILL" | "SIGTERM") {
@@ -134,6 +134,6 @@ test("the page History has every event of a night at its time, also those before
   }
   const summary = page.getByRole("region", { name: "Summary" });
   await expect(summary).toContainText("no quorum");
-  await expect(summary).toContainText("One double holder: job0:hangs");
-  await expect(summary).toContainText(`${ROUNDS} locks freed by`);
+  await expect(summary).toContainText("One possible overlap: job0:hangs");
+  await expect(summary).toContainText(`${ROUNDS} locks force-expired by`);
 });

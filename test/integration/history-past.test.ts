@@ -14,6 +14,19 @@ import { describeStores, entry, measurement, NOW, OWNER, stuck } from "../suppor
 // What the pages read from the store about the past.
 
 describeStores("the past", (newPlace) => {
+  test("names revokes and force-expires separately in the summary", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const record = await ActionRecord.open(store, "");
+    for (const id of ["1", "2"]) {
+      await record.append({ ...entry(`f${id}`), at: NOW, action: "lock.force_expired", outcome: "expired" });
+      await record.append({ ...entry(`r${id}`), at: NOW, action: "lock.revoked", outcome: "revoked" });
+    }
+    const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" });
+    expect(summary).toContain("2 locks force-expired by ann");
+    expect(summary).toContain("2 locks revoked by ann");
+    await record.close();
+  });
+
   test("tells a night: outages, times without a console, who freed locks", async () => {
     const store = await Store.open(await newPlace(), OWNER);
     const record = await ActionRecord.open(store, "");
@@ -50,7 +63,7 @@ describeStores("the past", (newPlace) => {
       { kind: "outage", at: NOW + 60_000, until: NOW + 120_000, voting: 1 },
     ]);
     expect(history.summary).toBe(
-      "15 Jan 2027, 08:00 to 08:13 UTC. 08:01 to 08:02 (1 m) no quorum. 1 lock freed by ann, reason INC-4711. " +
+      "15 Jan 2027, 08:00 to 08:13 UTC. 08:01 to 08:02 (1 m) no quorum. 1 lock force-expired by ann, reason INC-4711. " +
         "Nothing is known of 08:02 to 08:13, since no console was running.",
     );
     await record.close();

@@ -63,8 +63,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cause: stuck }
             exp_annotations:
-              summary: A lock is held, but its holder has probably ended.
-              description: The desk of the console shows it. Revoke the lock or free it.
+              summary: A lock may be stuck.
+              description: Its holder may still be running. Open the lock in the console for the evidence and advice.
 
   - interval: 15s
     input_series: []

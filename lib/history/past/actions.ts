@@ -68,8 +68,9 @@ function furtherResources({ selectFrom }: ExpressionBuilder<Tables, "actions">) 
     .whereRef("action_resources.action_seq", "=", "actions.seq");
 }
 
-/** Locks that a person took from their holders for one reason. */
+/** Locks that a person took from their holders with one kind of action, for one reason. */
 export interface Freed {
+  readonly verb: "force-expired" | "revoked";
   readonly actor: string;
   readonly reason: string | null;
   readonly locks: number;
@@ -78,15 +79,16 @@ export interface Freed {
 /** Actions that take a lock from its holder. */
 const FREEING = "lock.force_expired,lock.revoked";
 
-/** Who freed locks in a range, the most first. */
+/** Who force-expired or revoked locks in a range, the most first. */
 export async function freedIn(
   { database, owner }: Store,
   range: Pick<ActionFilter, "from" | "to">,
 ): Promise<readonly Freed[]> {
-  const found = new Map<string, { actor: string; reason: string | null; locks: number }>();
-  const add = (actor: string, reason: string | null, locks: number): void => {
-    const key = JSON.stringify([actor, reason]);
-    const known = found.get(key) ?? { actor, reason, locks: 0 };
+  const found = new Map<string, Freed>();
+  const add = (action: string, actor: string, reason: string | null, locks: number): void => {
+    const verb = action === "lock.revoked" ? "revoked" : "force-expired";
+    const key = JSON.stringify([verb, actor, reason]);
+    const known = found.get(key) ?? { verb, actor, reason, locks: 0 };
     found.set(key, { ...known, locks: known.locks + locks });
   };
   const outcomes = database
@@ -95,17 +97,18 @@ export async function freedIn(
     .where("phase", "=", "outcome");
   const onSeveral = database.selectFrom("action_resources").select("action_seq");
   const single = await outcomes
-    .select(({ fn }) => ["person", "reason", "outcome", fn.countAll<number>().as("count")])
+    .select(({ fn }) => ["action", "person", "reason", "outcome", fn.countAll<number>().as("count")])
     .where("seq", "not in", onSeveral)
-    .groupBy(["person", "reason", "outcome"])
+    .groupBy(["action", "person", "reason", "outcome"])
     .execute();
-  for (const { person, reason, outcome, count } of single) if (isFreed(outcome)) add(person, reason, count);
+  for (const { action, person, reason, outcome, count } of single)
+    if (isFreed(outcome)) add(action, person, reason, count);
   const several = await outcomes
-    .select(["person", "reason", "outcome", "details"])
+    .select(["action", "person", "reason", "outcome", "details"])
     .where("seq", "in", onSeveral)
     .execute();
-  for (const { person, reason, outcome, details } of several) {
-    add(person, reason, freedItems(JSON.parse(details)) ?? Number(isFreed(outcome)));
+  for (const { action, person, reason, outcome, details } of several) {
+    add(action, person, reason, freedItems(JSON.parse(details)) ?? Number(isFreed(outcome)));
   }
   return [...found.values()].filter(({ locks }) => locks > 0).toSorted((a, b) => b.locks - a.locks);
 }

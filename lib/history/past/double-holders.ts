@@ -24,9 +24,10 @@ export async function doubleHoldersIn(
   return eachOnce(rows.map(({ incident }): DoubleHolder => JSON.parse(incident)));
 }
 
-/** Without those that another console has noticed as well. */
+/** One report of each incident. One with activity of the old holder replaces earlier ones and those of other consoles. */
 export function eachOnce(incidents: readonly DoubleHolder[]): readonly DoubleHolder[] {
-  return incidents.filter((incident, index) => !incidents.slice(0, index).some((other) => isSame(incident, other)));
+  const preferred = [...incidents.filter(({ oldHolderActiveAt }) => oldHolderActiveAt !== undefined), ...incidents];
+  return [...new Set(incidents)].filter((incident) => preferred.find((other) => isSame(incident, other)) === incident);
 }
 
 function isSame(a: DoubleHolder, b: DoubleHolder): boolean {

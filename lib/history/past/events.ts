@@ -1,4 +1,4 @@
-import type { DoubleHolder, History, HistoryEvent } from "@/lib/contract";
+import { type DoubleHolder, type History, type HistoryEvent, isPossibleOverlap } from "@/lib/contract";
 import type { Store } from "../store/store";
 import { actionEvents } from "./actions";
 import { gapsIn, nodeFailuresIn, type Outage } from "./outages";
@@ -58,7 +58,7 @@ async function otherEvents(store: Store, asked: HistoryAsked, known: Known): Pro
     ...doubleHolders.map((incident) => ({
       event: { at: incident.at, kind: "double_holder" as const, incident },
       resources: [incident.lock.resource],
-      words: `double holder two holders ${incident.lock.resource} ${incident.first.label} ${incident.second.label} ${incident.cause.text}`,
+      words: `double holder two holders ${isPossibleOverlap(incident) ? "possible overlap" : ""} ${incident.lock.resource} ${incident.first.label} ${incident.second.label} ${incident.cause.text}`,
     })),
     ...stuck.map(({ event, resources }) => ({
       event,

@@ -1,4 +1,4 @@
-import { type DoubleHolder, formatDuration } from "@/lib/contract";
+import { type DoubleHolder, formatDuration, isPossibleOverlap } from "@/lib/contract";
 import type { Freed } from "./actions";
 import type { Outage } from "./outages";
 import type { Range } from "./timelines";
@@ -24,11 +24,16 @@ export function summaryOf(range: Range, happened: Happened, timeZone: string): s
   const said = [
     ...outageSentences(outages, words, range),
     ...freedSentences(freed),
-    ...holderSentences(doubleHolders, words),
+    ...holderSentences(
+      doubleHolders.filter((incident) => !isPossibleOverlap(incident)),
+      "double holder",
+      words,
+    ),
+    ...holderSentences(doubleHolders.filter(isPossibleOverlap), "possible overlap", words),
     ...gapSentences(gaps, words),
   ];
   const isCalm = outages.length + freed.length + doubleHolders.length === 0;
-  const calm = "There was a quorum all the time, no lock had two holders, and no one freed a lock.";
+  const calm = "There was a quorum all the time, no lock had two holders, and no lock was force-expired or revoked.";
   const meanwhile = `While a console was running: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
   return [words.heading(), ...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said].join(" ");
 }
@@ -49,18 +54,19 @@ function outageSentences(outages: readonly Outage[], words: Words, { to }: Range
 }
 
 function freedSentences(freed: readonly Freed[]): readonly string[] {
-  const named = freed.slice(0, NAMED_MAX).map(({ actor, reason, locks }) => {
-    return `${count(locks, "lock")} freed by ${actor}${reason === null ? "" : `, reason ${reason}`}.`;
+  const named = freed.slice(0, NAMED_MAX).map(({ verb, actor, reason, locks }) => {
+    return `${count(locks, "lock")} ${verb} by ${actor}${reason === null ? "" : `, reason ${reason}`}.`;
   });
-  const rest = freed.slice(NAMED_MAX).reduce((sum, { locks }) => sum + locks, 0);
-  return rest === 0 ? named : [...named, `${count(rest, "more lock")} freed for other reasons.`];
+  const rest = new Map<Freed["verb"], number>();
+  for (const { verb, locks } of freed.slice(NAMED_MAX)) rest.set(verb, (rest.get(verb) ?? 0) + locks);
+  return [...named, ...[...rest].map(([verb, locks]) => `${count(locks, "more lock")} ${verb}.`)];
 }
 
-function holderSentences(incidents: readonly DoubleHolder[], words: Words): readonly string[] {
+function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words): readonly string[] {
   if (incidents.length === 0) return [];
   const named = incidents.slice(0, NAMED_MAX).map(({ at, lock }) => `${lock.resource} at ${words.time(at)}`);
   const more = incidents.length > NAMED_MAX ? ", …" : "";
-  const number = incidents.length === 1 ? "One double holder" : `${incidents.length} double holders`;
+  const number = incidents.length === 1 ? `One ${noun}` : count(incidents.length, noun);
   return [`${number}: ${named.join(", ")}${more}.`];
 }
 

@@ -1,6 +1,6 @@
 import { quorumOf } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/layouts";
-import type { KeyState, NodeKeyState } from "../mirror/key-state";
+import { isRenewed, type KeyState, type NodeKeyState } from "../mirror/key-state";
 
 /** One reading of a resource on all nodes. */
 export interface Look {
@@ -31,4 +31,21 @@ export function majorityIn(keys: readonly HeldKey[], membership: number): readon
   const holder = sets.find((own) => own.length >= quorumOf(membership)) ?? [];
   // What an operator's revoke put there has no holder.
   return holder.some(({ key }) => key.recognition?.id === REVOKED_LAYOUT_ID) ? [] : holder;
+}
+
+/** Whether a token was renewed or written again between two readings in which another token held the lock. */
+export function isActiveAfterTakeover(
+  fingerprint: string,
+  before: readonly NodeKeyState[],
+  after: readonly NodeKeyState[],
+): boolean {
+  const isWritten = after.some(({ key, silent }, index) => {
+    const old = before[index];
+    // A node that was unreachable may show a write from before the takeover.
+    if (key?.fingerprint !== fingerprint || silent !== null || old?.silent !== null) return false;
+    return old.key?.fingerprint !== fingerprint || (key.remainingMs !== null && isRenewed(old.key, key));
+  });
+  const isTakenOver = (states: readonly NodeKeyState[]): boolean =>
+    majorityIn(heldKeysIn(states), states.length).some((key) => key.fingerprint !== fingerprint);
+  return isWritten && isTakenOver(before) && isTakenOver(after);
 }

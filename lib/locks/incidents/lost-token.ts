@@ -48,6 +48,8 @@ export class LostToken {
   next: NextHolder | null = null;
   /** When the last key was found gone or shortened. */
   changedAt = 0;
+  /** Epoch ms of the first reading that showed activity of its holder after the takeover. */
+  activeAt: number | null = null;
   readonly #quorum: number;
 
   /** @param holder its keys @param heldFrom epoch ms of the first reading that showed the token; null = this one */

@@ -5,7 +5,7 @@ import type { LostToken, NextHolder } from "./lost-token";
 
 const NEXT_STEPS: Readonly<Record<IncidentCause, string>> = {
   forced:
-    "Check what both did to the resource in the overlap. Next time revoke: it keeps others out until the old promise has ended.",
+    "If the old holder was still running, check what both clients did to the resource. Revoking avoids the overlap: it blocks other clients until the lock expires.",
   restarted:
     "Check what both did to the resource. A node that comes back empty must not vote for the longest TTL: use a client with a restart guard (REDLOCK_GUARD=full here), or keep votes on disk (appendfsync always).",
   flushed:
@@ -56,6 +56,20 @@ export function incidentOf(
   };
 }
 
+/** Adds the evidence that the first holder was still running. @param at epoch ms */
+export function withActivity(incident: DoubleHolder, at: number): DoubleHolder {
+  const { cause, first, timeline } = incident;
+  const text = "The old holder renewed or rewrote its key after another client had acquired the lock.";
+  return {
+    ...incident,
+    // Stored incidents are never updated, so this one needs its own ID.
+    id: `${incident.id}-active`,
+    oldHolderActiveAt: at,
+    cause: { ...cause, text: `${cause.text} ${text}` },
+    timeline: [...timeline, { at, text, fingerprint: first.fingerprint }].sort((a, b) => a.at - b.at),
+  };
+}
+
 function causeText(kind: IncidentCause, fates: readonly Fate[], actions: readonly ForcedAction[]): string {
   const others = [...new Set(fates.map(({ fate }) => fate))].filter((fate) => fate in NEXT_STEPS && fate !== kind);
   const also = others.map((fate) => ` Also: ${lowerFirst(wordsOf(fate as IncidentCause, fates, actions))}`);
@@ -68,7 +82,7 @@ function wordsOf(kind: IncidentCause, fates: readonly Fate[], actions: readonly 
   const named = `${nodes.length === 1 ? "Node" : "Nodes"} ${nodes.join(", ")}`;
   switch (kind) {
     case "forced":
-      return `${actions.map(({ text }) => text).join(" ")} Its holder could still act.`;
+      return actions.map(({ text }) => text).join(" ");
     case "restarted":
       return `${named} restarted (another run_id) and came back without the key.`;
     case "flushed":

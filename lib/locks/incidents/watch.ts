@@ -1,12 +1,12 @@
-import type { AuditEntry, DoubleHolder } from "@/lib/contract";
+import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../past/recent-map";
 import { type Causes, fatesOf, isUnreleased, leadingCause } from "./fates";
 import { type ForcedAction, forcedActionOf } from "./forced-actions";
-import { heldKeysIn, type Look, majorityIn } from "./look";
+import { heldKeysIn, isActiveAfterTakeover, type Look, majorityIn } from "./look";
 import { LostToken } from "./lost-token";
 import { type NodeFacts, NodeTroubles } from "./node-troubles";
-import { incidentOf } from "./report";
+import { incidentOf, withActivity } from "./report";
 
 /** Incidents that are remembered; the oldest goes first. */
 const INCIDENTS_MAX = 200;
@@ -45,6 +45,8 @@ export class IncidentWatch {
   /** The last force-expires and revokes through this console, by resource. */
   readonly #actions = new RecentMap<readonly ForcedAction[]>(ACTED_ON_MAX);
   readonly #incidents: DoubleHolder[] = [];
+  /** Possible overlaps among `#incidents` whose old holder may still show activity, by resource. */
+  readonly #openOverlaps = new Map<string, readonly DoubleHolder[]>();
   readonly #listeners = new Set<(incident: DoubleHolder) => void>();
   #checkedAt = Number.NEGATIVE_INFINITY;
   #count = 0;
@@ -78,7 +80,7 @@ export class IncidentWatch {
 
   /** Whether `observe` needs every reading of this resource, even without a change. */
   isFollowing(resource: string): boolean {
-    return this.#lostTokens.has(resource);
+    return this.#lostTokens.has(resource) || this.#openOverlaps.has(resource);
   }
 
   /** Resources to be read once more. */
@@ -97,8 +99,15 @@ export class IncidentWatch {
    * @param heldFrom epoch ms at which the token of `before` was seen first
    */
   observe(resource: string, before: readonly NodeKeyState[], now: Look, heldFrom: number | null): void {
+    for (const overlap of this.#openOverlaps.get(resource) ?? []) {
+      const index = this.#incidents.indexOf(overlap);
+      if (index < 0 || !isActiveAfterTakeover(overlap.first.fingerprint, before, now.states)) continue;
+      this.#incidents.splice(index, 1);
+      this.#raise(withActivity(overlap, now.readAt));
+    }
     const lost = this.#lostTokens.get(resource) ?? lostTokenOf(resource, before, now, heldFrom);
     if (lost === null) return;
+    if (lost.next !== null && isActiveAfterTakeover(lost.fingerprint, before, now.states)) lost.activeAt ??= now.readAt;
     lost.add(now);
     if (lost.isWhole) this.#lostTokens.delete(resource);
     else this.#lostTokens.set(resource, lost);
@@ -112,6 +121,12 @@ export class IncidentWatch {
     this.#checkedAt = now;
     this.#troubles.note(this.#options.nodes(), { now, readAt });
     for (const lost of [...this.#lostTokens.values()]) this.#decide(lost, now, readAt);
+    this.#openOverlaps.clear();
+    for (const overlap of this.#incidents.filter(isPossibleOverlap)) {
+      const { lock, first } = overlap;
+      if (first.promisedUntil !== null && first.promisedUntil <= readAt) continue;
+      this.#openOverlaps.set(lock.resource, [...(this.#openOverlaps.get(lock.resource) ?? []), overlap]);
+    }
   }
 
   #decide(lost: LostToken, now: number, readAt: number): void {
@@ -128,7 +143,8 @@ export class IncidentWatch {
       this.#count += 1;
       const epochOf = (at: number) => Math.round(readAt - (now - at));
       const id = `${next.readAt}-${this.#count}`;
-      this.#raise(incidentOf({ lost, next, fates, actions: causes.actions }, { id, epochOf }));
+      const incident = incidentOf({ lost, next, fates, actions: causes.actions }, { id, epochOf });
+      this.#raise(lost.activeAt === null ? incident : withActivity(incident, lost.activeAt));
     } else if (isReleased || now - next.at > GIVE_UP_MS_MAX) this.#lostTokens.delete(resource);
   }
 

@@ -21,6 +21,7 @@ groups:
           summary: When one more node fails, no client can acquire a lock{{ with $labels.cluster }} of cluster {{ . }}{{ end }}.
           description: Bring the missing nodes back before you restart another one.
 
+      # A force-expire counts only if the old holder shows activity afterwards.
       - alert: RedlockTwoHolders
         expr: increase(redlock_incidents_total[10m]) > 0
         labels: { severity: critical }
@@ -33,8 +34,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: A lock is held, but its holder has probably ended.
-          description: The desk of the console shows it. Revoke the lock or free it.
+          summary: A lock may be stuck.
+          description: Its holder may still be running. Open the lock in the console for the evidence and advice.
 
       - alert: RedlockLockWithoutExpiry
         expr: redlock_locks_without_expiry > 0
@@ -42,7 +43,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} locks never expire."
-          description: If their holders have ended, free them in the console.
+          description: A missing TTL does not show that the holder has exited, or that the key is a lock. See the advice in the console.
 
       - alert: RedlockNodeQuarantined
         expr: redlock_node_quarantine_seconds > 0

@@ -30,11 +30,13 @@ test("an outage has its smallest number of votes and the nodes that were away, a
 
 test("the summary has who did what, in the reader's time zone", () => {
   const outages = outagesIn({ quorum: quorum(["00:00", 5], ["02:53", 2], ["04:12", 5]), nodes: [] });
-  const doubleHolders = [{ at: at("04:20"), lock: { resource: "invoice:run" } } as unknown as DoubleHolder];
-  const freed = [{ actor: "mira", reason: "INC-4711", locks: 41 }];
+  const doubleHolders = [
+    { at: at("04:20"), lock: { resource: "invoice:run" }, cause: { kind: "forced" } } as unknown as DoubleHolder,
+  ];
+  const freed = [{ verb: "revoked" as const, actor: "mira", reason: "INC-4711", locks: 41 }];
   expect(summaryOf(RANGE, { ...QUIET, outages, doubleHolders, freed }, "Europe/Berlin")).toBe(
-    "20 Dec 2026, 01:00 to 09:00 CET. 03:53 to 05:12 no quorum. 41 locks freed by mira, reason INC-4711. " +
-      "One double holder: invoice:run at 05:20.",
+    "20 Dec 2026, 01:00 to 09:00 CET. 03:53 to 05:12 no quorum. 41 locks revoked by mira, reason INC-4711. " +
+      "One possible overlap: invoice:run at 05:20.",
   );
 });
 
