@@ -1,0 +1,38 @@
+import type { Evidence, LockState } from "@/lib/contract";
+import { BUCKET_MS } from "./store/measurements";
+import type { Store } from "./store/store";
+
+/** A console that has not measured for this long is no longer running. */
+const MAX_AGE_MS = 3 * BUCKET_MS;
+
+/** A lock that a console flagged. Times are Unix time in milliseconds. */
+export interface StoredProblem {
+  readonly resource: string;
+  /** Empty without a holder. */
+  readonly fingerprint: string;
+  readonly verdict: LockState["verdict"];
+  readonly evidence: readonly Evidence["kind"][];
+  readonly since: number;
+  readonly until: number;
+}
+
+/** The locks flagged in the latest measurement of each running console, oldest flag first. */
+export async function readCurrentProblems({ database, owner }: Store, now: number): Promise<readonly StoredProblem[]> {
+  const latest = database
+    .selectFrom("runs")
+    .select(({ fn }) => fn.min("runs.until").as("at"))
+    .where("runs.cluster", "=", owner.cluster)
+    .where("runs.until", ">=", now - MAX_AGE_MS);
+  const rows = await database
+    .selectFrom("problem_holds")
+    .select(["resource", "fingerprint", "verdict", "evidence", "since", "until"])
+    .where("cluster", "=", owner.cluster)
+    .where("until", ">=", latest)
+    .orderBy("since")
+    .execute();
+  return rows.map((row) => ({
+    ...row,
+    verdict: row.verdict as LockState["verdict"],
+    evidence: JSON.parse(row.evidence),
+  }));
+}
