@@ -1,6 +1,6 @@
 import { type ParseArgsConfig, parseArgs } from "node:util";
 import { AppError } from "@/lib/contract";
-import { BootError, setSettings } from "@/lib/server";
+import { BootError, readEnv, setSettings } from "@/lib/server";
 import { type Command, EXIT, type LocalCommand, type Output, UsageError, type Values } from "./command";
 import { COMMANDS, COMMON_OPTIONS } from "./commands";
 import { completionFor } from "./completion";
@@ -9,6 +9,8 @@ import { plain } from "./text";
 
 /** Refusals after which the state of the lock is not known. */
 const OPEN = ["quorum_unreachable", "not_recorded", "internal", "starting", "stopping"];
+/** Options that select the masters, the database or the identity. An unset shell variable must not select the default. */
+const TARGET_OPTIONS = ["nodes", "cluster", "data-dir", "token"];
 
 /**
  * Runs one command.
@@ -38,9 +40,11 @@ async function runCommand(name: string, command: Command | LocalCommand, given: 
     for (const line of helpOf(name)) console.log(line);
     return EXIT.done;
   }
-  if (!isTaken(words.length, command)) throw new UsageError(`Write it as: ${name} ${command.takes ?? ""}`);
+  if (!isTaken(words.length, command) || (rest.length > 0 && name !== "run"))
+    throw new UsageError(`Write it as: ${name} ${command.takes ?? ""}`);
   // `extend` and `release` have a `--token` of their own: that of the lock.
   applySettings(command.options?.token ? { ...values, token: undefined } : values);
+  if (name !== "password") checkSettings(values);
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
   const found = { words, values, rest, output: outputOf(values.json === true), signal: stop.signal };
@@ -67,7 +71,17 @@ function read(command: Pick<Command, "options">, given: readonly string[]) {
   const [args, rest] = end === -1 ? [given, []] : [given.slice(0, end), given.slice(end + 1)];
   const options: ParseArgsConfig["options"] = { ...COMMON_OPTIONS, ...command.options };
   try {
-    const { positionals, values } = parseArgs({ args: [...args], options, allowPositionals: true });
+    const { positionals, values, tokens } = parseArgs({
+      args: [...args],
+      options,
+      allowPositionals: true,
+      tokens: true,
+    });
+    for (const name of TARGET_OPTIONS) {
+      const all = tokens.flatMap((token) => (token.kind === "option" && token.name === name ? [token.value] : []));
+      if (all.some((value) => !value?.trim())) throw new UsageError(`--${name} is empty. Give it a value, or omit it.`);
+      if (new Set(all).size > 1) throw new UsageError(`--${name} is given twice, with different values.`);
+    }
     return { words: positionals, values: values as Values, rest };
   } catch (error) {
     throw new UsageError(error instanceof Error ? error.message : String(error));
@@ -78,10 +92,23 @@ function read(command: Pick<Command, "options">, given: readonly string[]) {
 function applySettings({ nodes, "data-dir": dataDir, token }: Values): void {
   setSettings({
     REDLOCK_LOG_LEVEL: "error",
-    ...(typeof nodes === "string" ? { REDLOCK_NODES: nodes, REDLOCK_CLUSTERS: "", REDLOCK_CLUSTERS_FILE: "" } : {}),
+    ...(typeof nodes === "string" ? { REDLOCK_NODES: nodes } : {}),
     ...(typeof dataDir === "string" ? { REDLOCK_DATA_DIR: dataDir } : {}),
     ...(typeof token === "string" ? { REDLOCK_TOKEN: token } : {}),
   });
+}
+
+/** Prints warnings about the settings. @throws BootError for invalid settings, before anything is opened */
+function checkSettings({ nodes, cluster, "data-dir": dataDir }: Values): void {
+  const { config, errors, warnings } = readEnv();
+  if (nodes !== undefined && cluster !== undefined) warnings.push("--nodes overrides --cluster.");
+  if (dataDir !== undefined && config.databaseUrl !== null)
+    warnings.push("REDLOCK_DATABASE_URL is set, so --data-dir does not select the database.");
+  for (const warning of warnings) console.error(`Warning: ${plain(warning)}`);
+  if (errors.length > 0) throw new BootError(errors.join("\n"));
+  // Without REDLOCK_CLUSTERS the only cluster is called main, as in the HTTP API.
+  if (config.clusters === null && nodes === undefined && cluster !== undefined && cluster !== "main")
+    throw new UsageError(`Unknown --cluster ${plain(String(cluster))}: REDLOCK_CLUSTERS is not set.`);
 }
 
 function outputOf(isJson: boolean): Output {

@@ -3,7 +3,7 @@ import { COMMANDS, COMMON_OPTIONS } from "./commands";
 import { table } from "./text";
 
 const EXIT_CODES = [
-  `Exit codes: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} wrong words, ${EXIT.unknown} cannot tell.`,
+  `Exit codes: ${EXIT.done} done, ${EXIT.refused} refused or free, ${EXIT.usage} usage or settings error, ${EXIT.unknown} unknown or incomplete.`,
   `run ends with the program's own code, ${EXIT.notStarted} when it did not get the lock, or ${EXIT.lost} when it lost it.`,
 ];
 

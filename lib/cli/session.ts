@@ -48,8 +48,7 @@ export async function openSession(
   { readsAll, isRead }: Pick<Command, "readsAll" | "isRead">,
   given: Pick<Arguments, "values" | "output">,
 ): Promise<Session> {
-  const { config, errors } = readEnv();
-  if (errors.length > 0) throw new BootError(errors.join("\n"));
+  const { config } = readEnv();
   const person = personOf(config);
   const options = { actor: userName(), readsAll: readsAll === true, measures: false };
   const permitted = (config.clusters ?? []).filter(({ id }) => person === null || mayUse(person, id));

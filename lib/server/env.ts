@@ -1,5 +1,7 @@
 import { readSettings, type Settings } from "../setup/settings/settings.mjs";
 
+export { setSettings } from "../setup/settings/settings.mjs";
+
 export type Config = Settings["config"];
 
 /** The settings of one cluster, and those of the whole console. */
@@ -23,17 +25,9 @@ export class BootError extends Error {
   override readonly name = "BootError";
 }
 
-/** Settings that were given as options of a command. */
-const given: Record<string, string> = {};
-
-/** Sets settings for this process. They take precedence over the environment. */
-export function setSettings(settings: Readonly<Record<string, string>>): void {
-  Object.assign(given, settings);
-}
-
 /** The configuration of this process, and its errors as sentences. Only this file reads `process.env`. */
 export function readEnv(): Settings {
-  return readSettings(/* turbopackIgnore: true */ process.cwd(), { ...process.env, ...given });
+  return readSettings(/* turbopackIgnore: true */ process.cwd(), process.env);
 }
 
 /** Whether spans are sent to a collector of OpenTelemetry. */

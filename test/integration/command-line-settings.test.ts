@@ -1,5 +1,7 @@
 import { createHash } from "node:crypto";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { existsSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { isPasswordOf } from "@/lib/setup/password.mjs";
 import { type CommandLine, makeCommandLine } from "../support/command-line";
 import { recordIn } from "../support/record";
@@ -15,6 +17,63 @@ beforeAll(async () => {
 });
 afterAll(() => commands.remove());
 beforeEach(() => Promise.all(commands.servers.map(({ client }) => client.flushall())));
+
+describe("a settings error never selects other masters or another database", () => {
+  const path = (name: string): string => join(commands.folder, name);
+  const countKeys = () => Promise.all(commands.servers.map(({ client }) => client.exists("orders:1")));
+  beforeEach(() => {
+    writeFileSync(path(".env"), `REDLOCK_NODES=${commands.nodes.join()}\nREDLOCK_DATA_DIR=other`);
+    writeFileSync(path("empty"), "\n");
+  });
+  afterEach(() => unlinkSync(path(".env")));
+
+  test.each<[string[], Record<string, string>, string]>([
+    [["--nodes", ""], {}, "--nodes is empty"],
+    [["--nodes= "], {}, "--nodes is empty"],
+    [["--nodes", '""'], {}, "REDLOCK_NODES is empty"],
+    [["--cluster", ""], {}, "--cluster is empty"],
+    [["--cluster", "staging"], {}, "REDLOCK_CLUSTERS is not set"],
+    [["--data-dir", ""], {}, "--data-dir is empty"],
+    [["--data-dir", "a", "--data-dir", "b"], {}, "given twice"],
+    [["--database-url", ""], {}, "--database-url"],
+    [["--token", ""], {}, "--token is empty"],
+    [["--", "--cluster", "staging"], {}, "Write it as"],
+    [[], { REDLOCK_NODES: "" }, ".env sets REDLOCK_NODES"],
+    [[], { REDLOCK_DATA_DIR: "" }, ".env sets REDLOCK_DATA_DIR"],
+    [[], { REDLOCK_NODES: "", REDLOCK_NODES_FILE: "empty" }, "REDLOCK_NODES_FILE"],
+    [[], { REDLOCK_DATABASE_URL_FILE: "missing" }, "REDLOCK_DATABASE_URL_FILE"],
+    [[], { REDLOCK_ENV_FILE: "missing" }, "missing cannot be read"],
+  ])("%j with %j is refused", async (options, env, message) => {
+    const refused = { code: 2, err: expect.stringContaining(message) };
+    expect(await commands.run(["acquire", "orders:1", ...options], env)).toMatchObject(refused);
+    expect(await commands.run(["backup", "copy.db", ...options], env)).toMatchObject(refused);
+    expect(await countKeys()).toEqual([0, 0, 0]);
+    expect(existsSync(path("copy.db"))).toBe(false);
+  });
+
+  test("a .env that links to a missing file is refused", async () => {
+    unlinkSync(path(".env"));
+    symlinkSync(path("missing"), path(".env"));
+    expect(await commands.run(["nodes"])).toMatchObject({
+      code: 2,
+      err: expect.stringContaining(".env cannot be read"),
+    });
+  });
+
+  test("--nodes overrides every other source", async () => {
+    const [first = "", ...others] = commands.nodes;
+    writeFileSync(path(".env"), `REDLOCK_CLUSTERS=${JSON.stringify([{ id: "prod", nodes: others }])}`);
+    const env = { REDLOCK_NODES_FILE: "empty", redlock_nodes: others.join() };
+    expect(await commands.run(["acquire", "orders:1", "--nodes", first], env)).toMatchObject({ code: 0 });
+    expect(await countKeys()).toEqual([1, 0, 0]);
+  });
+
+  test("misspelled and empty settings get a warning", async () => {
+    const { err } = await commands.run(["nodes"], { REDLOCK_DATABASE_URI: "x", REDLOCK_DATABASE_URL_FILE: "" });
+    expect(err).toContain("REDLOCK_DATABASE_URI is not a setting");
+    expect(err).toContain("REDLOCK_DATABASE_URL_FILE is empty");
+  });
+});
 
 describe("with a login", () => {
   const login = {

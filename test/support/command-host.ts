@@ -1,4 +1,4 @@
-// Runs commands one after another, each with its own environment. Options that set settings, such as `--token`, remain set for the next one.
+// Runs commands one after another, each with its own environment.
 
 import { runCommandLine } from "@/lib/cli";
 

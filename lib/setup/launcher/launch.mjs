@@ -6,7 +6,8 @@ import { PLACEHOLDER } from "../build-path.mjs";
 import { requireRedis } from "../redis.mjs";
 import { printError, surviveClosedOutput } from "../sentences.mjs";
 import { serve } from "../serving/serve.mjs";
-import { readSettings, requireSettings } from "../settings/settings.mjs";
+import { readSettings, requireSettings, setSettings } from "../settings/settings.mjs";
+import { TARGET_SETTINGS } from "../settings/sources.mjs";
 import { systemDataFolder } from "./data-folder.mjs";
 import { helpLines, readFlags } from "./flags.mjs";
 
@@ -57,7 +58,9 @@ async function run(request) {
   if (request.kind === "help") return console.log(helpLines().join("\n"));
   if (request.kind === "version")
     return console.log(JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")).version);
-  for (const [variable, value] of Object.entries(request.settings)) setVariable(variable, value);
+  const options = Object.entries(request.settings);
+  for (const [variable, value] of options) setVariable(variable, value);
+  setSettings(Object.fromEntries(options.filter(([variable]) => TARGET_SETTINGS.includes(variable))));
   if (!process.env.REDLOCK_ENV_FILE) {
     // Another program's `.env` in the current folder often has its own HOST and PORT.
     process.env.HOST ||= "127.0.0.1";
@@ -87,5 +90,7 @@ function setVariable(variable, value) {
 function chooseDataFolder() {
   if (readSettings(process.cwd(), process.env).sources.has("REDLOCK_DATA_DIR")) return;
   const { platform, env } = process;
+  if (env.REDLOCK_DATA_DIR !== undefined)
+    console.error("Warning: REDLOCK_DATA_DIR is empty in the environment, and is ignored.");
   process.env.REDLOCK_DATA_DIR = systemDataFolder({ platform, home: homedir(), env });
 }

@@ -1,12 +1,15 @@
 // The settings from the environment and from `.env` files. The launcher, `npm run config` and the server all use this file, so that `config` prints the
 // settings that the console really has.
 
+import { lstatSync, readdirSync } from "node:fs";
+import { devNull } from "node:os";
 import { resolve } from "node:path";
 import { SetupError } from "../sentences.mjs";
 import { parseEnvFile } from "./env-file.mjs";
 import { maskedLines, readEnvironment } from "./environment.mjs";
 import { isSetting } from "./environment-names.mjs";
 import { bareText } from "./quotes.mjs";
+import { COMMAND_LINE, mergeSources } from "./sources.mjs";
 import { inHome, readTextFile } from "./text-file.mjs";
 
 const ENVIRONMENT = "the environment";
@@ -19,24 +22,36 @@ const ENVIRONMENT = "the environment";
  * @returns {Settings}
  */
 export function readSettings(root, env) {
-  /** @type {Map<string, string>} */
-  const values = new Map();
-  const sources = new Map();
-  const add = (source, settings) => {
-    // A secret can be set as NAME or as NAME_FILE. Either of them takes precedence over both in a later source.
-    const isNew = ([name]) => ![name, `${name}_FILE`, name.replace(/_FILE$/, "")].some((form) => sources.has(form));
-    for (const [name, value] of settings.filter(isNew)) {
-      values.set(name, value);
-      sources.set(name, source);
-    }
-  };
   const errors = [];
-  add(ENVIRONMENT, settingsIn(env));
-  const chosen = bareText(env.REDLOCK_ENV_FILE ?? "");
-  for (const file of chosen ? [chosen] : filesOf(env))
-    add(file, readFile({ root, file, env, isOptional: !chosen, errors }));
-  const result = readEnvironment(Object.fromEntries(values), { isTerminal: process.stderr.isTTY === true });
-  return { ...result, errors: [...new Set([...errors, ...result.errors])], sources };
+  const warnings = [];
+  const environment = settingsIn(env);
+  const chosen = bareText(Object.fromEntries(environment).REDLOCK_ENV_FILE ?? "");
+  const files = (chosen ? [chosen] : filesOf(env)).map((file) => ({
+    source: file,
+    settings: readFile({ root, file, env, isOptional: !chosen, errors, warnings }),
+  }));
+  const merged = mergeSources([
+    { source: COMMAND_LINE, settings: Object.entries(globalThis.__redlockOptions ?? {}) },
+    { source: ENVIRONMENT, settings: environment },
+    ...files,
+  ]);
+  const result = readEnvironment(Object.fromEntries(merged.values), { isTerminal: process.stderr.isTTY === true });
+  return {
+    ...result,
+    errors: [...new Set([...errors, ...merged.errors, ...result.errors])],
+    warnings: [...warnings, ...merged.warnings, ...result.warnings],
+    sources: merged.sources,
+  };
+}
+
+/**
+ * Sets the settings given as command-line options, which override every other source.
+ *
+ * @param {Readonly<Record<string, string>>} settings by variable name
+ */
+export function setSettings(settings) {
+  // Global, because the launcher and the built server each load their own copy of this module.
+  globalThis.__redlockOptions = settings;
 }
 
 /** The same files as Next reads, in the same order. The first one with a setting is used. */
@@ -87,19 +102,29 @@ export function removeForeignSettings(env, initialEnv) {
 /** @returns {[string, string][]} the settings of the console among `variables`, in any letter case */
 function settingsIn(variables) {
   return Object.entries(variables)
-    .filter(([name, value]) => isSetting(name) && value?.trim())
+    .filter(([name, value]) => isSetting(name) && value !== undefined)
     .map(([name, value]) => [name.toUpperCase(), value]);
 }
 
-function readFile({ root, file, env, isOptional, errors }) {
+function readFile({ root, file, env, isOptional, errors, warnings }) {
+  const path = resolve(root, inHome(file));
   try {
-    const { settings, errors: wrong } = parseEnvFile(readTextFile(resolve(root, inHome(file))), env);
+    const entry = lstatSync(path, { throwIfNoEntry: false });
+    // A dangling symbolic link has an entry, and fails below.
+    if (isOptional && entry === undefined) return [];
+    // Docker mounts a missing file as an empty folder.
+    if (entry?.isDirectory() && readdirSync(path).length === 0)
+      warnings.push(`${file} is an empty folder, not a file.`);
+    const { settings, errors: wrong } = parseEnvFile(readTextFile(path), env);
     for (const sentence of wrong) errors.push(`${file}, ${sentence}`);
-    return settingsIn(Object.fromEntries([...settings].map(([name, value]) => [name.toUpperCase(), value])));
+    const found = settingsIn(Object.fromEntries([...settings].map(([name, value]) => [name.toUpperCase(), value])));
+    if (!isOptional && found.length === 0 && file !== devNull) warnings.push(`${file} contains no settings.`);
+    if (settings.get("REDLOCK_ENV_FILE")?.trim())
+      warnings.push(`REDLOCK_ENV_FILE has no effect in ${file}: set it in the environment.`);
+    return found.filter(([name]) => name !== "REDLOCK_ENV_FILE");
   } catch (error) {
     // EISDIR: a folder named .env is a virtual environment of Python.
-    if (!isOptional || !["ENOENT", "EISDIR"].includes(error.code))
-      errors.push(`${file} cannot be read (${error.code ?? error.message}).`);
+    if (!isOptional || error.code !== "EISDIR") errors.push(`${file} cannot be read (${error.code ?? error.message}).`);
     return [];
   }
 }
