@@ -1,4 +1,4 @@
-import { type Cause, type LockState, readableKey } from "@/lib/contract";
+import { type Cause, formatAdvice, type LockState, readableKey } from "@/lib/contract";
 import { type Facts, isKnown, type Rule } from "./facts";
 import type { Problem, StoredAlert } from "./state";
 
@@ -8,18 +8,16 @@ const NAME_MAX = 100;
 const WORDS = {
   stuck: {
     title: (names: string, count: number) => (count === 1 ? `Stuck lock: ${names}` : `${count} stuck locks: ${names}`),
-    nextStep: "Find out whether the holder still works. If not, revoke the lock or free it.",
   },
   no_expiry: {
     title: (names: string, count: number) =>
       count === 1 ? `A lock never expires: ${names}` : `${count} locks never expire: ${names}`,
-    nextStep: "If its holder has ended, free the lock.",
   },
 } as const;
 
 type Kind = keyof typeof WORDS;
 
-/** Locks whose holder has probably ended, or that never end. */
+/** Locks that are stuck, or that have no TTL. */
 export function lockRule(kind: Kind): Rule {
   return {
     find: (facts) => facts.causes.filter((cause) => cause.kind === kind).map((cause) => problemOf(kind, cause, facts)),
@@ -28,12 +26,15 @@ export function lockRule(kind: Kind): Rule {
   };
 }
 
-function problemOf(kind: Kind, { id, names, locks, holder, items }: Cause, facts: Facts): Problem {
+function problemOf(kind: Kind, { id, names, locks, holder, items, advice }: Cause, facts: Facts): Problem {
   const states = items.map((item) => ({ ...item, state: facts.lockOf(item.resource) }));
   const signs = states[0]?.state?.evidence.map(({ text }) => text) ?? [];
   const [first] = items;
   return {
-    ...{ id, cause: kind, nextStep: WORDS[kind].nextStep, until: null },
+    id,
+    cause: kind,
+    nextStep: advice === null ? "Open the issue in the console." : formatAdvice(advice),
+    until: null,
     title: WORDS[kind].title(shownName(names ?? ""), locks),
     text: [...(holder === null ? [] : [`Held by ${shownName(holder)}.`]), ...signs].join(" "),
     page: locks === 1 && first !== undefined ? `/locks/${first.id}` : `/?cause=${id}`,

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { adviceSchema } from "./advice";
 import { nodeScanSchema } from "./cluster-answer";
 import { VERDICTS } from "./inputs";
 import { evidenceSchema, lockEventSchema, usualSchema } from "./past";
@@ -59,7 +60,7 @@ export const lockSchema = z.strictObject({
   usualHoldMs: z.strictObject({ p50: z.number(), p99: z.number() }).nullable(),
   /** The value was set by an operator's revoke: it has no holder and only keeps other clients out. */
   revoked: z.boolean(),
-  /** Signs that it is stuck. */
+  /** What is unusual about it; see `isStuck`. */
   evidence: z.array(evidenceSchema),
   nodes: z.array(readingSchema),
 });
@@ -87,6 +88,17 @@ export const lockListSchema = z.strictObject({
 });
 
 export const lockDetailSchema = lockSchema.extend({
+  advice: adviceSchema,
+  /** See `isStuck`. */
+  stuck: z.boolean(),
+  /** When the console last saw the current token renewed; null if it never did. */
+  lastRenewedAt: epochMs.nullable(),
+  /** Whether typical hold times are known. Without them, a lack of evidence is no all-clear. */
+  hasBaseline: z.boolean(),
+  /** Nothing confirms that the key is a lock. */
+  mayNotBeLock: z.boolean(),
+  /** Only for a revoked lock: how long its old holder may keep working, at most; null = no end known. */
+  oldHolderMayActForMs: remainingMs.nullable().optional(),
   timeline: z.array(lockEventSchema),
   /** Sentences for the operator: what blocks the lock, and whether it ends by itself. */
   hints: z.array(z.string()),

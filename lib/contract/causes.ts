@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { adviceSchema } from "./advice";
 import { VERDICTS } from "./inputs";
 import { EVIDENCE_KINDS } from "./past";
 
@@ -10,7 +11,7 @@ export const CAUSE_KINDS = [
   "no_quorum",
   /** Several clients have a part of the nodes each. */
   "split",
-  /** Its holder probably no longer works on it. */
+  /** See `isStuck`. */
   "stuck",
   "no_expiry",
   /** Too few nodes answer to know the holder, for a reason other than a node's failure. */
@@ -21,7 +22,7 @@ export const CAUSE_KINDS = [
   "leftover",
   /** Held on just enough nodes. */
   "at_risk",
-  /** Its expiry is longer than allowed, or differs between the nodes. */
+  /** Its TTL is unusually long, longer than allowed, or differs between the nodes. */
   "expiry",
 ] as const;
 
@@ -43,7 +44,9 @@ export const causeSchema = z.strictObject({
   names: z.string().nullable(),
   /** Host and process of the one holder; null when there are several, or its client does not name it. */
   holder: z.string().nullable(),
-  /** Signs that the locks are stuck, each on at least one of them. */
+  /** Advice for its locks; null for a cause that is about nodes. */
+  advice: adviceSchema.nullable(),
+  /** What is unusual about the locks, each on at least one of them. */
   evidence: z.array(z.enum(EVIDENCE_KINDS)),
   /** When the last of the locks becomes free by itself; null = never, or not known. */
   freeFromMs: remainingMs.nullable(),

@@ -1,5 +1,6 @@
 // lib/contract: the HTTP API: schemas of input and answers, error codes, events, resource ids. Also imported by the browser, so nothing here needs Node.
 
+export * from "./advice";
 export * from "./alerts";
 export * from "./answers";
 export * from "./causes";
@@ -29,4 +30,5 @@ export * from "./readable-key";
 export * from "./resource-id";
 export * from "./search";
 export * from "./search-words";
+export * from "./stuck";
 export * from "./verdict-words";

@@ -26,7 +26,7 @@ export const lockEventSchema = z.strictObject({
   fingerprint: z.string().nullable(),
 });
 
-/** Signs that a lock is stuck. */
+/** What can be unusual about a lock. `isStuck` says which kinds make it stuck. */
 export const EVIDENCE_KINDS = [
   /** Held much longer than is usual for the name. */
   "held_long",
@@ -43,11 +43,11 @@ export const EVIDENCE_KINDS = [
   "above_max_ttl",
   /** A much longer TTL than is usual for the pattern, and no extension. */
   "long_expiry",
+  /** Clients have been waiting behind the same holder for too long. */
+  "queue_stalled",
 ] as const;
 /** Signs of a fault of the holder itself. Without a quorum the others follow from that, because no lock can be renewed then. */
 export const OWN_SIGNS: readonly string[] = ["no_expiry", "above_max_ttl", "long_expiry"];
-/** Signs that the holder does not work any more. */
-export const HOLDER_SIGNS: readonly string[] = ["held_long", "never_renewed", "stopped_renewing"];
 
 /** One sign, with its numbers by name; those in milliseconds end in `Ms`. */
 export const evidenceSchema = z.strictObject({

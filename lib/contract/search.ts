@@ -3,6 +3,7 @@ import { readDuration } from "./duration";
 import type { VERDICTS } from "./inputs";
 import type { Evidence } from "./past";
 import { type SearchWord, searchWords, spelledValues } from "./search-words";
+import { isStuck } from "./stuck";
 
 /** What a search reads of a lock; `At` is what the lock needs to compute its times. */
 export interface Searched<At> {
@@ -45,7 +46,7 @@ export const SEVERITY = [
  *
  * `verdict:held,at_risk` (or as the page shows them: `verdict:at risk`), `holder:8f3a` (beginning of a fingerprint, or part of a
  * holder's name), `node:c` (that node has the key), `client:redisson`, `ttl<5s` and `ttl>5s` (longest remaining time), `age>1h` and
- * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`; everything else, also
+ * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck`; everything else, also
  * in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
  */
 export function searchedTest(text: string): Test {
@@ -93,6 +94,7 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
       return ({ evidence }) => evidence.some(({ kind }) => startsWith(kind, beginning));
     }
     case "is:":
+      if (value.toLowerCase() === "stuck") return isStuck;
       return value.toLowerCase() === "problem" ? isProblem : nameTest(word);
     case "ttl<":
       return limitMs === null ? nameTest(word) : (lock, at) => lock.remainingMs(at) < limitMs;

@@ -3,12 +3,15 @@ import {
   type Cluster,
   type LockDetail,
   type LockList,
+  type LockState,
   type LocksQuery,
   type Scan,
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
 } from "@/lib/contract";
 import type { NodeId } from "@/lib/engine/core";
+import { mayNotBeLock } from "@/lib/layouts";
+import { type AdviceFacts, advise } from "./advice";
 import { Causes, type CausesNow } from "./causes/causes";
 import type { ViewContext } from "./context";
 import { contextOf } from "./context";
@@ -117,7 +120,10 @@ export class Inventory {
   /** What needs attention now, by its cause. @param isFresh false = as it was last read, without a request to any node */
   async causes(cluster: Cluster, isFresh = true): Promise<CausesNow> {
     if (isFresh) await this.#freshen();
-    return this.#causes.at(cluster, this.#context());
+    const context = this.#context();
+    return this.#causes.at(cluster, context, (resource) =>
+      advise(this.#addAdviceFacts(this.#store.published(resource, context))),
+    );
   }
 
   /** The first event of the stream. */
@@ -138,7 +144,19 @@ export class Inventory {
     this.#scheduler.noteRequest();
     const states = (await this.#scheduler.readNow([resource], this.#watches)).get(resource) ?? [];
     if (this.#publisher.isOpen && this.#patterns.keeps(resource, false)) this.#publisher.publish([resource], false);
-    return detailOf(this.#store.viewOf(resource, states, this.#context()), this.#store.history, this.#options);
+    const lock = this.#store.viewOf(resource, states, this.#context());
+    return detailOf(this.#addAdviceFacts(lock), this.#store.history, this.#options);
+  }
+
+  /** Whether nothing confirms that the key is a lock. */
+  mayNotBeLock(lock: LockState): boolean {
+    return mayNotBeLock(lock, this.#options.patterns);
+  }
+
+  #addAdviceFacts(lock: LockState): AdviceFacts {
+    const { lastRenewedAt } = this.#store.history.factsOf(lock.resource);
+    const hasKey = lock.nodes.some(({ type }) => type !== null);
+    return { ...lock, lastRenewedAt, mayNotBeLock: hasKey && this.mayNotBeLock(lock) };
   }
 
   /** Reads resources again at once, because the console just acted on them, and publishes what came of it. */

@@ -11,7 +11,7 @@ import type {
   Reading,
   Scan,
 } from "@/lib/contract";
-import { isProblem, resourceIdOf } from "@/lib/contract";
+import { isProblem, isStuck, resourceIdOf } from "@/lib/contract";
 import { streamQuery } from "@/lib/web/stream-query";
 import { type LockPage, pageOfList } from "@/lib/web/use-locks";
 
@@ -72,6 +72,11 @@ export const HELD_SPECS: readonly ReadingSpec[] = NODE_IDS.map(() => ["8f3a91c2"
 export function lockDetail(lock: LockState = lockView("held", HELD_SPECS), over: Partial<LockDetail> = {}): LockDetail {
   return {
     ...lock,
+    advice: { action: "none", reason: "Nothing unusual was observed.", check: null },
+    stuck: isStuck(lock),
+    lastRenewedAt: null,
+    hasBaseline: lock.usualHoldMs !== null,
+    mayNotBeLock: false,
     timeline: [],
     hints: [],
     obstacles: lock.nodes.map(({ node }) => ({
@@ -96,6 +101,7 @@ export function causeOf(over: Partial<Cause> = {}): Cause {
   return {
     ...{ id: "stuck-1", kind: "stuck", locks: 1, counts, names: "orders:42", holder: null, evidence: ["long_expiry"] },
     ...{ freeFromMs: 7_000_000, nodes: [], trouble: null, search: 'is:problem "orders:"' },
+    advice: { action: "investigate", reason: "Check whether the holder is making progress.", check: null },
     items: [{ id: "orders%3A42", resource: "orders:42", fingerprint: "8f3a91c2" }],
     ...over,
   };

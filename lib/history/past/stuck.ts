@@ -1,10 +1,9 @@
-import { type Evidence, type HistoryEvent, HOLDER_SIGNS, namePatternOf, OWN_SIGNS } from "@/lib/contract";
+import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf } from "@/lib/contract";
 import type { Store } from "../store/store";
 import type { Run } from "./combined";
 import { groupedBy } from "./grouped";
 import type { Range, runsIn } from "./timelines";
 
-const SIGNS = [...OWN_SIGNS, ...HOLDER_SIGNS];
 const HOLDS_MAX = 5000;
 /** Locks that began to look stuck within this time are one event, milliseconds. */
 const TOGETHER_MS = 30_000;
@@ -48,13 +47,12 @@ export async function stuckIn(
     .orderBy("since", "desc")
     .limit(HOLDS_MAX)
     .execute();
-  const isConsequence = ({ from, evidence }: Hold) =>
-    !evidence.some((sign) => OWN_SIGNS.includes(sign)) &&
+  const isConsequence = ({ from }: Hold) =>
     outages.some(({ at, until }) => from >= at && from <= (until ?? range.to) + AFTER_OUTAGE_MS);
   const holds = rows
     .toReversed()
     .map((row): Hold => ({ ...row, evidence: JSON.parse(row.evidence) }))
-    .filter((hold) => hold.evidence.some((sign) => SIGNS.includes(sign)) && !isConsequence(hold));
+    .filter((hold) => isStuckEvidence(hold.evidence) && !isConsequence(hold));
   // Each console updates a problem with each of its measurements.
   const lastAt = Math.min(...runs.filter(({ until }) => until >= range.to).map((run) => run.lastAt));
   return together(joined(holds, runs))

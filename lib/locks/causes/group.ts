@@ -1,16 +1,18 @@
 import {
+  type Advice,
   CAUSE_KINDS,
   type Cause,
   type Cluster,
   type ClusterNode,
   EVIDENCE_KINDS,
-  HOLDER_SIGNS,
+  isStuck,
   namePatternOf,
   OWN_SIGNS,
   resourceIdOf,
   VERDICTS,
 } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
+import { adviseGroup } from "../advice";
 import type { LockRow } from "../list/row";
 
 /** What is read of a lock with a problem. */
@@ -21,8 +23,6 @@ export type ProblemLock = Pick<
 
 type Kind = Cause["kind"];
 type Trouble = NonNullable<Cause["trouble"]>;
-
-const STUCK_SIGNS = [...HOLDER_SIGNS, "long_expiry"];
 
 /** The locks of one cause. */
 interface Group {
@@ -45,6 +45,7 @@ export interface Grouping {
   readonly causesMax: number;
   /** Monotonic milliseconds. */
   readonly now: number;
+  readonly adviseLock: (resource: string) => Advice;
 }
 
 /**
@@ -56,7 +57,7 @@ export interface Grouping {
 export function causesOf(
   locks: Iterable<ProblemLock>,
   cluster: Cluster,
-  { itemsMax, causesMax, now }: Grouping,
+  grouping: Grouping,
 ): { readonly causes: Cause[]; readonly total: number } {
   const troubled = nodeGroups(cluster);
   const groups = new Map(troubled.map((group) => [group.key, group]));
@@ -64,7 +65,7 @@ export function causesOf(
   const hasQuorum = cluster.canLose >= 0;
   for (const lock of locks) add(lock, consequenceOf(lock, absent, hasQuorum) ?? groupFor(lock, groups));
   const sorted = [...groups.values()].sort(byUrgency);
-  return { causes: sorted.slice(0, causesMax).map((group) => causeOf(group, itemsMax, now)), total: sorted.length };
+  return { causes: sorted.slice(0, grouping.causesMax).map((group) => causeOf(group, grouping)), total: sorted.length };
 }
 
 function add(lock: ProblemLock, group: Group): void {
@@ -112,8 +113,7 @@ function isVotingStill(trouble: Trouble | null): boolean {
 /** The cause of a node's failure that a lock follows from; undefined when the lock has a problem of its own. */
 function consequenceOf(lock: ProblemLock, absent: ReadonlyMap<string, Group>, hasQuorum: boolean): Group | undefined {
   if (absent.size === 0 || lock.verdict === "split" || lock.noExpiry) return undefined;
-  const own = hasQuorum ? STUCK_SIGNS : OWN_SIGNS;
-  if (lock.evidence.some(({ kind }) => own.includes(kind))) return undefined;
+  if ((hasQuorum && isStuck(lock)) || lock.evidence.some(({ kind }) => OWN_SIGNS.includes(kind))) return undefined;
   const silent = lock.states.find(({ node, silent }) => silent !== null && absent.has(node));
   // A node that answers but may not vote, such as a quarantined one.
   const barred = lock.states.find(({ node }) => !isVotingStill(absent.get(node)?.trouble ?? "slow"));
@@ -136,7 +136,8 @@ function kindOf({ verdict, noExpiry, evidence, freeFromMs }: ProblemLock): Kind 
   if (noExpiry) return "no_expiry";
   if (verdict === "leftover" || (verdict === "split" && freeFromMs === 0)) return "leftover";
   if (verdict === "split") return "split";
-  if (evidence.some(({ kind }) => STUCK_SIGNS.includes(kind))) return "stuck";
+  if (isStuck({ verdict, evidence })) return "stuck";
+  if (evidence.some(({ kind }) => OWN_SIGNS.includes(kind))) return "expiry";
   if (verdict === "possibly_held") return "unclear";
   return verdict === "at_risk" ? "at_risk" : "expiry";
 }
@@ -147,13 +148,14 @@ function processOf(label: string | null): string | null {
   return name === "" ? null : name;
 }
 
-function causeOf(group: Group, itemsMax: number, now: number): Cause {
+function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
   const { key, kind, pattern, holder, nodes, trouble, locks, counts, signs, freeAt } = group;
   const first = locks.slice(0, itemsMax);
   const names = pattern !== null && locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
   return {
     ...{ id: `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`, kind, locks: locks.length, counts },
     ...{ names, holder, nodes: [...nodes], trouble, search: searchOf(kind, pattern) },
+    advice: trouble === null ? adviseGroup(locks, adviseLock) : null,
     evidence: EVIDENCE_KINDS.filter((each) => signs.has(each)),
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),

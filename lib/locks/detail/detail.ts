@@ -1,5 +1,6 @@
-import type { LockDetail, LockState } from "@/lib/contract";
+import { isStuck, type LockDetail, type LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { type AdviceFacts, advise } from "../advice";
 import type { InventoryOptions } from "../inventory-options";
 import type { History } from "../past/history";
 import { hintsOf } from "./hints";
@@ -8,7 +9,7 @@ import { waitersOf } from "./waiters";
 
 /** A lock with everything its own page shows. Reads its waiters from the nodes. */
 export async function detailOf(
-  lock: LockState,
+  lock: AdviceFacts,
   history: History,
   { masters, layouts, ownedByConsole }: Pick<InventoryOptions, "masters" | "layouts" | "ownedByConsole">,
 ): Promise<LockDetail> {
@@ -17,10 +18,21 @@ export async function detailOf(
   const n = masters.length;
   return {
     ...lock,
+    advice: advise(lock),
+    stuck: isStuck(lock),
+    hasBaseline: lock.usualHoldMs !== null,
+    oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(lock) : undefined,
     ...{ hints: hintsOf(lock, layouts), obstacles, nextChance: nextChanceOf(obstacles), quorum: quorumOf(n), n },
     timeline: [...history.timelineOf(lock.resource)],
     usual: { ...usual, expiry: length && { ...length, ms: Math.round(length.ms) } },
     waiters: await waitersOf(lock, { masters, layouts }),
     ownedByConsole: ownedByConsole(lock.resource),
   };
+}
+
+/** A revoke keeps each key's TTL, so the old holder's validity ends no later than the last key. Null = no end known. */
+function boundOldHolderMs({ nodes, noExpiry }: LockState): number | null {
+  const silent = nodes.filter(({ reading }) => reading === "unknown");
+  if (noExpiry || silent.length >= quorumOf(nodes.length) || silent.some(({ isEnough }) => isEnough)) return null;
+  return Math.max(...nodes.map(({ remainingMs }) => remainingMs ?? 0));
 }

@@ -24,7 +24,7 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
   }
   if (layouts.mayReturn(layoutId) && holding.length > 0) {
     hints.push(
-      "Some clients of this kind write a deleted key again when they extend. While the holder is running, revoke the lock instead of force-expiring it.",
+      "Some clients of this kind write a deleted key again when they extend, so a force-expired lock can return while its holder is running.",
     );
   }
   return hints;

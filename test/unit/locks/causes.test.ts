@@ -9,6 +9,8 @@ type Made = Partial<Omit<ProblemLock, "evidence" | "states">> & {
   readonly silent?: readonly string[];
 };
 
+const adviseLock = () => ({ action: "investigate", reason: "Check the holder.", check: null }) as const;
+
 function lock(resource: string, { signs = [], silent = [], ...more }: Made = {}): ProblemLock {
   return {
     ...{ resource, verdict: "held", noExpiry: false, freeFromMs: 60_000, fingerprint: "8f3a91c2", holder: null, at: 0 },
@@ -29,7 +31,7 @@ function without(...down: readonly string[]): Cluster {
 }
 
 function grouped(locks: readonly ProblemLock[], cluster = clusterOf(), now = 0) {
-  return causesOf(locks, cluster, { itemsMax: 3, causesMax: 9, now }).causes;
+  return causesOf(locks, cluster, { itemsMax: 3, causesMax: 9, now, adviseLock }).causes;
 }
 const brief = (locks: readonly ProblemLock[], cluster?: Cluster) =>
   grouped(locks, cluster).map(({ kind, names, holder, locks: count }) => [kind, names, holder, count]);
@@ -105,6 +107,6 @@ test("a cause keeps its id while locks come and go, and its time runs down", () 
 
 test("of very many causes the first ones are answered, with the number of all", () => {
   const locks = Array.from({ length: 30 }, (_, index) => stuck(`pattern${index}:1`));
-  const { causes, total } = causesOf(locks, clusterOf(), { itemsMax: 3, causesMax: 9, now: 0 });
+  const { causes, total } = causesOf(locks, clusterOf(), { itemsMax: 3, causesMax: 9, now: 0, adviseLock });
   expect([causes.length, total]).toEqual([9, 30]);
 });

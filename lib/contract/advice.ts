@@ -1,0 +1,26 @@
+import * as z from "zod";
+
+/** What an operator should do about a lock. The server decides; pages, CLI and alerts only show it. */
+export const adviceSchema = z.strictObject({
+  action: z.enum(["none", "wait", "investigate", "request_release", "revoke", "force_expire"]),
+  /** Why, and for `investigate` the next step. */
+  reason: z.string(),
+  /** What the operator must verify first. Never null for `revoke` and `force_expire`. */
+  check: z.string().nullable(),
+});
+
+export type Advice = z.infer<typeof adviceSchema>;
+
+export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
+  none: "No action needed",
+  wait: "Wait",
+  investigate: "Investigate",
+  request_release: "Request release",
+  revoke: "Revoke",
+  force_expire: "Force-expire",
+};
+
+/** Advice as one line of text, always with its check. */
+export function formatAdvice({ action, reason, check }: Advice): string {
+  return `${ADVICE_LABELS[action]}. ${reason}${check === null ? "" : ` Check first: ${check}`}`;
+}
