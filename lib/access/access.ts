@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import {
   AppError,
   type Credentials,
@@ -15,6 +16,8 @@ import { checkPassword } from "./password";
 
 /** How often the settings are read again, milliseconds. */
 const FRESH_MS = 3000;
+/** How often the login of an open stream is checked. */
+const FOLLOW_MS = 1000;
 
 type Grant = Rights & { readonly name: string };
 
@@ -31,8 +34,8 @@ export interface AccessSettings {
 interface AccessOptions extends LoginOptions {
   /** Without a login everybody may do everything. */
   readonly hasLogin: boolean;
-  /** Reads the settings again; null while they have an error. */
-  readonly readSettings: () => AccessSettings | null;
+  /** Reads the settings again. */
+  readonly readSettings: () => AccessSettings;
 }
 
 /** Whose credentials were right, and the digest of the settings that allow it. */
@@ -48,6 +51,8 @@ export class Access {
   readonly #options: AccessOptions;
   readonly #attempts = new Attempts();
   readonly #sessions: LoginSessions;
+  /** Checks the login of each open stream. */
+  readonly #followers = new Set<() => Promise<void>>();
   #settings: AccessSettings = { users: [], tokens: [], provider: null };
   #provider: Provider | null = null;
   /** Of every user and token in the settings, and of the provider. */
@@ -57,6 +62,11 @@ export class Access {
   constructor(options: AccessOptions) {
     this.#options = options;
     this.#sessions = new LoginSessions(options);
+  }
+
+  /** Retries the logouts that an earlier process could not store. Call it before the first request. */
+  resumeLogouts(shutdown: AbortSignal): void {
+    this.#sessions.resumeLogouts(shutdown);
   }
 
   get hasLogin(): boolean {
@@ -90,18 +100,21 @@ export class Access {
   /**
    * Follows the login of a request that stays open.
    *
-   * @param onEnd called when the login has ended
+   * @param onEnd called when the login has ended, or no longer has the permissions of `person`
    * @returns stops following
    */
-  follow(headers: Headers, onEnd: () => void): () => void {
+  follow(headers: Headers, person: Person, onEnd: () => void): () => void {
     if (!this.#options.hasLogin) return () => undefined;
     const check = async (): Promise<void> => {
-      // An error in the settings ends no stream.
-      const person = await this.authenticate(headers).catch(() => EVERYBODY);
-      if (person === null) onEnd();
+      const current = await this.authenticate(headers).catch(() => null);
+      if (!isDeepStrictEqual(current, person)) onEnd();
     };
-    const timer = setInterval(() => void check(), FRESH_MS);
-    return () => clearInterval(timer);
+    const timer = setInterval(() => void check(), FOLLOW_MS);
+    this.#followers.add(check);
+    return () => {
+      clearInterval(timer);
+      this.#followers.delete(check);
+    };
   }
 
   /**
@@ -141,15 +154,18 @@ export class Access {
    * @returns null when none of the groups has a role
    */
   async admit({ name, groups }: Identity): Promise<Begun | null> {
+    this.#refresh();
     const { provider } = this.#settings;
     const rights = provider && roleOfGroups(groups, provider.roles);
     return provider && rights && this.#sessions.begin({ name, ...rights }, basisOf(rolesOf(provider)));
   }
 
-  /** Ends the session of a request. */
-  async logOut(headers: Headers): Promise<void> {
+  /** Ends the session of a request, and its streams. @returns false when it has no session */
+  async logOut(headers: Headers): Promise<boolean> {
     const cookie = cookieIn(headers, SESSION_COOKIE);
-    if (cookie !== null) await this.#sessions.end(cookie);
+    if (cookie === null || !(await this.#sessions.end(cookie))) return false;
+    for (const check of this.#followers) void check();
+    return true;
   }
 
   #personOfToken(authorization: string): Person | null {
@@ -161,16 +177,20 @@ export class Access {
   /** Reads the settings again from time to time, so that a changed password or role counts without a restart. */
   #refresh(): void {
     const now = this.#options.now();
-    if (now - this.#readAt < FRESH_MS) return;
+    // The absolute value: a clock that steps back must not postpone revocations.
+    if (Math.abs(now - this.#readAt) < FRESH_MS) return;
     this.#readAt = now;
     const settings = this.#options.readSettings();
-    if (settings === null) return;
     const { users, tokens, provider } = settings;
     // Otherwise the present one stays: it has read the addresses of the provider.
     if (JSON.stringify(provider) !== JSON.stringify(this.#settings.provider))
       this.#provider = provider && new Provider(provider);
     this.#settings = settings;
-    this.#bases = new Set([...users, ...tokens, ...(provider === null ? [] : [rolesOf(provider)])].map(basisOf));
+    const bases = new Set([...users, ...tokens, ...(provider === null ? [] : [rolesOf(provider)])].map(basisOf));
+    const revoked = new Set([...this.#bases].filter((basis) => !bases.has(basis)));
+    this.#bases = bases;
+    // No request waits for the deletion or depends on it: these sessions are already refused.
+    if (revoked.size > 0) this.#sessions.revoke(revoked).catch(() => undefined);
   }
 }
 

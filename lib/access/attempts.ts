@@ -34,6 +34,9 @@ export class Attempts {
   /** The password was right. */
   succeed(name: string, address: string): void {
     this.#counts.delete(JSON.stringify([name, address]));
+    // Only failures count against an address: a whole office may log in from one.
+    const count = this.#counts.get(address);
+    if (count !== undefined) this.#counts.set(address, { ...count, attempts: Math.max(0, count.attempts - 1) });
   }
 
   #current(key: string, now: number): Count {

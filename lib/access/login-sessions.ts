@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
-import type { Person } from "@/lib/contract";
+import { AppError, type Person } from "@/lib/contract";
 import type { Session, Sessions } from "@/lib/history";
+import { type PendingLogoutOptions, PendingLogouts } from "./pending-logouts";
 
 const HOUR_MS = 60 * 60 * 1000;
 /** A working day, milliseconds. */
@@ -15,6 +16,8 @@ const COOKIE_MAX_S = 400 * 24 * 60 * 60;
 const FRESH_MS = 3000;
 /** Sessions in memory. The others are read from the store. */
 const KNOWN_MAX = 10_000;
+/** Anyone can send a cookie, so those that cannot be verified are queued only while fewer logouts are pending. */
+const UNVERIFIED_LOGOUTS_MAX = 1000;
 
 export interface Begun {
   /** Value for the cookie. */
@@ -23,21 +26,27 @@ export interface Begun {
   readonly seconds: number;
 }
 
-export interface LoginOptions {
+export interface LoginOptions extends PendingLogoutOptions {
   readonly sessions: Sessions;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** Called when a session cannot be read or written: then logins hold on this console only. */
-  readonly onStoreFailure: (error: unknown) => void;
 }
 
 /** The sessions of people who have logged in, by their cookies. */
 export class LoginSessions {
   readonly #options: LoginOptions;
   readonly #known = new Map<string, { readonly session: Session | null; readonly readAt: number }>();
+  /** Requests and streams of one session share a database query. */
+  readonly #loading = new Map<string, Promise<Session | null>>();
+  readonly #logouts: PendingLogouts;
 
   constructor(options: LoginOptions) {
     this.#options = options;
+    this.#logouts = new PendingLogouts(options);
+  }
+
+  resumeLogouts(shutdown: AbortSignal): void {
+    this.#logouts.resume(shutdown);
   }
 
   /**
@@ -69,11 +78,42 @@ export class LoginSessions {
     return session;
   }
 
-  async end(cookie: string): Promise<void> {
+  /**
+   * @returns false when there is certainly no such session
+   * @throws AppError too_many_requests
+   */
+  async end(cookie: string): Promise<boolean> {
     const id = digestOf(cookie);
-    // It is over here, even if the store cannot tell the other consoles.
+    if (this.#hasEnded(id)) return false;
+    try {
+      if (!this.#known.has(id) && (await this.#options.sessions.find(id)) === null) return false;
+    } catch {
+      // The session may be another console's, and would be valid again after the outage.
+      if (this.#logouts.size >= UNVERIFIED_LOGOUTS_MAX) {
+        throw new AppError("too_many_requests", "The database is unavailable and the logout was not saved. Try again.");
+      }
+    }
+    await this.#end(id);
+    return true;
+  }
+
+  /** Ends the sessions of removed or changed entries, so that restoring an entry does not revive them. */
+  async revoke(bases: ReadonlySet<string>): Promise<void> {
+    const ids = new Set<string>();
+    for (const [id, { session }] of this.#known) if (session !== null && bases.has(session.basis)) ids.add(id);
+    for (const id of ids) this.#remember(id, null, Number.POSITIVE_INFINITY);
+    const stored = await this.#options.sessions.findIds([...bases]).catch(this.#options.onStoreFailure);
+    for (const id of stored ?? []) ids.add(id);
+    for (const id of ids) await this.#end(id);
+  }
+
+  #end(id: string): Promise<void> {
     this.#remember(id, null, Number.POSITIVE_INFINITY);
-    await this.#options.sessions.end(id).catch(this.#options.onStoreFailure);
+    return this.#logouts.add(id);
+  }
+
+  #hasEnded(id: string): boolean {
+    return this.#logouts.has(id) || this.#known.get(id)?.session === null;
   }
 
   #renew({ id, ...session }: Session): void {
@@ -85,15 +125,25 @@ export class LoginSessions {
   }
 
   async #read(id: string): Promise<Session | null> {
-    const now = this.#options.now();
+    if (this.#hasEnded(id)) return null;
     const known = this.#known.get(id);
-    if (known !== undefined && now - known.readAt < FRESH_MS) return known.session;
+    if (known !== undefined && this.#options.now() - known.readAt < FRESH_MS) return known.session;
+    const loading = this.#loading.get(id) ?? this.#load(id).finally(() => this.#loading.delete(id));
+    this.#loading.set(id, loading);
+    return loading;
+  }
+
+  async #load(id: string): Promise<Session | null> {
+    const now = this.#options.now();
     try {
       const session = await this.#options.sessions.find(id);
+      // A logout may have overtaken the query.
+      if (this.#hasEnded(id)) return null;
       if (session === null) this.#known.delete(id);
       else this.#remember(id, session, now);
       return session;
     } catch (error) {
+      const known = this.#known.get(id);
       // A session that was valid a moment ago stays so while the store does not answer.
       if (known !== undefined) return known.session;
       // A new login works without the store. An error here would keep people from it, as their browsers send the old cookie.

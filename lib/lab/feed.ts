@@ -12,12 +12,14 @@ export type LabStreamEvent = {
 /** The stream of one viewer: how much of the record was sent, and what is left. */
 export class Feed {
   readonly #send: (event: LabStreamEvent) => void;
+  readonly #schedule: (task: () => void) => void;
   #run: Run | null = null;
   #sent = 0;
   #timer: NodeJS.Timeout | null = null;
 
   /** Sends the run so far. */
-  constructor(run: Run | null, send: (event: LabStreamEvent) => void) {
+  constructor(run: Run | null, send: (event: LabStreamEvent) => void, schedule: (task: () => void) => void) {
+    this.#schedule = schedule;
     this.#send = send;
     this.#begin(run);
   }
@@ -30,7 +32,7 @@ export class Feed {
 
   /** To be called when the record has grown. */
   wake(): void {
-    this.#timer ??= setTimeout(() => this.#flush(), GATHER_MS);
+    this.#timer ??= setTimeout(() => this.#schedule(() => this.#flush()), GATHER_MS);
   }
 
   /** Sends an event that does not belong to a run. */

@@ -88,8 +88,13 @@ export class Lab {
    * @param viewer who watches. While the page that controls the run watches, it keeps control
    * @returns stops it
    */
-  watch(viewer: string | null, send: (event: LabStreamEvent) => void): () => void {
-    const feed = new Feed(this.#run, send);
+  watch(
+    viewer: string | null,
+    send: (event: LabStreamEvent) => void,
+    // Each update judges the whole run, so a server with many viewers decides when it is computed.
+    schedule: (task: () => void) => void = (task) => task(),
+  ): () => void {
+    const feed = new Feed(this.#run, send, schedule);
     const leave = this.#audience.join(viewer);
     send({ name: "audience", data: this.#audience.view() });
     this.#feeds.add(feed);

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { Access, type AccessSettings } from "@/lib/access";
 import { Sessions } from "@/lib/history";
 import { type Config, readEnv } from "./env";
@@ -5,22 +6,43 @@ import { log } from "./log";
 import type { OpenRecord } from "./record";
 
 /** The login of a console. Its settings are read again while it runs. */
-export function accessOf({ hasLogin }: Config, [record]: readonly OpenRecord[]): Access {
+export function accessOf(config: Config, [record]: readonly OpenRecord[]): Access {
   if (record === undefined) throw new RangeError("The configuration has no cluster.");
-  let problem = "";
-  const readSettings = (): AccessSettings | null => {
-    const { config, errors } = readEnv();
+  let settings: AccessSettings = config;
+  let reported = "";
+  const readSettings = (): AccessSettings => {
+    const { config: next, errors } = readEnv();
     const found = errors.join("\n");
-    if (found !== problem && found !== "") log("error", `The changed settings are not used. ${found}`);
-    problem = found;
-    return found === "" ? config : null;
+    if (found !== reported && found !== "") {
+      const fields = { errors, keptUnchanged: next.unreadable ?? [] };
+      log("error", "The settings have errors. Valid users, tokens and roles still take effect.", fields);
+    }
+    reported = found;
+    settings = mergeSettings(settings, next);
+    return settings;
   };
   return new Access({
-    hasLogin,
+    hasLogin: config.hasLogin,
     readSettings,
     sessions: new Sessions(record.store),
     now: Date.now,
     onStoreFailure: (error) =>
-      log("warn", "The store of sessions does not answer, so a login or logout holds on this console only.", {}, error),
+      log("warn", "The database is unavailable. Logins apply to this console only; logouts are retried.", {}, error),
+    logoutFolder: {
+      path: join(config.dataDir, "pending-logouts"),
+      onFailure: (error) => log("error", "Pending logouts may not survive a restart.", {}, error),
+    },
   });
+}
+
+/** Each source takes effect on its own, so an error in one cannot delay a revocation in another. */
+function mergeSettings(previous: AccessSettings, next: Config): AccessSettings {
+  const pick = (source: NonNullable<Config["unreadable"]>[number]): AccessSettings =>
+    next.unreadable?.includes(source) ? previous : next;
+  const { provider } = pick("provider");
+  return {
+    users: pick("users").users,
+    tokens: pick("tokens").tokens,
+    provider: provider && { ...provider, roles: pick("roles").provider?.roles ?? [] },
+  };
 }

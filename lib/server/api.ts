@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { ENDPOINTS } from "@/lib/actions";
-import { AppError, type Endpoint, type Input, openApiDocument } from "@/lib/contract";
+import { AppError, type Endpoint, type Input, openApiDocument, type Person } from "@/lib/contract";
+import { logForbidden } from "./access-log";
 import { clusterOf } from "./cluster-of";
 import type { Runtime } from "./compose";
 import { fail, requestIdOf, safeError, succeed } from "./envelope";
@@ -46,8 +47,9 @@ export function apiOf(endpoints: readonly Endpoint<SessionContext>[]): RouteHand
     if (first === undefined) return refuseMethod(request, new Set(here.map(({ endpoint }) => endpoint.method)));
 
     let end = (): void => undefined;
+    let person: Person | null = null;
     try {
-      const person = await authenticate(request, first);
+      person = await authenticate(request, first);
       const runtime = await clusterOf(request, first, person);
       end = begin(runtime, first);
       checkPermission(first, person, request, runtime);
@@ -59,6 +61,7 @@ export function apiOf(endpoints: readonly Endpoint<SessionContext>[]): RouteHand
       const isStreamHead = endpoint.answer === null && request.method === "HEAD";
       return succeed(isStreamHead ? streamHead() : await endpoint.run(input, context), requestId, reply);
     } catch (error) {
+      if (AppError.is(error) && error.status === 403) logForbidden(request, person, error);
       return refuse(error, request, requestId);
     } finally {
       end();

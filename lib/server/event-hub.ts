@@ -1,6 +1,6 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { AuditEntry, StreamEventName, StreamEvents } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
-import type { PageFeed } from "@/lib/locks";
 import type { Runtime } from "./compose";
 
 /** How often figures such as round trips are sent while a client listens, milliseconds. */
@@ -10,6 +10,9 @@ const SETTLE_MS = 50;
 
 /** Actions and incidents that are kept for clients that reconnect. A snapshot replaces all other events. */
 const KEPT_MAX = 500;
+
+/** After a full snapshot, the next one waits three times as long as that one took, up to this limit. */
+const SNAPSHOT_PAUSE_MS_MAX = 1000;
 
 type Message = {
   readonly [Name in StreamEventName]: { readonly name: Name; readonly data: StreamEvents[Name] };
@@ -31,6 +34,9 @@ export class EventHub {
   readonly #kept: StreamEvent[] = [];
   #stopWatching: (() => void) | null = null;
   #lastId = 0;
+  /** The full snapshot that has not started yet. */
+  #nextSnapshot: Promise<StreamEvent> | null = null;
+  #snapshotPause: Promise<void> = Promise.resolve();
 
   constructor(options: EventHubOptions) {
     this.#options = options;
@@ -60,10 +66,24 @@ export class EventHub {
     };
   }
 
-  /** The first event of a stream: every lock, or those that its page shows. */
-  async snapshot(page: PageFeed | null): Promise<StreamEvents["snapshot"]> {
-    const locks = page === null ? await this.#options.inventory.snapshot() : page.first();
-    return { cluster: this.#options.cluster(), ...locks };
+  /** A snapshot of every lock, started after this call. All streams that wait for it share the work and the encoded bytes. */
+  snapshot(): Promise<StreamEvent> {
+    this.#nextSnapshot ??= this.#snapshotPause.then(() => {
+      this.#nextSnapshot = null;
+      const startedAt = performance.now();
+      const snapshot = this.#takeSnapshot();
+      const pause = () => sleep(Math.min(SNAPSHOT_PAUSE_MS_MAX, 3 * (performance.now() - startedAt)));
+      this.#snapshotPause = snapshot.then(pause, pause);
+      return snapshot;
+    });
+    return this.#nextSnapshot;
+  }
+
+  async #takeSnapshot(): Promise<StreamEvent> {
+    // Lower than the IDs of all events during the snapshot: a client that loses the stream in between misses none.
+    const id = this.newId();
+    const locks = await this.#options.inventory.snapshot();
+    return { id, name: "snapshot", data: { cluster: this.#options.cluster(), ...locks } };
   }
 
   noteAction(entry: AuditEntry): void {

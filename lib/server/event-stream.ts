@@ -1,14 +1,9 @@
-import {
-  dependsOnTime,
-  type EventsQuery,
-  endpoint,
-  eventsQuerySchema,
-  type Input,
-  labViewerQuerySchema,
-} from "@/lib/contract";
-import type { Runtime } from "./compose";
+import { dependsOnTime, type EventsQuery, endpoint, eventsQuerySchema, labViewerQuerySchema } from "@/lib/contract";
+import { clientOf } from "./client";
 import type { StreamEvent } from "./event-hub";
-import { type EventWriter, serverSentEvents } from "./event-writer";
+import { StreamQuota } from "./event-quota";
+import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./event-writer";
+import type { SessionContext } from "./session";
 
 /** Shortest time between two differences of a page, milliseconds: it leaves the browser time to draw. */
 const PAGE_MS = 100;
@@ -16,6 +11,10 @@ const PAGE_MS = 100;
 const PAGE_TIMED_MS = 1000;
 /** Most locks of a filter without a limit. */
 const FILTERED_MAX = 500;
+/** A stream ends when more events are waiting for its snapshot. */
+const BACKLOG_MAX = 10_000;
+
+const quota = new StreamQuota();
 
 /**
  * A snapshot first, then differences; of every lock, or, with a filter or a `limit` in the query, of what one page shows.
@@ -27,31 +26,36 @@ const events = endpoint("GET /events", {
   summary: "Server-sent events: snapshot, locks, cluster, action, incident; with a limit only of what a page shows",
   query: eventsQuerySchema,
   answer: null,
-  async run({ query, headers, signal }, runtime: Runtime) {
-    const { events, inventory } = runtime;
-    return streamFor({ headers, signal }, runtime, async (writer) => {
+  async run({ query, headers }, context: SessionContext) {
+    const { events, inventory } = context;
+    return streamFor(context, async (writer) => {
       const limit = query.limit ?? (isFiltered(query) ? FILTERED_MAX : undefined);
-      const page = limit === undefined ? null : inventory.follow({ ...query, limit });
-      if (page !== null) {
-        writer.onEnd(inventory.subscribe(throttled(writer, () => page.next(), dependsOnTime(query.q))));
-      }
-      // What happens while the snapshot is made is sent after it.
-      let backlog: StreamEvent[] | null = [];
-      const send = (event: StreamEvent): void => {
-        if (event.name !== "locks" || page === null) writer.send(event);
-      };
+      // What happens before the snapshot is sent follows it.
+      let backlog: StreamEvent[] | null = [...events.since(lastIdOf(headers))];
       const unsubscribe = events.subscribe((event) => {
-        if (backlog === null) send(event);
-        else backlog.push(event);
+        if (event.name === "locks" && limit !== undefined) return;
+        if (backlog === null) writer.send(event);
+        else if (backlog.push(event) > BACKLOG_MAX) writer.end();
       });
       writer.onEnd(unsubscribe);
-      // The snapshot's id is lower than those of all events after it: a client that loses the stream in between misses none.
-      const id = events.newId();
-      const missed = events.since(lastIdOf(headers));
-      writer.send({ id, name: "snapshot", data: await events.snapshot(page) });
-      const meanwhile = backlog;
-      backlog = null;
-      for (const event of [...missed, ...meanwhile]) send(event);
+      const sendSnapshot = (snapshot: StreamEvent): void => {
+        writer.send(snapshot);
+        for (const event of backlog ?? []) {
+          const isOutdated = event.id < snapshot.id && (event.name === "locks" || event.name === "cluster");
+          if (!isOutdated) writer.send(event);
+        }
+        backlog = null;
+      };
+      if (limit === undefined) {
+        const snapshot = await events.snapshot();
+        writer.schedule(() => sendSnapshot(snapshot));
+        return;
+      }
+      writer.schedule(() => {
+        const page = inventory.follow({ ...query, limit });
+        writer.onEnd(inventory.subscribe(throttled(writer, () => page.next(), dependsOnTime(query.q))));
+        sendSnapshot({ id: events.newId(), name: "snapshot", data: { cluster: context.cluster(), ...page.first() } });
+      });
     });
   },
 });
@@ -61,9 +65,24 @@ const labEvents = endpoint("GET /lab/events", {
   summary: "Server-sent events: the run with its record so far, then what is added",
   query: labViewerQuerySchema,
   answer: null,
-  async run({ query, headers, signal }, runtime: Runtime) {
-    return streamFor({ headers, signal }, runtime, async (writer) => {
-      writer.onEnd(runtime.lab.watch(query.viewer ?? null, (event) => writer.send(event)));
+  async run({ query }, context: SessionContext) {
+    return streamFor(context, async (writer) => {
+      // Every viewer is told of every other that joins or leaves. Sending only the latest audience avoids a quadratic number of writes.
+      let audience: OutgoingEvent | null = null;
+      const sendAudience = (): void => {
+        if (audience !== null) writer.send(audience);
+        audience = null;
+      };
+      const send = (event: OutgoingEvent): void => {
+        if (event.name === "audience") {
+          if (audience === null) writer.schedule(sendAudience);
+          audience = event;
+        } else {
+          sendAudience();
+          writer.send(event);
+        }
+      };
+      writer.schedule(() => writer.onEnd(context.lab.watch(query.viewer ?? null, send, writer.schedule)));
     });
   },
 });
@@ -73,14 +92,18 @@ export const STREAMS = [events, labEvents];
 
 /** A stream that ends with the connection, the console, or the login of its request. */
 function streamFor(
-  { headers, signal }: Pick<Input, "headers" | "signal">,
-  { access, events, shutdownSignal }: Runtime,
+  { access, events, person, request, shutdownSignal }: SessionContext,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
-  const loggedOut = new AbortController();
-  const source = { leaving: [signal, shutdownSignal, loggedOut.signal], newId: () => events.newId() };
+  const client =
+    person.name === null ? clientOf(request).address : `${person.isToken ? "token" : "user"} ${person.name}`;
+  const source = {
+    slot: quota.acquire(client),
+    leaving: [request.signal, shutdownSignal],
+    newId: () => events.newId(),
+  };
   return serverSentEvents(source, (writer) => {
-    writer.onEnd(access.follow(headers, () => loggedOut.abort()));
+    writer.onEnd(access.follow(request.headers, person, writer.end));
     return begin(writer);
   });
 }
@@ -117,7 +140,7 @@ function throttled(writer: EventWriter, next: () => Locks | null, isTimed: boole
     if (data !== null) writer.send({ name: "locks", data });
   };
   const later = (): void => {
-    timer ??= setTimeout(sendNext, Math.max(0, lastAt + PAGE_MS - performance.now()));
+    timer ??= setTimeout(() => writer.schedule(sendNext), Math.max(0, lastAt + PAGE_MS - performance.now()));
   };
   const ticks = isTimed ? setInterval(later, PAGE_TIMED_MS) : undefined;
   writer.onEnd(() => {

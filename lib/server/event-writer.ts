@@ -1,4 +1,6 @@
-import { AppError, STREAM_PING_MS } from "@/lib/contract";
+import { STREAM_PING_MS } from "@/lib/contract";
+import type { StreamSlot } from "./event-quota";
+import { log } from "./log";
 
 /** How long a browser waits before it reconnects, milliseconds. */
 const RETRY_MS = 1000;
@@ -14,20 +16,27 @@ const HEADERS = {
   "x-accel-buffering": "no",
 };
 
-/** Most streams at the same time: each may have unread bytes in memory. */
-const STREAMS_MAX = 500;
-
 /** What a stream needs of the console. */
 interface StreamSource {
+  readonly slot: StreamSlot;
   /** Each aborts when the client disconnects or the console ends. */
   readonly leaving: readonly AbortSignal[];
   /** Id for an event without one: higher than every id before. */
   newId(): number;
 }
 
+export interface OutgoingEvent {
+  readonly id?: number;
+  readonly name: string;
+  readonly data: object;
+}
+
 /** Writes events to one client until it disconnects or has too many unread bytes. */
 export interface EventWriter {
-  send(event: { readonly id?: number; readonly name: string; readonly data: object }): void;
+  send(event: OutgoingEvent): void;
+  /** Runs expensive work in this client's turn, unless the stream has ended by then. An error ends the stream. */
+  schedule(task: () => void): void;
+  end(): void;
   /** The client has unread bytes. */
   readonly isBehind: boolean;
   /** Calls back once, when nothing can be sent any more. */
@@ -37,65 +46,80 @@ export interface EventWriter {
 /** One event goes to many clients: it is encoded once, with its id, and they share the bytes. */
 const encoded = new WeakMap<object, { readonly name: string; readonly bytes: Uint8Array }>();
 const encoder = new TextEncoder();
-let streams = 0;
 const PING = encoder.encode(": ping\n");
 
 /**
  * Server-sent events, with a ping at least every `STREAM_PING_MS`.
  *
  * @param begin starts writing; what it throws ends the stream
- * @throws AppError too_many_requests
  */
 export function serverSentEvents(
-  { leaving, newId }: StreamSource,
+  { slot, leaving, newId }: StreamSource,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
-  if (streams >= STREAMS_MAX) {
-    throw new AppError(
-      "too_many_requests",
-      `${STREAMS_MAX} event streams are open already: close one, or try again later.`,
-    );
-  }
   const gone = AbortSignal.any([...leaving]);
   const listeners: (() => void)[] = [];
   let isEnded = false;
-  let end = (): void => undefined;
+  let controller: ReadableStreamDefaultController<Uint8Array>;
+  const freeBytes = (): number => controller.desiredSize ?? 0;
+  const stopWriting = (): void => {
+    isEnded = true;
+    for (const listener of listeners.splice(0)) listener();
+  };
+  const close = (): void => {
+    stopWriting();
+    gone.removeEventListener("abort", close);
+    slot.release();
+    closeQuietly(controller);
+  };
+  const fail = (error: unknown): void => {
+    log("error", "An event stream failed.", {}, error);
+    writer.end();
+  };
+  const send = (encode: () => Uint8Array): void => {
+    if (isEnded) return;
+    if (freeBytes() <= 0) writer.end();
+    else controller.enqueue(encode());
+  };
+  const writer: EventWriter = {
+    send: ({ id, name, data }) => send(() => bytesOf(name, data, () => id ?? newId())),
+    schedule(task) {
+      slot.schedule(() => {
+        try {
+          if (!isEnded) task();
+        } catch (error) {
+          fail(error);
+        }
+      });
+    },
+    // Unread bytes keep their slot, or a client that never reads could fill the memory with ended streams.
+    end: () => (writer.isBehind ? stopWriting() : close()),
+    get isBehind() {
+      return freeBytes() < BACKLOG_BYTES_MAX - BEHIND_BYTES;
+    },
+    onEnd(listener) {
+      if (isEnded) listener();
+      else listeners.push(listener);
+    },
+  };
   const body = new ReadableStream<Uint8Array>(
     {
-      async start(controller) {
-        end = () => {
-          if (isEnded) return;
-          isEnded = true;
-          streams -= 1;
-          gone.removeEventListener("abort", end);
-          for (const listener of listeners.splice(0)) listener();
-          closeQuietly(controller);
-        };
-        const free = () => controller.desiredSize ?? 0;
-        const send = (bytes: Uint8Array): void => {
-          // A closed or overfull stream takes nothing more.
-          if (isEnded || free() <= 0) end();
-          else controller.enqueue(bytes);
-        };
-        streams += 1;
-        gone.addEventListener("abort", end);
-        if (gone.aborted) {
-          end();
-          return;
-        }
-        send(encoder.encode(`retry: ${RETRY_MS}\n\n`));
-        const writer = writerOf(send, { free, listeners, newId, isEnded: () => isEnded });
-        writer.onEnd(startPings(send, writer));
-        try {
-          await begin(writer);
-        } catch (error) {
-          end();
-          throw error;
-        }
+      start(given) {
+        controller = given;
+        if (gone.aborted) return close();
+        gone.addEventListener("abort", close);
+        send(() => encoder.encode(`retry: ${RETRY_MS}\n\n`));
+        const pings = setInterval(() => {
+          send(() => PING);
+          writer.send({ name: "ping", data: { readAt: Date.now() } });
+        }, STREAM_PING_MS);
+        writer.onEnd(() => clearInterval(pings));
+        begin(writer).catch(fail);
       },
-      cancel() {
-        end();
+      pull() {
+        if (isEnded) writer.end();
       },
+      cancel: close,
     },
     new ByteLengthQueuingStrategy({ highWaterMark: BACKLOG_BYTES_MAX }),
   );
@@ -107,43 +131,12 @@ export function streamHead(): Response {
   return new Response(null, { headers: { "content-type": HEADERS["content-type"] } });
 }
 
-interface Body {
-  free(): number;
-  newId(): number;
-  readonly listeners: (() => void)[];
-  isEnded(): boolean;
-}
-
-function writerOf(send: (bytes: Uint8Array) => void, { free, listeners, newId, isEnded }: Body): EventWriter {
-  return {
-    send({ id, name, data }) {
-      send(bytesOf(name, data, () => id ?? newId()));
-    },
-    get isBehind() {
-      return free() < BACKLOG_BYTES_MAX - BEHIND_BYTES;
-    },
-    onEnd(listener) {
-      if (isEnded()) listener();
-      else listeners.push(listener);
-    },
-  };
-}
-
 function bytesOf(name: string, data: object, id: () => number): Uint8Array {
   const known = encoded.get(data);
   if (known?.name === name) return known.bytes;
   const bytes = encoder.encode(`id: ${id()}\nevent: ${name}\ndata: ${JSON.stringify(data)}\n\n`);
   encoded.set(data, { name, bytes });
   return bytes;
-}
-
-/** @returns ends them */
-function startPings(send: (bytes: Uint8Array) => void, writer: EventWriter): () => void {
-  const pings = setInterval(() => {
-    send(PING);
-    writer.send({ name: "ping", data: { readAt: Date.now() } });
-  }, STREAM_PING_MS);
-  return () => clearInterval(pings);
 }
 
 function closeQuietly(controller: ReadableStreamDefaultController<Uint8Array>): void {

@@ -1,4 +1,5 @@
 import { AppError, mayUse, type Scan } from "@/lib/contract";
+import { logForbidden } from "./access-log";
 import type { Runtime } from "./compose";
 import { fail, REQUEST_ID_HEADER, requestIdOf, safeError, succeed } from "./envelope";
 import { metricsOf } from "./metrics";
@@ -53,7 +54,11 @@ export function metrics(request: Request): Promise<Response> {
   return whenStarted(request, async (runtimes, requestId) => {
     const person = runtimes[0]?.config.metricsOpen === true ? null : await authenticate(request);
     const permitted = runtimes.filter(({ config }) => person === null || mayUse(person, config.id));
-    if (permitted.length === 0) throw new AppError("forbidden", "You may not use this cluster.");
+    if (permitted.length === 0) {
+      const error = new AppError("forbidden", "You may not use this cluster.");
+      logForbidden(request, person, error);
+      throw error;
+    }
     const headers = { "content-type": METRICS_TYPE, "cache-control": "no-store", [REQUEST_ID_HEADER]: requestId };
     return new Response(metricsOf(permitted), { headers });
   });

@@ -1,4 +1,6 @@
 import { AppError, type Endpoint, hasRole, mayChange, mayUse, neededRole, type Person } from "@/lib/contract";
+import { logAccess } from "./access-log";
+import { clientOf } from "./client";
 import type { Runtime } from "./compose";
 import { getRuntimes } from "./runtime";
 
@@ -9,14 +11,19 @@ type Rule = Pick<Endpoint<Runtime>, "method" | "isOfConsole" | "role" | "changes
  *
  * @throws AppError unauthenticated
  */
-export async function authenticate(
-  request: Pick<Request, "headers">,
-  { role }: Pick<Rule, "role"> = {},
-): Promise<Person> {
+export async function authenticate(request: Request, { role }: Pick<Rule, "role"> = {}): Promise<Person> {
   const [console] = await getRuntimes();
   const person = (await console?.access.authenticate(request.headers)) ?? null;
   if (person !== null) return person;
   if (role === "anyone") return { name: null, role: "viewer", patterns: null, clusters: null };
+  if (request.headers.has("authorization")) {
+    logAccess("login_failed", {
+      name: null,
+      address: clientOf(request).address,
+      via: "bearer",
+      reason: "unauthenticated",
+    });
+  }
   throw new AppError("unauthenticated", "This console needs a login: open /login, or send a token.");
 }
 

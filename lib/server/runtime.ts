@@ -1,4 +1,5 @@
 import { AppError, mayUse } from "@/lib/contract";
+import { logAccess } from "./access-log";
 import { composeAll, type Runtime } from "./compose";
 import { BootError, isBuilding, readEnv } from "./env";
 import { log } from "./log";
@@ -15,6 +16,8 @@ interface ConsoleHandle {
   shutdown(): Promise<void>;
   /** Ids of the clusters that the sender of these headers may use; null without a login. */
   clustersFor(headers: LoginHeaders): Promise<readonly string[] | null>;
+  /** Logs a request that the launcher answered with 403 because of its host name. */
+  logForeignHost(host: string, address: string): void;
 }
 
 // On globalThis: in a production build a page, a route and instrumentation.ts each have their own copy of this module, and with a variable
@@ -43,6 +46,9 @@ export function getRuntimes(): Promise<readonly Runtime[]> {
     async shutdown() {
       const started = await runtimes.catch(() => []);
       await started[0]?.shutdown();
+    },
+    logForeignHost(host, address) {
+      logAccess("forbidden", { name: null, address, status: 403, code: "cross_origin", host });
     },
     async clustersFor({ cookie = "", authorization }) {
       const all = await runtimes;
@@ -93,5 +99,9 @@ async function logWhenReady({ ready, cluster, config }: Runtime): Promise<void> 
 async function start(): Promise<readonly Runtime[]> {
   const { config, errors } = readEnv();
   if (errors.length > 0) throw new BootError(errors.join("\n"));
-  return composeAll(config);
+  const runtimes = await composeAll(config);
+  const [first] = runtimes;
+  // Not in commands: they may use the same data folder with another database.
+  first?.access.resumeLogouts(first.shutdownSignal);
+  return runtimes;
 }

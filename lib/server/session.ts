@@ -2,6 +2,7 @@ import * as z from "zod";
 import { SESSION_COOKIE, setCookie } from "@/lib/access";
 import { ENDPOINTS } from "@/lib/actions";
 import {
+  AppError,
   credentialsSchema,
   endpoint,
   hasRole,
@@ -11,6 +12,7 @@ import {
   neededRole,
   type Person,
 } from "@/lib/contract";
+import { logAccess } from "./access-log";
 import { clientOf, cookiePlace } from "./client";
 import type { Runtime } from "./compose";
 import { leaveProvider } from "./single-sign-on";
@@ -31,7 +33,14 @@ const logIn = endpoint("POST /session", {
   body: credentialsSchema,
   answer: meSchema,
   async run({ body }, { access, config, request, reply }: SessionContext) {
-    const { person, cookie, seconds } = await access.logIn(body, clientOf(request).address);
+    const { address } = clientOf(request);
+    const via = "token" in body ? "token" : "password";
+    const { person, cookie, seconds } = await access.logIn(body, address).catch((error: unknown) => {
+      const reason = AppError.is(error) ? error.code : "internal";
+      logAccess("login_failed", { name: "name" in body ? body.name : null, address, via, reason });
+      throw error;
+    });
+    logAccess("login", { name: person.name, address, via });
     reply.append("set-cookie", setCookie(SESSION_COOKIE, cookie, seconds, cookiePlace(request, config)));
     return meOf(person);
   },
@@ -40,11 +49,14 @@ const logIn = endpoint("POST /session", {
 const logOut = endpoint("DELETE /session", {
   summary: "Log out",
   isOfConsole: true,
-  role: "viewer",
+  // While the database is down, a session that this console cannot verify must be able to end too.
+  role: "anyone",
+  errors: ["unauthenticated"],
   /** A page of the provider of single sign-on, to log out there too. */
   answer: z.string().nullable(),
-  async run({ headers }, { access, config, request, reply }: SessionContext) {
-    await access.logOut(headers);
+  async run({ headers }, { access, config, person, request, reply }: SessionContext) {
+    if (await access.logOut(headers)) logAccess("logout", { name: person.name, address: clientOf(request).address });
+    else if (access.hasLogin && person.name === null) throw new AppError("unauthenticated", "You are not logged in.");
     reply.append("set-cookie", setCookie(SESSION_COOKIE, "", 0, cookiePlace(request, config)));
     return leaveProvider(request, reply, { access, config });
   },

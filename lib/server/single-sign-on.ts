@@ -1,9 +1,9 @@
 import * as z from "zod";
 import { cookieIn, type LoginFailure, type Provider, SESSION_COOKIE, setCookie } from "@/lib/access";
 import { ownPath } from "@/lib/contract";
+import { logAccess } from "./access-log";
 import { clientOf, cookiePlace } from "./client";
 import type { Runtime } from "./compose";
-import { log } from "./log";
 import { getRuntimes } from "./runtime";
 
 /** The provider has to know only this address. */
@@ -37,7 +37,7 @@ export async function singleSignOn(request: Request): Promise<Response> {
 async function begin(request: Request, next: string, console: Console, provider: Provider): Promise<Response> {
   const isOther = new URL(request.url).searchParams.has("other");
   const begun = await provider.begin(addressOf(request, console) + PATH, isOther);
-  if ("problem" in begun) return refuse(begun, next, console);
+  if ("problem" in begun) return refuse(request, begun, next, console);
   const attempt = Buffer.from(JSON.stringify({ ...begun.attempt, next })).toString("base64url");
   const response = redirect(begun.page);
   response.headers.append(
@@ -58,17 +58,20 @@ async function finish(
   if (attempt === null || attempt.state !== answer.get("state")) {
     // After the back button, or when another tab was faster.
     if ((await access.authenticate(request.headers)) !== null) return leadTo("/", console);
-    return refuse({ problem: "expired", cause: undefined }, "/", console);
+    return refuse(request, { problem: "expired", cause: undefined }, "/", console);
   }
   const next = ownPath(attempt.next);
   const found = await provider.finish(new URL(`${addressOf(request, console)}${PATH}?${answer}`), attempt);
-  if ("problem" in found) return refuse(found, next, console);
+  if ("problem" in found) return refuse(request, found, next, console);
   const { name, groups, idToken = "" } = found;
   const begun = await access.admit(found);
   if (begun === null) {
-    log("warn", "REDLOCK_OIDC_ROLES has no role for any group of this person.", { name, groups });
-    return refuse({ problem: "no_role", cause: undefined }, next, console);
+    return refuse(request, { problem: "no_role", cause: undefined }, next, console, {
+      name,
+      groups: groups.join(", "),
+    });
   }
+  logAccess("login", { name, address: clientOf(request).address, via: "sso" });
   const { cookie, seconds } = begun;
   const response = leadTo(next, console);
   const kept = idToken.length <= ID_TOKEN_MAX ? idToken : "none";
@@ -108,8 +111,15 @@ function attemptIn(headers: Headers): z.infer<typeof attemptSchema> | null {
 }
 
 /** Leads to the login page, which explains the problem. Other ways to log in are there, too. */
-function refuse({ problem, cause }: LoginFailure, next: string, console: Console): Response {
-  if (cause !== undefined) log("warn", `Single sign-on did not succeed: ${problem}.`, {}, cause);
+function refuse(
+  request: Request,
+  { problem, cause }: LoginFailure,
+  next: string,
+  console: Console,
+  identity?: { readonly name: string; readonly groups: string },
+): Response {
+  const { address } = clientOf(request);
+  logAccess("login_failed", { name: null, ...identity, address, via: "sso", reason: problem }, cause);
   return leadTo(`/login?problem=${problem}&next=${encodeURIComponent(next)}`, console);
 }
 

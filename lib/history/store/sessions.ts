@@ -31,6 +31,12 @@ export class Sessions {
     return row === undefined ? null : { ...row, person: JSON.parse(row.person) };
   }
 
+  /** IDs of the sessions that depend on one of these settings digests. */
+  async findIds(bases: readonly string[]): Promise<readonly string[]> {
+    const rows = await this.#store.database.selectFrom("sessions").select("id").where("basis", "in", bases).execute();
+    return rows.map(({ id }) => id);
+  }
+
   /** Moves the end of a session. @throws WriteFailure */
   async renew(id: string, until: number): Promise<void> {
     await this.#store.write(async (transaction) => {

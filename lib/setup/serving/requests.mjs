@@ -111,6 +111,7 @@ export function refuseForeignName(request, response, { host, allowedHosts }) {
   const message =
     `This console listens on this machine only, so it answers to localhost and to IP addresses, not to ${name}: ` +
     `use http://127.0.0.1:${request.socket.localPort}, or name it in REDLOCK_ALLOWED_HOSTS if it is that of a proxy in front.`;
+  globalThis.__redlockConsole?.logForeignHost(name, request.socket.remoteAddress ?? "unknown");
   refuse(request, response, 403, { code: "cross_origin", message });
   return true;
 }

@@ -21,26 +21,42 @@ const GROUP_CLAIMS = ["groups", "roles"];
  * @param {(name: string) => string | null} read reads a setting
  * @param {(path: string) => string} readFile
  * @param {string[]} errors a sentence is added for each mistake
- * @returns {Pick<import("./environment.d.mts").EnvironmentConfig, "hasLogin" | "users" | "tokens" | "token" | "provider">}
+ * @returns {Pick<import("./environment.d.mts").EnvironmentConfig, "hasLogin" | "users" | "tokens" | "token" | "provider" | "unreadable">}
  */
 export function readPeople(read, readFile, errors) {
-  const [users, tokens] = [read("REDLOCK_USERS"), read("REDLOCK_TOKENS")];
-  const provider = readProvider(read, readFile, errors);
+  /** @type {Set<"users" | "tokens" | "roles" | "provider">} */
+  const unreadable = new Set();
+  /** Reads a list, and notes when it fails as a whole rather than in single entries. */
+  const readList = (source, name, readEntry) => {
+    const errorsBefore = errors.length;
+    const text = read(name);
+    let hasEntries = false;
+    const entries = readEntries(name, text, options, (entry, wrong) => {
+      hasEntries = true;
+      return readEntry(entry, wrong);
+    });
+    if (errors.length > errorsBefore && !hasEntries) unreadable.add(source);
+    return { isSet: text !== null, entries };
+  };
+  const provider = readProvider(read, readFile, errors, unreadable);
   const options = { readFile, errors, entriesMax: PEOPLE_MAX, isSecret: true, id: "name" };
+  const users = readList("users", "REDLOCK_USERS", ({ password, ...entry }, wrong) => {
+    if (!isPasswordHash(password)) wrong.push("password must be a hash, as `npm run -s password` prints it.");
+    return { ...readPerson(entry, "password", wrong), password };
+  });
+  const tokens = readList("tokens", "REDLOCK_TOKENS", ({ sha256, ...entry }, wrong) => {
+    const digest = String(sha256).toLowerCase();
+    if (!/^[0-9a-f]{64}$/.test(digest))
+      wrong.push("sha256 must be the SHA-256 digest of the token, in 64 hexadecimal digits.");
+    return { ...readPerson(entry, "sha256", wrong), sha256: digest };
+  });
   return {
     token: read("REDLOCK_TOKEN"),
-    hasLogin: users !== null || tokens !== null || provider !== null,
+    hasLogin: users.isSet || tokens.isSet || provider !== null,
     provider,
-    users: readEntries("REDLOCK_USERS", users, options, ({ password, ...entry }, wrong) => {
-      if (!isPasswordHash(password)) wrong.push("password must be a hash, as `npm run -s password` prints it.");
-      return { ...readPerson(entry, "password", wrong), password };
-    }),
-    tokens: readEntries("REDLOCK_TOKENS", tokens, options, ({ sha256, ...entry }, wrong) => {
-      const digest = String(sha256).toLowerCase();
-      if (!/^[0-9a-f]{64}$/.test(digest))
-        wrong.push("sha256 must be the SHA-256 digest of the token, in 64 hexadecimal digits.");
-      return { ...readPerson(entry, "sha256", wrong), sha256: digest };
-    }),
+    users: users.entries,
+    tokens: tokens.entries,
+    ...(unreadable.size > 0 && { unreadable: [...unreadable] }),
   };
 }
 
@@ -52,7 +68,8 @@ function readPerson({ name, ...rights }, secret, wrong) {
 }
 
 /** @returns {import("@/lib/access").ProviderSettings | null} null without single sign-on */
-function readProvider(read, readFile, errors) {
+function readProvider(read, readFile, errors, unreadable) {
+  const errorsBefore = errors.length;
   const [issuer, clientId, clientSecret, roles, claim] = PARTS.map((part) => read(PREFIX + part));
   const given = PARTS.filter((part) => read(PREFIX + part) !== null);
   if (given.length === 0) return null;
@@ -61,12 +78,13 @@ function readProvider(read, readFile, errors) {
   }
   if (issuer !== null && !isSafe(issuer))
     errors.push(`${PREFIX}ISSUER must be the address of the provider, with https: https://login.example.com`);
+  if (errors.length > errorsBefore) unreadable.add("provider");
   return {
     issuer: issuer ?? "",
     clientId: clientId ?? "",
     clientSecret,
     groupClaims: claim === null ? GROUP_CLAIMS : [claim],
-    roles: roles === null ? [] : readRoles(roles, readFile, errors),
+    roles: roles === null ? [] : readRoles(roles, readFile, errors, unreadable),
   };
 }
 
@@ -77,19 +95,23 @@ function isSafe(issuer) {
   return protocol === "https:" || (protocol === "http:" && isLoopback(hostname));
 }
 
-function readRoles(text, readFile, errors) {
+function readRoles(text, readFile, errors, unreadable) {
   const addError = (sentence) => errors.push(`${PREFIX}ROLES: ${sentence}`);
   const { parsed, problem } = readJson(text, readFile);
+  if (!isObject(parsed)) unreadable.add("roles");
   if (problem !== undefined) addError(problem);
   else if (!isObject(parsed) || Object.keys(parsed).length === 0)
     addError('it must name the role of each group: { "sre": "admin", "*": "viewer" }.');
-  else
-    return Object.entries(parsed).map(([group, value]) => {
+  else {
+    const roles = Object.entries(parsed).flatMap(([group, value]) => {
       const wrong = [];
       const rights = readRights(typeof value === "string" ? { role: value } : Object(value), [], wrong);
       for (const sentence of wrong) addError(`${group}: ${sentence}`);
-      return { group, ...rights };
+      return wrong.length === 0 ? [{ group, ...rights }] : [];
     });
+    // Members of a group with an invalid entry must not fall back to `*`, which may allow more.
+    return roles.length === Object.keys(parsed).length ? roles : roles.filter(({ group }) => group !== "*");
+  }
   return [];
 }
 
