@@ -4,6 +4,7 @@
 // lock-store.ts, inventory.ts; event-stream.ts in lib/server, which sends what page-feed.ts finds changed; live-provider.tsx and use-locks.ts in
 // lib/web; locks-section.tsx, locks-list.tsx, locks-table.tsx and lock-cells.tsx in components/locks.
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
+export { advise } from "./advice";
 export { Discovery } from "./discovery/discovery";
 export type { NodeFacts } from "./incidents/node-troubles";
 export { IncidentWatch } from "./incidents/watch";

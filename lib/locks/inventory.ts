@@ -16,6 +16,7 @@ import { Causes, type CausesNow } from "./causes/causes";
 import type { ViewContext } from "./context";
 import { contextOf } from "./context";
 import { detailOf } from "./detail/detail";
+import { createQueueReader } from "./detail/waiters";
 import type { InventoryOptions } from "./inventory-options";
 import { LockStore } from "./lock-store";
 import { earliestEnd } from "./mirror/key-state";
@@ -27,6 +28,7 @@ import { pageOf } from "./page";
 import { PageFeed, type PageView } from "./page-feed";
 import { entriesByLock } from "./past/operator-actions";
 import { type LockDifference, Publisher } from "./publisher";
+import type { QueueReader } from "./queues";
 
 /** How long the start waits for the first scans, milliseconds. */
 const FIRST_READING_MS_MAX = 2000;
@@ -43,6 +45,7 @@ export class Inventory {
   readonly #table: KeyTable;
   readonly #watches: readonly NodeWatch[];
   readonly #store: LockStore;
+  readonly #queueReader: QueueReader;
   readonly #causes: Causes;
   readonly #scheduler: PollScheduler;
   readonly #patterns: Patterns;
@@ -56,6 +59,7 @@ export class Inventory {
     this.#patterns = new Patterns(options.patterns);
     this.#table = new KeyTable(masters.length, options.rowsMax);
     this.#store = new LockStore(options);
+    this.#queueReader = createQueueReader(masters, layouts);
     this.#causes = new Causes(this.#store);
     this.#publisher = new Publisher({
       clock,
@@ -251,6 +255,8 @@ export class Inventory {
 
   async #sweep(): Promise<void> {
     const now = this.#options.clock.now();
+    // Not awaited: a slow node must not delay the removal of expired keys.
+    void this.#store.queues.poll(this.#queueReader, now, this.#options.wallClock());
     const due = this.#table.due(now);
     // A key may have been extended while this process was delayed.
     if (due.length > 0) await Promise.all(this.#watches.map((watch) => watch.catchUp()));

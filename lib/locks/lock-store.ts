@@ -15,6 +15,7 @@ import { isOutdated } from "./past/evidence";
 import { History } from "./past/history";
 import { Placements } from "./past/placements";
 import { expiryOf } from "./past/renewal-times";
+import { QueueWatch } from "./queues";
 
 /** New evidence by time alone is looked for so often, milliseconds: it goes through all locks. */
 const EVIDENCE_EVERY_MS = 500;
@@ -32,6 +33,7 @@ export class LockStore {
   readonly history: History;
   readonly #options: LockStoreOptions;
   readonly rows = new LockRows((row, context, isBrief) => this.#renewed(row, context, isBrief));
+  readonly queues: QueueWatch = new QueueWatch(this.rows.all);
   /** Where the comparison with usual durations goes on. */
   #place = this.rows.all.values();
   readonly #placements = new Placements();
@@ -76,7 +78,10 @@ export class LockStore {
     const judged = judgedAt(alike, context, known);
     const { maxTtlMs } = this.#options;
     const facts = this.history.factsOf(resource);
-    const { evidence } = assess(alike, facts, context, judged, { maxTtlMs, unevenBefore: before?.uneven });
+    const { evidence } = this.#assess(resource, alike, facts, context, judged, {
+      maxTtlMs,
+      unevenBefore: before?.uneven,
+    });
     return lockStateOf(resource, alike, { facts, evidence }, context, judged);
   }
 
@@ -164,7 +169,10 @@ export class LockStore {
     const unevenBefore = isExpiryMoved ? null : before?.uneven;
     const facts = this.history.factsOf(resource);
     const { maxTtlMs } = this.#options;
-    const { evidence, uneven, moreInMs } = assess(states, facts, context, judged, { maxTtlMs, unevenBefore });
+    const { evidence, uneven, moreInMs } = this.#assess(resource, states, facts, context, judged, {
+      maxTtlMs,
+      unevenBefore,
+    });
     const moreAt = Math.min(context.now + moreInMs, nextHoldersEnd(states, context.now));
     const promised = promisedBy(before, states, verdict);
     const { claims } = known;
@@ -176,6 +184,15 @@ export class LockStore {
     const isSame = before !== undefined && !isExpiryMoved && row.isShownLike(before);
     this.rows.put(row, !isSame);
     return { kind: isSame ? "same" : "changed" };
+  }
+
+  /** The evidence from a lock's keys and past, and from its queue. */
+  #assess(resource: string, ...reading: Parameters<typeof assess>): ReturnType<typeof assess> {
+    const [, facts, , { verdict }] = reading;
+    const assessed = assess(...reading);
+    const stall = this.queues.findStall(resource, verdict.fingerprint, facts, assessed.evidence);
+    if (stall !== null) assessed.evidence.push(stall);
+    return assessed;
   }
 
   /** The row of a published lock as it was last read; `rows` has what time alone has made of it since. */
@@ -192,7 +209,7 @@ export class LockStore {
     if (isBrief) return new LockRow({ ...same, evidence, moreAt }, context, asRead);
     const { maxTtlMs } = this.#options;
     const facts = this.history.factsOf(resource);
-    const assessed = assess(states, facts, context, judged, { maxTtlMs, unevenBefore: uneven });
+    const assessed = this.#assess(resource, states, facts, context, judged, { maxTtlMs, unevenBefore: uneven });
     const next = { evidence: assessed.evidence, moreAt: context.now + assessed.moreInMs };
     return new LockRow({ ...same, ...next }, context, asRead);
   }

@@ -36,10 +36,11 @@ export const QUALIFIERS = [
   { example: "age>1h", meaning: "first seen more than an hour ago (< for less)" },
   { example: "no-expiry", meaning: "never expires by itself" },
   { example: "is:problem", meaning: "something an operator should look at" },
+  { example: "is:stuck", meaning: "held unusually long, overdue for renewal, or its queue is not moving" },
   {
     example: "evidence:held_long",
     meaning:
-      "a sign that it is stuck: held_long, never_renewed, stopped_renewing, minority, uneven_expiry, above_max_ttl or long_expiry",
+      "what is unusual: held_long, never_renewed, stopped_renewing, queue_stalled, minority, uneven_expiry, above_max_ttl or long_expiry",
   },
   { example: "revoked", meaning: "taken away by an operator, still keeping others out" },
 ] as const;

@@ -21,11 +21,13 @@ const names = (prefix: string, count: number) => Array.from({ length: count }, (
 test("a lock with an expiry far above that of its like is found at once, in the list, the filter and the count", async () => {
   await take(names("order:", 8), 30_000);
   await until(async () => (await list()).total === 8, "the usual ones to be listed");
-  await take(["order:stuck"], 7_200_000);
-  await until(async () => (await list()).problems === 1, "the stuck one to be found");
+  await take(["order:long"], 7_200_000);
+  await until(async () => (await list()).problems === 1, "the long one to be found");
   const { locks, total, problems } = await list("?q=is:problem");
   expect({ total, problems }).toEqual({ total: 1, problems: 1 });
-  expect(locks).toMatchObject([{ resource: "order:stuck", verdict: "held", evidence: [{ kind: "long_expiry" }] }]);
+  expect(locks).toMatchObject([{ resource: "order:long", verdict: "held", evidence: [{ kind: "long_expiry" }] }]);
+  expect((await list("?q=is:stuck")).total).toBe(0);
+  expect(await detail("order:long")).toMatchObject({ stuck: false, advice: { action: "investigate", check: null } });
 });
 
 test("long locks that are all long, the first of a name, and a new kind raise nothing", async () => {

@@ -1,6 +1,8 @@
 import type { LockDetail, LockState } from "@/lib/contract";
 import { fingerprintOf, type Master, type WaiterAnswer } from "@/lib/engine/redis";
 import type { Layouts, WaiterProbe } from "@/lib/layouts";
+import type { LockRow } from "../list/row";
+import type { QueueReader } from "../queues";
 
 type Waiters = LockDetail["waiters"];
 type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;
@@ -18,20 +20,46 @@ export async function waitersOf(
   { resource, layout, holder }: Pick<LockState, "resource" | "layout" | "holder">,
   { masters, layouts }: { readonly masters: readonly Master[]; readonly layouts: Layouts },
 ): Promise<Waiters> {
-  if (layout === null) return hidden("Nothing is known of its client, so neither of who waits.");
+  if (layout === null) return hidden("Waiters unknown: the client library was not recognized.");
   const probe = layouts.waiters({ layoutId: layout.id, key: resource });
   if (probe === null) return hidden(NOT_VISIBLE);
   let hasAnswer = false;
   for (const source of probe.sources) {
-    const answers = await Promise.all(masters.map((master) => master.waiters(source)));
-    const waiting = answers.filter((answer) => answer.kind === "waiters");
-    const most = longest(waiting.map((answer) => without(answer, holder?.fingerprint)));
+    const most = await readSource(masters, source, holder?.fingerprint);
     if (most === null) continue;
     hasAnswer = true;
     if (most.count > 0) return seen(most, probe, source.kind === "blocked_clients");
   }
   if (!hasAnswer) return hidden("No node says who waits: none answered, or the login of the console may not ask.");
   return probe.isComplete ? { ...NOBODY, visible: true, count: 0, note: probe.note } : hidden(NOT_VISIBLE);
+}
+
+/** Reads only queues: subscribers and blocked clients may be waiting for another lock. */
+export function createQueueReader(masters: readonly Master[], layouts: Layouts): QueueReader {
+  const findQueues = ({ layout, resource }: LockRow): WaiterProbe["sources"] => {
+    const probe = layout === null ? null : layouts.waiters({ layoutId: layout.id, key: resource });
+    return probe?.sources.filter(({ kind }) => kind === "list" || kind === "sorted_set") ?? [];
+  };
+  return {
+    hasQueue: (lock) => findQueues(lock).length > 0,
+    async countWaiters(lock) {
+      let count: number | null = null;
+      for (const source of findQueues(lock)) {
+        count = (await readSource(masters, source, lock.holder?.fingerprint))?.count ?? count;
+        if (count !== null && count > 0) break;
+      }
+      return count;
+    },
+  };
+}
+
+async function readSource(
+  masters: readonly Master[],
+  source: WaiterProbe["sources"][number],
+  holder: string | undefined,
+): Promise<Seen | null> {
+  const answers = await Promise.all(masters.map((master) => master.waiters(source)));
+  return longest(answers.filter((answer) => answer.kind === "waiters").map((answer) => without(answer, holder)));
 }
 
 /** Some clients keep the holder in the queue as well. */

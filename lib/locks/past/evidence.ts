@@ -59,7 +59,7 @@ interface TimedEvidence {
   readonly evidence: () => Evidence;
 }
 
-/** The reasons to think that a lock is stuck, each with its numbers. None of them is a proof. */
+/** What is unusual about a lock, with the numbers. None of it proves that the holder is dead. */
 export function evidenceOf(lock: Examined): Findings {
   if (lock.verdict.kind === "free") return { evidence: [], moreInMs: Number.POSITIVE_INFINITY };
   const evidence: Evidence[] = [];
@@ -205,7 +205,7 @@ function aboveMaxTtl({ maxTtlMs, facts: { fullMs } }: Examined): Evidence | null
 function longExpiry({ heldMs, facts: { fullMs, renewals, length } }: Examined): Evidence | null {
   if (heldMs === null || renewals > 0 || length === null || fullMs === null) return null;
   if (!isFarLonger(fullMs, length)) return null;
-  const text = `It had ${formatDuration(fullMs)} left and was never renewed; locks of ${length.name} are given at most ${formatDuration(length.ms)} as a rule.`;
+  const text = `Unusually long TTL: ${formatDuration(fullMs)}. Typical TTL of ${length.name}: ${formatDuration(length.ms)}.`;
   return { kind: "long_expiry", text, numbers: { fullMs, usualMs: length.ms, locks: length.locks } };
 }
 

@@ -18,10 +18,10 @@ describe("hints", () => {
   test("warn of a client whose holder sets a deleted key anew", () => {
     const hintsFor = (id: string, more: object = {}) =>
       hintsOf({ ...lockView("r", more), layout: layoutOf(id) }, KNOWN_LAYOUTS).join();
-    expect(hintsFor("redlock-uuid")).toContain("revoke");
-    expect(hintsFor("redlock-key")).toContain("revoke");
-    expect(hintsFor("redlock-hex")).not.toContain("revoke");
-    expect(hintsFor("redlock-uuid", { verdict: "free", remaining: [null] })).not.toContain("revoke");
+    expect(hintsFor("redlock-uuid")).toContain("can return");
+    expect(hintsFor("redlock-key")).toContain("can return");
+    expect(hintsFor("redlock-hex")).not.toContain("can return");
+    expect(hintsFor("redlock-uuid", { verdict: "free", remaining: [null] })).not.toContain("can return");
   });
 
   test("repeat nothing that the other fields say", () => {
