@@ -67,6 +67,7 @@ function rowOfEvent(event: HistoryEvent): Row {
       return row(null, event.incident.lock.resource, event.incident);
     case "node":
       return row(event.until, event.node, { state: event.state });
+    case "ttl":
     case "stuck":
       return row(event.until, event.name, { locks: event.locks, evidence: event.evidence });
     case "outage":

@@ -1,4 +1,4 @@
-import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf } from "@/lib/contract";
+import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf, OWN_SIGNS } from "@/lib/contract";
 import type { Store } from "../store/store";
 import type { Run } from "./combined";
 import { groupedBy } from "./grouped";
@@ -13,7 +13,7 @@ const AFTER_OUTAGE_MS = 30_000;
 const SEEN_MS_MAX = 30_000;
 
 interface Stuck {
-  readonly event: Extract<HistoryEvent, { readonly kind: "stuck" }>;
+  readonly event: Extract<HistoryEvent, { readonly kind: "stuck" | "ttl" }>;
   readonly resources: readonly string[];
 }
 
@@ -24,7 +24,7 @@ interface Hold extends Range {
 }
 
 /**
- * Locks that looked stuck, newest first.
+ * Locks that were stuck or had an unusual TTL, newest first.
  *
  * The store has the 500 worst problems of each measurement, each with its last signs only. When a lock was acquired, and by whom, it does not know.
  *
@@ -49,15 +49,15 @@ export async function stuckIn(
     .execute();
   const isConsequence = ({ from }: Hold) =>
     outages.some(({ at, until }) => from >= at && from <= (until ?? range.to) + AFTER_OUTAGE_MS);
-  const holds = rows
-    .toReversed()
-    .map((row): Hold => ({ ...row, evidence: JSON.parse(row.evidence) }))
-    .filter((hold) => isStuckEvidence(hold.evidence) && !isConsequence(hold));
+  const holds = rows.toReversed().map((row): Hold => ({ ...row, evidence: JSON.parse(row.evidence) }));
+  const wasStuck = (hold: Hold): boolean => isStuckEvidence(hold.evidence) && !isConsequence(hold);
+  const unusualTtls = holds.filter((hold) => !wasStuck(hold) && hold.evidence.some((sign) => OWN_SIGNS.includes(sign)));
   // Each console updates a problem with each of its measurements.
   const lastAt = Math.min(...runs.filter(({ until }) => until >= range.to).map((run) => run.lastAt));
-  return together(joined(holds, runs))
-    .map((group) => eventOf(group, range, lastAt))
-    .toReversed();
+  return [
+    ...together(joined(holds.filter(wasStuck), runs)).map((group) => eventOf("stuck", group, range, lastAt)),
+    ...together(joined(unusualTtls, runs)).map((group) => eventOf("ttl", group, range, lastAt)),
+  ].toSorted((a, b) => b.event.at - a.event.at);
 }
 
 /** One hold has several rows when several consoles saw it, or when the console was restarted meanwhile. */
@@ -95,12 +95,12 @@ function together(holds: readonly Hold[]): readonly (readonly Hold[])[] {
 }
 
 /** @param lastAt last measurement of the consoles that are running */
-function eventOf(holds: readonly Hold[], { from }: Range, lastAt: number): Stuck {
+function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from }: Range, lastAt: number): Stuck {
   const resources = [...new Set(holds.map(({ resource }) => resource))];
   const [name = ""] = resources;
   const end = Math.max(...holds.map((hold) => hold.to));
   const event = {
-    kind: "stuck" as const,
+    kind,
     at: Math.max(from, Math.min(...holds.map((hold) => hold.from))),
     until: end >= lastAt ? null : end,
     name: resources.length === 1 ? name : (namePatternOf(name) ?? name),
