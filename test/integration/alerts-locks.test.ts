@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { formatAdvice } from "@/lib/contract";
 import { apiConsole, PATIENT_MS, TOKEN } from "../support/api-console";
 import { until } from "../support/until";
 import { startWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver";
@@ -18,13 +19,17 @@ const OTHER = "f".repeat(32);
 const KNOWN_WELL_MS = 2500;
 const told = (cause: string) => receiver.received.filter((message) => message.cause === cause);
 
-test("a stuck lock is one message, and another one when it was freed", async () => {
+test("a stuck lock sends its advice and a message when it ends; a long TTL sends nothing", async () => {
   for (let index = 0; index < 8; index += 1) {
     await everywhere((client) => client.set(`order:${index}`, `${index}${TOKEN.slice(1)}`, "PX", 60_000));
   }
   await until(async () => (await list()).total === 8, "the usual locks to be listed");
-  await everywhere((client) => client.set("order:stuck", OTHER, "PX", 7_200_000));
+  await everywhere((client) => client.del(Array.from({ length: 8 }, (_, index) => `order:${index}`)));
+  await until(async () => (await list()).total === 0, "the usual locks to end");
+  await everywhere((client) => client.set("order:long", TOKEN, "PX", 7_200_000));
+  await everywhere((client) => client.set("order:stuck", OTHER, "PX", 60_000));
   await until(() => told("stuck").length > 0, "the message");
+  expect(told("stuck")).toMatchObject([{ nextStep: formatAdvice((await detail("order:stuck")).advice) }]);
   await everywhere((client) => client.del("order:stuck"));
   await until(() => told("stuck").length > 1, "the message about the end");
   expect(told("stuck")).toMatchObject([

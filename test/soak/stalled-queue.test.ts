@@ -1,0 +1,46 @@
+import { expect, test } from "vitest";
+import { causeListSchema } from "@/lib/contract";
+import { Redlock } from "@/lib/redlock";
+import { callApi, dataOf } from "../support/api";
+import { apiConsole, PATIENT_MS } from "../support/api-console";
+
+const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
+const readCauses = async () => (await dataOf(callApi("causes"), causeListSchema)).causes;
+
+test("a hung holder with fair waiters becomes an issue without a baseline, and a revoke ends it", async () => {
+  const redlock = new Redlock([server("a").url], { nodeTimeoutMs: 2000 });
+  const fair = { fair: true, waitMs: 120_000 };
+  const hang = (signal: AbortSignal) => new Promise((resolve) => signal.addEventListener("abort", resolve));
+  const holder = Promise.allSettled([redlock.using(["printer"], 6000, fair, hang)]);
+  try {
+    await expect.poll(async () => (await list()).total, { timeout: 30_000 }).toBe(1);
+    const waiters = Promise.allSettled(
+      Array.from({ length: 10 }, () => redlock.using(["printer"], 6000, fair, async () => undefined)),
+    );
+    await expect
+      .poll(readCauses, { timeout: 90_000, interval: 1000 })
+      .toMatchObject([{ kind: "stuck", evidence: ["queue_stalled"], advice: { action: "investigate" } }]);
+    expect((await list("?q=is:problem is:stuck")).total).toBe(1);
+    const lock = await detail("printer");
+    expect(lock).toMatchObject({ stuck: true, hasBaseline: false, mayNotBeLock: false, waiters: { count: 10 } });
+    expect(lock.lastRenewedAt).not.toBeNull();
+    expect(lock.advice).toEqual((await readCauses())[0]?.advice);
+
+    await act("printer", "revoke", { fingerprint: lock.holder?.fingerprint, reason: "the holder hangs" });
+    const revoked = await detail("printer");
+    expect(revoked).toMatchObject({ stuck: false, advice: { action: "wait" } });
+    expect(revoked.oldHolderMayActForMs).toBeGreaterThan(0);
+    await holder;
+    expect((await waiters).map(({ status }) => status)).toEqual(Array(10).fill("fulfilled"));
+  } finally {
+    await redlock.quit();
+  }
+});
+
+test("application keys without a TTL never get destructive advice", async () => {
+  const keys = { "user:sherlock:apikey": "ab12".repeat(8), "account_locked:bob": crypto.randomUUID() };
+  for (const [key, value] of Object.entries(keys)) {
+    await server("a").client.set(key, value);
+    expect(await detail(key)).toMatchObject({ mayNotBeLock: true, stuck: false, advice: { action: "investigate" } });
+  }
+});
