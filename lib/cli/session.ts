@@ -2,7 +2,6 @@ import { join } from "node:path";
 import * as z from "zod";
 import { type Calls, ENDPOINTS } from "@/lib/actions";
 import { AppError, type Endpoint, mayUse, type Person } from "@/lib/contract";
-import { copyStore, openDatabase } from "@/lib/history";
 import { embeddedNodesIn } from "@/lib/nodes";
 import {
   actingAs,
@@ -13,7 +12,6 @@ import {
   parseInput,
   type Runtime,
   readEnv,
-  storePlaceOf,
 } from "@/lib/server";
 import { type Arguments, type Command, UsageError } from "./command";
 import { personOf, userName } from "./person";
@@ -117,17 +115,4 @@ async function nodesOfConsole(dataDir: string): Promise<readonly string[]> {
   if (nodes === undefined) throw new BootError(NO_MASTERS);
   if (others.length === 0) return nodes;
   throw new BootError("Several consoles with nodes of their own are running here. Name the nodes with --nodes.");
-}
-
-/** Copies between the store of the settings and a file. @returns the number of entries in the record */
-export async function copyWithFile(direction: "from" | "to", path: string): Promise<number> {
-  const places = [storePlaceOf(readEnv().config), { kind: "file", path } as const] as const;
-  const [from, to] = direction === "to" ? places : places.toReversed();
-  const source = await openDatabase(from);
-  try {
-    const target = await openDatabase(to);
-    return await copyStore(source, target).finally(() => target.destroy());
-  } finally {
-    await source.destroy();
-  }
 }
