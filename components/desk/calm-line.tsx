@@ -18,12 +18,12 @@ export function CalmLine({ cluster, page }: { readonly cluster: Cluster; readonl
       <p className="mt-1">
         {locks === 0
           ? "No lock is held"
-          : `${locks.toLocaleString("en-US")} ${locks === 1 ? "lock" : "locks"}, none stuck`}
+          : `${locks.toLocaleString("en-US")} ${locks === 1 ? "lock" : "locks"}, none flagged`}
         . {cluster.voting} of {cluster.n} nodes vote, the slowest replies in {formatRoundTrip(slowest)}.
         {incidents !== undefined && (
           <>
             {" "}
-            {latest === undefined ? "No lock with two holders since " : "The last lock with two holders was at "}
+            {latest === undefined ? "No lock with two holders since " : "Last possible overlap: "}
             <ClockTime at={latest?.at ?? incidents.since} />.
           </>
         )}

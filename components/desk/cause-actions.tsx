@@ -2,13 +2,13 @@ import { useState } from "react";
 import type { Cause, LockDetail } from "@/lib/contract";
 import { type BulkItem, readCause, type TakeAwayVerb, type Timed } from "@/lib/web";
 import { BulkDialog } from "../locks/bulk/bulk-dialog";
+import { LockAdvice } from "../locks/detail/lock-advice";
 import { whyNotRevocable } from "../locks/take-away/take-away";
 import { TakeAwayDialog } from "../locks/take-away/take-away-dialog";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
-import { recommendationFor } from "./recommend";
 
 type Props = {
   readonly cause: Cause;
@@ -19,7 +19,7 @@ type Props = {
 /** `items`: all locks of the cause; null for the lock in the panel. */
 type OpenDialog = { readonly verb: TakeAwayVerb; readonly items: readonly BulkItem[] | null };
 
-/** Free and revoke, for one lock or all of the cause. Each opens the dialog that names the consequences. */
+/** The advice, then force-expire and revoke, for one lock or all of the cause. Each opens the dialog that names the consequences. */
 export function CauseActions({ cause, lock, onActing }: Props) {
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   const open = (next: OpenDialog | null) => {
@@ -29,7 +29,7 @@ export function CauseActions({ cause, lock, onActing }: Props) {
   const setVerb = (verb: TakeAwayVerb | null) => open(verb === null ? null : { verb, items: null });
   const { isBusy, problem, act } = useAct();
   const blocked = useBlockedReason(lock.resource);
-  const advice = recommendationFor(lock);
+  const { advice } = lock;
   const hasToken = lock.nodes.some(({ reading }) => reading === "token");
   const openBulk = async (wanted: TakeAwayVerb) => {
     const { items } = await readCause(cause.id);
@@ -40,19 +40,17 @@ export function CauseActions({ cause, lock, onActing }: Props) {
   const whyNot = blocked ?? (hasToken ? null : "no node holds a token");
   return (
     <div className="grid gap-2.5">
-      <p>
-        <b className="font-semibold">{ADVICE[advice.verb]}</b> <span className="text-mute">{advice.reason}</span>
-      </p>
+      <LockAdvice advice={advice} />
       <div className="flex flex-wrap items-center gap-2">
         <Button
-          look={advice.verb === "force-expire" ? "primary" : "plain"}
+          look={advice.action === "force_expire" ? "primary" : "plain"}
           disabledReason={whyNot}
           onClick={() => setVerb("force-expire")}
         >
-          Free now…
+          Force-expire…
         </Button>
         <Button
-          look={advice.verb === "revoke" ? "primary" : "plain"}
+          look={advice.action === "revoke" ? "primary" : "plain"}
           disabledReason={whyNot ?? (lock.revoked ? "it is revoked already" : whyNotRevocable(lock))}
           onClick={() => setVerb("revoke")}
         >
@@ -66,7 +64,7 @@ export function CauseActions({ cause, lock, onActing }: Props) {
                 disabledReason={blocked ?? (isBusy ? "in progress" : null)}
                 onClick={() => act(() => openBulk(verb))}
               >
-                {verb === "revoke" ? "Revoke" : "Free"} all {all}…
+                {verb === "revoke" ? "Revoke" : "Force-expire"} all {all}…
               </Button>
             ))}
           </span>
@@ -86,9 +84,3 @@ export function CauseActions({ cause, lock, onActing }: Props) {
     </div>
   );
 }
-
-const ADVICE = {
-  wait: "Recommended: wait.",
-  revoke: "Recommended: revoke.",
-  "force-expire": "Recommended: free it now.",
-} as const;

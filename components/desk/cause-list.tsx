@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import { StickyNote } from "lucide-react";
 import type { KeyboardEvent } from "react";
-import type { Cause } from "@/lib/contract";
+import { ADVICE_LABELS, type Cause } from "@/lib/contract";
 import { TimeLeft } from "../ui/time-left";
 import { causeFacts, causeTitle, KIND_LOOKS } from "./cause-words";
 
@@ -47,7 +47,7 @@ type CardProps = {
 };
 
 function Card({ cause, takenAt, isChosen, onOpen }: CardProps) {
-  const { id, kind, trouble, freeFromMs } = cause;
+  const { id, kind, trouble, freeFromMs, advice } = cause;
   const { icon: Icon, word, color } = KIND_LOOKS[kind];
   return (
     <button
@@ -75,6 +75,12 @@ function Card({ cause, takenAt, isChosen, onOpen }: CardProps) {
         {causeTitle(cause)}
       </span>
       <span className="text-[13px] text-mute">{causeFacts(cause)}</span>
+      {advice !== null && (
+        <span className="text-[13px]">
+          Advice: {ADVICE_LABELS[advice.action]}
+          {advice.check !== null && `. Check first: ${advice.check}`}
+        </span>
+      )}
       {cause.note !== undefined && (
         <span className="wrap-anywhere mt-1 flex items-start gap-1.5 text-[13px]">
           <StickyNote aria-hidden className="mt-0.5 size-3.5 shrink-0 text-accent" />

@@ -26,7 +26,7 @@ export const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
   nodes: { word: "nodes", icon: ServerCrash, color: "text-risk" },
   leftover: { word: VERDICT_WORDS.leftover, icon: Ghost, color: "text-stray" },
   at_risk: { word: VERDICT_WORDS.at_risk, icon: TriangleAlert, color: "text-risk" },
-  expiry: { word: "odd expiry", icon: Hourglass, color: "text-risk" },
+  expiry: { word: "unusual TTL", icon: Hourglass, color: "text-risk" },
 };
 
 const TROUBLES: Readonly<Record<NonNullable<Cause["trouble"]>, readonly [one: string, many: string]>> = {
@@ -63,7 +63,7 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   no_quorum: "",
   split: "no client has a majority",
   stuck: "",
-  no_expiry: "it stays until somebody frees it",
+  no_expiry: "the key has no TTL",
   unclear: "too few nodes answer to know the holder",
   nodes: "",
   leftover: "too few nodes have the key",

@@ -1,6 +1,10 @@
 import { CircleCheck } from "lucide-react";
-import { type Followed, formatDuration, readableKey } from "@/lib/contract";
+import { type Followed, formatDuration, readableKey, resourceIdOf } from "@/lib/contract";
+import { useLock } from "@/lib/web";
+import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";
+
+const OLD_HOLDERS = "A holder may keep working until its revoked lock expires.";
 
 /** The actions of the last minute, and what followed. */
 export function FollowedList({ followed }: { readonly followed: readonly Followed[] }) {
@@ -8,14 +12,16 @@ export function FollowedList({ followed }: { readonly followed: readonly Followe
   return (
     <section aria-label="What followed" role="status" className="grid gap-2">
       {followed.map((action) => (
-        <div key={action.id} className="grid gap-0.5 rounded-xl border border-ok bg-ok-soft px-4 py-3">
+        <div key={action.id} className="grid gap-0.5 rounded-xl border border-line bg-panel px-4 py-3">
           <p className="flex flex-wrap items-center gap-x-1.5 font-semibold">
             <CircleCheck aria-hidden className="size-4 shrink-0 text-ok" />
             <code className="wrap-anywhere">{readableKey(action.resource)}</code>
             {action.locks > 1 && `and ${(action.locks - 1).toLocaleString("en-US")} more`}{" "}
-            {action.action === "lock.revoked" ? "revoked" : "freed"}
+            {action.action === "lock.revoked" ? "revoked" : "force-expired"}
           </p>
           <p>{followedWords(action)}</p>
+          {action.action === "lock.revoked" &&
+            (action.locks === 1 ? <RevokedLock resource={action.resource} /> : <p>{OLD_HOLDERS}</p>)}
           <p className="text-[13px] text-mute">
             <TimeAgo at={action.at} /> by {action.actor}
             {action.reason !== null && `: “${action.reason}”`}
@@ -24,6 +30,11 @@ export function FollowedList({ followed }: { readonly followed: readonly Followe
       ))}
     </section>
   );
+}
+
+function RevokedLock({ resource }: { readonly resource: string }) {
+  const state = useLock(resourceIdOf(resource));
+  return state.kind === "ready" ? <OldHolderWarning lock={state.data} /> : <p>{OLD_HOLDERS}</p>;
 }
 
 /** "taken by another client after 4.0 s" */

@@ -1,10 +1,11 @@
 import clsx from "clsx";
 import { formatDuration, type LockDetail, readableKey, seenForMs } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
+import { LastRenewal, OldHolderWarning } from "../locks/detail/holder-facts";
+import { EvidenceList } from "../locks/detail/lock-evidence";
 import { LockWaiters } from "../locks/detail/lock-waiters";
 import { ClientName } from "../locks/lock-cells";
 import { TimeSince } from "../ui/time-left";
-import { lifeOf } from "./holder-life";
 import { Question } from "./question";
 import { WhatHappens } from "./what-happens";
 
@@ -13,20 +14,28 @@ export function LockAnswers({ lock }: { readonly lock: Timed<LockDetail> }) {
   return (
     <>
       <Who lock={lock} />
-      <Alive lock={lock} />
+      <Observations lock={lock} />
       <Waits lock={lock} />
       <WhatHappens lock={lock} />
     </>
   );
 }
 
+const WITHOUT_HOLDER: Partial<Record<LockDetail["verdict"], string>> = {
+  free: "No client",
+  leftover: "No client has a majority",
+  split: "No client has a majority",
+};
+
 function Who({ lock }: { readonly lock: Timed<LockDetail> }) {
   const { holder, verdict, revoked, firstSeenAt, ownedByConsole } = lock;
   const isHeld = holder !== null && verdict !== "leftover" && !revoked;
   const name = ownedByConsole === null ? (holder?.label ?? null) : "This console";
-  const answer = !isHeld ? "No client" : (name ?? "Cannot tell: the key names neither host nor process");
+  const withoutHolder = revoked ? "Revoked" : (WITHOUT_HOLDER[verdict] ?? "Unknown");
+  const answer = !isHeld ? withoutHolder : (name ?? "Unknown: the key names neither host nor process");
   return (
     <Question title="Who holds it?" answer={answer}>
+      <OldHolderWarning lock={lock} />
       {ownedByConsole?.note != null && <p>{ownedByConsole.note}</p>}
       <p className="text-mute">
         {holder !== null && (
@@ -45,20 +54,11 @@ function Who({ lock }: { readonly lock: Timed<LockDetail> }) {
   );
 }
 
-const LIFE_COLORS = { dead: "text-bad", alive: "text-ok", unknown: "" } as const;
-
-function Alive({ lock }: { readonly lock: Timed<LockDetail> }) {
-  const { state, answer, reasons } = lifeOf(lock);
+function Observations({ lock }: { readonly lock: Timed<LockDetail> }) {
   return (
-    <Question title="Is the holder alive?" answer={<span className={LIFE_COLORS[state]}>{answer}</span>}>
+    <Question title="What was observed?" answer={<LastRenewal lock={lock} />}>
       <ExpiryBars lock={lock} />
-      {reasons.length > 0 && (
-        <ul className="grid gap-0.5 text-mute">
-          {reasons.map((reason) => (
-            <li key={reason}>{reason}</li>
-          ))}
-        </ul>
-      )}
+      <EvidenceList lock={lock} />
     </Question>
   );
 }
@@ -67,7 +67,7 @@ function Waits({ lock: { waiters } }: { readonly lock: Timed<LockDetail> }) {
   const { visible, count, atMost } = waiters;
   if (!visible || count === null) {
     return (
-      <Question title="Who waits?" answer="Cannot tell">
+      <Question title="Who waits?" answer="Unknown">
         <p className="text-mute">{waiters.note}</p>
       </Question>
     );
@@ -80,9 +80,6 @@ function Waits({ lock: { waiters } }: { readonly lock: Timed<LockDetail> }) {
   );
 }
 
-/** An expiry from this multiple of the usual one on is drawn as unusual. */
-const UNUSUAL = 10;
-
 /** The expiry that a lock was given beside that of locks with similar names, on a logarithmic scale. */
 function ExpiryBars({ lock }: { readonly lock: LockDetail }) {
   const { fullMs, noExpiry, resource, usual } = lock;
@@ -90,9 +87,9 @@ function ExpiryBars({ lock }: { readonly lock: LockDetail }) {
   if (siblings === null || (fullMs === null && !noExpiry)) return null;
   const ownMs = noExpiry ? null : fullMs;
   const widest = Math.max(ownMs ?? 0, siblings.ms);
-  const isUnusual = ownMs === null || ownMs >= UNUSUAL * siblings.ms;
+  const isUnusual = ownMs === null || lock.evidence.some(({ kind }) => kind === "long_expiry");
   const rows = [
-    { name: readableKey(resource), ms: ownMs, fill: isUnusual ? "bg-bad" : "bg-ok" },
+    { name: readableKey(resource), ms: ownMs, fill: isUnusual ? "bg-risk" : "bg-ok" },
     {
       name: `${siblings.locks.toLocaleString("en-US")} × ${readableKey(siblings.name)}`,
       ms: siblings.ms,

@@ -6,7 +6,7 @@ import { tokenHues } from "../locks/token-hue";
 import { TimeLeft } from "../ui/time-left";
 import { Question } from "./question";
 
-/** What a free would do on each node, from the last reading. The dialog asks the nodes again. */
+/** What a force-expire would do on each node, from the last reading. The dialog asks the nodes again. */
 export function WhatHappens({ lock }: { readonly lock: Timed<LockDetail> }) {
   const { nodes, quorum, freeFromMs, takenAt, verdict } = lock;
   const holder = lock.holder?.fingerprint ?? null;
@@ -17,16 +17,19 @@ export function WhatHappens({ lock }: { readonly lock: Timed<LockDetail> }) {
     ({ reading, fingerprint }) => reading === "free" || (reading === "token" && fingerprint === chosen),
   );
   const isAtOnce = free.length >= quorum;
-  const mayAct = verdict !== "free" && verdict !== "leftover" && verdict !== "split" && !lock.revoked;
+  const mayAct = verdict !== "free" && verdict !== "leftover" && verdict !== "split";
+  const mayActMs = lock.oldHolderMayActForMs === undefined ? freeFromMs : lock.oldHolderMayActForMs;
   return (
     <Question
-      title="What happens if I free it?"
+      title="What if I force-expire it?"
       answer={
         verdict === "free"
           ? "It is free"
-          : isAtOnce
-            ? "The next client gets it at once"
-            : "Other clients still cannot acquire it"
+          : lock.mayNotBeLock
+            ? "The key is deleted, and it may not be a lock"
+            : isAtOnce
+              ? "The next client gets it at once"
+              : "Other clients still cannot acquire it"
       }
     >
       <ul aria-label="Node by node" className="flex flex-wrap items-center gap-x-4 gap-y-1.5 text-[13.5px]">
@@ -48,11 +51,11 @@ export function WhatHappens({ lock }: { readonly lock: Timed<LockDetail> }) {
       </ul>
       {mayAct && (
         <p>
-          If its holder still works, it may go on{" "}
+          If its {lock.revoked && "old "}holder still works, it may go on{" "}
           <b className="font-semibold">
             <TimeLeft
               before="for "
-              remainingMs={freeFromMs}
+              remainingMs={mayActMs}
               takenAt={takenAt}
               over="a moment"
               never="with no known end"

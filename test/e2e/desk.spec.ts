@@ -5,7 +5,7 @@ import { type RunningConsole, redisCli, startConsole } from "../support/console"
 import { test } from "../support/one-page";
 import { openPage } from "../support/open-page";
 
-// A night on the desk: 300 locks on five real nodes, of which one is stuck; then others never expire; then nodes stop.
+// A night on the desk: 300 locks on five real nodes, of which one has an unusually long TTL; then others never expire; then nodes stop.
 test.describe.configure({ mode: "serial" });
 
 const PHONE = { width: 390, height: 844 };
@@ -44,7 +44,7 @@ function onNodes(...args: string[]): Promise<string[]> {
 const cards = () => page.getByRole("list", { name: "Causes" }).getByRole("button");
 const card = (text: string | RegExp) => cards().filter({ hasText: text });
 
-test("the stuck one of 300 locks is found and freed with four clicks, and it alone", async () => {
+test("the unusual one of 300 locks is found and force-expired with four clicks, and it alone", async () => {
   let clicks = 0;
   const click = async (target: Locator) => {
     clicks += 1;
@@ -54,13 +54,14 @@ test("the stuck one of 300 locks is found and freed with four clicks, and it alo
   await expect(cards()).toHaveCount(1);
   await click(card("order:137"));
   const answers = page.getByRole("article", { name: "order:137" });
-  await expect(answers.getByRole("region", { name: "Is the holder alive?" })).toContainText("Probably not");
+  await expect(answers.getByRole("region", { name: "What was observed?" })).toContainText("unusually long TTL");
+  await expect(answers.getByRole("region", { name: "Advice" })).toContainText("Investigate");
   await expect(answers.getByText("expires after 4 d 3 h")).toBeVisible();
   await expect(answers.getByRole("list", { name: "Node by node" })).toContainText("e deletes it");
-  await click(answers.getByRole("button", { name: "Free now…" }));
+  await click(answers.getByRole("button", { name: "Force-expire…" }));
   const dialog = page.getByRole("dialog");
   await click(dialog.getByRole("button", { name: "holder crashed" }));
-  await click(dialog.getByRole("button", { name: "Free now", exact: true }));
+  await click(dialog.getByRole("button", { name: /^(Force-expire|Free now)$/ }));
   await expect(dialog.getByRole("status")).toContainText("Freed on every node");
   expect(clicks).toBeLessThanOrEqual(4);
   expect(await onNodes("EXISTS", "order:137")).toEqual(Array(5).fill("0"));
@@ -73,13 +74,13 @@ test("afterwards the desk says whether another client has taken it", async () =>
   await expect(followed).toContainText("no client has taken it since");
   await onNodes("SET", "order:137", "ab".repeat(20), "PX", "1800000");
   await expect(followed).toContainText(/taken by another client after \d/);
-  await expect(page.getByRole("region", { name: "Nothing needs you" })).toContainText("300 locks, none stuck");
+  await expect(page.getByRole("region", { name: "Nothing needs you" })).toContainText("300 locks, none flagged");
 });
 
 test("locks with one cause are freed together, with one entry in the record that names them all", async () => {
   for (const id of ["1", "2", "3"]) await onNodes("SET", `job:${id}`, id.repeat(40));
   await card("3 × job:*").click();
-  await page.getByRole("button", { name: "Free all 3…" }).click();
+  await page.getByRole("button", { name: "Force-expire all 3…" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Reason").fill("left over");
   await dialog.getByLabel("Ticket").fill("INC-4711");

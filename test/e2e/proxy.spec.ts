@@ -30,10 +30,10 @@ async function expectToShowAndFree(page: Page, resource: string) {
   for (const node of nodes) await redisCli(node.address, "SET", resource, "0123456789abcdef", "PX", "600000");
   await page.getByRole("link", { name: resource }).click();
   await expect(page).toHaveURL(new RegExp(`${PATH}/locks/${encodeURIComponent(resource)}$`));
-  await page.getByRole("button", { name: "Free now…" }).click();
+  await page.getByRole("button", { name: "Force-expire…" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "holder crashed" }).click();
-  await dialog.getByRole("button", { name: "Free now", exact: true }).click();
+  await dialog.getByRole("button", { name: /^(Force-expire|Free now)$/ }).click();
   await expect(dialog.getByRole("status")).toContainText("Freed on every node");
 }
 

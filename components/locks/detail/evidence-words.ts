@@ -1,6 +1,6 @@
 import type { Evidence } from "@/lib/contract";
 
-/** Labels of the signs that a lock is stuck. */
+/** Labels of what is unusual about a lock. */
 export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   held_long: "held far longer than usual",
   never_renewed: "never renewed",
@@ -9,5 +9,6 @@ export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   minority: "on a minority",
   uneven_expiry: "uneven expiry",
   above_max_ttl: "longer than allowed",
-  long_expiry: "far longer expiry than others",
+  long_expiry: "unusually long TTL",
+  queue_stalled: "queue not moving",
 };

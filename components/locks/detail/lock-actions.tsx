@@ -12,7 +12,7 @@ import { useBlockedReason } from "../use-blocked-reason";
 /** The actions that are possible in the lock's state. The tray has those for locks held by this tab. */
 export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }) {
   const [verb, setVerb] = useState<TakeAwayVerb | null>(null);
-  const { verdict } = lock;
+  const { verdict, advice } = lock;
   const blocked = useBlockedReason(lock.resource);
   const isMine = useHeldLocks().some(({ id, fingerprint }) => {
     return id === lock.id && fingerprint === lock.holder?.fingerprint;
@@ -38,13 +38,21 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }) {
         </AcquireButton>
       )}
       {hasToken && !lock.revoked && (
-        <Button disabledReason={blocked ?? whyNotRevocable(lock)} onClick={() => setVerb("revoke")}>
+        <Button
+          look={advice.action === "revoke" ? "primary" : "plain"}
+          disabledReason={blocked ?? whyNotRevocable(lock)}
+          onClick={() => setVerb("revoke")}
+        >
           Revoke…
         </Button>
       )}
       {hasToken && (
-        <Button look="danger" disabledReason={blocked} onClick={() => setVerb("force-expire")}>
-          Free now…
+        <Button
+          look={advice.action === "force_expire" ? "primary" : "plain"}
+          disabledReason={blocked}
+          onClick={() => setVerb("force-expire")}
+        >
+          Force-expire…
         </Button>
       )}
       <TakeAwayDialog lock={lock} verb={verb} onVerb={setVerb} />

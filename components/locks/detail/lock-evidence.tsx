@@ -1,20 +1,17 @@
-import { CircleCheck, TriangleAlert } from "lucide-react";
-import { type Evidence, type LockDetail, seenForMs, type Usual } from "@/lib/contract";
+import { CircleCheck, CircleDashed, TriangleAlert } from "lucide-react";
+import { type LockDetail, seenForMs, type Usual } from "@/lib/contract";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TimeSince } from "../../ui/time-left";
 import { EVIDENCE_WORDS } from "./evidence-words";
+import { LastRenewal } from "./holder-facts";
 import { LockWaiters } from "./lock-waiters";
 
 /** Helps to decide whether the lock is stuck or its holder is only busy. */
 export function LockEvidence({ lock }: { readonly lock: Timed<LockDetail> }) {
-  const { usual, renewals, hints, evidence, verdict } = lock;
-  const kinds = evidence.map(({ kind }) => kind);
+  const { usual, renewals, hints, verdict } = lock;
   return (
     <div className="grid gap-3">
-      {verdict !== "free" && <Reasons evidence={evidence} />}
-      {renewals > 0 && kinds.includes("held_long") && !kinds.includes("stopped_renewing") && (
-        <p>It is still being renewed: its process is alive, but its work may be stuck.</p>
-      )}
+      <EvidenceList lock={lock} />
       <dl className="grid grid-cols-[auto_1fr] gap-x-4 gap-y-1">
         <dt className="text-mute">First seen</dt>
         <dd>
@@ -26,8 +23,11 @@ export function LockEvidence({ lock }: { readonly lock: Timed<LockDetail> }) {
             </>
           )}
         </dd>
-        <dt className="text-mute">Renewed</dt>
-        <dd>{renewals === 0 ? "not yet" : renewals === 1 ? "once" : `${renewals.toLocaleString("en-US")} times`}</dd>
+        <dt className="text-mute">Renewals</dt>
+        <dd>
+          <LastRenewal lock={lock} />
+          {renewals > 0 && ` (${renewals.toLocaleString("en-US")} in total)`}
+        </dd>
         <UsualTimes name="Usually held" usual={usual.resource} />
         {usual.pattern !== null && <UsualTimes name={usual.pattern.name} usual={usual.pattern} />}
         {lock.layout !== null && (
@@ -65,8 +65,20 @@ function usualSentence({ holds, holdMs, renewals }: Usual): string {
   return renewals.p99 === 0 ? `${times}; never renewed` : `${times}; half renewed ${often} or more`;
 }
 
-function Reasons({ evidence }: { readonly evidence: readonly Evidence[] }) {
+/** What the server found unusual. Finding nothing is an all-clear only with a baseline and no other advice. */
+export function EvidenceList({ lock }: { readonly lock: LockDetail }) {
+  const { verdict, evidence, hasBaseline, advice } = lock;
+  if (verdict === "free") return null;
   if (evidence.length === 0) {
+    if (advice.action !== "none") return null;
+    if (!hasBaseline) {
+      return (
+        <p className="flex items-center gap-2 text-mute">
+          <CircleDashed aria-hidden className="size-4 shrink-0" />
+          No baseline yet
+        </p>
+      );
+    }
     return (
       <p className="flex items-center gap-2">
         <CircleCheck aria-hidden className="size-4 shrink-0 text-ok" />
@@ -75,7 +87,7 @@ function Reasons({ evidence }: { readonly evidence: readonly Evidence[] }) {
     );
   }
   return (
-    <ul aria-label="Signs that it is stuck" className="grid gap-1.5">
+    <ul aria-label="Evidence" className="grid gap-1.5">
       {evidence.map(({ kind, text }) => (
         <li key={kind} className="grid grid-cols-[1rem_minmax(0,1fr)] items-baseline gap-x-2">
           <TriangleAlert aria-hidden className="size-4 translate-y-0.5 text-risk" />

@@ -6,8 +6,10 @@ import { ClientName } from "../lock-cells";
 import { LockPips } from "../pips";
 import { VerdictBadge } from "../verdict-badge";
 import { arithmeticOf, meaningOf } from "../verdicts";
+import { OldHolderWarning } from "./holder-facts";
+import { LockAdvice } from "./lock-advice";
 
-const REVOKED = "An operator took it away: nobody holds it any more, and others are kept out until its time is over.";
+const REVOKED = "An operator revoked it. It cannot be renewed, and blocks other clients until it expires.";
 
 export function LockHeadline({ lock }: { readonly lock: Timed<LockDetail> }) {
   const { verdict, holder, revoked, ownedByConsole, noExpiry } = lock;
@@ -29,6 +31,7 @@ export function LockHeadline({ lock }: { readonly lock: Timed<LockDetail> }) {
       <p className="mt-2">
         {revoked ? REVOKED : meaningOf(lock)} <span className="text-mute">{arithmeticOf(lock)}.</span>
       </p>
+      <OldHolderWarning lock={lock} />
       {holder !== null && (
         <p className="mt-1 text-mute">
           {verdict === "leftover" || revoked ? "Token" : "Holder"}{" "}
@@ -47,6 +50,11 @@ export function LockHeadline({ lock }: { readonly lock: Timed<LockDetail> }) {
         </p>
       )}
       {ownedByConsole?.note != null && <p className="mt-1 text-mute">Note: {ownedByConsole.note}</p>}
+      {verdict !== "free" && (
+        <div className="mt-3 border-line border-t pt-3">
+          <LockAdvice advice={lock.advice} />
+        </div>
+      )}
     </section>
   );
 }

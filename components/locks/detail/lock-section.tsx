@@ -55,7 +55,7 @@ function LockLook({ lock }: { readonly lock: Timed<LockDetail> }) {
         <Panel title="Time left">
           <TwoClocks lock={lock} />
         </Panel>
-        <Panel title={lock.verdict === "free" ? "What is known" : "Is it stuck?"}>
+        <Panel title="Observations">
           <LockEvidence lock={lock} />
         </Panel>
       </div>

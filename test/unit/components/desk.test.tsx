@@ -2,9 +2,10 @@ import { screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { DeskSection } from "@/components/desk/desk-section";
-import { followedWords } from "@/components/desk/followed-list";
-import { recommendationFor } from "@/components/desk/recommend";
-import type { Cause, Cluster, Evidence, Followed, LockDetail, LockState } from "@/lib/contract";
+import { FollowedList, followedWords } from "@/components/desk/followed-list";
+import { LockPanel } from "@/components/desk/lock-panel";
+import { LockSection } from "@/components/locks/detail/lock-section";
+import type { Advice, Cause, Cluster, Followed, LockDetail } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser-rig";
 import {
   causeList,
@@ -15,7 +16,6 @@ import {
   lockDetail,
   lockList,
   lockView,
-  type ReadingSpec,
 } from "../../support/view-fixtures";
 
 afterEach(clearBrowser);
@@ -79,7 +79,7 @@ describe("the desk", () => {
     await open({ now: [] });
     const calm = await screen.findByRole("region", { name: "Nothing needs you" });
     await within(calm).findByText(/No lock with two holders since/);
-    expect(calm.textContent).toContain("2 locks, none stuck. 5 of 5 nodes vote");
+    expect(calm.textContent).toContain("2 locks, none flagged. 5 of 5 nodes vote");
   });
 
   it("says what could not be read and what to change, once for nodes with the same problem", async () => {
@@ -93,33 +93,53 @@ describe("the desk", () => {
   });
 });
 
-const HALF: readonly ReadingSpec[] = [["8f3a91c2", 9000], ["8f3a91c2", 9000], "-", "-", "-"];
-const SILENT: readonly ReadingSpec[] = [["8f3a91c2", 9000], ["8f3a91c2", 9000], "?", "?", "?"];
-const sign = (kind: Evidence["kind"]): Partial<LockState> => ({ evidence: [{ kind, text: "", numbers: {} }] });
+function serveLock(overrides: Partial<LockDetail>): void {
+  stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/first": () => [lockDetail(held("first"), overrides)] });
+}
 
-describe("the recommendation", () => {
-  it.each<[string, string, LockDetail]>([
-    [
-      "free a lock whose holder no longer renews it",
-      "force-expire",
-      lockDetail(lockView("held", HELD_SPECS, sign("stopped_renewing"))),
-    ],
-    [
-      "revoke one whose holder renews it but is far over its time",
-      "revoke",
-      lockDetail(lockView("held", HELD_SPECS, { ...sign("held_long"), renewals: 9 })),
-    ],
-    ["free one that would stay for ever", "force-expire", lockDetail(lockView("held", HELD_SPECS, { noExpiry: true }))],
-    ["wait while nothing speaks against the holder", "wait", lockDetail()],
-    ["wait for what keeps nobody out", "wait", lockDetail(lockView("leftover", HALF, { freeFromMs: 0 }))],
-    [
-      "wait while too few nodes answer",
-      "wait",
-      lockDetail(lockView("possibly_held", SILENT, sign("stopped_renewing"))),
-    ],
-  ])("is to %s", (_, verb, lock) => {
-    expect(recommendationFor(lock).verb).toBe(verb);
+const item = { id: "first", resource: "first", fingerprint: "8f3a91c2" };
+const PAGES = {
+  "first page": <LockPanel cause={{ ...first, locks: 3 }} item={item} onItem={() => {}} onActing={() => {}} />,
+  "lock's page": <LockSection id="first" resource="first" />,
+};
+
+describe.each(Object.entries(PAGES))("the %s", (_, page) => {
+  it.each<[Advice["action"], string | null, string[]]>([
+    ["investigate", null, []],
+    ["revoke", "Has its work stopped?", ["Revoke…"]],
+    ["force_expire", "Has it exited?", ["Force-expire…"]],
+  ])("shows the advice %s and highlights no other action", async (action, check, highlighted) => {
+    serveLock({ noExpiry: true, advice: { action, reason: "The server's reason.", check } });
+    show(page);
+    const { textContent } = await screen.findByRole("region", { name: "Advice" });
+    expect(textContent).toContain(`The server's reason.${check === null ? "" : `Check first: ${check}`}`);
+    const forceExpire = await screen.findByRole("button", { name: "Force-expire…" });
+    expect(forceExpire.getAttribute("aria-disabled")).toBeNull();
+    const buttons = screen.getAllByRole("button", { name: /^(Force-expire|Revoke)/ });
+    const colored = buttons.filter(({ className }) => /bg-(accent|bad)/.test(className));
+    expect(colored.map((button) => button.textContent)).toEqual(highlighted);
   });
+
+  it("shows the time of the last renewal and does not guess whether the holder is alive", async () => {
+    const evidence: LockDetail["evidence"] = [{ kind: "held_long", text: "Held long.", numbers: {} }];
+    serveLock({ evidence, renewals: 9, lastRenewedAt: held("first").readAt - 26 * 60_000 });
+    show(page);
+    expect((await screen.findByText(/Last renewed/)).textContent).toMatch(/^Last renewed 26 ?m.* ago/);
+    expect(document.body.textContent).not.toMatch(/alive|still renews/);
+  });
+
+  it("shows how long the holder of a revoked lock may keep working", async () => {
+    serveLock({ revoked: true, oldHolderMayActForMs: 7.9 * 60_000 });
+    show(page);
+    expect((await screen.findByText(/old holder may keep working/)).textContent).toMatch(/for up to 7 ?m/);
+  });
+});
+
+it("warns of the old holder after a revoked lock has left the list of issues", async () => {
+  serveLock({ revoked: true, oldHolderMayActForMs: null });
+  const action = { id: "1", at: 0, action: "lock.revoked", actor: "ann", reason: null } as const;
+  show(<FollowedList followed={[{ ...action, locks: 1, resource: "first", taken: 0, firstAfterMs: null }]} />);
+  expect((await screen.findByText(/old holder may keep working/)).textContent).toContain("with no known end");
 });
 
 it.each<[string, Partial<Followed>]>([

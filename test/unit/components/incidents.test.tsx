@@ -1,4 +1,4 @@
-import { act, cleanup, screen, within } from "@testing-library/react";
+import { act, screen, within } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
 import { IncidentsPanel } from "@/components/desk/incidents-panel";
 import { LockEvidence } from "@/components/locks/detail/lock-evidence";
@@ -60,25 +60,24 @@ describe("a lock's page", () => {
       usual: { resource: null, pattern },
       evidence: [{ kind: "held_long", text, numbers: { heldMs: 9000 } }],
     });
-    const reasons = within(screen.getByRole("list", { name: "Signs that it is stuck" }));
+    const reasons = within(screen.getByRole("list", { name: "Evidence" }));
     expect(reasons.getByRole("listitem").textContent).toBe(`held far longer than usual. ${text}`);
     expect(screen.getByText("0.9 s (half of 40), 4.1 s (99 %); half renewed once or more")).toBeTruthy();
   });
 
-  it("does not call a process alive that stopped renewing", () => {
-    const evidence: LockDetail["evidence"] = [
-      { kind: "held_long", text: "Held long.", numbers: {} },
-      { kind: "stopped_renewing", text: "Not renewed for 20 s.", numbers: {} },
-    ];
-    showDetail({ renewals: 9, evidence: evidence.slice(0, 1) });
-    expect(screen.getByText(/its process is alive/)).toBeTruthy();
-    cleanup();
-    showDetail({ renewals: 9, evidence });
-    expect(screen.queryByText(/its process is alive/)).toBeNull();
+  it("gives no all-clear without a baseline", () => {
+    showDetail({ hasBaseline: false });
+    expect(screen.getByText("No baseline yet")).toBeTruthy();
+    expect(screen.queryByText(/No sign/)).toBeNull();
   });
 
-  it("says that there is no sign of it", () => {
-    showDetail({});
+  it("gives no all-clear while the server advises waiting", () => {
+    showDetail({ hasBaseline: true, advice: { action: "wait", reason: "Too few nodes.", check: null } });
+    expect(screen.queryByText(/No sign/)).toBeNull();
+  });
+
+  it("gives an all-clear with a baseline and no evidence", () => {
+    showDetail({ hasBaseline: true });
     expect(screen.getByText("No sign that it is stuck.")).toBeTruthy();
   });
 
