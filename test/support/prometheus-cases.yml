@@ -63,7 +63,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cause: stuck }
             exp_annotations:
-              summary: A lock may be stuck.
+              summary: A lock is stuck.
               description: Its holder may still be running. Open the lock in the console for the evidence and advice.
 
   - interval: 15s

@@ -34,7 +34,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: A lock may be stuck.
+          summary: A lock is stuck.
           description: Its holder may still be running. Open the lock in the console for the evidence and advice.
 
       - alert: RedlockLockWithoutExpiry

@@ -204,6 +204,9 @@ test.each(["03", "ff", "a1"])(
   "a redis-py token whose node ID starts with the multicast octet %s names no host",
   (octet) => {
     const token = `${UUID1.slice(0, 20)}${octet}${UUID1.slice(22)}`;
-    expect(seen("orders:42", token)).toMatchObject({ id: "redis-py", holderLabel: "since 2025-12-01T00:46:40.000Z" });
+    expect(seen("orders:42", token)?.recognition).toMatchObject({
+      id: "redis-py",
+      holderLabel: "since 2025-12-01T00:46:40.000Z",
+    });
   },
 );
