@@ -13,7 +13,7 @@ import { useEventFilter } from "./use-event-filter";
 
 function keyOf(event: HistoryEvent): string {
   const { kind, at } = event;
-  const own = { action: "id", node: "node", stuck: "name" }[kind as string];
+  const own = { action: "id", node: "node", stuck: "name", ttl: "name" }[kind as string];
   return `${kind} ${at} ${own === undefined ? "" : event[own as keyof HistoryEvent]}`;
 }
 

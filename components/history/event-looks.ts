@@ -22,6 +22,7 @@ export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   outage: { word: "no quorum", icon: ServerCrash, color: "text-bad" },
   double_holder: { word: "two holders", icon: UsersRound, color: "text-bad" },
   stuck: { word: "stuck", icon: Hourglass, color: "text-bad" },
+  ttl: { word: "unusual TTL", icon: Hourglass, color: "text-risk" },
   node: { word: "node", icon: Server, color: "text-risk" },
   action: { word: "action", icon: UserRound, color: "text-ink" },
   gap: { word: "not measured", icon: CircleOff, color: "text-mute" },
@@ -70,6 +71,7 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
       };
     case "node":
       return { subject: `Node ${event.node}`, text: STATE_WORDS[event.state] ?? event.state.replaceAll("_", " ") };
+    case "ttl":
     case "stuck": {
       const signs = event.evidence.map((sign) => EVIDENCE_WORDS[sign]).join(", ");
       const name = readableKey(event.name);

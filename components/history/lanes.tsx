@@ -74,7 +74,7 @@ export function Lanes({ history, scale, children }: Props) {
         <MarkersLane
           label="Incidents"
           scale={scale}
-          events={events.filter(({ kind }) => ["outage", "double_holder", "stuck"].includes(kind))}
+          events={events.filter(({ kind }) => ["outage", "double_holder", "stuck", "ttl"].includes(kind))}
         />
       </div>
       <div className="absolute inset-x-4 top-8 bottom-3">

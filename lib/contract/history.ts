@@ -9,7 +9,7 @@ const epochMs = z.number().int().nonnegative();
 const count = z.number().int().nonnegative();
 
 /** Kinds of events. */
-export const HISTORY_KINDS = ["action", "double_holder", "outage", "node", "stuck", "gap"] as const;
+export const HISTORY_KINDS = ["action", "double_holder", "outage", "node", "stuck", "ttl", "gap"] as const;
 export type HistoryKind = (typeof HISTORY_KINDS)[number];
 
 const timeZoneSchema = z
@@ -63,10 +63,10 @@ const eventSchema = z.discriminatedUnion("kind", [
   }),
   /** A node that could not vote, or only slowly. */
   z.strictObject({ ...lasting, ...ending, kind: z.literal("node"), node: z.string(), state: z.string() }),
-  /** Locks that looked stuck at the same time: one, or several with similar names. */
+  /** Locks that were stuck, or had a missing or unusually long TTL, at the same time: one, or several with similar names. */
   z.strictObject({
     ...lasting,
-    kind: z.literal("stuck"),
+    kind: z.literal(["stuck", "ttl"]),
     /** The resource, or a pattern of names such as `orders:*`. */
     name: z.string(),
     locks: count,

@@ -83,8 +83,8 @@ async function hangAndFree(round: number) {
   // Locks of similar names that hang at about the same time would be one event.
   const name = `job${round}:hangs`;
   const set = () => Promise.all(servers.servers.map(({ client }) => client.set(name, "1".repeat(40))));
-  const isStuck = (event: HistoryEvent) => event.kind === "stuck" && event.name === name;
-  await expectEvent(new RegExp(`stuck.*${name}`), set, isStuck);
+  const isFlagged = (event: HistoryEvent) => event.kind === "ttl" && event.name === name;
+  await expectEvent(new RegExp(`unusual TTL.*${name}`), set, isFlagged);
   const { holder } = await running.lock(encodeURIComponent(name));
   const body = { fingerprint: holder?.fingerprint, reason: REASON };
   const free = () => running.send("POST", `/api/v1/locks/${encodeURIComponent(name)}/force-expire`, body);

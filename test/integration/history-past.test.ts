@@ -101,7 +101,7 @@ describeStores("the past", (newPlace) => {
     expect(await find({ actor: "ben" })).toEqual(["50%_off"]);
     expect(await find({ action: "node,lock.acquired" })).toEqual(["50%_off"]);
     expect(await find({ resource: "b" })).toEqual(["a"]);
-    expect(await find({ resource: "job" })).toEqual(["stuck"]);
+    expect(await find({ resource: "job" })).toEqual(["ttl"]);
     expect(await find({ q: "nothing has this" })).toEqual([]);
     await record.close();
   });
@@ -134,7 +134,7 @@ describeStores("the past", (newPlace) => {
     expect([voting, problems, locks.map(({ resource }) => resource)]).toEqual([2, 1, ["job"]]);
     expect(states.map(({ node, state }) => `${node} ${state}`)).toEqual(["a unreachable", "b admitted", "c admitted"]);
     expect((await readMoment(store, NOW + 15_000)).locks).toEqual([]);
-    const { events } = await readHistory(store, { from: NOW, to: NOW + 22_000, tz: "UTC", kind: "stuck" });
+    const { events } = await readHistory(store, { from: NOW, to: NOW + 22_000, tz: "UTC", kind: "ttl" });
     expect(events).toMatchObject([{ at: NOW, until: NOW + 10_000, name: "job", evidence: ["no_expiry"] }]);
     expect((await readMoment(store, NOW - 60_000)).voting).toBeNull();
     await store.close();

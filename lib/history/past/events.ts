@@ -63,7 +63,7 @@ async function otherEvents(store: Store, asked: HistoryAsked, known: Known): Pro
     ...stuck.map(({ event, resources }) => ({
       event,
       resources,
-      words: `stuck ${resources.join(" ")} ${event.evidence.join(" ")}`,
+      words: `${event.kind} ${resources.join(" ")} ${event.evidence.join(" ")}`,
     })),
   ];
 }
