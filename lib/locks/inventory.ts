@@ -154,7 +154,8 @@ export class Inventory {
 
   /** Whether nothing confirms that the key is a lock. */
   mayNotBeLock(lock: LockState): boolean {
-    return mayNotBeLock(lock, this.#options.patterns);
+    // Only a lock has a queue of waiters.
+    return !lock.evidence.some(({ kind }) => kind === "queue_stalled") && mayNotBeLock(lock, this.#options.patterns);
   }
 
   #addAdviceFacts(lock: LockState): AdviceFacts {

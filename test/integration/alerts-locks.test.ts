@@ -20,12 +20,15 @@ const KNOWN_WELL_MS = 2500;
 const told = (cause: string) => receiver.received.filter((message) => message.cause === cause);
 
 test("a stuck lock sends its advice and a message when it ends; a long TTL sends nothing", async () => {
-  for (let index = 0; index < 8; index += 1) {
-    await everywhere((client) => client.set(`order:${index}`, `${index}${TOKEN.slice(1)}`, "PX", 60_000));
-  }
-  await until(async () => (await list()).total === 8, "the usual locks to be listed");
-  await everywhere((client) => client.del(Array.from({ length: 8 }, (_, index) => `order:${index}`)));
-  await until(async () => (await list()).total === 0, "the usual locks to end");
+  const names = Array.from({ length: 30 }, (_, index) => `order:${index}`);
+  // Holds that a scan finds, as after the flush before this test, do not count for the baseline.
+  await until(async () => {
+    await everywhere((client) => Promise.all(names.map((name) => client.set(name, TOKEN, "PX", 60_000))));
+    await until(async () => (await list()).total === names.length, "the usual locks to be listed");
+    await everywhere((client) => client.del(names));
+    await until(async () => (await list()).total === 0, "the usual locks to end");
+    return ((await detail("order:stuck")).usual.pattern?.holds ?? 0) >= names.length;
+  }, "a baseline");
   await everywhere((client) => client.set("order:long", TOKEN, "PX", 7_200_000));
   await everywhere((client) => client.set("order:stuck", OTHER, "PX", 60_000));
   await until(() => told("stuck").length > 0, "the message");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { causeListSchema } from "@/lib/contract";
-import { Redlock } from "@/lib/redlock";
+import { Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../support/api";
 import { apiConsole, PATIENT_MS } from "../support/api-console";
 
