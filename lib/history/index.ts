@@ -6,7 +6,7 @@ export { readHolds } from "./past/read-holds";
 export { readIncidents } from "./past/read-incidents";
 export { readMoment } from "./past/read-moment";
 export { ActionRecord } from "./store/action-record";
-export { copyStore } from "./store/copy";
+export { BackupError, createBackup, describeDatabase, restoreBackup } from "./store/backup";
 export { openDatabase, type StorePlace } from "./store/database";
 export { HOLDS_BUCKET_MS, HoldTimes } from "./store/hold-times";
 export { BUCKET_MS, type Measurement, Measurements } from "./store/measurements";

@@ -11,6 +11,7 @@ import { ensureNginx } from "./nginx.mjs";
 import { makeDist, pack } from "./package/make.mjs";
 import { printPasswordHash } from "./password.mjs";
 import { requireFreePort } from "./port.mjs";
+import { ensurePostgres } from "./postgres.mjs";
 import { ensureRedis } from "./redis.mjs";
 import { printError, SetupError, surviveClosedOutput } from "./sentences.mjs";
 import { serve } from "./serving/serve.mjs";
@@ -117,7 +118,7 @@ async function testWith(runner) {
   await withLock(ROOT, async () => {
     await ensureDependencies(ROOT);
     await ensureRedis();
-  });
+await ensurePostgres();  });
   const prepareBrowser = () =>
     withLock(ROOT, async () => {
       const browser = await ensureChromium(ROOT);

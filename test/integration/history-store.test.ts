@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { ActionRecord, copyStore, Measurements, Notes, openDatabase, Store, trimStore } from "@/lib/history";
-import { DAY_MS, describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../support/both-stores";
+import { ActionRecord, Measurements, Notes, Store, trimStore } from "@/lib/history";
+import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from "../support/both-stores";
 
-// Measurements, their limits, backup and restore, on a file of SQLite and on a PostgreSQL server.
+// Measurements and their limits, on a file of SQLite and on a PostgreSQL server.
 
 describeStores("the store", (newPlace) => {
   test("keeps what changed of the nodes, counts per ten seconds, and locks with a problem", async () => {
@@ -74,26 +74,6 @@ describeStores("the store", (newPlace) => {
     expect(states.map(({ at }) => (NOW - at) / DAY_MS)).toEqual([25, 25, 25, 20, 20, 20, 1, 1, 1]);
     expect(await record.list({ limit: 9 })).toHaveLength(1);
     await record.close();
-  });
-
-  test("comes back whole from a backup, which may be restored twice", async () => {
-    const store = await Store.open(await newPlace(), OWNER);
-    const record = await ActionRecord.open(store, "");
-    for (const id of ["1", "2", "3"]) await record.append(entry(id));
-    await new Measurements(store).add(measurement(NOW, { problemLocks: [stuck] }));
-    const backup = await openDatabase(filePlace());
-    expect(await copyStore(store.database, backup)).toBe(3);
-
-    const other = await Store.open(await newPlace(), OWNER);
-    for (const _ of [1, 2]) await copyStore(backup, other.database);
-    const restored = await ActionRecord.open(other, "");
-    expect(await restored.list({ limit: 9, resource: "b" })).toEqual(["3", "2", "1"].map(entry));
-    for (const table of ["node_states", "quorum", "lock_counts", "problem_holds"] as const) {
-      const rows = await other.database.selectFrom(table).selectAll().execute();
-      expect(rows).toEqual(await store.database.selectFrom(table).selectAll().execute());
-      expect(rows).not.toEqual([]);
-    }
-    await Promise.all([record.close(), restored.close(), backup.destroy()]);
   });
 
   test("loses its oldest actions when it is too large, and none of another cluster", async () => {

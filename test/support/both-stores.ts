@@ -21,7 +21,7 @@ process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
 /** That of `describeStores`; null where it is not installed. */
 export const testPostgres = (): TestPostgres | null => postgres;
 
-export const filePlace = (): StorePlace => {
+export const filePlace = (): Extract<StorePlace, { kind: "file" }> => {
   files += 1;
   return { kind: "file", path: join(folder, `${files}.db`) };
 };

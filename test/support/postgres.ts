@@ -1,13 +1,12 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
 import { freePort } from "./redis-server";
 import { until } from "./until";
 
-/** Where Debian has the programs, one folder per version. */
-const DEBIAN = "/usr/lib/postgresql";
+export { postgresPrograms } from "@/lib/setup/postgres.mjs";
 
 /** A real PostgreSQL server for a test. */
 export interface TestPostgres {
@@ -18,13 +17,6 @@ export interface TestPostgres {
   /** Starts it again on its data. */
   restart(): Promise<void>;
   stop(): Promise<void>;
-}
-
-/** The folder of `initdb` and `postgres`; null where PostgreSQL is not installed. */
-export function postgresPrograms(): string | null {
-  const versions = existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, "bin")) : [];
-  const folders = [...versions, ...(process.env.PATH ?? "").split(":")];
-  return folders.find((folder) => existsSync(join(folder, "initdb"))) ?? null;
 }
 
 /** @param programs as `postgresPrograms` found them */

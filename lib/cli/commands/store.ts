@@ -1,27 +1,58 @@
 import { existsSync } from "node:fs";
-import { EXIT, type LocalCommand, UsageError } from "../command";
+import { BackupError, createBackup, describeDatabase, restoreBackup, type StorePlace } from "@/lib/history";
+import { readEnv, storePlaceOf } from "@/lib/server";
+import { type Arguments, EXIT, type LocalCommand, UsageError } from "../command";
+
+const PROGRESS_INTERVAL_MS = 2000;
 
 export const backup: LocalCommand = {
   takes: "FILE",
-  summary: "Copy the record and the history into a new file, also while a console is running.",
-  async runLocally({ words: [path = ""], output }) {
-    if (existsSync(path)) throw new UsageError(`${path} is there already. Name a new file.`);
-    output.note(`${await copy("to", path)} entries of the record copied.`);
-    return EXIT.done;
+  summary: "Copy the database into one new, verified file, also while a console is running.",
+  async runLocally(given) {
+    const [path = ""] = given.words;
+    if (existsSync(path)) throw new UsageError(`${path} already exists. Name a new file.`);
+    return runCopy(given, async (place, onRows) => {
+      const entries = await createBackup(place, path, onRows);
+      given.output.note(`Backed up ${describeDatabase(place)} to ${path}: ${entries} entries in the audit log, verified.`);
+    });
   },
 };
 
 export const restore: LocalCommand = {
   takes: "FILE",
-  summary: "Add the contents of a backup to the store. What is there already stays.",
-  async runLocally({ words: [path = ""], output }) {
+  summary: "Add the contents of a backup to the database. Existing rows are kept.",
+  async runLocally(given) {
+    const [path = ""] = given.words;
     if (!existsSync(path)) throw new UsageError(`There is no file ${path}.`);
-    output.note(`${await copy("from", path)} entries of the record read.`);
-    return EXIT.done;
+    return runCopy(given, async (place, onRows) => {
+      const { entries, mayBeIncomplete } = await restoreBackup(path, place, onRows);
+      given.output.note(`Restored ${path} into ${describeDatabase(place)}: ${entries} entries in its audit log.`);
+      if (!mayBeIncomplete) return;
+      given.output.note(
+        `Warning: ${path} is an old backup or a plain copy, and may lack rows without ${path}-wal. If you have that file, put it there and restore again.`,
+      );
+    });
   },
 };
 
-async function copy(direction: "from" | "to", path: string): Promise<number> {
-  const { copyWithFile } = await import("../session");
-  return copyWithFile(direction, path);
+/** Runs `copy` on the configured database, with progress and cancellation. @returns the exit code */
+async function runCopy(
+  { output, signal }: Arguments,
+  copy: (place: StorePlace, onRows: (rows: number) => void) => Promise<void>,
+): Promise<number> {
+  let copied = 0;
+  const progress = setInterval(() => output.note(copied === 0 ? "Working…" : `${copied} rows copied…`), PROGRESS_INTERVAL_MS);
+  try {
+    await copy(storePlaceOf(readEnv().config), (rows) => {
+      if (signal.aborted) throw new Error("interrupted");
+      copied += rows;
+    });
+    return EXIT.done;
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    output.note(error.message);
+    return EXIT.refused;
+  } finally {
+    clearInterval(progress);
+  }
 }

@@ -7,13 +7,13 @@ import { addEntries, entryOf } from "./actions-table";
 import { takeOverFile, unreadableIn } from "./old-record";
 import type { Store } from "./store";
 import type { Tables } from "./tables";
-import type { WriteFailure } from "./write-failure";
+import { isCausedByRow } from "./write-failure";
 
 /** Entries that are written together. */
 interface Batch {
   readonly entries: AuditEntry[];
-  /** Resolves with why intents among them were left out; null when all are written. */
-  readonly written: Promise<WriteFailure | null>;
+  /** Resolves with the error of each entry that was left out. */
+  readonly written: Promise<ReadonlyMap<AuditEntry, unknown>>;
 }
 
 /**
@@ -44,8 +44,8 @@ export class ActionRecord implements AuditLog {
   async append(entry: AuditEntry): Promise<void> {
     this.#next ??= this.#batch();
     this.#next.entries.push(entry);
-    const lack = await this.#next.written;
-    if (lack !== null && entry.phase === "intent") throw lack;
+const failures = await this.#next.written;
+if (failures.has(entry)) throw failures.get(entry);
   }
 
   async list(filter: AuditFilter): Promise<readonly AuditEntry[]> {
@@ -92,13 +92,23 @@ export class ActionRecord implements AuditLog {
       const lack = await this.#store.lack();
       this.#next = null;
       // Outcomes are always written: their actions have been done.
-      const accepted = lack === null ? entries : entries.filter(({ phase }) => phase === "outcome");
-      if (accepted.length > 0)
-        await this.#store.write((transaction) => addEntries(transaction, accepted, this.#store.owner));
-      return lack;
+const refused = lack === null ? [] : entries.filter(({ phase }) => phase === "intent");
+const failures = new Map<AuditEntry, unknown>(refused.map((entry) => [entry, lack]));
+const accepted = entries.filter((entry) => !failures.has(entry));
+try {
+if (accepted.length > 0) await this.#write(accepted);
+} catch (error) {
+if (!isCausedByRow(error)) throw error;
+for (const entry of accepted) await this.#write([entry]).catch((failure) => failures.set(entry, failure));
+}
+return failures;
     });
     return { entries, written };
   }
+
+#write(entries: readonly AuditEntry[]): Promise<void> {
+return this.#store.write((transaction) => addEntries(transaction, entries, this.#store.owner));
+}
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const done = this.#queue.then(work);

@@ -1,5 +1,6 @@
 import type { Selectable, Transaction } from "kysely";
 import type { AuditEntry } from "@/lib/contract";
+import { addRows, ROWS_PER_STATEMENT } from "./add-rows";
 import type { StoreOwner } from "./store";
 import type { NewAction, Tables } from "./tables";
 
@@ -9,35 +10,20 @@ export async function addEntries(
   entries: readonly AuditEntry[],
   { cluster, console }: StoreOwner,
 ): Promise<void> {
-  for (const entry of entries) {
-    const { id, correlationId, at, phase, actor, action, target, reason, outcome, details } = entry;
-    const row: NewAction = {
-      ...{
-        id,
-        correlation_id: correlationId,
-        at,
-        phase,
-        cluster,
-        person: actor,
-        console,
-        action,
-        target,
-        reason,
-        outcome,
-      },
-      details: JSON.stringify(details ?? null),
-    };
-    const added = await transaction
-      .insertInto("actions")
-      .values(row)
-      .onConflict((conflict) => conflict.column("id").doNothing())
-      .returning("seq")
-      .executeTakeFirst();
-    const others = added === undefined ? [] : otherResources(entry);
-    if (added === undefined || others.length === 0) continue;
-    const rows = others.map((resource) => ({ action_seq: added.seq, resource }));
-    await transaction.insertInto("action_resources").values(rows).execute();
-  }
+const rows = entries.map(({ id, correlationId, at, phase, actor, action, target, reason, outcome, details }) => ({
+id, correlation_id: correlationId, at, phase, cluster, person: actor, console, action, target, reason, outcome, details: JSON.stringify(details ?? null)}));
+await addActions(transaction, rows);
+}
+
+/** Adds rows in their order, and indexes their further resources. Of rows with the same id, the first is kept. */
+export async function addActions(transaction: Transaction<Tables>, rows: readonly NewAction[]): Promise<void> {
+for (let first = 0; first < rows.length; first += ROWS_PER_STATEMENT) {
+const batch = rows.slice(first, first + ROWS_PER_STATEMENT);
+const others = new Map(batch.toReversed().map((row) => [row.id, otherResources(row.target, JSON.parse(row.details))]));
+const added = await transaction.insertInto("actions").values(batch).onConflict((conflict) => conflict.column("id").doNothing()).returning(["seq", "id"]).execute();
+const resources = added.flatMap(({ seq, id }) => (others.get(id) ?? []).map((resource) => ({ action_seq: seq, resource })));
+await addRows(transaction, "action_resources", resources);
+}
 }
 
 export function entryOf(row: Selectable<Tables["actions"]>): AuditEntry {
@@ -47,7 +33,7 @@ export function entryOf(row: Selectable<Tables["actions"]>): AuditEntry {
 }
 
 /** A lock over several resources has one entry, with the first of them as its target. */
-function otherResources({ target, details }: AuditEntry): readonly string[] {
+function otherResources(target: string, details: unknown): readonly string[] {
   if (typeof details !== "object" || details === null || !("resources" in details)) return [];
   if (!Array.isArray(details.resources)) return [];
   const names = details.resources.filter((name): name is string => typeof name === "string" && name !== target);

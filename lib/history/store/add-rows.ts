@@ -1,16 +1,19 @@
 import type { Insertable, Kysely } from "kysely";
 import type { Tables } from "./tables";
 
+/** SQLite allows 32,766 values in one statement, PostgreSQL 65,535. */
+export const ROWS_PER_STATEMENT = 1000;
+
 /** Adds rows. Those that are there already stay as they are: another console may have written the same. */
 export async function addRows<Name extends keyof Tables>(
   database: Kysely<Tables>,
   table: Name,
   rows: readonly Insertable<Tables[Name]>[],
 ): Promise<void> {
-  if (rows.length === 0) return;
+  for (let first = 0; first < rows.length; first += ROWS_PER_STATEMENT) {
   await database
     .insertInto(table)
-    .values(rows)
+    .values(rows.slice(first, first + ROWS_PER_STATEMENT))
     .onConflict((conflict) => conflict.doNothing())
-    .execute();
+    .execute();}
 }

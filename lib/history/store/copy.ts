@@ -1,53 +1,74 @@
-import { addEntries, entryOf } from "./actions-table";
-import { addRows } from "./add-rows";
+import { type Selectable, sql, type Transaction } from "kysely";
+import { addActions } from "./actions-table";
+import { addRows, ROWS_PER_STATEMENT } from "./add-rows";
 import type { StoreDatabase } from "./database";
+import type { Tables } from "./tables";
 
-/** Tables whose rows are copied as they are. Their size is bounded by the retention. */
-const PLAIN_TABLES = [
-  ...(["notes", "node_states", "quorum", "lock_counts", "problem_holds"] as const),
-  ...(["runs", "double_holders", "hold_times", "store_values"] as const),
-] as const;
-/** Rows per transaction. PostgreSQL allows 65,535 values in one statement. */
-const ROWS = 1000;
+type Table = keyof Tables;
+type Row = Selectable<Tables[Table]>;
 
-/**
- * Copies every row into another store, which may be of the other kind. Rows that are there already stay.
- *
- * @returns number of actions that were read
- */
-export function copyStore(from: StoreDatabase, to: StoreDatabase): Promise<number> {
-  // One transaction reads everything, so that the copy is of one moment, and a console can write meanwhile.
-  return from
-    .transaction()
-    .setAccessMode("read only")
-    .setIsolationLevel("repeatable read")
-    .execute(async (source) => {
-      for (const table of PLAIN_TABLES) {
-        const rows = await source.selectFrom(table).selectAll().execute();
-        for (let first = 0; first < rows.length; first += ROWS) {
-          await addRows(to, table, rows.slice(first, first + ROWS));
-        }
-      }
-      return copyActions(source, to);
-    });
+/** Called after each batch with its number of rows. Throwing cancels the copy. */
+export type OnRows = (rows: number) => void;
+
+/** How each table is restored, parents first. A new table does not compile until it is listed. */
+const RESTORE: Readonly<Record<Table, "copy" | "renumber" | "skip">> = {
+  actions: "renumber",
+  // Rebuilt with the new numbers of the actions.
+  action_resources: "skip",
+  // Restoring a session would undo a logout.
+  sessions: "skip",
+  notes: "copy",
+  node_states: "copy",
+  quorum: "copy",
+  lock_counts: "copy",
+  problem_holds: "copy",
+  runs: "copy",
+  double_holders: "copy",
+  hold_times: "copy",
+  store_values: "copy",
+};
+const TABLES = Object.keys(RESTORE) as readonly Table[];
+
+export async function countRows(database: StoreDatabase, table: Table): Promise<number> {
+  const query = database.selectFrom(table).select(({ fn }) => fn.countAll<number>().as("count"));
+  return (await query.executeTakeFirstOrThrow()).count;
 }
 
-async function copyActions(from: StoreDatabase, to: StoreDatabase): Promise<number> {
-  let [copied, last] = [0, 0];
-  for (;;) {
-    const rows = await from
-      .selectFrom("actions")
-      .selectAll()
-      .where("seq", ">", last)
-      .orderBy("seq")
-      .limit(ROWS)
-      .execute();
-    await to.transaction().execute(async (target) => {
-      // Their numbers are given anew.
-      for (const row of rows) await addEntries(target, [entryOf(row)], row);
-    });
-    copied += rows.length;
-    last = rows.at(-1)?.seq ?? last;
-    if (rows.length < ROWS) return copied;
+/** Copies a snapshot of PostgreSQL into an empty SQLite database of the same schema version. */
+export async function copyPostgres(from: StoreDatabase, to: Transaction<Tables>, onRows: OnRows): Promise<void> {
+  const present = new Set((await to.introspection.getTables()).map(({ name }) => name));
+  const snapshot = from.transaction().setAccessMode("read only").setIsolationLevel("repeatable read");
+  await snapshot.execute(async (source) => {
+    for (const table of TABLES.filter((name) => present.has(name))) {
+      await sql`DECLARE backup NO SCROLL CURSOR FOR SELECT * FROM ${sql.table(table)}`.execute(source);
+      for (;;) {
+        const { rows } = await sql<Row>`FETCH ${sql.lit(ROWS_PER_STATEMENT)} FROM backup`.execute(source);
+        if (rows.length === 0) break;
+        await addRows(to, table, rows);
+        onRows(rows.length);
+      }
+      await sql`CLOSE backup`.execute(source);
+      if ((await countRows(source, table)) !== (await countRows(to, table))) {
+        throw new Error(`the copy of table ${table} is incomplete`);
+      }
+    }
+  });
+}
+
+/** Adds the rows of a SQLite database. Existing rows stay as they are. */
+export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, onRows: OnRows): Promise<void> {
+  for (const table of TABLES.filter((name) => RESTORE[name] !== "skip")) {
+    for (let last = 0; ; ) {
+      const batch = await sql<Row & { position: number }>`
+        SELECT rowid AS position, * FROM ${sql.table(table)}
+        WHERE rowid > ${last} ORDER BY rowid LIMIT ${sql.lit(ROWS_PER_STATEMENT)}`.execute(from);
+      const end = batch.rows.at(-1);
+      if (end === undefined) break;
+      last = end.position;
+      const rows = batch.rows.map(({ position: _, ...row }) => row);
+      if (RESTORE[table] === "copy") await addRows(to, table, rows);
+      else await addActions(to, (rows as Selectable<Tables["actions"]>[]).map(({ seq: _, ...row }) => row));
+      onRows(rows.length);
+    }
   }
 }

@@ -16,7 +16,7 @@ const BUSY_MS_MAX = 5000;
 const BUSY_PAUSE_MS = 5;
 
 /** The settings of each connection. With `FULL` an entry that was written survives a loss of power. */
-const SETTINGS = ["PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL", "PRAGMA foreign_keys = ON"];
+const SETTINGS = ["PRAGMA synchronous = FULL", "PRAGMA foreign_keys = ON"];
 
 /** The part of a prepared statement that is used. The package has no types for it. */
 interface Statement {
@@ -33,10 +33,10 @@ type OpenDatabase = Database & { readonly inTransaction: boolean };
  *
  * Kysely lets one query or transaction use the connection at a time.
  */
-export function sqliteDialect(path: string): Dialect {
+export function sqliteDialect(path: string, enableWal: boolean): Dialect {
   return {
     createAdapter: () => new TransactionalAdapter(),
-    createDriver: () => new SqliteFile(path),
+    createDriver: () => new SqliteFile(path, enableWal ? ["PRAGMA journal_mode = WAL", ...SETTINGS] : SETTINGS),
     createIntrospector: (database) => new SqliteIntrospector(database),
     createQueryCompiler: () => new SqliteQueryCompiler(),
   };
@@ -51,15 +51,16 @@ class TransactionalAdapter extends SqliteAdapter {
 
 class SqliteFile implements Driver, DatabaseConnection {
   readonly #path: string;
+readonly #settings: readonly string[];
   #database: OpenDatabase | null = null;
 
-  constructor(path: string) {
+  constructor(path: string, settings: readonly string[]) {this.#settings = settings;
     this.#path = path;
   }
 
   async init(): Promise<void> {
     this.#database = new Database(this.#path, { timeout: BUSY_MS_MAX }) as OpenDatabase;
-    for (const setting of SETTINGS) await this.#run(setting);
+    for (const setting of this.#settings) await this.#run(setting);
   }
 
   async acquireConnection(): Promise<DatabaseConnection> {

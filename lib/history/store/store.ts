@@ -2,6 +2,7 @@ import { access, mkdir, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Transaction } from "kysely";
 import { openDatabase, type StoreDatabase, type StorePlace } from "./database";
+import { checkpoint } from "./sqlite-file";
 import type { Tables } from "./tables";
 import { lackOfRoom, WriteFailure } from "./write-failure";
 
@@ -63,9 +64,16 @@ export class Store {
   }
 
   close(): Promise<void> {
-    this.#opened.closed ??= this.database.destroy();
+    this.#opened.closed ??= this.#close();
     return this.#opened.closed;
   }
+
+async #close(): Promise<void> {
+const place = this.#place;
+// If the file was replaced, the log beside it belongs to the new one.
+if (place.kind === "file" && (await inoOf(place.path)) === this.#opened.ino) await checkpoint(this.database);
+await this.database.destroy();
+}
 
   /** SQLite would go on writing to a file that was deleted or moved away. */
   async #findFile(): Promise<void> {
@@ -100,7 +108,9 @@ async function openAt(place: StorePlace): Promise<Opened> {
 
 async function reopen(place: FilePlace, opened: Opened): Promise<void> {
   // A folder that is gone is not made again: its disk may only be unmounted.
-  if ((await inoOf(place.path)) === null) await findFolder(place);
+  if ((await inoOf(place.path)) === null) {await findFolder(place);
+// Completes a file that was moved away, before the new one discards its log.
+await checkpoint(opened.database);}
   const before = opened.database;
   const { database, ino } = await openAt(place);
   opened.database = database;

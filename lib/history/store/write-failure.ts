@@ -1,6 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { StorePlace } from "./database";
+import { errorCode, isDamage } from "./sqlite-file";
 
 /** Free space that an action needs, bytes: SQLite writes whole pages, and the outcome with the replies of all nodes must fit as well. */
 const ROOM_BYTES_MIN = 256 * 1024;
@@ -17,7 +18,11 @@ export class WriteFailure extends Error {
   }
 
   static of(place: StorePlace, cause: unknown): WriteFailure {
-    const code = cause instanceof Error && "code" in cause ? String(cause.code) : "unknown";
+const code = errorCode(cause);
+if (place.kind === "file" && isDamage(cause)) {
+return new WriteFailure(`${place.path} is damaged (${cause.message}). Stop the console, move that file and its -wal and -shm files to another folder, ` +
+'then run "redlock-console restore BACKUP" with the same data folder. Without a backup, see docs/backup.md.', cause);
+}
     if (place.kind === "file") return new WriteFailure(sentenceOf(FILE_ERRORS[code] ?? code, place.path), cause);
     return new WriteFailure(
       `The database of REDLOCK_DATABASE_URL cannot be written (${code}). Check it; the console then goes on by itself.`,
@@ -28,6 +33,13 @@ export class WriteFailure extends Error {
   static ofFullDisk(path: string): WriteFailure {
     return new WriteFailure(sentenceOf("ENOSPC", path));
   }
+}
+
+/** Whether a write failed because of a value, so that its other rows can still be written. */
+export function isCausedByRow(error: unknown): boolean {
+const cause = error instanceof WriteFailure ? error.cause : error;
+// PostgreSQL's error classes: data exception, constraint violation, program limit exceeded.
+return cause instanceof TypeError || /^(22|23|54|SQLITE_CONSTRAINT|SQLITE_TOOBIG)/.test(errorCode(cause));
 }
 
 /** @returns null while there is room for an action */
