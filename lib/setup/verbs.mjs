@@ -52,6 +52,14 @@ export async function run(verb) {
     if (!Object.hasOwn(VERBS, verb ?? "")) {
       throw new SetupError(`Say what to do: ${Object.keys(VERBS).join(", ")}. For instance: npm start`);
     }
+    // Ignoring one of these would silently select other masters or another database.
+    const option = process.argv
+      .slice(3)
+      .find((word) => /^--(nodes|clusters?|data-dir|database-url|env-file)\b/.test(word));
+    if (option !== undefined && ["start", "dev", "config"].includes(verb))
+      throw new SetupError(
+        `npm run ${verb} does not take ${option.split("=")[0]}. Use the environment variable or .env.`,
+      );
     process.exitCode = (await VERBS[verb]()) ?? 0;
   } catch (error) {
     printError(error);
@@ -118,7 +126,8 @@ async function testWith(runner) {
   await withLock(ROOT, async () => {
     await ensureDependencies(ROOT);
     await ensureRedis();
-await ensurePostgres();  });
+    await ensurePostgres();
+  });
   const prepareBrowser = () =>
     withLock(ROOT, async () => {
       const browser = await ensureChromium(ROOT);
