@@ -1,12 +1,32 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { expect, test } from "vitest";
 import type { DoubleHolder } from "@/lib/contract";
-import { ActionRecord, createBackup, HoldTimes, Measurements, Notes, readHolds, restoreBackup, Sessions, Store, type StorePlace } from "@/lib/history";
+import {
+  ActionRecord,
+  createBackup,
+  HoldTimes,
+  Measurements,
+  Notes,
+  readHolds,
+  restoreBackup,
+  Sessions,
+  Store,
+  type StorePlace,
+} from "@/lib/history";
 import { withConnection } from "@/lib/history/store/database";
 import { readSchemaVersion } from "@/lib/history/store/migrations";
 import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../support/both-stores";
@@ -23,7 +43,10 @@ function unpack(name: string, path: string): void {
   for (const suffix of ["", "-wal"]) writeFileSync(path + suffix, readSample(name + suffix));
 }
 
-async function withStore<Result>(place: StorePlace, work: (store: Store, audit: ActionRecord) => Promise<Result>): Promise<Result> {
+async function withStore<Result>(
+  place: StorePlace,
+  work: (store: Store, audit: ActionRecord) => Promise<Result>,
+): Promise<Result> {
   const store = await Store.open(place, OWNER);
   return work(store, await ActionRecord.open(store, null)).finally(() => store.close());
 }
@@ -32,7 +55,13 @@ async function fill(store: Store, audit: ActionRecord): Promise<void> {
   const holds = new HoldTimes();
   for (const [index, name] of NAMES.entries()) {
     const id = String(index);
-    await audit.append({ ...entry(id), target: name, actor: name, reason: name, details: { resources: [`2:${name}`] } });
+    await audit.append({
+      ...entry(id),
+      target: name,
+      actor: name,
+      reason: name,
+      details: { resources: [`2:${name}`] },
+    });
     await new Notes(store).add({ id, at: NOW, person: name, resource: name, text: name });
     holds.note(name, 1.5);
   }
@@ -68,7 +97,7 @@ describeStores("stored data", (newPlace) => {
   test("any text survives in every table and filter, and in a backup that is moved alone", async () => {
     const [backup, moved] = [filePlace().path, filePlace().path];
     const source = await newPlace();
-const expected = await withStore(source, async (store, audit) => {
+    const expected = await withStore(source, async (store, audit) => {
       await fill(store, audit);
       const tables = await readTables(store);
       await store.database.insertInto("sessions").values({ id: "s", until: NOW, basis: "", person: "{}" }).execute();
@@ -79,7 +108,8 @@ const expected = await withStore(source, async (store, audit) => {
     expect(statSync(backup).mode & 0o777).toBe(0o600);
     copyFileSync(backup, moved);
     const target = await newPlace();
-    for (const _ of [1, 2]) expect(await restoreBackup(moved, target)).toEqual({ entries: NAMES.length, mayBeIncomplete: false });
+    for (const _ of [1, 2])
+      expect(await restoreBackup(moved, target)).toEqual({ entries: NAMES.length, mayBeIncomplete: false });
     await expectNames(target, NAMES);
     await withStore(target, async (store, audit) => {
       expect(await readTables(store)).toEqual(expected);
@@ -96,10 +126,12 @@ const expected = await withStore(source, async (store, audit) => {
   test("a released database is backed up without being migrated, and opens whole", async () => {
     const place = await newPlace();
     if (place.kind === "file") unpack("console.db", place.path);
-    else execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input: readSample("postgres.sql") });
+    else
+      execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input: readSample("postgres.sql") });
     const [backup, target] = [filePlace(), filePlace()];
     await createBackup(place, backup.path);
-    for (const each of [place, backup]) expect(await withConnection(each, "raw", readSchemaVersion)).toBe("0003_history");
+    for (const each of [place, backup])
+      expect(await withConnection(each, "raw", readSchemaVersion)).toBe("0003_history");
     await restoreBackup(backup.path, target);
     for (const each of [place, target]) await expectNames(each, RELEASED.slice(0, place.kind === "file" ? 4 : 3));
   });
@@ -112,7 +144,8 @@ const expected = await withStore(source, async (store, audit) => {
     expect(await withStore(target, readTables)).toEqual({});
     await restoreBackup(path, target);
     await expectNames(target, RELEASED.slice(0, 3));
-    for (const suffix of ["", "-wal"]) expect(readFileSync(path + suffix).equals(readSample(`backup.db${suffix}`))).toBe(true);
+    for (const suffix of ["", "-wal"])
+      expect(readFileSync(path + suffix).equals(readSample(`backup.db${suffix}`))).toBe(true);
     expect(existsSync(`${path}-shm`)).toBe(false);
     rmSync(`${path}-wal`);
     await expect(restoreBackup(path, target)).rejects.toThrow("-wal file may be missing");

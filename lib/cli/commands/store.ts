@@ -13,7 +13,9 @@ export const backup: LocalCommand = {
     if (existsSync(path)) throw new UsageError(`${path} already exists. Name a new file.`);
     return runCopy(given, async (place, onRows) => {
       const entries = await createBackup(place, path, onRows);
-      given.output.note(`Backed up ${describeDatabase(place)} to ${path}: ${entries} entries in the audit log, verified.`);
+      given.output.note(
+        `Backed up ${describeDatabase(place)} to ${path}: ${entries} entries in the audit log, verified.`,
+      );
     });
   },
 };
@@ -41,7 +43,10 @@ async function runCopy(
   copy: (place: StorePlace, onRows: (rows: number) => void) => Promise<void>,
 ): Promise<number> {
   let copied = 0;
-  const progress = setInterval(() => output.note(copied === 0 ? "Working…" : `${copied} rows copied…`), PROGRESS_INTERVAL_MS);
+  const progress = setInterval(
+    () => output.note(copied === 0 ? "Working…" : `${copied} rows copied…`),
+    PROGRESS_INTERVAL_MS,
+  );
   try {
     await copy(storePlaceOf(readEnv().config), (rows) => {
       if (signal.aborted) throw new Error("interrupted");

@@ -48,9 +48,10 @@ function isAbout(build: Build, resource: string): Expression<SqlBool> {
 
 function hasWord(build: Build, word: string): Expression<SqlBool> {
   const pattern = `%${escaped(word.toLowerCase())}%`;
-// SQLite lowers only ASCII, so the word is also compared as the database lowers it: otherwise "Ärger" would not find itself.
-const asTyped = /^\p{ASCII}*$/u.test(word) ? [] : [`%${escaped(word)}%`];
-const isIn = (column: string, text = pattern) => build.or([text, ...asTyped].map((each) => sql<SqlBool>`LOWER(${sql.ref(column)}) LIKE LOWER(${each}) ESCAPE '\\'`));
+  // SQLite lowers only ASCII, so the word is also compared as the database lowers it: otherwise "Ärger" would not find itself.
+  const asTyped = /^\p{ASCII}*$/u.test(word) ? [] : [`%${escaped(word)}%`];
+  const isIn = (column: string, text = pattern) =>
+    build.or([text, ...asTyped].map((each) => sql<SqlBool>`LOWER(${sql.ref(column)}) LIKE LOWER(${each}) ESCAPE '\\'`));
   const others = build.selectFrom("action_resources").select("action_seq").where(isIn("resource"));
   return build.or([
     ...["person", "target", "reason", "outcome"].map((column) => isIn(column)),

@@ -44,8 +44,8 @@ export class ActionRecord implements AuditLog {
   async append(entry: AuditEntry): Promise<void> {
     this.#next ??= this.#batch();
     this.#next.entries.push(entry);
-const failures = await this.#next.written;
-if (failures.has(entry)) throw failures.get(entry);
+    const failures = await this.#next.written;
+    if (failures.has(entry)) throw failures.get(entry);
   }
 
   async list(filter: AuditFilter): Promise<readonly AuditEntry[]> {
@@ -92,23 +92,23 @@ if (failures.has(entry)) throw failures.get(entry);
       const lack = await this.#store.lack();
       this.#next = null;
       // Outcomes are always written: their actions have been done.
-const refused = lack === null ? [] : entries.filter(({ phase }) => phase === "intent");
-const failures = new Map<AuditEntry, unknown>(refused.map((entry) => [entry, lack]));
-const accepted = entries.filter((entry) => !failures.has(entry));
-try {
-if (accepted.length > 0) await this.#write(accepted);
-} catch (error) {
-if (!isCausedByRow(error)) throw error;
-for (const entry of accepted) await this.#write([entry]).catch((failure) => failures.set(entry, failure));
-}
-return failures;
+      const refused = lack === null ? [] : entries.filter(({ phase }) => phase === "intent");
+      const failures = new Map<AuditEntry, unknown>(refused.map((entry) => [entry, lack]));
+      const accepted = entries.filter((entry) => !failures.has(entry));
+      try {
+        if (accepted.length > 0) await this.#write(accepted);
+      } catch (error) {
+        if (!isCausedByRow(error)) throw error;
+        for (const entry of accepted) await this.#write([entry]).catch((failure) => failures.set(entry, failure));
+      }
+      return failures;
     });
     return { entries, written };
   }
 
-#write(entries: readonly AuditEntry[]): Promise<void> {
-return this.#store.write((transaction) => addEntries(transaction, entries, this.#store.owner));
-}
+  #write(entries: readonly AuditEntry[]): Promise<void> {
+    return this.#store.write((transaction) => addEntries(transaction, entries, this.#store.owner));
+  }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const done = this.#queue.then(work);

@@ -11,9 +11,10 @@ export async function addRows<Name extends keyof Tables>(
   rows: readonly Insertable<Tables[Name]>[],
 ): Promise<void> {
   for (let first = 0; first < rows.length; first += ROWS_PER_STATEMENT) {
-  await database
-    .insertInto(table)
-    .values(rows.slice(first, first + ROWS_PER_STATEMENT))
-    .onConflict((conflict) => conflict.doNothing())
-    .execute();}
+    await database
+      .insertInto(table)
+      .values(rows.slice(first, first + ROWS_PER_STATEMENT))
+      .onConflict((conflict) => conflict.doNothing())
+      .execute();
+  }
 }

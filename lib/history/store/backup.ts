@@ -63,7 +63,11 @@ export async function createBackup(place: StorePlace, path: string, onRows: OnRo
 }
 
 /** Adds the contents of a backup in one transaction. @throws BackupError */
-export async function restoreBackup(path: string, place: StorePlace, onRows: OnRows = () => undefined): Promise<Restored> {
+export async function restoreBackup(
+  path: string,
+  place: StorePlace,
+  onRows: OnRows = () => undefined,
+): Promise<Restored> {
   try {
     // SQLite writes to a file to recover its log, and so does a migration: both get a private copy.
     return await withTemporaryFile(tmpdir(), async (copy) => {

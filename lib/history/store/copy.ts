@@ -67,7 +67,11 @@ export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, 
       last = end.position;
       const rows = batch.rows.map(({ position: _, ...row }) => row);
       if (RESTORE[table] === "copy") await addRows(to, table, rows);
-      else await addActions(to, (rows as Selectable<Tables["actions"]>[]).map(({ seq: _, ...row }) => row));
+      else
+        await addActions(
+          to,
+          (rows as Selectable<Tables["actions"]>[]).map(({ seq: _, ...row }) => row),
+        );
       onRows(rows.length);
     }
   }

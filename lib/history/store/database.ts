@@ -29,9 +29,9 @@ const PAGE_CHECK_BYTES_MAX = 64 * 1024 * 1024;
  * @throws the error of the file system or the database
  */
 export async function openDatabase(place: StorePlace): Promise<StoreDatabase> {
-if (place.kind === "file") return openFile(place.path);
-await withConnection(place, "encoded", (database) => migrate(database, "postgres"));
-return connectEncoded(await postgresDialect(place.url, QUERY_MS_MAX));
+  if (place.kind === "file") return openFile(place.path);
+  await withConnection(place, "encoded", (database) => migrate(database, "postgres"));
+  return connectEncoded(await postgresDialect(place.url, QUERY_MS_MAX));
 }
 
 /**
@@ -39,32 +39,43 @@ return connectEncoded(await postgresDialect(place.url, QUERY_MS_MAX));
  *
  * @param text `raw` reads and writes text in its stored form
  */
-export async function withConnection<Result>(place: StorePlace, text: "raw" | "encoded", work: (database: StoreDatabase) => Promise<Result>): Promise<Result> {
-const dialect = place.kind === "file" ? sqliteDialect(place.path, false) : await postgresDialect(place.url, MAINTENANCE_QUERY_MS_MAX);
-const database = text === "raw" ? new Kysely<Tables>({ dialect }) : connectEncoded(dialect);
-try { return await work(database); } finally { await database.destroy(); }
+export async function withConnection<Result>(
+  place: StorePlace,
+  text: "raw" | "encoded",
+  work: (database: StoreDatabase) => Promise<Result>,
+): Promise<Result> {
+  const dialect =
+    place.kind === "file"
+      ? sqliteDialect(place.path, false)
+      : await postgresDialect(place.url, MAINTENANCE_QUERY_MS_MAX);
+  const database = text === "raw" ? new Kysely<Tables>({ dialect }) : connectEncoded(dialect);
+  try {
+    return await work(database);
+  } finally {
+    await database.destroy();
+  }
 }
 
 function connectEncoded(dialect: Dialect): StoreDatabase {
-const Compiler = dialect instanceof PostgresDialect ? EncodingPostgresCompiler : EncodingSqliteCompiler;
-dialect.createQueryCompiler = () => new Compiler();
-return new Kysely<Tables>({ dialect, plugins: [decodeResults] });
+  const Compiler = dialect instanceof PostgresDialect ? EncodingPostgresCompiler : EncodingSqliteCompiler;
+  dialect.createQueryCompiler = () => new Compiler();
+  return new Kysely<Tables>({ dialect, plugins: [decodeResults] });
 }
 
 async function openFile(path: string): Promise<StoreDatabase> {
-const isNew = await makeFile(path);
-if (!isNew) await checkLength(path);
-const database = connectEncoded(sqliteDialect(path, true));
-try {
-if (((await fileSize(path)) ?? 0) <= PAGE_CHECK_BYTES_MAX) await checkPages(database, "quick_check");
-await migrate(database, "sqlite");
-return database;
-} catch (error) {
-await database.destroy();
-// What a full disk leaves of a new file would be reported as damaged from then on.
-if (isNew) await checkLength(path).catch(() => rm(path, { force: true }));
-throw error;
-}
+  const isNew = await makeFile(path);
+  if (!isNew) await checkLength(path);
+  const database = connectEncoded(sqliteDialect(path, true));
+  try {
+    if (((await fileSize(path)) ?? 0) <= PAGE_CHECK_BYTES_MAX) await checkPages(database, "quick_check");
+    await migrate(database, "sqlite");
+    return database;
+  } catch (error) {
+    await database.destroy();
+    // What a full disk leaves of a new file would be reported as damaged from then on.
+    if (isNew) await checkLength(path).catch(() => rm(path, { force: true }));
+    throw error;
+  }
 }
 
 /**
@@ -77,10 +88,12 @@ throw error;
 async function makeFile(path: string): Promise<boolean> {
   try {
     // Only its owner may read it: reasons and notes may name customers. SQLite gives its other files the same rights.
-    await (await open(path, "ax", OWNER_ONLY)).close();return true;
+    await (await open(path, "ax", OWNER_ONLY)).close();
+    return true;
   } catch (error) {
     if (errorCode(error) !== "EEXIST") throw error;
-    await access(path, constants.R_OK | constants.W_OK);return false;
+    await access(path, constants.R_OK | constants.W_OK);
+    return false;
   }
 }
 

@@ -108,10 +108,14 @@ async function addProblem(
   { since, at }: { readonly since: number; readonly at: number },
 ): Promise<void> {
   const found = { until: at, verdict, evidence: JSON.stringify(evidence.map(({ kind }) => kind)) };
-const key = { cluster, resource, fingerprint: holder?.fingerprint ?? "", since };
-// Not an upsert: the unique index differs between the two databases.
-const { numUpdatedRows } = await transaction.updateTable("problem_holds").set(found).where((build) => build.and(key)).executeTakeFirst();
-if (numUpdatedRows === 0n) await addRows(transaction, "problem_holds", [{ ...key, ...found }]);
+  const key = { cluster, resource, fingerprint: holder?.fingerprint ?? "", since };
+  // Not an upsert: the unique index differs between the two databases.
+  const { numUpdatedRows } = await transaction
+    .updateTable("problem_holds")
+    .set(found)
+    .where((build) => build.and(key))
+    .executeTakeFirst();
+  if (numUpdatedRows === 0n) await addRows(transaction, "problem_holds", [{ ...key, ...found }]);
 }
 
 async function addRun(transaction: Transaction<Tables>, run: Tables["runs"]): Promise<void> {

@@ -20,11 +20,12 @@ function migrationsFor(engine: Engine): Readonly<Record<string, Migration>> {
       up: ({ schema }) => createTable(schema, "sessions", { id, until: bigint, basis: text, person: text }),
     },
     "0003_history": { up: createHistoryTables },
-"0004_any_text": {
-async up(database) {
-if (engine === "postgres") await indexNamesByHash(database);
-await escapeExistingText(database, engine);
-}},
+    "0004_any_text": {
+      async up(database) {
+        if (engine === "postgres") await indexNamesByHash(database);
+        await escapeExistingText(database, engine);
+      },
+    },
   };
 }
 
@@ -141,62 +142,74 @@ async function fillRuns(database: AnyDatabase): Promise<void> {
 
 /** A B-tree entry of PostgreSQL holds about 2,700 bytes, and a Redis key may be longer. */
 async function indexNamesByHash(database: AnyDatabase): Promise<void> {
-const keys = [
-["action_resources", "action_resources_key", "md5(resource), action_seq"],
-["problem_holds", "problem_holds_key", "cluster, since, fingerprint, md5(resource)"],
-["hold_times", "hold_times_key", "cluster, at, console, md5(name)"],
-["node_states", "node_states_key", "cluster, at, md5(node), console"],
-["double_holders", "double_holders_pkey", "md5(id)"],
-];
-const lookups = { actions: "target", action_resources: "resource", notes: "resource", hold_times: "name" };
-const statements = [
-"DROP INDEX actions_target, notes_resource",
-...keys.flatMap(([table, key, columns]) => [
-// Without a primary key, logical replication needs another row identity.
-`ALTER TABLE ${table} DROP CONSTRAINT ${key}, REPLICA IDENTITY FULL`,
-`CREATE UNIQUE INDEX ${key} ON ${table} (${columns})`,
-]),
-...Object.entries(lookups).map(([table, column]) => `CREATE INDEX ${table}_${column} ON ${table} USING hash (${column})`),
-];
-for (const statement of statements) await sql.raw(statement).execute(database);
+  const keys = [
+    ["action_resources", "action_resources_key", "md5(resource), action_seq"],
+    ["problem_holds", "problem_holds_key", "cluster, since, fingerprint, md5(resource)"],
+    ["hold_times", "hold_times_key", "cluster, at, console, md5(name)"],
+    ["node_states", "node_states_key", "cluster, at, md5(node), console"],
+    ["double_holders", "double_holders_pkey", "md5(id)"],
+  ];
+  const lookups = { actions: "target", action_resources: "resource", notes: "resource", hold_times: "name" };
+  const statements = [
+    "DROP INDEX actions_target, notes_resource",
+    ...keys.flatMap(([table, key, columns]) => [
+      // Without a primary key, logical replication needs another row identity.
+      `ALTER TABLE ${table} DROP CONSTRAINT ${key}, REPLICA IDENTITY FULL`,
+      `CREATE UNIQUE INDEX ${key} ON ${table} (${columns})`,
+    ]),
+    ...Object.entries(lookups).map(
+      ([table, column]) => `CREATE INDEX ${table}_${column} ON ${table} USING hash (${column})`,
+    ),
+  ];
+  for (const statement of statements) await sql.raw(statement).execute(database);
 }
 
 /** Converts text to the form of stored-text.ts. JSON columns need nothing: JSON escapes the same characters. */
 async function escapeExistingText(database: AnyDatabase, engine: Engine): Promise<void> {
-const freeText = {
-actions: ["id", "correlation_id", "person", "action", "target", "reason", "outcome"],
-action_resources: ["resource"], notes: ["person", "resource", "text"], node_states: ["node"], problem_holds: ["resource"], double_holders: ["id", "resource"], hold_times: ["name"],
-};
-for (const [name, columns] of Object.entries(freeText)) {
-const table = sql.table(name);
-for (const column of columns.map((each) => sql.ref(each))) {
-// Parameters are escaped on their way to the database.
-if (engine === "postgres") {
-await sql`UPDATE ${table} SET ${column} = replace(${column}, chr(1), ${"\x01"})
+  const freeText = {
+    actions: ["id", "correlation_id", "person", "action", "target", "reason", "outcome"],
+    action_resources: ["resource"],
+    notes: ["person", "resource", "text"],
+    node_states: ["node"],
+    problem_holds: ["resource"],
+    double_holders: ["id", "resource"],
+    hold_times: ["name"],
+  };
+  for (const [name, columns] of Object.entries(freeText)) {
+    const table = sql.table(name);
+    for (const column of columns.map((each) => sql.ref(each))) {
+      // Parameters are escaped on their way to the database.
+      if (engine === "postgres") {
+        await sql`UPDATE ${table} SET ${column} = replace(${column}, chr(1), ${"\x01"})
           WHERE strpos(${column}, chr(1)) > 0`.execute(database);
-continue;
-}
-// SQLite has the bytes after a NUL, although the driver never returned them.
-const { rows } = await sql<{ position: number; bytes: string }>`
+        continue;
+      }
+      // SQLite has the bytes after a NUL, although the driver never returned them.
+      const { rows } = await sql<{ position: number; bytes: string }>`
         SELECT rowid AS position, hex(${column}) AS bytes FROM ${table}
         WHERE instr(CAST(${column} AS blob), x'00') OR instr(CAST(${column} AS blob), x'01')
         ORDER BY length(bytes) DESC`.execute(database);
-for (const { position, bytes } of rows) {
-const value = Buffer.from(bytes, "hex").toString();
-await sql`UPDATE ${table} SET ${column} = ${value} WHERE rowid = ${position}`.execute(database);
-}
-}
-}
+      for (const { position, bytes } of rows) {
+        const value = Buffer.from(bytes, "hex").toString();
+        await sql`UPDATE ${table} SET ${column} = ${value} WHERE rowid = ${position}`.execute(database);
+      }
+    }
+  }
 }
 
 /** The last migration of a database. @throws Error when it is not ours, or was written by a newer console */
 export async function readSchemaVersion(database: AnyDatabase): Promise<string> {
-const tables = await database.introspection.getTables({ withInternalKyselyTables: true });
-const isOurs = ["kysely_migration", "action_resources"].every((name) => tables.some((table) => table.name === name));
-if (!isOurs) throw new Error("the source has no Redlock Console tables");
-const { name } = await database.selectFrom("kysely_migration").select("name").orderBy("name", "desc").executeTakeFirstOrThrow();
-if (!(name in migrationsFor("sqlite"))) throw new Error(`the source needs a newer Redlock Console (migration ${name})`);
-return name;
+  const tables = await database.introspection.getTables({ withInternalKyselyTables: true });
+  const isOurs = ["kysely_migration", "action_resources"].every((name) => tables.some((table) => table.name === name));
+  if (!isOurs) throw new Error("the source has no Redlock Console tables");
+  const { name } = await database
+    .selectFrom("kysely_migration")
+    .select("name")
+    .orderBy("name", "desc")
+    .executeTakeFirstOrThrow();
+  if (!(name in migrationsFor("sqlite")))
+    throw new Error(`the source needs a newer Redlock Console (migration ${name})`);
+  return name;
 }
 
 /**
@@ -207,6 +220,6 @@ return name;
 export async function migrate(database: AnyDatabase, engine: Engine, version?: string): Promise<void> {
   const provider: MigrationProvider = { getMigrations: async () => migrationsFor(engine) };
   const migrator = new Migrator({ db: database, provider });
-const { error } = await (version === undefined ? migrator.migrateToLatest() : migrator.migrateTo(version));
+  const { error } = await (version === undefined ? migrator.migrateToLatest() : migrator.migrateTo(version));
   if (error !== undefined) throw error;
 }

@@ -51,10 +51,11 @@ class TransactionalAdapter extends SqliteAdapter {
 
 class SqliteFile implements Driver, DatabaseConnection {
   readonly #path: string;
-readonly #settings: readonly string[];
+  readonly #settings: readonly string[];
   #database: OpenDatabase | null = null;
 
-  constructor(path: string, settings: readonly string[]) {this.#settings = settings;
+  constructor(path: string, settings: readonly string[]) {
+    this.#settings = settings;
     this.#path = path;
   }
 

@@ -68,12 +68,12 @@ export class Store {
     return this.#opened.closed;
   }
 
-async #close(): Promise<void> {
-const place = this.#place;
-// If the file was replaced, the log beside it belongs to the new one.
-if (place.kind === "file" && (await inoOf(place.path)) === this.#opened.ino) await checkpoint(this.database);
-await this.database.destroy();
-}
+  async #close(): Promise<void> {
+    const place = this.#place;
+    // If the file was replaced, the log beside it belongs to the new one.
+    if (place.kind === "file" && (await inoOf(place.path)) === this.#opened.ino) await checkpoint(this.database);
+    await this.database.destroy();
+  }
 
   /** SQLite would go on writing to a file that was deleted or moved away. */
   async #findFile(): Promise<void> {
@@ -108,9 +108,11 @@ async function openAt(place: StorePlace): Promise<Opened> {
 
 async function reopen(place: FilePlace, opened: Opened): Promise<void> {
   // A folder that is gone is not made again: its disk may only be unmounted.
-  if ((await inoOf(place.path)) === null) {await findFolder(place);
-// Completes a file that was moved away, before the new one discards its log.
-await checkpoint(opened.database);}
+  if ((await inoOf(place.path)) === null) {
+    await findFolder(place);
+    // Completes a file that was moved away, before the new one discards its log.
+    await checkpoint(opened.database);
+  }
   const before = opened.database;
   const { database, ino } = await openAt(place);
   opened.database = database;

@@ -18,11 +18,14 @@ export class WriteFailure extends Error {
   }
 
   static of(place: StorePlace, cause: unknown): WriteFailure {
-const code = errorCode(cause);
-if (place.kind === "file" && isDamage(cause)) {
-return new WriteFailure(`${place.path} is damaged (${cause.message}). Stop the console, move that file and its -wal and -shm files to another folder, ` +
-'then run "redlock-console restore BACKUP" with the same data folder. Without a backup, see docs/backup.md.', cause);
-}
+    const code = errorCode(cause);
+    if (place.kind === "file" && isDamage(cause)) {
+      return new WriteFailure(
+        `${place.path} is damaged (${cause.message}). Stop the console, move that file and its -wal and -shm files to another folder, ` +
+          'then run "redlock-console restore BACKUP" with the same data folder. Without a backup, see docs/backup.md.',
+        cause,
+      );
+    }
     if (place.kind === "file") return new WriteFailure(sentenceOf(FILE_ERRORS[code] ?? code, place.path), cause);
     return new WriteFailure(
       `The database of REDLOCK_DATABASE_URL cannot be written (${code}). Check it; the console then goes on by itself.`,
@@ -37,9 +40,9 @@ return new WriteFailure(`${place.path} is damaged (${cause.message}). Stop the c
 
 /** Whether a write failed because of a value, so that its other rows can still be written. */
 export function isCausedByRow(error: unknown): boolean {
-const cause = error instanceof WriteFailure ? error.cause : error;
-// PostgreSQL's error classes: data exception, constraint violation, program limit exceeded.
-return cause instanceof TypeError || /^(22|23|54|SQLITE_CONSTRAINT|SQLITE_TOOBIG)/.test(errorCode(cause));
+  const cause = error instanceof WriteFailure ? error.cause : error;
+  // PostgreSQL's error classes: data exception, constraint violation, program limit exceeded.
+  return cause instanceof TypeError || /^(22|23|54|SQLITE_CONSTRAINT|SQLITE_TOOBIG)/.test(errorCode(cause));
 }
 
 /** @returns null while there is room for an action */
