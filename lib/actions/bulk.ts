@@ -2,10 +2,11 @@ import * as z from "zod";
 import { AppError, BULK_ITEMS_MAX, endpoint, type Input } from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { expireSeenLock, forceExpireAnswerSchema } from "./force-expire";
-import { dryRunSchema, fingerprintSchema, reasonSchema, resourceSchema } from "./input";
+import { dryRunSchema, expirySchema, fingerprintSchema, reasonSchema, resourceSchema } from "./input";
 import { type ActionName, type Done, recorded } from "./record";
 import { revokeAnswerSchema, revokeSeenLock } from "./revoke";
-import type { ChosenLock, NodeResult } from "./seen-lock";
+import type { ChosenLock } from "./seen-expiry";
+import type { NodeResult } from "./seen-lock";
 
 // One action on a list of locks, each by the token that the operator saw. A refusal of one lock does not stop the others.
 
@@ -17,7 +18,7 @@ const BYTES_MAX = 1024 * 1024;
 
 const bodySchema = z.strictObject({
   items: z
-    .array(z.strictObject({ resource: resourceSchema, fingerprint: fingerprintSchema }))
+    .array(z.strictObject({ resource: resourceSchema, fingerprint: fingerprintSchema, expiry: expirySchema }))
     .min(1, "name at least one lock")
     .max(BULK_ITEMS_MAX),
   reason: reasonSchema,
@@ -77,8 +78,8 @@ export const bulkRevoke = endpoint("POST /locks/bulk/revoke", {
   ...forEach({ action: "lock.revoked", answer: revokeAnswerSchema, act: revokeSeenLock }),
 });
 
-/** Actions that a request with `stop` can end, by person, kind and locks. */
-const underWay = new Map<string, AbortController>();
+/** Running requests, each with the ID by which `stop` finds it. Several can have the same ID. */
+const underWay = new Map<AbortController, { readonly id: string; readonly masters: ActionContext["masters"] }>();
 
 /**
  * Acts on each lock that the person may change. The others are refused one by one, as locks of clients that must not be touched are: the selection of a
@@ -90,15 +91,20 @@ async function actOnEach<Answer extends Changed>(
   verb: Verb<Answer>,
 ): Promise<{ items: BulkItem<Answer>[] }> {
   const items = body.items.filter(({ resource }) => context.mayChange(resource));
-  const id = JSON.stringify([context.actor, verb.action, items]);
+  const { actor, masters } = context;
+  const locks = body.items.map(({ resource, fingerprint }) => `${fingerprint} ${resource}`).sort();
+  const id = JSON.stringify([actor, verb.action, locks]);
   if (body.stop === true) {
-    underWay.get(id)?.abort();
+    for (const [controller, running] of underWay) {
+      // Another cluster can have the same locks.
+      if (running.id === id && running.masters === masters) controller.abort();
+    }
     return { items: [] };
   }
   const stopped = new AbortController();
-  underWay.set(id, stopped);
+  underWay.set(stopped, { id, masters });
   const input = { body: { ...body, items }, signal: AbortSignal.any([signal, stopped.signal]) };
-  const done = await actOnPermitted(input, context, verb).finally(() => underWay.delete(id));
+  const done = await actOnPermitted(input, context, verb).finally(() => underWay.delete(stopped));
   const error = { code: "forbidden", message: "You may not change locks of this name." };
   return {
     items: body.items.map((item) => {
@@ -122,7 +128,9 @@ async function actOnPermitted<Answer extends Changed>(
     // When the client is gone, the action was stopped, or the console stops, no further lock is begun.
     while (results.length < items.length && !signal.aborted && !context.stopping.aborted) {
       const next = items.slice(results.length, results.length + PARALLEL_MAX);
-      const done = await Promise.all(next.map((item) => actOnOne((lock) => act(context, lock), { ...item, dryRun })));
+      const done = await Promise.all(
+        next.map((item) => actOnOne((lock) => act(context, lock), { ...item, reason, dryRun })),
+      );
       results.push(...done.map(({ result }) => result));
       notes.push(...done.map(({ note }) => note));
       failures.push(...done.flatMap(({ failure }) => failure ?? []));

@@ -2,14 +2,16 @@ import * as z from "zod";
 import { AppError, endpoint } from "@/lib/contract";
 import { changeNodes } from "./change-nodes";
 import type { ActionContext } from "./context";
-import { dryRunSchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
+import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
+import type { ChosenLock } from "./seen-expiry";
 import {
-  type ChosenLock,
   freeFromMs,
+  mayRemain,
   type NodeResult,
   oldHolderMayActForMs,
   readSeenLock,
+  type SeenLock,
   type SeenNode,
   seenLockAnswer,
 } from "./seen-lock";
@@ -32,6 +34,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
   params: lockParamsSchema,
   body: z.strictObject({
     fingerprint: fingerprintSchema,
+    expiry: expirySchema,
     reason: reasonSchema,
     /** Only on these nodes; all when left out. */
     nodes: z.array(z.string().min(1)).min(1).optional(),
@@ -40,7 +43,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
   answer: forceExpireAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
     const { fingerprint, reason, nodes = "all", dryRun } = body;
-    const expire = () => expireSeenLock(context, { resource, fingerprint, nodes, dryRun });
+    const expire = () => expireSeenLock(context, { ...body, resource });
     const intent = { action: "lock.force_expired", target: resource, reason, details: { fingerprint, nodes } } as const;
     return dryRun ? (await expire()).answer : recorded(context, intent, expire);
   },
@@ -49,22 +52,24 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
 /** The same without the record. */
 export async function expireSeenLock(
   context: ActionContext,
-  { resource, fingerprint, nodes = "all", dryRun }: ChosenLock & { readonly nodes?: readonly string[] | "all" },
+  request: ChosenLock & { readonly nodes?: readonly string[] | "all" },
 ): Promise<Done<ForceExpireAnswer>> {
-  const lock = await readSeenLock(context, resource, fingerprint);
+  const { resource, fingerprint, nodes = "all", dryRun } = request;
+  const lock = await readSeenLock(context, request);
   const chosen = nodes === "all" ? lock.nodes : chosenNodes(lock.nodes, nodes);
   const oldHolderMs = oldHolderMayActForMs(context, lock);
   const results = await changeNodes(context, resource, chosen, {
     done: "deleted",
-    apply: ({ master, recipe }) => master.releaseLock(recipe),
+    apply: ({ master, recipe }) => master.releaseLock({ ...recipe, expiresAt: lock.expiresAt }),
     isDryRun: dryRun,
   });
   const answer = {
-    outcome: outcomeOf(lock.nodes, chosen, results),
+    outcome: outcomeOf(lock, chosen, results),
     dryRun,
     oldHolderMayActForMs: oldHolderMs,
     freeFromMs: freeFromMs(lock, results),
     nodes: results,
+    ...lock.cautions,
   };
   if (!dryRun) await context.inventory.refresh([resource]);
   return { answer, outcome: answer.outcome, details: { fingerprint, nodes: results } };
@@ -79,12 +84,14 @@ function chosenNodes(nodes: readonly SeenNode[], names: readonly string[]): read
 
 /** expired: the token is on no node any more. partial: it is, or may be, on some node. none: nothing was deleted. */
 function outcomeOf(
-  all: readonly SeenNode[],
+  lock: SeenLock,
   chosen: readonly SeenNode[],
   results: readonly NodeResult[],
 ): ForceExpireAnswer["outcome"] {
   if (!results.some(({ result }) => result === "deleted")) return "none";
-  const mayStay = results.some(({ result }) => result === "unreachable");
-  const staysElsewhere = all.some((node) => !chosen.includes(node) && (node.isSeen || node.reading.kind === "unknown"));
+  const mayStay = results.some((result) => mayRemain(lock, result));
+  const staysElsewhere = lock.nodes.some(
+    (node) => !chosen.includes(node) && (node.isSeen || node.reading.kind === "unknown"),
+  );
   return mayStay || staysElsewhere ? "partial" : "expired";
 }

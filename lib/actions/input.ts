@@ -27,6 +27,12 @@ export const tokenSchema = z
   .max(512)
   .refine((token) => !token.includes("\0"), "no NUL character");
 export const fingerprintSchema = z.string().regex(/^[0-9a-f]{8}$/, "8 lower-case hexadecimal digits");
+/** The `expiry` of a dry run, or `any` to compare only the value. Ignored for a lock with a unique token. */
+export const expirySchema = z
+  .string()
+  .max(512)
+  .regex(/^(any|(never|\d{1,16})(,(never|\d{1,16}))*)$/, 'the expiry that a dry run returned, or "any"')
+  .optional();
 /** Why an operator acts, for the record. */
 export const reasonSchema = z.string().trim().min(3, "say why, in at least 3 characters").max(REASON_MAX);
 /** Only report what would happen. */

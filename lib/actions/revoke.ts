@@ -5,9 +5,10 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import { revokedValue } from "@/lib/layouts";
 import { changeNodes } from "./change-nodes";
 import type { ActionContext } from "./context";
-import { dryRunSchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
+import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
-import { type ChosenLock, freeFromMs, oldHolderMayActForMs, readSeenLock, seenLockAnswer } from "./seen-lock";
+import type { ChosenLock } from "./seen-expiry";
+import { freeFromMs, mayRemain, oldHolderMayActForMs, readSeenLock, seenLockAnswer } from "./seen-lock";
 
 const NOT_SWAPPABLE =
   "This client keeps more in the key than a token, so it cannot be swapped for one of the console. Force-expire works.";
@@ -30,33 +31,36 @@ export const revoke = endpoint("POST /locks/{id}/revoke", {
   changes: { names: ({ params }) => [params.resource] },
   errors: ["lock_changed", "layout_refused", "quorum_unreachable"],
   params: lockParamsSchema,
-  body: z.strictObject({ fingerprint: fingerprintSchema, reason: reasonSchema, dryRun: dryRunSchema }),
+  body: z.strictObject({
+    fingerprint: fingerprintSchema,
+    expiry: expirySchema,
+    reason: reasonSchema,
+    dryRun: dryRunSchema,
+  }),
   answer: revokeAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
     const { fingerprint, reason, dryRun } = body;
-    const swap = () => revokeSeenLock(context, { resource, fingerprint, dryRun });
+    const swap = () => revokeSeenLock(context, { ...body, resource });
     const intent = { action: "lock.revoked", target: resource, reason, details: { fingerprint } } as const;
     return dryRun ? (await swap()).answer : recorded(context, intent, swap);
   },
 });
 
 /** The same without the record. */
-export async function revokeSeenLock(
-  context: ActionContext,
-  { resource, fingerprint, dryRun }: ChosenLock,
-): Promise<Done<RevokeAnswer>> {
-  const lock = await readSeenLock(context, resource, fingerprint);
+export async function revokeSeenLock(context: ActionContext, request: ChosenLock): Promise<Done<RevokeAnswer>> {
+  const { resource, fingerprint, dryRun } = request;
+  const lock = await readSeenLock(context, request);
   const { swappable, nodes } = lock;
   if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
   const replacement = Buffer.from(revokedValue(context.newToken()));
   const oldHolderMs = oldHolderMayActForMs(context, lock);
   const results = await changeNodes(context, resource, nodes, {
     done: "revoked",
-    apply: ({ master }) => master.compareAndSwap(resource, swappable, replacement),
+    apply: ({ master }) => master.compareAndSwap(resource, swappable, replacement, lock.expiresAt),
     isDryRun: dryRun,
   });
   // Every node that answered refuses an extension: the token is gone there. Without these nodes no majority is left to grant one.
-  const refusing = results.filter(({ result }) => result !== "unreachable").length;
+  const refusing = results.filter((result) => !mayRemain(lock, result)).length;
   const isEnough = refusing >= nodes.length - quorumOf(nodes.length) + 1;
   const isRevoked = results.some(({ result }) => result === "revoked");
   const answer: RevokeAnswer = {
@@ -65,6 +69,7 @@ export async function revokeSeenLock(
     oldHolderMayActForMs: oldHolderMs,
     freeFromMs: freeFromMs(lock, results),
     nodes: results,
+    ...lock.cautions,
   };
   const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results };
   if (!dryRun) await context.inventory.refresh([resource]);

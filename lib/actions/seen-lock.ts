@@ -2,21 +2,15 @@ import * as z from "zod";
 import { AppError } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { asSighting, fingerprintOfBytes, type KeyReading, type Master } from "@/lib/engine/redis";
-import { compareAndDelete, type Identity, isHelperKey, type ReleaseRecipe } from "@/lib/layouts";
+import { compareAndDelete, type Identity, isHelperKey, isUniqueToken, type ReleaseRecipe } from "@/lib/layouts";
 import type { ActionContext } from "./context";
+import { type ChosenLock, formatExpiry, verifyExpiry } from "./seen-expiry";
+import { MAY_NOT_BE_LOCK, type Warning, warningSchema, warnOfConstantValue } from "./warnings";
 
-// Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint.
+// Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint and, without a unique token, by its expiry.
 
 const HELPER_REASON =
   "This key is no lock: a lock client keeps it beside its locks, and they may break without it. Leave it alone.";
-
-/** A lock that an operator chose, by the token that was seen. */
-export interface ChosenLock {
-  readonly resource: string;
-  readonly fingerprint: string;
-  /** Only report what would happen. */
-  readonly dryRun: boolean;
-}
 
 /** One node as it was read for this action. */
 interface NodeRead {
@@ -38,7 +32,7 @@ export interface SeenNode extends NodeRead {
 }
 
 /** The lock that the operator saw, as all nodes have it now. */
-interface SeenLock {
+export interface SeenLock {
   readonly resource: string;
   readonly fingerprint: string;
   readonly nodes: readonly SeenNode[];
@@ -46,6 +40,10 @@ interface SeenLock {
   readonly swappable: Buffer | null;
   /** Its client locks on one server, not on a majority. */
   readonly isOneServer: boolean;
+  /** The expiry times that a change must compare; undefined if it compares only the value. */
+  readonly expiresAt: readonly number[] | undefined;
+  /** For the response, see `seenLockAnswer`. */
+  readonly cautions: { readonly warnings: Warning[]; readonly check: string | null; readonly expiry?: string };
 }
 
 const remainingMs = z.number().nonnegative();
@@ -68,6 +66,11 @@ export const seenLockAnswer = {
   oldHolderMayActForMs: remainingMs.nullable(),
   freeFromMs: remainingMs.nullable(),
   nodes: z.array(nodeResultSchema),
+  warnings: z.array(warningSchema).optional(),
+  /** `advice.check` of the lock before the action. */
+  check: z.string().nullable().optional(),
+  /** Identifies the holder of a lock without a unique token. Send it with the action that follows a dry run. */
+  expiry: z.string().optional(),
 };
 
 /**
@@ -76,8 +79,12 @@ export const seenLockAnswer = {
  * @throws AppError lock_changed when no node holds it any more, quorum_unreachable when too few answered to know,
  *   layout_refused when this client's locks must not be touched from outside
  */
-export async function readSeenLock(context: ActionContext, resource: string, fingerprint: string): Promise<SeenLock> {
-  const read = await Promise.all(context.masters.map((master) => readNode(context, master, resource)));
+export async function readSeenLock(context: ActionContext, chosen: ChosenLock): Promise<SeenLock> {
+  const { resource, fingerprint } = chosen;
+  const [read, detail] = await Promise.all([
+    Promise.all(context.masters.map((master) => readNode(context, master, resource))),
+    context.inventory.detail(resource),
+  ]);
   // The operator may have seen the fingerprint of a node that does not reply now. The others may have another one for the same lock.
   const group = context.inventory.lastKnownGroup(resource, fingerprint);
   const match =
@@ -92,8 +99,21 @@ export async function readSeenLock(context: ActionContext, resource: string, fin
     return { ...node, isSeen, recipe: isSeen && node.key !== null ? recipeOf(node.key, node.identity) : recipe };
   });
   const isSwappable = key.value !== null && (identity === null || identity.isRevocable);
+  const isUnique = isUniqueToken(identity?.owner ?? key.value ?? "", identity?.recognition.id);
+  const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
+  const expiresAt = isUnique ? undefined : await verifyExpiry(context, chosen, holding);
+  // A client's key prefix, or agreement between masters, only confirms a lock whose value is a token. The inventory keeps no values.
+  const isToken = isUnique && !/^[{[]/.test(key.value ?? "");
+  const isData = !isToken && key.type === "string" && identity?.recognition.confidence !== "certain";
+  const warnings: Warning[] = [];
+  if (context.inventory.mayNotBeLock(isData ? { ...detail, layout: null } : detail)) warnings.push(MAY_NOT_BE_LOCK);
+  if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
   return {
-    ...{ resource, fingerprint, nodes },
+    resource,
+    fingerprint,
+    nodes,
+    expiresAt,
+    cautions: { warnings, check: detail.advice.check, expiry: formatExpiry(expiresAt) },
     swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
     isOneServer: identity?.recognition.locksOn === "one_server",
   };
@@ -169,6 +189,12 @@ export function oldHolderMayActForMs({ inventory }: ActionContext, lock: SeenLoc
   const qth = times.sort((a, b) => b - a)[quorum - 1] ?? 0;
   const mayActMs = Math.max(qth, promisedMs ?? 0);
   return Number.isFinite(mayActMs) ? Math.round(mayActMs) : null;
+}
+
+/** Whether the holder may still have its key on a node. Where the expiry is compared, `changed` can also mean a renewal. */
+export function mayRemain({ expiresAt, nodes }: SeenLock, { node, result }: NodeResult): boolean {
+  if (result !== "changed" || expiresAt === undefined) return result === "unreachable";
+  return nodes.some(({ master, isSeen, fault }) => master.id === node && (isSeen || fault !== null));
 }
 
 function remainingOf({ reading }: SeenNode): number {

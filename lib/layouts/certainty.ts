@@ -1,3 +1,4 @@
+import type { Bytes } from "./bytes";
 import { globMatcher } from "./glob";
 import type { Confidence, LocksOn } from "./layout";
 import { REVOKED_LAYOUT_ID } from "./operator";
@@ -17,9 +18,18 @@ const RANDOM_TOKENS = [...hexTokens, ...alphabetTokens, ...uuidTokens];
 const TOKEN_LAYOUTS: ReadonlySet<string> = new Set([
   ...RANDOM_TOKENS.map(({ id }) => id),
   "laravel",
+  "python-redis-lock",
   "redlock-universal-metadata",
   REVOKED_LAYOUT_ID,
 ]);
+
+/** Parts that differ between holders, in a value of unknown format. */
+const UNIQUE_PARTS: readonly RegExp[] = [
+  /[0-9a-f]{16}/i,
+  /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-/i, // UUID
+  /\d{13}|\d{10}\.\d{3}|:\d\d:\d\d\.\d{3}/, // time with milliseconds
+  /^(?=.*\d)(?=.*[a-z])(?=(?:[^A-Z]*[A-Z]){4})[A-Za-z0-9+/]{16,64}={0,2}$/, // base64
+];
 
 const LOCK_WORD = /^(?:(?:red)?locks?|mutex(?:es)?|semaphores?)$/i;
 const WORD_BOUNDARY = /\P{L}+|(?<=\p{Ll})(?=\p{Lu})|(?<=\p{Lu})(?=\p{Lu}\p{Ll})/u;
@@ -37,6 +47,15 @@ export function mayNotBeLock(key: ObservedKey, patterns: readonly string[]): boo
     if (TOKEN_LAYOUTS.has(layout.id) && hasLockWord(resource)) return false;
   }
   return !patterns.some((pattern) => /[^*?:]/.test(pattern) && globMatcher(pattern)(resource));
+}
+
+/**
+ * Whether a value identifies one holder. `1`, `locked` or a host name does not: the next holder may write the same.
+ *
+ * @param layoutId the layout that recognised the key, if any
+ */
+export function isUniqueToken(value: Bytes, layoutId: string | undefined): boolean {
+  return (layoutId !== undefined && TOKEN_LAYOUTS.has(layoutId)) || UNIQUE_PARTS.some((part) => part.test(value));
 }
 
 function isLibrarySpecific({ id, confidence }: NonNullable<ObservedKey["layout"]>): boolean {

@@ -2,7 +2,7 @@
 // All of this is pure. A recognition never contains the token. The additional keys of a client are never taken for locks. A release compares the key
 // with what was read before it changes anything.
 export type { Bytes } from "./bytes";
-export { mayNotBeLock } from "./certainty";
+export { isUniqueToken, mayNotBeLock } from "./certainty";
 export type { DeclaredLayout } from "./declared";
 export { globMatcher, prefixesOf } from "./glob";
 export { isHelperKey, TELLING_NAME } from "./helper-keys";

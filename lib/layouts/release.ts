@@ -26,6 +26,8 @@ export interface ReleaseRecipe {
   /** The lock's own key. */
   readonly key: Bytes;
   readonly expects: readonly Expectation[];
+  /** The key must also expire at one of these times: Unix time in milliseconds on the node's clock, or -1 for no TTL. */
+  readonly expiresAt?: readonly number[];
   readonly steps: readonly ReleaseStep[];
 }
 

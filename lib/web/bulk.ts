@@ -9,6 +9,8 @@ export interface BulkItem {
   readonly id: string;
   readonly resource: string;
   readonly fingerprint: string;
+  /** From the dry run, for a lock without a unique token. */
+  readonly expiry?: string;
 }
 
 /**
@@ -109,7 +111,7 @@ async function sendChunk(
 ): Promise<readonly BulkReport[]> {
   const body: BulkBody = {
     ...options,
-    items: chunk.map(({ resource, fingerprint }) => ({ resource, fingerprint })),
+    items: chunk.map(({ resource, fingerprint, expiry }) => ({ resource, fingerprint, expiry })),
   };
   const send = (sent: BulkBody): Promise<BulkAnswer> =>
     call(`POST /locks/bulk/${verb}`, { body: sent, extraTimeoutMs: EXTRA_TIMEOUT_MS });
@@ -132,7 +134,13 @@ async function reportOf(item: BulkItem, result: BulkAnswer["items"][number] | un
     case "lock_changed":
       return (await isFree(item.id))
         ? report(item, "gone", "it was free already")
-        : report(item, "changed", "no node holds the token that was selected");
+        : report(
+            item,
+            "changed",
+            item.expiry === undefined
+              ? "no node holds the token that was selected"
+              : "renewed or acquired again since the dry run",
+          );
     case "layout_refused":
       return report(item, "refused", message);
     case "quorum_unreachable":

@@ -1,5 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { extendAnswerSchema, forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/actions";
+import {
+  extendAnswerSchema,
+  type ForceExpireAnswer,
+  forceExpireAnswerSchema,
+  type RevokeAnswer,
+  revokeAnswerSchema,
+} from "@/lib/actions";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { dataOf, errorOf } from "../support/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../support/api-console";
@@ -81,4 +87,66 @@ test("revoke keeps the remaining time and locks the holder out", async () => {
   expect(await detail("orders:7")).toMatchObject({ verdict: "held", revoked: true });
   const extended = await dataOf(act("orders:7", "extend", { token, ttlMs: 30_000 }), extendAnswerSchema);
   expect(extended.outcome).toBe("lost");
+});
+
+describe.each([
+  ["force-expire", forceExpireAnswerSchema],
+  ["revoke", revokeAnswerSchema],
+] as const)("%s without a unique token", (verb, schema) => {
+  const body = { fingerprint: fingerprintOf("1"), reason: "stuck job" };
+  const send = (key: string, more: object = {}) =>
+    dataOf<ForceExpireAnswer | RevokeAnswer>(act(key, verb, { ...body, ...more }), schema);
+  const set = (key: string, seconds = 600) => server("a").client.set(key, "1", "EX", seconds);
+  const get = (key: string) => server("a").client.get(key);
+
+  test("a repeated request leaves the next holder alone", async () => {
+    const key = `${verb}:repeat:lock`;
+    await set(key);
+    await send(key);
+    expect(await get(key)).not.toBe("1");
+    await set(key);
+    expect(await errorOf(act(key, verb, body))).toMatchObject({ status: 409, code: "lock_changed" });
+    expect(await get(key)).toBe("1");
+    await send(key, { expiry: (await send(key, { dryRun: true })).expiry });
+    expect(await get(key)).not.toBe("1");
+  });
+
+  test("a repeated bulk request leaves the next holders alone", async () => {
+    const keys = [`${verb}:1:lock`, `${verb}:2:lock`];
+    const items = keys.map((resource) => ({ resource, fingerprint: body.fingerprint }));
+    const round = async () => {
+      for (const key of keys) await set(key);
+      await act("bulk", verb, { items, reason: body.reason });
+      return Promise.all(keys.map(get));
+    };
+    expect(await round()).not.toContain("1");
+    expect(await round()).toEqual(["1", "1"]);
+  });
+
+  test.each([30, 601])("a holder that came after the dry run with a TTL of %is keeps its lock", async (seconds) => {
+    const key = `${verb}:${seconds}:lock`;
+    await set(key);
+    const { expiry } = await send(key, { dryRun: true });
+    await set(key, seconds);
+    expect(await errorOf(act(key, verb, { ...body, expiry }))).toMatchObject({ code: "lock_changed" });
+    expect(await get(key)).toBe("1");
+    await send(key, { expiry: "any" });
+    expect(await get(key)).not.toBe("1");
+  });
+
+  test.each([
+    ["job:lock", "1", ["may_not_be_lock", "holders_indistinguishable"]],
+    ["mutex:settings", "on", ["may_not_be_lock", "holders_indistinguishable"]],
+    ["sess:1", '{"user":7}', ["may_not_be_lock", "holders_indistinguishable"]],
+    ["refresh:bob", TOKEN, ["may_not_be_lock"]],
+    ["user:sherlock:apikey", TOKEN, ["may_not_be_lock"]],
+    ["account_locked:bob", TOKEN, ["may_not_be_lock"]],
+    ["reportLock", TOKEN, []],
+  ])("the dry run and the action have the warnings for %s", async (key, value, kinds) => {
+    await server("a").client.set(key, value);
+    for (const dryRun of [true, false]) {
+      const { warnings } = await send(key, { fingerprint: fingerprintOf(value), reason: verb, dryRun });
+      expect(warnings?.map(({ kind }) => kind)).toEqual(kinds);
+    }
+  });
 });

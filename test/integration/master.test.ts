@@ -133,6 +133,19 @@ describe("compare and change", () => {
     expect(await server.client.exists("r")).toBe(1);
   });
 
+  test("leaves the same value alone if its expiry is not the one that was seen", async () => {
+    const node = await world.connected(server.url);
+    const time = Date.now() + 600_000;
+    await server.client.multi().set("r", seen).pexpireat("r", time).exec();
+    expect(await node.readExpiry?.("r")).toBe(time);
+    const recipe = recipeFor(seen.toString("latin1"));
+    const expiresAt = [time - 2, time + 2, -1];
+    expect(await node.releaseLock({ ...recipe, expiresAt })).toEqual({ kind: "changed" });
+    expect(await node.compareAndSwap("r", seen, Buffer.from("new"), expiresAt)).toEqual({ kind: "changed" });
+    expect(await node.releaseLock({ ...recipe, expiresAt: [time] })).toEqual({ kind: "done" });
+    expect(await node.readExpiry?.("r")).toBeNull();
+  });
+
   test.each([60_000, null])("swaps exactly what was seen and keeps the remaining time (%s)", async (ttlMs) => {
     const node = await world.connected(server.url);
     if (ttlMs === null) await server.client.set("r", seen);

@@ -59,7 +59,7 @@ function Running({ verb, total, stop }: RunningProps) {
   return (
     <>
       <p role="status" className="font-semibold">
-        {verb === "revoke" ? "Revoking" : "Freeing"} {total.toLocaleString("en-US")}…
+        {verb === "revoke" ? "Revoking" : "Force-expiring"} {total.toLocaleString("en-US")}…
       </p>
       <DialogActions>
         <Button disabledReason={isStopping ? "it ends after the locks in progress" : null} onClick={end}>

@@ -4,7 +4,8 @@ import { lockWord } from "../../ui/command-line";
 import { CloseButton, DialogActions } from "../../ui/dialog";
 import { ReasonedForm } from "../../ui/reasoned-form";
 import { TimeLeft } from "../../ui/time-left";
-import { REASONS } from "../take-away/take-away";
+import { listCautions } from "../take-away/cautions";
+import { holderOptions, REASONS } from "../take-away/take-away";
 import { useBlockedReason } from "../use-blocked-reason";
 import { BulkTable } from "./bulk-table";
 import { confirmationFor } from "./bulk-words";
@@ -24,6 +25,8 @@ export function BulkPreview({ verb, plan: { doable, leftAlone }, onAct, onLookAg
   const count = doable.length.toLocaleString("en-US");
   const all = doable.length + leftAlone.length;
   const can = verb === "revoke" ? "can be revoked" : "can be freed";
+  const flagged = doable.filter(({ answer }) => answer !== null && listCautions(answer).length > 0);
+  const reports = [...new Set([...flagged, ...leftAlone, ...doable])];
   return (
     <>
       <p>
@@ -35,14 +38,14 @@ export function BulkPreview({ verb, plan: { doable, leftAlone }, onAct, onLookAg
             will be left alone.
           </>
         )}{" "}
-        {doable.length > 0 && (
-          <span className="text-mute">
-            {verb === "force-expire" && "Safer: wait until they expire, or revoke them. "}A lock that changes hands
-            meanwhile is left alone.
-          </span>
-        )}
+        {doable.length > 0 && <span className="text-mute">A key with another value is left alone.</span>}
       </p>
-      <BulkTable caption="What will happen to every lock" reports={[...leftAlone, ...doable]} isPreview />
+      {flagged.length > 0 && (
+        <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">
+          Keys with warnings: <b>{flagged.length.toLocaleString("en-US")}</b>. They are listed first.
+        </p>
+      )}
+      <BulkTable caption="What will happen to every lock" reports={reports} isPreview />
       {doable.length > 0 && verb === "force-expire" && <OldHolders doable={doable} />}
       {doable.length === 0 ? (
         <DialogActions>
@@ -62,7 +65,12 @@ export function BulkPreview({ verb, plan: { doable, leftAlone }, onAct, onLookAg
               : { label: `Free ${count} now`, look: "danger" }
           }
           templates={REASONS}
-          commands={doable.map(({ item }) => [verb, lockWord(item.resource), "--holder", item.fingerprint, "--yes"])}
+          commands={doable.map(({ item, answer }) => [
+            verb,
+            lockWord(item.resource),
+            ...holderOptions(item.fingerprint, answer?.expiry),
+            "--yes",
+          ])}
           retreat="Leave them alone"
           onAct={onAct}
         />

@@ -1,6 +1,7 @@
 import type { BulkReport } from "@/lib/web";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { TimeLeft } from "../../ui/time-left";
+import { Cautions } from "../take-away/cautions";
 import { detailOf, OUTCOME_LOOKS } from "./bulk-words";
 
 type Props = {
@@ -56,6 +57,7 @@ function Row({ report, isPreview }: { readonly report: BulkReport; readonly isPr
           {isPreview ? look.will : look.did}
         </span>
         {detail !== "" && <span className="block text-[13px] text-mute">{detail}</span>}
+        {isPreview && answer !== null && <Cautions answer={answer} />}
         {mayAct !== null && <span className="block text-[13px] text-mute sm:hidden">old holder may act: {mayAct}</span>}
       </Cell>
       <Cell isWrapping className="align-top max-sm:hidden">

@@ -54,7 +54,7 @@ export function useBulkRun(
     const { doable, leftAlone } = step.plan;
     const stop = new AbortController();
     setStep({ kind: "running", total: doable.length, stop });
-    const targets = doable.map(({ item }) => item);
+    const targets = doable.map(({ item, answer }) => ({ ...item, expiry: answer?.expiry }));
     const reports = await bulkTakeAway(verb, targets, { reason, dryRun: false }, { signal: stop.signal });
     const all = [...reports, ...leftAlone];
     setStep({ kind: "done", reports: all });

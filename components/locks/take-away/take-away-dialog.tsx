@@ -31,8 +31,7 @@ export function TakeAwayDialog({ lock, verb, onVerb }: Props) {
     <Dialog
       title={
         <>
-          {verb === "revoke" ? "Revoke" : "Free"} <code className="break-all">{readableKey(resource)}</code>
-          {verb === "force-expire" && " now"}
+          {verb === "revoke" ? "Revoke" : "Force-expire"} <code className="break-all">{readableKey(resource)}</code>
         </>
       }
       description={DESCRIPTIONS[verb]}
@@ -44,7 +43,6 @@ export function TakeAwayDialog({ lock, verb, onVerb }: Props) {
         verb={verb}
         lock={lock}
         tokens={tokensOf(nodes, holder?.fingerprint ?? null)}
-        onInstead={() => onVerb("revoke")}
         onLookAgain={() => void lookAgain()}
       />
     </Dialog>

@@ -75,10 +75,10 @@ export function TakeAwayTrouble({ error, onLookAgain }: TroubleProps) {
     <div>
       <div role="alert" className={`rounded-lg px-3.5 py-3 ${hasChanged ? "bg-risk-soft" : "bg-bad-soft"}`}>
         <p className={`font-semibold ${hasChanged ? "text-risk" : "text-bad"}`}>
-          {hasChanged ? "The lock changed hands since you looked." : error.message}
+          {hasChanged ? "The lock has changed since you looked." : error.message}
         </p>
         <p className="mt-1">
-          {hasChanged ? "Nothing was touched: no node holds the token you saw. " : ""}
+          {hasChanged ? `${error.message} ` : ""}
           {error.nextStep}
         </p>
         {error.requestId !== null && <p className="mt-1 text-[13px] text-mute">Request {error.requestId}</p>}

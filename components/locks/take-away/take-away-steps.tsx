@@ -5,9 +5,9 @@ import { lockWord } from "../../ui/command-line";
 import { SelectField } from "../../ui/field";
 import { ReasonedForm } from "../../ui/reasoned-form";
 import { useBlockedReason } from "../use-blocked-reason";
+import { Cautions } from "./cautions";
 import { Consequences, OldHolder } from "./consequences";
-import { SaferChoices } from "./safer-choices";
-import { REASONS, type TakeAwayAnswer } from "./take-away";
+import { holderOptions, REASONS, type TakeAwayAnswer } from "./take-away";
 import { TakeAwayResult, TakeAwayTrouble } from "./take-away-result";
 
 type Props = {
@@ -15,7 +15,6 @@ type Props = {
   readonly lock: Timed<LockDetail>;
   /** Tokens seen on the nodes, the holder's first. */
   readonly tokens: readonly string[];
-  readonly onInstead: () => void;
   readonly onLookAgain: () => void;
 };
 
@@ -29,13 +28,16 @@ type Step =
 /** The API requires a reason. A dry run is not recorded. */
 const DRY_RUN_REASON = "dry run: what would happen";
 
-export function TakeAwaySteps({ verb, lock, tokens, onInstead, onLookAgain }: Props) {
+export function TakeAwaySteps({ verb, lock, tokens, onLookAgain }: Props) {
   const { id, resource } = lock;
   const blocked = useBlockedReason(resource);
   const isProduction = useCluster().data?.environment === "production";
   const [fingerprint, setFingerprint] = useState(tokens[0] ?? null);
   const [tokensSeen] = useState(tokens);
   const [step, setStep] = useState<Step>({ kind: "looking" });
+  const [ignoresExpiry, setIgnoresExpiry] = useState(false);
+  const seenExpiry = "preview" in step ? step.preview.answer.expiry : undefined;
+  const expiry = ignoresExpiry ? "any" : seenExpiry;
   useEffect(() => {
     if (fingerprint === null) return;
     let isCurrent = true;
@@ -52,7 +54,7 @@ export function TakeAwaySteps({ verb, lock, tokens, onInstead, onLookAgain }: Pr
     if (fingerprint === null) return;
     setStep({ kind: "acting", preview });
     try {
-      setStep({ kind: "done", preview, result: await send(verb, id, { fingerprint, reason, dryRun: false }) });
+      setStep({ kind: "done", preview, result: await send(verb, id, { fingerprint, expiry, reason, dryRun: false }) });
     } catch (cause) {
       setStep({ kind: "failed", error: asApiError(cause) });
     }
@@ -71,7 +73,17 @@ export function TakeAwaySteps({ verb, lock, tokens, onInstead, onLookAgain }: Pr
       return (
         <div className="grid grid-cols-[minmax(0,1fr)] gap-4">
           <TokenChoice tokens={tokensSeen} chosen={fingerprint} onChoose={setFingerprint} />
-          <SaferChoices verb={verb} preview={step.preview} lock={lock} onInstead={onInstead} />
+          <Cautions answer={step.preview.answer} />
+          {step.preview.answer.warnings?.some(({ kind }) => kind === "constant_value") && (
+            <label className="flex items-center gap-2">
+              <input
+                type="checkbox"
+                checked={ignoresExpiry}
+                onChange={(event) => setIgnoresExpiry(event.target.checked)}
+              />
+              Ignore the expiry: act even if the lock was renewed or has a new holder
+            </label>
+          )}
           <Consequences given={step.preview} />
           <OldHolder given={step.preview} verb={verb} />
           <ReasonedForm
@@ -80,7 +92,7 @@ export function TakeAwaySteps({ verb, lock, tokens, onInstead, onLookAgain }: Pr
             blocked={blocked ?? (step.kind === "acting" ? "the nodes are being asked" : null)}
             action={verb === "revoke" ? { label: "Revoke", look: "primary" } : { label: "Free now", look: "danger" }}
             templates={REASONS}
-            commands={[[verb, lockWord(resource), "--holder", fingerprint]]}
+            commands={[[verb, lockWord(resource), ...holderOptions(fingerprint, expiry)]]}
             retreat="Leave it alone"
             onAct={(reason) => void act(step.preview, reason)}
           />
@@ -105,8 +117,7 @@ function TokenChoice({ tokens, chosen, onChoose }: TokenProps) {
   if (tokens.length < 2) {
     return (
       <p>
-        Token <code className="rounded bg-track px-1 py-0.5">{chosen}</code>, and no other: a lock that changes hands
-        meanwhile is left alone.
+        Token <code className="rounded bg-track px-1 py-0.5">{chosen}</code>: a key with another value is left alone.
       </p>
     );
   }

@@ -16,3 +16,8 @@ export function whyNotRevocable({ nodes }: Pick<LockState, "nodes">): string | n
   if (types.length === 0 || types.includes("string")) return null;
   return `its client keeps a ${types[0]}, not only a token, which cannot be swapped; “Free now” works`;
 }
+
+/** The CLI options that identify a holder. */
+export function holderOptions(fingerprint: string, expiry: string | undefined): readonly string[] {
+  return ["--holder", fingerprint, ...(expiry === undefined ? [] : ["--expiry", expiry])];
+}

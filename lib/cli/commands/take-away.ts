@@ -12,6 +12,11 @@ const DRY_RUN_REASON = "dry run";
 
 const options = {
   holder: { type: "string", takes: "ID", help: "the holder that you saw, as show prints it: only its lock is changed" },
+  expiry: {
+    type: "string",
+    takes: "VALUE",
+    help: "for a lock without a unique token: the expiry that --dry-run printed, or any",
+  },
   reason: { type: "string", takes: "TEXT", help: "why, for the record" },
   "dry-run": { type: "boolean", help: "only print what would happen" },
   yes: { type: "boolean", help: "do not ask" },
@@ -23,7 +28,7 @@ export const forceExpire = takeAway("force-expire", {
 });
 
 export const revoke = takeAway("revoke", {
-  summary: "Take a lock away safely: its holder cannot extend it, and others get it when its time is over.",
+  summary: "Revoke a lock: its holder cannot extend it, and other clients are blocked until it expires.",
   question: "Revoke it?",
 });
 
@@ -40,8 +45,9 @@ function takeAway(
       const isDryRun = values["dry-run"] === true;
       const reason = isDryRun ? DRY_RUN_REASON : reasonOf(values);
       const fingerprint = await holderOf(values, { resource, output }, session);
+      let expiry = typeof values.expiry === "string" ? values.expiry : undefined;
       const act = (dryRun: boolean) => {
-        const body = { fingerprint, reason, dryRun };
+        const body = { fingerprint, expiry, reason, dryRun };
         return session.call(`POST /locks/{id}/${verb}`, { params: { id: resourceIdOf(resource) }, body, signal });
       };
       const mustAsk = !isDryRun && values.yes !== true;
@@ -52,13 +58,18 @@ function takeAway(
         const preview = await act(true);
         if (isDryRun) {
           output.answer(preview, () => printAnswer(preview, output));
+          printCautions(preview, output);
+          if (preview.expiry !== undefined) output.note(`To compare this expiry, add: --expiry ${preview.expiry}`);
           return EXIT.done;
         }
         printAnswer(preview, output);
+        printCautions(preview, output);
+        expiry ??= preview.expiry;
         if (!(await isConfirmed(question, signal))) return EXIT.refused;
       }
       const answer = await act(false);
       output.answer(answer, () => printAnswer(answer, output));
+      if (!mustAsk) printCautions(answer, output);
       return answer.outcome === "none" ? EXIT.refused : answer.outcome === "partial" ? EXIT.unknown : EXIT.done;
     },
   };
@@ -98,6 +109,11 @@ function printAnswer(
     `The old holder may go on working for: ${time(oldHolderMayActForMs)}. Others can acquire the lock in: ${time(freeFromMs)}.`,
   );
   if (!dryRun) output.print(`Outcome: ${outcome}`);
+}
+
+function printCautions({ warnings = [], check, dryRun }: ForceExpireAnswer | RevokeAnswer, output: Output): void {
+  for (const { text } of warnings) output.note(`Warning: ${text}`);
+  if (dryRun && check != null) output.note(`Check first: ${plain(check)}`);
 }
 
 async function isConfirmed(question: string, signal: AbortSignal): Promise<boolean> {

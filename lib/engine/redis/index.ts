@@ -30,4 +30,5 @@ export { MasterNode } from "./master-node";
 export { type MasterNodeOptions, NODE_TIMEOUT_MS } from "./master-node-options";
 export { asSighting } from "./reading/reader";
 export { Redlock, type RedlockSettings, type ScriptSettings } from "./redlock";
+export { EXPIRY_TOLERANCE_MS } from "./scripts/expiry-script";
 export { systemClock, systemRandom } from "./system";

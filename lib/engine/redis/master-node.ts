@@ -19,6 +19,7 @@ import type { MasterNodeOptions } from "./master-node-options";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
 import { Tracking } from "./reading/tracking";
 import { readWaiters } from "./reading/waiter-reader";
+import { READ_EXPIRY } from "./scripts/expiry-script";
 import { RELEASE_BY_RECIPE, recipeInput } from "./scripts/recipe-script";
 import { runScript, type ScriptInput } from "./scripts/run-script";
 import type { Script } from "./scripts/script";
@@ -91,8 +92,21 @@ export class MasterNode extends VotingNode implements Master {
     return this.grantNextWaiter(resource);
   }
 
-  compareAndSwap(resource: string, seen: Buffer, replacement: Buffer): Promise<ChangeAnswer> {
-    return this.#change(COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args: [seen, replacement] });
+  compareAndSwap(
+    resource: string,
+    seen: Buffer,
+    replacement: Buffer,
+    expiresAt?: readonly number[],
+  ): Promise<ChangeAnswer> {
+    const args = [seen, replacement, ...(expiresAt === undefined ? [] : [JSON.stringify(expiresAt)])];
+    return this.#change(COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args });
+  }
+
+  async readExpiry(resource: string): Promise<number | null> {
+    if (this.locks.isDown) return null;
+    const request = runScript(this.locks.send, READ_EXPIRY, { keys: [keyArgument(resource)], args: [] });
+    const reply = await whileAnswering(this.locks, request, this.limits.actionMs);
+    return reply.kind === "answer" && Number(reply.value) >= -1 ? Number(reply.value) : null;
   }
 
   /**

@@ -183,7 +183,17 @@ export interface Master extends LockNode {
   /** The released name of `grantNextWaiter`. */
   handOn(resource: string): Promise<void>;
   /** Replaces the value if it still is exactly `seen`, in one atomic step. The remaining time stays. */
-  compareAndSwap(resource: string, seen: Buffer, replacement: Buffer): Promise<ChangeAnswer>;
+  compareAndSwap(
+    resource: string,
+    seen: Buffer,
+    replacement: Buffer,
+    expiresAt?: readonly number[],
+  ): Promise<ChangeAnswer>;
+  /**
+   * When a key expires, as Unix time in milliseconds on the node's clock; -1 without a TTL, null without a key or a reply. Given such times as
+   * `expiresAt`, `releaseLock` and `compareAndSwap` only change a key that expires at one of them.
+   */
+  readExpiry?(resource: string): Promise<number | null>;
   /** Reads who waits for a lock, where its client stores that. */
   waiters(source: WaiterSource): Promise<WaiterAnswer>;
   /** Ends a quarantine at once, after an operator has confirmed that no lock can be held now. Only with a restart guard. */

@@ -153,26 +153,30 @@ test("a console that stops begins no further lock of a selection, and says so of
   expect(valueOn(0)).toBe(TOKEN);
 });
 
-test("a request with `stop` ends an action on many locks after those in progress, and it answers with what was done", async () => {
-  const names = Array.from({ length: 20 }, (_, index) => `many:${index}`);
-  for (const master of masters) for (const name of names) master.put(name, TOKEN, 10_000);
-  const { fingerprint, reason } = BODY;
-  const body = { items: names.map((resource) => ({ resource, fingerprint })), reason, dryRun: false };
-  const [first] = masters;
-  const release = first?.releaseLock.bind(first);
-  if (first !== undefined && release !== undefined) {
-    first.releaseLock = async (recipe) => {
-      await bulkForceExpire.run(inputOf({}, { ...body, stop: true }), context);
-      return release(recipe);
-    };
-  }
-  const { items } = await bulkForceExpire.run(inputOf({}, body), context);
-  const done = items.filter(({ answer }) => answer?.outcome === "expired");
-  expect(done.length).toBeGreaterThan(0);
-  expect(items.slice(done.length).map(({ error }) => error?.code)).toEqual(Array(20 - done.length).fill("stopping"));
-  expect(names.filter((name) => masters[0]?.keys.has(name))).toEqual(names.slice(done.length));
-  expect(actions[0]).toMatchObject({ outcome: "partial" });
-});
+test.each([false, true])(
+  "`stop` ends a bulk action, which reports what was done (dry run in between: %s)",
+  async (hasDryRun) => {
+    const names = Array.from({ length: 20 }, (_, index) => `many:${index}`);
+    for (const master of masters) for (const name of names) master.put(name, TOKEN, 10_000);
+    const { fingerprint, reason } = BODY;
+    const body = { items: names.map((resource) => ({ resource, fingerprint })), reason, dryRun: false };
+    const [first] = masters;
+    const release = first?.releaseLock.bind(first);
+    if (first !== undefined && release !== undefined) {
+      first.releaseLock = async (recipe) => {
+        if (hasDryRun) await bulkForceExpire.run(inputOf({}, { ...body, dryRun: true }), context);
+        await bulkForceExpire.run(inputOf({}, { ...body, stop: true }), context);
+        return release(recipe);
+      };
+    }
+    const { items } = await bulkForceExpire.run(inputOf({}, body), context);
+    const done = items.filter(({ answer }) => answer?.outcome === "expired");
+    expect(done.length).toBeGreaterThan(0);
+    expect(items.slice(done.length).map(({ error }) => error?.code)).toEqual(Array(20 - done.length).fill("stopping"));
+    expect(names.filter((name) => masters[0]?.keys.has(name))).toEqual(names.slice(done.length));
+    expect(actions[0]).toMatchObject({ outcome: "partial" });
+  },
+);
 
 describe("an action on several locks", () => {
   const other = { resource: "other", fingerprint: "00000000" };

@@ -53,17 +53,23 @@ describe("force-expire", () => {
     expect(seen.filter(({ method }) => method === "POST").map(({ body }) => body.dryRun)).toEqual([true]);
   });
 
-  it("offers the safer ways first", async () => {
-    stub((request) => answerTo(request));
-    show(<Dialog />);
-    const choices = within(await screen.findByRole("list", { name: "Safer choices" }));
-    expect(choices.getAllByRole("listitem").map(({ textContent }) => textContent?.slice(0, 13))).toEqual([
-      "Safest: wait.",
-      "Safer: revoke",
-    ]);
-    await userEvent.click(choices.getByRole("button", { name: "Revoke instead" }));
-    expect(await screen.findByRole("heading", { name: /^Revoke/ })).toBeTruthy();
-  });
+  it.each(["1798000000000", "any"])(
+    "shows the server's warnings and check, and sends the expiry %s",
+    async (expiry) => {
+      const warnings = [{ kind: "constant_value" as const, text: "Not a unique token." }];
+      const seen = stub((request) =>
+        answerTo(request, { warnings, check: "Has it stopped?", expiry: "1798000000000" }),
+      );
+      show(<Dialog />);
+      const list = await screen.findByRole("list", { name: "Warnings" });
+      expect(list.textContent).toBe("Not a unique token.Check first: Has it stopped?");
+      if (expiry === "any") await userEvent.click(screen.getByLabelText(/^Ignore the expiry/));
+      await userEvent.click(screen.getByRole("button", { name: "holder crashed" }));
+      await userEvent.click(screen.getByRole("button", { name: "Free now" }));
+      await screen.findByRole("table", { name: /what happened on every node/i });
+      expect(seen.find(({ body }) => body.dryRun === false)?.body.expiry).toBe(expiry);
+    },
+  );
 
   it("does nothing without a reason, then acts on the token that was seen and shows every node's result", async () => {
     const seen = stub((request) => answerTo(request));
@@ -105,7 +111,7 @@ describe("force-expire", () => {
     show(<Dialog />);
     await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
     await userEvent.click(screen.getByRole("button", { name: "Free now" }));
-    expect((await screen.findByRole("alert")).textContent).toContain("The lock changed hands since you looked");
+    expect((await screen.findByRole("alert")).textContent).toContain("The lock has changed since you looked");
     await userEvent.click(screen.getByRole("button", { name: "Look at it as it is now" }));
     await screen.findByLabelText("Reason");
     expect(looks).toBe(2);
@@ -143,15 +149,8 @@ describe("force-expire", () => {
     stub((request) => answerTo(request));
     const nodes = detail.nodes.map((reading) => ({ ...reading, type: reading.type === null ? null : "hash" }));
     const hash = { ...detail, nodes, takenAt: null };
-    show(
-      <>
-        <TakeAwayDialog lock={hash} verb="force-expire" onVerb={() => undefined} />
-        <LockActions lock={hash} />
-      </>,
-    );
-    const choices = within(await screen.findByRole("list", { name: "Safer choices" }));
-    expect(choices.getAllByRole("listitem")).toHaveLength(1);
-    const revoke = screen.getByRole("button", { name: /^Revoke….*cannot be swapped/, hidden: true });
+    show(<LockActions lock={hash} />);
+    const revoke = await screen.findByRole("button", { name: /^Revoke….*cannot be swapped/ });
     expect(revoke.getAttribute("aria-disabled")).toBe("true");
   });
 

@@ -1,4 +1,5 @@
 import type { ReleaseRecipe } from "@/lib/layouts";
+import { EXPIRY_FUNCTIONS } from "./expiry-script";
 import type { ScriptInput } from "./run-script";
 import { script } from "./script";
 
@@ -16,7 +17,7 @@ const WOKEN_MAX = 1000;
  * Input:  KEYS[1] the lock's key; ARGV[1] the recipe as JSON, in which each character is a byte
  * Output: 0 done | 1 something is not as expected | 2 no such key
  */
-export const RELEASE_BY_RECIPE = script(`
+export const RELEASE_BY_RECIPE = script(`${EXPIRY_FUNCTIONS}
 local expect = {
   value = function(it) return kindOf(it.key) == 'string' and holds(it.key, it.value) end,
   element = function(it)
@@ -60,6 +61,7 @@ local recipe = cjson.decode(ARGV[1])
 for _, it in ipairs(recipe.expects) do
   if not expect[it.kind](it) then return 1 end
 end
+if recipe.expiresAt and not expiresAtOneOf(KEYS[1], recipe.expiresAt) then return 1 end
 for _, it in ipairs(recipe.steps) do
   if it.key == KEYS[1] then act[it.kind](it) else pcall(act[it.kind], it) end
 end

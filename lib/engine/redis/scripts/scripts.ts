@@ -1,6 +1,7 @@
 import { ELEMENT_BYTES_MAX, ELEMENTS_MAX, VALUE_BYTES_MAX } from "../master";
 import { ADMISSION } from "./admission";
 import { BATCH } from "./batch-script";
+import { EXPIRY_FUNCTIONS } from "./expiry-script";
 import { ACQUIRE_FENCED, RAISE_FENCE } from "./fence-scripts";
 import { type Script, script } from "./script";
 import { VERB_SCRIPTS } from "./verb-scripts";
@@ -9,13 +10,14 @@ import { VERB_SCRIPTS } from "./verb-scripts";
  * Replaces the value if it is the one that was read before; the remaining time stays. Without SET KEEPTTL, which Redis 5 does not have. The clock
  * does not advance within a script, so PTTL is exact.
  *
- * Input:  KEYS[1] key; ARGV[1] value read before, ARGV[2] replacement
+ * Input:  KEYS[1] key; ARGV[1] value read before, ARGV[2] replacement; ARGV[3] optional JSON list of accepted expiry times
  * Output: 0 replaced | 1 holds something else | 2 no such key
  */
-export const COMPARE_AND_SWAP = script(`
+export const COMPARE_AND_SWAP = script(`${EXPIRY_FUNCTIONS}
 local kind = kindOf(KEYS[1])
 if kind == 'none' then return 2 end
 if kind ~= 'string' or not holds(KEYS[1], ARGV[1]) then return 1 end
+if ARGV[3] and not expiresAtOneOf(KEYS[1], cjson.decode(ARGV[3])) then return 1 end
 local remaining = redis.call('PTTL', KEYS[1])
 if remaining < 0 then
   redis.call('SET', KEYS[1], ARGV[2])
