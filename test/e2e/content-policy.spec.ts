@@ -66,7 +66,7 @@ test("no page and no dialog needs what the policy forbids", async ({ page }) => 
     /^Take node a/,
     /^Start node e/,
     /^Revoke/,
-    /^Free/,
+    /^Force-expire/,
   ];
   for (const title of opened) expect(titles).toContainEqual(expect.stringMatching(title));
 });

@@ -29,7 +29,7 @@ export function BulkDialog({ verb = "force-expire", items, onLookAgain, onDone, 
   const locks = items.length === 1 ? "1 lock" : `${items.length.toLocaleString("en-US")} locks`;
   return (
     <Dialog
-      title={verb === "revoke" ? `Revoke ${locks}` : `Free ${locks} now`}
+      title={verb === "revoke" ? `Revoke ${locks}` : `Force-expire ${locks}`}
       description={DESCRIPTIONS[verb]}
       // While it runs it stays open, so that the result is seen.
       onOpenChange={(isOpen) => !isOpen && step.kind !== "running" && onClose()}

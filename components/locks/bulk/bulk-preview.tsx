@@ -62,7 +62,7 @@ export function BulkPreview({ verb, plan: { doable, leftAlone }, onAct, onLookAg
           action={
             verb === "revoke"
               ? { label: `Revoke ${count}`, look: "primary" }
-              : { label: `Free ${count} now`, look: "danger" }
+              : { label: `Force-expire ${count}`, look: "danger" }
           }
           templates={REASONS}
           commands={doable.map(({ item, answer }) => [

@@ -62,7 +62,7 @@ export function SelectionBar({ rows, selection, all, children }: Props) {
             disabledReason={blocked ?? tooMany}
             onClick={() => selection.setActed([...selection.items.values()])}
           >
-            Free now…
+            Force-expire…
           </Button>
           <Button size="small" look="quiet" onClick={() => selection.drop([...selection.items.keys()])}>
             Clear

@@ -14,7 +14,7 @@ export interface TakeAwayAnswer {
 export function whyNotRevocable({ nodes }: Pick<LockState, "nodes">): string | null {
   const types = nodes.flatMap(({ reading, type }) => (reading === "token" && type !== null ? [type] : []));
   if (types.length === 0 || types.includes("string")) return null;
-  return `its client keeps a ${types[0]}, not only a token, which cannot be swapped; “Free now” works`;
+  return `its client keeps a ${types[0]}, not only a token, which cannot be swapped; “Force-expire” works`;
 }
 
 /** The CLI options that identify a holder. */

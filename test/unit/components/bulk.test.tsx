@@ -61,7 +61,7 @@ async function box(name: string | RegExp): Promise<HTMLInputElement> {
 
 async function choose(...resources: string[]) {
   for (const resource of resources) await userEvent.click(await box(`Select ${resource}`));
-  await userEvent.click(screen.getByRole("button", { name: "Free now…" }));
+  await userEvent.click(screen.getByRole("button", { name: "Force-expire…" }));
   return within(await screen.findByRole("dialog"));
 }
 
@@ -69,7 +69,7 @@ async function freeTwo() {
   const dialog = await choose("orders:1", "orders:2");
   await userEvent.type(await dialog.findByLabelText("Reason"), "worker crashed");
   await userEvent.type(dialog.getByLabelText(/to confirm/), "2");
-  await userEvent.click(dialog.getByRole("button", { name: "Free 2 now" }));
+  await userEvent.click(dialog.getByRole("button", { name: "Force-expire 2" }));
   return dialog;
 }
 
@@ -84,7 +84,7 @@ describe("selecting locks", () => {
     expect(await screen.findByText("3 selected")).toBeTruthy();
     await userEvent.click(screen.getByRole("button", { name: "Clear" }));
     expect((await box("Select orders:1")).checked).toBe(false);
-    expect(screen.queryByRole("button", { name: "Free now…" })).toBeNull();
+    expect(screen.queryByRole("button", { name: "Force-expire…" })).toBeNull();
   });
 
   it("toggles the focused row with x, not while somebody types, and goes on with j from a box", async () => {
@@ -138,7 +138,7 @@ describe("force-expiring a selection", () => {
     await dialog.findByText("All 2 can be freed.");
     expect(dialog.getAllByText("key deleted on 5 nodes")).toHaveLength(2);
     expect(dialog.getByText(/Old holders may go on working/).textContent).toMatch(/at most (20\.0|1\d\.\d) s/);
-    const button = dialog.getByRole("button", { name: /^Free 2 now/ });
+    const button = dialog.getByRole("button", { name: /^Force-expire 2/ });
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(button);
     expect(posts()).toHaveLength(1);
@@ -192,7 +192,7 @@ describe("force-expiring a selection", () => {
     expect(dialog.getByRole("row", { name: /orders:3/ }).textContent).toContain("because layout_refused");
     expect(dialog.queryByLabelText(/to confirm/)).toBeNull();
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
-    await userEvent.click(dialog.getByRole("button", { name: "Free 1 now" }));
+    await userEvent.click(dialog.getByRole("button", { name: "Force-expire 1" }));
     await dialog.findByText("1 freed · 1 changed meanwhile · 1 refused");
     expect(posts().at(-1)?.body.items).toEqual([{ resource: "orders:1", fingerprint: "8f3a91c2" }]);
   });
@@ -202,11 +202,11 @@ describe("force-expiring a selection", () => {
     const dialog = await choose("orders:1", "orders:2");
     await userEvent.type(await dialog.findByLabelText("Reason"), "worker crashed");
     await userEvent.type(dialog.getByLabelText(/^Type production/), "2");
-    expect(dialog.getByRole("button", { name: /^Free 2 now/ }).getAttribute("aria-disabled")).toBe("true");
+    expect(dialog.getByRole("button", { name: /^Force-expire 2/ }).getAttribute("aria-disabled")).toBe("true");
     await userEvent.clear(dialog.getByLabelText(/^Type production/));
     await userEvent.type(dialog.getByLabelText(/^Type production/), "production");
     await waitFor(() =>
-      expect(dialog.getByRole("button", { name: /^Free 2 now/ }).getAttribute("aria-disabled")).toBeNull(),
+      expect(dialog.getByRole("button", { name: /^Force-expire 2/ }).getAttribute("aria-disabled")).toBeNull(),
     );
   });
 

@@ -55,7 +55,7 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     open(listOf(20_000, 20));
     await clickAll();
     await screen.findByText(/^20,000 fit: not selected, one action takes at most 500/);
-    expect(screen.queryByText(/^Free now…/)).toBeNull();
+    expect(screen.queryByText(/^Force-expire…/)).toBeNull();
     expect((await all()).checked).toBe(false);
     await userEvent.click(screen.getByText("Select the first 500"));
     await screen.findByText("500 selected");
@@ -78,7 +78,7 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     await waitFor(async () => expect((await all()).checked).toBe(false));
     await clickAll();
     await screen.findByText("501 selected");
-    const act = screen.getByText(/^Free now…/);
+    const act = screen.getByText(/^Force-expire…/);
     expect(act.textContent).toContain("one action takes at most 500 locks");
     expect(act.getAttribute("aria-disabled")).toBe("true");
   });

@@ -65,7 +65,7 @@ describe("force-expire", () => {
       expect(list.textContent).toBe("Not a unique token.Check first: Has it stopped?");
       if (expiry === "any") await userEvent.click(screen.getByLabelText(/^Ignore the expiry/));
       await userEvent.click(screen.getByRole("button", { name: "holder crashed" }));
-      await userEvent.click(screen.getByRole("button", { name: "Free now" }));
+      await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
       await screen.findByRole("table", { name: /what happened on every node/i });
       expect(seen.find(({ body }) => body.dryRun === false)?.body.expiry).toBe(expiry);
     },
@@ -74,12 +74,12 @@ describe("force-expire", () => {
   it("does nothing without a reason, then acts on the token that was seen and shows every node's result", async () => {
     const seen = stub((request) => answerTo(request));
     show(<Dialog />);
-    const button = await screen.findByRole("button", { name: /^Free now/ });
+    const button = await screen.findByRole("button", { name: /^Force-expire/ });
     await userEvent.click(button);
     expect(button.getAttribute("aria-disabled")).toBe("true");
     expect(seen.filter(({ method }) => method === "POST")).toHaveLength(1);
     await userEvent.type(screen.getByLabelText("Reason"), "worker crashed");
-    await userEvent.click(screen.getByRole("button", { name: "Free now" }));
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     const table = await screen.findByRole("table", { name: /what happened on every node/i });
     expect(within(table).getAllByText("key deleted")).toHaveLength(3);
     expect(screen.getByText(/e could not be reached/)).toBeTruthy();
@@ -95,7 +95,7 @@ describe("force-expire", () => {
     show(<Dialog />);
     await userEvent.click(await screen.findByRole("button", { name: "holder crashed" }));
     await userEvent.type(screen.getByLabelText("Ticket (optional)"), " INC-4711 ");
-    await userEvent.click(screen.getByRole("button", { name: "Free now" }));
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     await screen.findByRole("table", { name: /what happened on every node/i });
     expect(seen.filter(({ method }) => method === "POST").at(-1)?.body.reason).toBe("holder crashed, INC-4711");
   });
@@ -110,7 +110,7 @@ describe("force-expire", () => {
     });
     show(<Dialog />);
     await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
-    await userEvent.click(screen.getByRole("button", { name: "Free now" }));
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     expect((await screen.findByRole("alert")).textContent).toContain("The lock has changed since you looked");
     await userEvent.click(screen.getByRole("button", { name: "Look at it as it is now" }));
     await screen.findByLabelText("Reason");
@@ -139,7 +139,7 @@ describe("force-expire", () => {
     });
     show(<Dialog />);
     await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
-    await userEvent.click(screen.getByRole("button", { name: "Free now" }));
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
     expect(await screen.findByText("Freed, but only of this token.")).toBeTruthy();
     expect(screen.getByText(/^b has another key, as was said before/)).toBeTruthy();
     expect(screen.getByText(/^c had another token by then/)).toBeTruthy();
@@ -159,10 +159,10 @@ describe("force-expire", () => {
     show(<Dialog />);
     await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
     const typed = await screen.findByLabelText(/to confirm/);
-    expect(screen.getByRole("button", { name: /^Free now/ }).getAttribute("aria-disabled")).toBe("true");
+    expect(screen.getByRole("button", { name: /^Force-expire/ }).getAttribute("aria-disabled")).toBe("true");
     await userEvent.type(typed, "orders:42");
     await waitFor(() =>
-      expect(screen.getByRole("button", { name: /^Free now/ }).getAttribute("aria-disabled")).toBeNull(),
+      expect(screen.getByRole("button", { name: /^Force-expire/ }).getAttribute("aria-disabled")).toBeNull(),
     );
   });
 });
