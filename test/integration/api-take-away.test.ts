@@ -7,7 +7,7 @@ import {
   revokeAnswerSchema,
 } from "@/lib/actions";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { dataOf, errorOf } from "../support/api";
+import { callApi, dataOf, errorOf } from "../support/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../support/api-console";
 
 const { acquire, act, detail, holders, server, setByHand } = apiConsole(5);
@@ -116,7 +116,7 @@ describe.each([
     const items = keys.map((resource) => ({ resource, fingerprint: body.fingerprint }));
     const round = async () => {
       for (const key of keys) await set(key);
-      await act("bulk", verb, { items, reason: body.reason });
+      await callApi(`locks/bulk/${verb}`, { method: "POST", body: { items, reason: body.reason } });
       return Promise.all(keys.map(get));
     };
     expect(await round()).not.toContain("1");

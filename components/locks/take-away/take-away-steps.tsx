@@ -90,7 +90,9 @@ export function TakeAwaySteps({ verb, lock, tokens, onLookAgain }: Props) {
             hint="Kept in the audit record, with every node’s answer."
             confirmation={isProduction ? { expected: resource, what: "the resource's name" } : null}
             blocked={blocked ?? (step.kind === "acting" ? "the nodes are being asked" : null)}
-            action={verb === "revoke" ? { label: "Revoke", look: "primary" } : { label: "Force-expire", look: "danger" }}
+            action={
+              verb === "revoke" ? { label: "Revoke", look: "primary" } : { label: "Force-expire", look: "danger" }
+            }
             templates={REASONS}
             commands={[[verb, lockWord(resource), ...holderOptions(fingerprint, expiry)]]}
             retreat="Leave it alone"
