@@ -166,7 +166,7 @@ async function refusal(
 }
 
 /** One sentence for the client. */
-function reasonOf(
+export function reasonOf(
   kind: Extract<AcquireOutcome<Lock>, { readonly kind: "not_acquired" }>["refusal"],
   votes: readonly Vote[],
   { waitMs, n }: { readonly waitMs: number; readonly n: number },

@@ -59,18 +59,12 @@ export class Holdings {
     return null;
   }
 
-  /** Releases the locks that the console extends. The others belong to the clients that have their tokens. */
-  async releaseKeptAlive(): Promise<void> {
-    const kept = [...this.#byToken.values()].filter(({ keepAlive }) => keepAlive !== null);
-    await Promise.all(
-      kept.map(async ({ lock, keepAlive }) => {
-        keepAlive?.stop();
-        // Waits for all nodes, not only for a majority, since the connections are closed next.
-        await (await lock.release()).settled();
-      }),
-    );
-    this.#byToken.clear();
-    this.#fingerprints.clear();
+  /** Removes and returns the locks that the console extends. The others belong to the clients that have their tokens. */
+  takeKeptAlive(): Lock[] {
+    this.#prune();
+    const locks = [...this.#byToken.values()].filter(({ keepAlive }) => keepAlive !== null).map(({ lock }) => lock);
+    for (const { token } of locks) this.remove(token);
+    return locks;
   }
 
   /** Removes expired locks. */

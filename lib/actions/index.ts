@@ -11,6 +11,7 @@ export { type ExtendAnswer, extend, extendAnswerSchema } from "./extend";
 export { type FaultBody, setFault } from "./faults";
 export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./force-expire";
 export { Holdings } from "./holdings";
+export { acquireForRun, releaseOwnLock } from "./own-lock";
 export { incidentList } from "./reads";
 export { type ReleaseAnswer, release, releaseAnswerSchema } from "./release";
 export { type RevokeAnswer, revoke, revokeAnswerSchema } from "./revoke";

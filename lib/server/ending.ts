@@ -1,3 +1,4 @@
+import { releaseOwnLock } from "@/lib/actions";
 import type { Lab } from "@/lib/lab";
 import type { Runtime } from "./compose";
 import { log } from "./log";
@@ -9,16 +10,15 @@ const REQUESTS_MS_MAX = 3000;
 
 /** Time for the console's own clients to release their locks, milliseconds. The others expire. */
 const RELEASE_MS_MAX = 1500;
-const CLOSE_MS_MAX = 2000;
+const CLOSE_MS_MAX = 1000;
+/** Closing the database waits for pending writes. */
+const DATABASE_CLOSE_MS_MAX = 2000;
 
 interface ConsoleParts {
   readonly requests: Requests;
   readonly lab: Lab;
   readonly tracing: Tracing;
-  readonly runtimes: readonly Pick<
-    Runtime,
-    "inventory" | "alerts" | "stopMeasuring" | "demonstration" | "holdings" | "masters" | "audit" | "embedded"
-  >[];
+  readonly runtimes: readonly Runtime[];
 }
 
 /**
@@ -29,24 +29,31 @@ export async function endInOrder({ requests, lab, runtimes, tracing }: ConsolePa
   await within(REQUESTS_MS_MAX, [requests.stop()]);
   requests.end();
   for (const { inventory } of runtimes) inventory.stop();
+  const releases = runtimes.flatMap((runtime) =>
+    runtime.holdings
+      .takeKeptAlive()
+      .map((lock) => releaseOwnLock({ ...runtime, actor: "console" }, lock, "Console shutdown")),
+  );
   await within(RELEASE_MS_MAX, [
     lab.close(),
-    ...runtimes.flatMap(({ alerts, stopMeasuring, demonstration, holdings }) => [
+    ...releases,
+    ...runtimes.flatMap(({ alerts, stopMeasuring, demonstration }) => [
       alerts.stop(),
       stopMeasuring(),
       demonstration?.stop(),
-      holdings.releaseKeptAlive(),
     ]),
   ]);
+  // A slow release still has to write its outcome, so the database closes last.
   await within(CLOSE_MS_MAX, [
-    tracing.stop(),
-    ...runtimes.flatMap(({ masters, audit }) => [...masters.map((master) => master.close()), audit.close()]),
+    ...releases,
+    ...runtimes.flatMap(({ masters }) => masters.map((master) => master.close())),
   ]);
+  await within(DATABASE_CLOSE_MS_MAX, [tracing.stop(), ...runtimes.map(({ audit }) => audit.close())]);
   for (const { embedded } of runtimes) await embedded?.stop();
 }
 
 /** Waits for all steps, `limitMs` at most. A failure is logged. */
-function within(limitMs: number, steps: readonly (Promise<void> | undefined)[]): Promise<void> {
+function within(limitMs: number, steps: readonly (Promise<unknown> | undefined)[]): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, limitMs);
     void Promise.allSettled(steps).then((results) => {

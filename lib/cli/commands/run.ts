@@ -1,91 +1,80 @@
-import { spawn } from "node:child_process";
-import { constants } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Lock } from "@/lib/engine/core";
-import { type Command, EXIT, type Output, UsageError } from "../command";
+import { type Command, EXIT, UsageError, type Values } from "../command";
 import { resourceOf } from "../resource";
-import { durationOf, plain, time } from "../text";
+import type { Session } from "../session";
+import { durationOf, plain } from "../text";
+import { ProgramRunner } from "./run-program";
 
 const TTL_MS = 30_000;
-/**
- * So long before the lock ends, a program whose lock cannot be extended is told to end, milliseconds; a sixth of a shorter lifetime, since the extension
- * begins when a third is left.
- */
-const END_BEFORE_MS = 5000;
+const GRACE_MS = 10_000;
+/** Only an extension detects a deleted or revoked key, so the interval does not grow with the TTL. */
+const EXTEND_INTERVAL_MS_MAX = 500;
 
 export const run: Command = {
   takes: "--lock NAME -- COMMAND…",
-  summary: "Run a program while holding a lock, and end it when the lock is lost.",
+  summary: "Run a program while holding a lock, and stop all its processes when the lock is lost.",
   options: {
     lock: { type: "string", takes: "NAME", help: "the lock" },
-    ttl: { type: "string", takes: "TIME", help: "lifetime; extended while the program runs (default: 30s)" },
+    ttl: { type: "string", takes: "TIME", help: "TTL; extended while the program runs (default: 30s)" },
     wait: { type: "string", takes: "TIME", help: "keep trying for so long (default: try once)" },
+    grace: { type: "string", takes: "TIME", help: "time between a stop signal and SIGKILL (default: 10s)" },
+    "outage-exit-code": { type: "string", takes: "CODE", help: "exit code when Redis is unavailable (default: 75)" },
   },
   async run({ values, rest, output, signal }, session) {
-    const { engine } = session;
-    const [program, ...words] = rest;
-    if (typeof values.lock !== "string" || program === undefined) {
+    const [program, ...args] = rest;
+    if (typeof values.lock !== "string" || !program) {
       throw new UsageError("Name the lock and the program: run --lock nightly-report -- ./report.sh");
     }
     const resource = resourceOf(values.lock);
     session.check("POST /locks", [resource]);
     const ttlMs = durationOf("ttl", values.ttl, TTL_MS);
-    const outcome = await engine.tryAcquire([resource], ttlMs, { waitMs: durationOf("wait", values.wait, 0), signal });
-    if (outcome.kind !== "acquired") {
-      output.note(`${plain(resource)} was not acquired (${outcome.refusal}). The program was not started.`);
-      return EXIT.notStarted;
-    }
-    const { lock } = outcome;
-    engine.keepAlive(lock, ttlMs);
+    const waitMs = durationOf("wait", values.wait, 0);
+    const outageExitCode = parseOutageExitCode(values["outage-exit-code"]);
+    // Loaded late, like the session, to keep the help fast.
+    const { acquireForRun, releaseOwnLock } = await import("@/lib/actions");
+    const runner = new ProgramRunner(durationOf("grace", values.grace, GRACE_MS), output);
+    const refuse = (reason: string, code: number = EXIT.notStarted): number => {
+      output.note(`${plain(reason)} The program was not started.`);
+      return code;
+    };
     try {
-      return await runUnder(lock, { program, words, endBeforeMs: Math.min(END_BEFORE_MS, ttlMs / 6), output });
+      if (!(await runner.ready)) return refuse("The watchdog process failed to start.", EXIT.refused);
+      const onAcquired = (lock: Lock): void => void keepExtending(session.engine, lock, ttlMs, runner);
+      const outcome = await acquireForRun(session, { resource, ttlMs, waitMs, program, signal, onAcquired });
+      if (outcome.kind !== "acquired") {
+        const code = outcome.kind === "outage" ? outageExitCode : EXIT.notStarted;
+        return refuse(`${resource} was not acquired (${outcome.refusal}). ${outcome.reason}`, code);
+      }
+      const exitCode = signal.aborted ? refuse("Interrupted.") : await runner.run(outcome.lock, program, args);
+      const details = { command: "run", program, exitCode };
+      const released = await releaseOwnLock(session, outcome.lock, `run ${program}: exit code ${exitCode}`, details);
+      if (released === "unknown") output.note("The release was not confirmed. The lock expires within its TTL.");
+      return exitCode;
     } finally {
-      await (await lock.release()).settled();
+      runner.close();
     }
   },
 };
 
-interface Program {
-  readonly program: string;
-  readonly words: readonly string[];
-  readonly endBeforeMs: number;
-  readonly output: Output;
+/** Ends when the lock is released or lost. */
+async function keepExtending(
+  engine: Session["engine"],
+  lock: Lock,
+  ttlMs: number,
+  runner: ProgramRunner,
+): Promise<void> {
+  const intervalMs = Math.min(EXTEND_INTERVAL_MS_MAX, lock.remaining() / 5);
+  runner.updateDeadline(lock);
+  for (;;) {
+    await sleep(intervalMs, undefined, { ref: false });
+    if (lock.remaining() === 0) return;
+    if ((await engine.tryExtend(lock, ttlMs)).kind === "extended") runner.updateDeadline(lock);
+  }
 }
 
-/**
- * Runs the program. It gets SIGTERM when the lock is about to end without an extension, and SIGKILL when it has ended: then another client may hold it.
- *
- * Signals of the terminal reach the program by themselves. This process waits for its end, so that the lock is released after it.
- */
-function runUnder(lock: Lock, { program, words, endBeforeMs, output }: Program): Promise<number> {
-  return new Promise((resolve) => {
-    let isLost = false;
-    const child = spawn(program, words, { stdio: "inherit" });
-    const forward = (): void => void child.kill("SIGTERM");
-    process.on("SIGTERM", forward);
-    const check = (): void => {
-      const leftMs = lock.remaining() - endBeforeMs;
-      if (leftMs <= 0 && !isLost) {
-        isLost = true;
-        output.note(`The lock cannot be extended and ends in ${time(lock.remaining())}: the program is told to end.`);
-        child.kill("SIGTERM");
-      }
-      if (!isLost) timer = setTimeout(check, Math.max(1, leftMs));
-    };
-    let timer = setTimeout(check, Math.max(1, lock.remaining() - endBeforeMs));
-    lock.signal.addEventListener("abort", () => {
-      isLost = true;
-      output.note("The lock is lost: the program is ended.");
-      child.kill("SIGKILL");
-    });
-    const end = (code: number): void => {
-      clearTimeout(timer);
-      process.off("SIGTERM", forward);
-      resolve(isLost ? EXIT.lost : code);
-    };
-    child.once("error", (error) => {
-      output.note(`${plain(program)} cannot be started: ${error.message}`);
-      end(127); // As shells do.
-    });
-    child.once("exit", (code, signal) => end(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
-  });
+function parseOutageExitCode(value: Values[string]): number {
+  if (value === undefined) return EXIT.notStarted;
+  if (/^\d+$/.test(String(value)) && Number(value) <= 255) return Number(value);
+  throw new UsageError("--outage-exit-code must be an integer from 0 to 255.");
 }
