@@ -26,7 +26,13 @@ function heldFor(ms: number, more: Parameters<typeof lockView>[1] = {}): LockSta
 function findingsOf(lock: LockState, { maxTtlMs = null, unevenForMs = 0, unreadMs = 0, ...facts }: Grounds = {}) {
   const { verdict: kind, holder, votes, noExpiry, readAt, nodes } = lock;
   const left = nodes.flatMap(({ remainingMs }) => remainingMs ?? []);
-  const unknown = { usual: { resource: null, pattern: null }, renewing: null, length: null, unrenewed: null };
+  const unknown = {
+    usual: { resource: null, pattern: null },
+    renewing: null,
+    length: null,
+    unrenewed: null,
+    lastRenewedAt: null,
+  };
   return evidenceOf({
     verdict: { kind, fingerprint: holder === null ? null : asFingerprint(holder.fingerprint), votes, noExpiry },
     facts: { ...unknown, firstSeenAt: lock.firstSeenAt, renewals: lock.renewals, fullMs: lock.fullMs, ...facts },
