@@ -3,6 +3,7 @@
 import "server-only";
 
 export { incidentList } from "@/lib/actions";
+export { advise } from "@/lib/locks";
 export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler } from "./api";
 export { compose, type Runtime } from "./compose";
 export { BootError, type Config, readEnv, setSettings } from "./env";

@@ -4,6 +4,7 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { fingerprintOf } from "@/lib/engine/redis";
+import { Measurements, Store } from "@/lib/history";
 import { startEmbeddedCluster } from "@/lib/nodes";
 import { Authority, tlsArguments } from "../support/certificates";
 import { type CommandLine, makeCommandLine } from "../support/command-line";
@@ -29,6 +30,75 @@ async function lockByOther(key: string, token: string): Promise<string> {
 }
 
 const TOKEN = "0123456789".repeat(4);
+
+describe("one reading is no all-clear", () => {
+  test.each(["is:problem", "IS:Stuck", "age>1m", "age<1m", "evidence:held", "--sort=-since", "--sort=attention"])(
+    "list %s exits 3 and says where to get the answer",
+    async (word) => {
+      await lockByOther("orders:1", TOKEN);
+      const { code, err } = await run(["list", word]);
+      expect(code).toBe(3);
+      expect(err).toMatch(/One reading cannot show.*GET \/api\/v1\/locks/s);
+      expect(err).not.toContain("0 locks");
+    },
+  );
+
+  test("searches that need no history exit 0", async () => {
+    expect(await run(["list", "evidence:no_expiry", "ttl>1s", '"is:problem"', "age>old"])).toMatchObject({ code: 0 });
+  });
+
+  test("watch warns, and prints a lock once it is old enough", async () => {
+    const watching = commands.start(["watch", "age>1s"]);
+    let count = 0;
+    await until(async () => {
+      await lockByOther(`orders:${count++}`, TOKEN);
+      return watching.output().includes("held  orders:");
+    }, "a lock to be printed").finally(() => watching.child.kill("SIGTERM"));
+    expect(await watching.finished).toMatchObject({ code: 3, err: expect.stringContaining("Incomplete for age>1s") });
+  });
+
+  test("a console's findings count while they are current and the holder is the same", async () => {
+    await Promise.all(["flagged:1", "flagged:2"].map((key) => lockByOther(key, TOKEN)));
+    const lock = JSON.parse((await run(["show", "flagged:1", "--json"])).out);
+    const { counts } = JSON.parse((await run(["list", "--json"])).out);
+    const store = await Store.open(
+      { kind: "file", path: join(commands.dataDir, "console.db") },
+      { cluster: "main", console: "test" },
+    );
+    const measurements = new Measurements(store);
+    const flag = (at: number, ...kinds: readonly string[]) => {
+      const problemLocks = kinds.length === 0 ? [] : [{ ...lock, evidence: kinds.map((kind) => ({ kind })) }];
+      return measurements.add({
+        at,
+        nodes: [],
+        voting: 3,
+        n: 3,
+        counts,
+        problems: problemLocks.length,
+        problemLocks,
+        doubleHolders: [],
+      });
+    };
+    const listStuck = async () => (await run(["list", "is:stuck", "node:a", "ttl>1s"])).out.match(/flagged:\d/g);
+    const why = async () => (await run(["why", "flagged:1"])).out;
+    try {
+      await flag(Date.now() - 60_000, "stopped_renewing");
+      expect(await why()).toContain("Advice: Unknown. No baseline");
+      await flag(Date.now(), "stopped_renewing");
+      expect(await listStuck()).toEqual(["flagged:1"]);
+      expect(await why()).toContain("Advice: Investigate. Renewals have stopped");
+      await flag(Date.now(), "held_long", "queue_stalled");
+      expect(JSON.parse((await run(["show", "flagged:1", "--json"])).out)).toMatchObject({ stuck: true, advice: null });
+      await lockByOther("flagged:1", "9876543210".repeat(4));
+      expect(await listStuck()).toBeNull();
+      await lockByOther("flagged:1", TOKEN);
+      await flag(Date.now());
+      expect(await listStuck()).toBeNull();
+    } finally {
+      await store.close();
+    }
+  });
+});
 
 describe("the command line", () => {
   test("acquires, shows, extends and releases a lock by its token", async () => {

@@ -1,5 +1,21 @@
-import { type LockList, type LockState, VERDICT_WORDS } from "@/lib/contract";
+import {
+  type LockList,
+  type LockState,
+  nodeMeant,
+  type Searched,
+  searchedTest,
+  seenForMs,
+  VERDICT_WORDS,
+} from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
+import {
+  addFindings,
+  type Findings,
+  findHistoryTerms,
+  loadFindings,
+  READING_LIMITS,
+  referToConsole,
+} from "../observation";
 import type { Session } from "../session";
 import { plain, table, time } from "../text";
 
@@ -12,7 +28,7 @@ const STEP_MS = 500;
 export const list: Command = {
   isRead: true,
   takes: "[SEARCH…]",
-  summary: "List locks. SEARCH takes the words of the console's search, such as orders:* or is:problem.",
+  summary: "List locks. SEARCH takes the words of the console's search, such as orders: or no-expiry.",
   options: {
     limit: { type: "string", takes: "N", help: "at most so many locks (default: all)" },
     sort: { type: "string", takes: "COLUMN", help: "verdict, resource, holder, remaining, since, client or attention" },
@@ -21,13 +37,48 @@ export const list: Command = {
   async run({ words, values, output, signal }, session) {
     const limit = Number(values.limit ?? Number.POSITIVE_INFINITY);
     await readingDone(session, output, signal);
-    const found = await allLocks(session, { q: words.join(" "), sort: values.sort }, limit);
-    output.answer(found, () => printLocks(found, output));
-    return reportGaps(session, output) ? EXIT.unknown : EXIT.done;
+    const query = { q: words.join(" "), sort: String(values.sort ?? "verdict") };
+    const found = await searchLocks(session, query, limit, await loadFindings(session, output));
+    const terms = findHistoryTerms(query.q, query.sort);
+    output.answer(found, () => printLocks(found, output, terms.length > 0));
+    if (terms.length > 0) {
+      output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
+      output.note(referToConsole(`/locks?${new URLSearchParams(query)}`));
+    }
+    return reportGaps(session, output) || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
 
-async function readingDone(session: Session, output: Output, signal: AbortSignal): Promise<void> {
+async function searchLocks(
+  session: Session,
+  query: { readonly q: string; readonly sort: string },
+  limit: number,
+  findings: Findings,
+): Promise<LockList> {
+  // This also validates the query and the limit.
+  const found = await allLocks(session, query, limit);
+  if (findings.size === 0 || findHistoryTerms(query.q).length === 0)
+    return { ...found, locks: found.locks.map((lock) => addFindings(lock, findings)) };
+  // The findings change which locks match, so filter after adding them.
+  const all = await allLocks(session, { sort: query.sort }, Number.POSITIVE_INFINITY);
+  const matches = searchedTest(query.q);
+  const locks = all.locks
+    .map((lock) => addFindings(lock, findings))
+    .filter((lock) => matches(toSearchable(lock), null));
+  return { ...all, locks: locks.slice(0, limit), total: locks.length };
+}
+
+function toSearchable(lock: LockState): Searched<null> {
+  const keys = lock.nodes.filter(({ reading }) => reading === "token" || reading === "foreign");
+  return {
+    ...lock,
+    hasKeyOn: (name) => keys.some(({ node }) => node === nodeMeant(name, lock.nodes)),
+    remainingMs: () => Math.max(0, ...keys.map(({ remainingMs }) => remainingMs ?? Number.POSITIVE_INFINITY)),
+    seenForMs: () => seenForMs(lock),
+  };
+}
+
+export async function readingDone(session: Session, output: Output, signal: AbortSignal): Promise<void> {
   const until = performance.now() + READ_MS_MAX;
   while (performance.now() < until && !signal.aborted) {
     const running = session.inventory.scan().nodes.filter(({ state }) => state === "running");
@@ -52,22 +103,26 @@ async function allLocks(session: Session, asked: object, limit: number): Promise
   return { ...first, locks, nextCursor };
 }
 
-function printLocks({ locks, total }: LockList, output: Output): void {
+function printLocks({ locks, total }: LockList, output: Output, isIncomplete: boolean): void {
   const rows = locks.map((lock) => [
     lock.resource,
     VERDICT_WORDS[lock.verdict],
     nodesText(lock),
     holderText(lock),
     freeText(lock),
+    lock.evidence.map(({ kind }) => kind).join(),
   ]);
   if (rows.length > 0) {
-    for (const line of table([["LOCK", "VERDICT", "NODES", "HOLDER", "FREE IN"], ...rows])) output.print(line);
+    const evidence = locks.some((lock) => lock.evidence.length > 0) ? "EVIDENCE" : "";
+    for (const line of table([["LOCK", "VERDICT", "NODES", "HOLDER", "FREE IN", evidence], ...rows]))
+      output.print(line);
   }
+  if (isIncomplete && total === 0) return; // "0 locks" would read as an all-clear.
   output.note(`${locks.length === total ? total : `${locks.length} of ${total}`} ${total === 1 ? "lock" : "locks"}`);
 }
 
 /** Says which keys could not be read. @returns whether there are any */
-function reportGaps(session: Session, output: Output): boolean {
+export function reportGaps(session: Session, output: Output): boolean {
   const { complete, problems } = session.cluster().reading;
   for (const { node, message } of problems) output.note(`${node === null ? "" : `${node}: `}${plain(message)}`);
   if (!complete) output.note("The list is incomplete: a lock that is not in it may still be held.");

@@ -1,5 +1,6 @@
-import { type LockDetail, VERDICT_WORDS } from "@/lib/contract";
+import { formatAdvice, VERDICT_WORDS } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
+import { type CommandDetail, completeDetail, loadFindings, READING_LIMITS, referToConsole } from "../observation";
 import { resourceOf } from "../resource";
 import type { Session } from "../session";
 import { plain, table, time } from "../text";
@@ -10,8 +11,9 @@ export const show: Command = {
   takes: "NAME",
   summary: "Show one lock on every node.",
   async run({ words, output }, session) {
-    const lock = await detailOf(session, words);
+    const lock = await readLock(session, words, output);
     output.answer(lock, () => printLock(lock, output));
+    noteLimits(lock, output);
     return exitOf(lock);
   },
 };
@@ -21,25 +23,42 @@ export const why: Command = {
   takes: "NAME",
   summary: "Say whether a client could acquire the lock now, and if not, why and when.",
   async run({ words, output }, session) {
-    const lock = await detailOf(session, words);
-    const { verdict, obstacles, nextChance, hints, evidence } = lock;
-    output.answer({ verdict, obstacles, nextChance, hints, evidence }, () => {
+    const lock = await readLock(session, words, output);
+    const { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
+    output.answer({ verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline }, () => {
       output.print(plain(nextChance.text));
       for (const { node, canAcquire, reason } of obstacles) {
-        output.print(`  ${node}: ${canAcquire === null ? "cannot tell" : canAcquire ? "yes" : "no"}, ${plain(reason)}`);
+        output.print(`  ${node}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}, ${plain(reason)}`);
       }
-      for (const text of [...evidence.map((sign) => sign.text), ...hints]) output.print(`- ${plain(text)}`);
+      printAssessment(lock, output);
     });
+    noteLimits(lock, output);
     return exitOf(lock);
   },
 };
 
-async function detailOf({ inventory }: Session, words: readonly string[]): Promise<LockDetail> {
-  return inventory.detail(resourceOf(words[0]));
+async function readLock(session: Session, words: readonly string[], output: Output): Promise<CommandDetail> {
+  const findings = await loadFindings(session, output);
+  return completeDetail(await session.inventory.detail(resourceOf(words[0])), findings);
 }
 
-function printLock(lock: LockDetail, output: Output): void {
-  const { resource, verdict, nodes, quorum, layout, hints, revoked } = lock;
+function printAssessment(lock: CommandDetail, output: Output): void {
+  for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
+  output.print(`Advice: ${plain(describeAdvice(lock))}`);
+}
+
+function describeAdvice({ advice, verdict, hasBaseline }: CommandDetail): string {
+  if (advice === null) return "Unknown. It depends on what the console has observed.";
+  const isUnobserved = advice.action === "none" && !hasBaseline && (verdict === "held" || verdict === "at_risk");
+  return isUnobserved ? `Unknown. ${advice.reason}` : formatAdvice(advice);
+}
+
+function noteLimits({ id, verdict }: CommandDetail, output: Output): void {
+  if (verdict !== "free") output.note(`${READING_LIMITS}\n${referToConsole(`/locks/${id}`)}`);
+}
+
+function printLock(lock: CommandDetail, output: Output): void {
+  const { resource, verdict, nodes, quorum, layout, revoked } = lock;
   output.print(`${plain(resource)}: ${VERDICT_WORDS[verdict]}${revoked ? ", revoked by an operator" : ""}`);
   if (lock.holder !== null) {
     output.print(`holder ${plain(holderText(lock))}, on ${nodesText(lock)} nodes; ${quorum} are a majority`);
@@ -58,11 +77,11 @@ function printLock(lock: LockDetail, output: Output): void {
     reason ?? "",
   ]);
   for (const line of table([["NODE", "KEY", "EXPIRES IN", ""], ...rows])) output.print(line);
-  for (const hint of hints) output.print(`- ${plain(hint)}`);
+  printAssessment(lock, output);
 }
 
 /** So that a script can test for a lock: done = it is held or blocked, refused = free. */
-function exitOf({ verdict }: LockDetail): number {
+function exitOf({ verdict }: CommandDetail): number {
   if (verdict === "possibly_held") return EXIT.unknown;
   return verdict === "free" ? EXIT.refused : EXIT.done;
 }

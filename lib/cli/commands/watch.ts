@@ -1,29 +1,51 @@
+import { once } from "node:events";
 import { type LockState, resourceOfId, VERDICT_WORDS } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
+import { findHistoryTerms, referToConsole } from "../observation";
 import { plain } from "../text";
-import { holderText, nodesText } from "./list";
+import { holderText, nodesText, readingDone, reportGaps } from "./list";
+
+const CHECK_INTERVAL_MS = 1000;
 
 export const watch: Command = {
   isRead: true,
   takes: "[SEARCH…]",
   summary: "Print each change of a lock until Ctrl-C. SEARCH as for list.",
   readsAll: true,
-  async run({ words, output, signal }, { inventory }) {
+  async run({ words, output, signal }, session) {
+    const { inventory } = session;
+    const q = words.join(" ");
+    const terms = findHistoryTerms(q);
+    await readingDone(session, output, signal);
     const all = { sort: "resource", offset: 0, limit: Number.MAX_SAFE_INTEGER, watch: [] };
-    const feed = inventory.follow({ ...all, q: words.join(" ") });
+    const feed = inventory.follow({ ...all, q });
     const { locks } = feed.first();
-    output.note(
-      `${locks.length} ${locks.length === 1 ? "lock" : "locks"} now. Each change is printed; Ctrl-C ends it.`,
-    );
-    const unsubscribe = inventory.subscribe(() => {
+    if (terms.length > 0) {
+      output.note(
+        `Incomplete for ${plain(terms.join(", "))}. Ages and renewals count from now, so a lock that is already stuck may not appear.`,
+      );
+      output.note(referToConsole(`/locks?${new URLSearchParams({ q })}`));
+    } else output.note(`${locks.length} ${locks.length === 1 ? "lock" : "locks"} now.`);
+    output.note("Each change is printed; Ctrl-C ends it.");
+    let hasGaps = reportGaps(session, output);
+    const printChanges = (): void => {
       const difference = feed.next();
       if (difference === null) return;
       for (const lock of difference.changed) printChange(output, lock);
       for (const id of difference.removed) printGone(output, { id, readAt: difference.readAt });
-    });
-    await new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
+    };
+    const unsubscribe = inventory.subscribe(printChanges);
+    // No key changes when a lock grows old enough to match, or when a node without locks fails.
+    const timer = setInterval(() => {
+      printChanges();
+      if (hasGaps === !session.cluster().reading.complete) return;
+      hasGaps = reportGaps(session, output);
+      if (!hasGaps) output.note("All nodes are being read again.");
+    }, CHECK_INTERVAL_MS);
+    if (!signal.aborted) await once(signal, "abort");
+    clearInterval(timer);
     unsubscribe();
-    return EXIT.done;
+    return hasGaps || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },
 };
 

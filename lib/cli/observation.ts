@@ -1,0 +1,101 @@
+// A command reads the masters once. What only shows over time comes from a running console's database, or is reported as unknown.
+
+import {
+  type Advice,
+  EVIDENCE_KINDS,
+  type Evidence,
+  formatDuration,
+  isStuck,
+  type LockDetail,
+  type LockState,
+  readDuration,
+  type SearchWord,
+  searchWords,
+  spelledValues,
+} from "@/lib/contract";
+import { readCurrentProblems, type StoredProblem } from "@/lib/history";
+import { advise } from "@/lib/server";
+import type { Output } from "./command";
+import type { Session } from "./session";
+import { plain } from "./text";
+
+/** Every other kind needs observation over time. */
+const INSTANT_EVIDENCE: readonly Evidence["kind"][] = ["no_expiry", "minority"];
+export const READING_LIMITS = "One reading cannot show a lock's age, its renewals, or whether it is stuck.";
+
+/** The search words and sort order that one reading cannot answer, as the user wrote them. */
+export function findHistoryTerms(search: string, sort = ""): readonly string[] {
+  const words = searchWords(search)
+    .filter(needsHistory)
+    .map(({ text }) => text);
+  return /^-?(since|attention)$/.test(sort) ? [...words, `--sort ${sort}`] : words;
+}
+
+function needsHistory({ qualifier, value }: SearchWord): boolean {
+  if (qualifier === "is:") return /^(problem|stuck)$/i.test(value);
+  if (qualifier === "age<" || qualifier === "age>") return "ms" in readDuration(value, "s");
+  if (qualifier !== "evidence:") return false;
+  const [prefix = ""] = spelledValues(value);
+  return EVIDENCE_KINDS.some((kind) => kind.startsWith(prefix) && !INSTANT_EVIDENCE.includes(kind));
+}
+
+/** Where to get the full answer. @param path below `/api/v1` */
+export function referToConsole(path: string): string {
+  return `For the full answer, use a running console: its pages, or GET /api/v1${path}`;
+}
+
+/** What running consoles have flagged, by lock and holder. */
+export type Findings = ReadonlyMap<string, StoredProblem>;
+
+/** A database failure is only a warning: the reading of the masters is still valid. */
+export async function loadFindings({ store }: Pick<Session, "store">, output: Output): Promise<Findings> {
+  const findings = new Map<string, StoredProblem>();
+  try {
+    for (const problem of await readCurrentProblems(store, Date.now())) {
+      const key = findingKey(problem.resource, problem.fingerprint);
+      // The console that flagged it first has watched it longest.
+      if (!findings.has(key)) findings.set(key, problem);
+    }
+  } catch (error) {
+    output.note(`Warning: the console's findings could not be read: ${plain(String(error))}`);
+  }
+  return findings;
+}
+
+function findingKey(resource: string, fingerprint = ""): string {
+  return `${fingerprint} ${resource}`;
+}
+
+function lookUp({ resource, holder, verdict }: LockState, findings: Findings): StoredProblem | undefined {
+  return verdict === "free" ? undefined : findings.get(findingKey(resource, holder?.fingerprint));
+}
+
+/** Adds the evidence that a console has against the lock's current holder. */
+export function addFindings<Lock extends LockState>(lock: Lock, findings: Findings): Lock {
+  const found = lookUp(lock, findings);
+  if (found === undefined) return lock;
+  const age = formatDuration(Math.max(0, lock.readAt - found.until));
+  const added = found.evidence
+    .filter((kind) => !INSTANT_EVIDENCE.includes(kind) && !lock.evidence.some((own) => own.kind === kind))
+    .map((kind): Evidence => ({ kind, text: `A console reported ${kind} ${age} ago.`, numbers: {} }));
+  const firstSeenAt = Math.min(found.since, lock.firstSeenAt ?? lock.readAt);
+  return { ...lock, firstSeenAt, evidence: [...lock.evidence, ...added] };
+}
+
+/** `advice` is null where it depends on something that only a console has seen. */
+export type CommandDetail = Omit<LockDetail, "advice"> & { readonly advice: Advice | null };
+
+/** Applies the server's advice rules to the reading and the console's findings together. */
+export function completeDetail(reading: LockDetail, findings: Findings): CommandDetail {
+  const lock = addFindings(reading, findings);
+  const advice = advise(lock);
+  const dependsOnRenewals = advise({ ...lock, lastRenewedAt: lock.readAt }).action !== advice.action;
+  const consoleVerdict = lookUp(lock, findings)?.verdict ?? lock.verdict;
+  const isDisputed = consoleVerdict !== lock.verdict;
+  return {
+    ...lock,
+    stuck: isStuck(lock),
+    advice: dependsOnRenewals || isDisputed ? null : advice,
+    hints: isDisputed ? [...lock.hints, `A console last reported the verdict ${consoleVerdict}.`] : lock.hints,
+  };
+}
