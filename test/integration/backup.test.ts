@@ -141,6 +141,9 @@ describeStores("stored data", (newPlace) => {
     unpack("backup.db", path);
     const target = await newPlace();
     await expect(restoreBackup(path, target, interrupt)).rejects.toThrow("interrupted");
+    if (target.kind === "file") expect(existsSync(target.path)).toBe(false);
+    await withStore(target, readTables);
+    await expect(restoreBackup(path, target, interrupt)).rejects.toThrow("interrupted");
     expect(await withStore(target, readTables)).toEqual({});
     await restoreBackup(path, target);
     await expectNames(target, RELEASED.slice(0, 3));

@@ -109,6 +109,21 @@ async function writeSnapshot(place: StorePlace, path: string, onRows: OnRows): P
 }
 
 async function mergeInto(place: StorePlace, source: StoreDatabase, onRows: OnRows): Promise<void> {
+  if (
+    place.kind === "file" &&
+    (await fileSize(place.path)) === null &&
+    (await fileSize(`${place.path}-wal`)) === null
+  ) {
+    // A new database appears only when it is complete, so a failure leaves no empty one for a console to start with.
+    await mkdir(dirname(place.path), { recursive: true });
+    return withTemporaryFile(dirname(resolve(place.path)), async (draft) => {
+      await withConnection({ kind: "file", path: draft }, "encoded", async (target) => {
+        await migrate(target, "sqlite");
+        await target.transaction().execute((transaction) => mergeSqlite(source, transaction, onRows));
+      });
+      await publish(draft, place.path);
+    });
+  }
   // Restored rows keep their own cluster and console.
   const store = await Store.open(place, { cluster: "", console: "" });
   try {
