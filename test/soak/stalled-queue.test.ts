@@ -8,14 +8,16 @@ const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 const readCauses = async () => (await dataOf(callApi("causes"), causeListSchema)).causes;
 
 test("a hung holder with fair waiters becomes an issue without a baseline, and a revoke ends it", async () => {
-  const redlock = new Redlock([server("a").url], { nodeTimeoutMs: 2000 });
+  const connect = (): Redlock => new Redlock([server("a").url], { nodeTimeoutMs: 2000 });
+  const redlock = connect();
+  const others = Array.from({ length: 10 }, connect);
   const fair = { fair: true, waitMs: 120_000 };
   const hang = (signal: AbortSignal) => new Promise((resolve) => signal.addEventListener("abort", resolve));
   const holder = Promise.allSettled([redlock.using(["printer"], 6000, fair, hang)]);
   try {
     await expect.poll(async () => (await list()).total, { timeout: 30_000 }).toBe(1);
     const waiters = Promise.allSettled(
-      Array.from({ length: 10 }, () => redlock.using(["printer"], 6000, fair, async () => undefined)),
+      others.map((client) => client.using(["printer"], 6000, fair, async () => undefined)),
     );
     await expect
       .poll(readCauses, { timeout: 90_000, interval: 1000 })
@@ -33,7 +35,7 @@ test("a hung holder with fair waiters becomes an issue without a baseline, and a
     await holder;
     expect((await waiters).map(({ status }) => status)).toEqual(Array(10).fill("fulfilled"));
   } finally {
-    await redlock.quit();
+    await Promise.all([redlock, ...others].map((client) => client.quit()));
   }
 });
 
