@@ -1,11 +1,5 @@
 import { describe, expect, test } from "vitest";
-import {
-  extendAnswerSchema,
-  type ForceExpireAnswer,
-  forceExpireAnswerSchema,
-  type RevokeAnswer,
-  revokeAnswerSchema,
-} from "@/lib/actions";
+import { extendAnswerSchema, forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/actions";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { callApi, dataOf, errorOf } from "../support/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../support/api-console";
@@ -94,8 +88,7 @@ describe.each([
   ["revoke", revokeAnswerSchema],
 ] as const)("%s without a unique token", (verb, schema) => {
   const body = { fingerprint: fingerprintOf("1"), reason: "stuck job" };
-  const send = (key: string, more: object = {}) =>
-    dataOf<ForceExpireAnswer | RevokeAnswer>(act(key, verb, { ...body, ...more }), schema);
+  const send = (key: string, more: object = {}) => dataOf(act(key, verb, { ...body, ...more }), schema);
   const set = (key: string, seconds = 600) => server("a").client.set(key, "1", "EX", seconds);
   const get = (key: string) => server("a").client.get(key);
 
