@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { Operator } from "../support/advice-safety/operator";
+import { startScenario } from "../support/advice-safety/scenario";
+import { bundleWorker } from "../support/advice-safety/workers";
+import { apiConsole, PATIENT_MS } from "../support/api-console";
+
+const ROUNDS_AFTER_HEALING = 6;
+
+const api = apiConsole(5, {}, PATIENT_MS);
+const program = bundleWorker();
+
+test.each([2, 3, 4, 5])("following all advice unblocks waiters and does no harm (seed %i)", async (seed) => {
+  const { resources, operate, isServed, heal, findHarm } = await startScenario(api, program, seed);
+  const operator = new Operator(api);
+  await operate(operator, () => [...resources.hung, ...resources.abandoned].every(isServed));
+  heal();
+  let rounds = 0;
+  await operate(operator, () => ++rounds === ROUNDS_AFTER_HEALING);
+
+  expect(await findHarm()).toEqual({ overlaps: [], changedKeys: [] });
+  expect([...operator.performed]).toEqual(
+    expect.arrayContaining([
+      ...resources.hung.map((resource) => `revoke ${resource}`),
+      ...resources.abandoned.map((resource) => `force_expire ${resource}`),
+    ]),
+  );
+});

@@ -1,0 +1,179 @@
+import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { onTestFinished } from "vitest";
+import { SeededRandom } from "@/lib/engine/testing";
+import { closeLinks, openLinks } from "@/lib/nodes";
+import type { ApiConsole } from "../api-console";
+import type { TestServer } from "../redis-server";
+import { until } from "../until";
+import type { Operator } from "./operator";
+import { type JobPlan, LIBRARIES, monotonicMs } from "./protocol";
+import { findOverlaps, hasEntered, hasLeft, type Job, Worker } from "./workers";
+
+const USUAL_TTL_MS = 30_000;
+const LONG_TTL_MS = 1_800_000;
+const RENEWED_TTL_MS = 8000;
+/** Per group of names. The console drops a baseline when more than a tenth of the holds outlast it. */
+const SHORT_JOBS = 50;
+const ROUND_PAUSE_MS = 500;
+const TIMEOUT_MS = 45_000;
+
+export interface Scenario {
+  /** Resources on which a test can expect advice, by the state of their holder. Each has a waiter. */
+  readonly resources: Readonly<Record<"long" | "busy" | "hung" | "abandoned" | "reliedOn", readonly string[]>>;
+  /** Has the operator visit every key, again and again, until the condition holds. */
+  operate(operator: Operator, isDone: () => boolean | Promise<boolean>): Promise<void>;
+  /** Whether every waiter has acquired the resource. */
+  isServed(resource: string): boolean;
+  /** Resumes the paused worker and ends the partition. */
+  heal(): void;
+  findHarm(): Promise<{ readonly overlaps: string[]; readonly changedKeys: string[] }>;
+}
+
+/**
+ * Starts healthy, hung, paused, killed and partitioned jobs beside keys that are not locks. They end with the test.
+ * The seed chooses libraries, work times and the operator's order; scheduling is left to the operating system.
+ */
+export async function startScenario(api: ApiConsole, program: string, seed: number): Promise<Scenario> {
+  const random = new SeededRandom(seed);
+  const servers = [..."abcdefg".slice(0, (await api.cluster()).n)].map((name) => api.server(name));
+  const links = await openLinks(servers.map(({ port }) => port));
+  const healthy = new Worker(program, servers);
+  const waiting = new Worker(program, servers);
+  const paused = new Worker(program, servers);
+  const killed = new Worker(program, servers);
+  const partitioned = new Worker(program, links);
+  const workers = [healthy, waiting, paused, killed, partitioned];
+  onTestFinished(async () => {
+    await Promise.all(workers.map((worker) => worker.kill()));
+    closeLinks(links);
+  });
+
+  // Each seed has its own prefix, so that the console learns a new baseline.
+  const prefix = `run${String(seed).replace(/\d/g, (digit) => "ghijklmnop".charAt(Number(digit)))}`;
+  let count = 0;
+  const plan = (overrides: Partial<JobPlan>, group = "export"): JobPlan => ({
+    library: random.fraction() < 0.5 ? "engine" : "node-redlock",
+    resource: `${prefix}:${group}:${++count}`,
+    ttlMs: USUAL_TTL_MS,
+    ...overrides,
+  });
+  const startShortJob = (group: string): Job => healthy.start(plan({ workMs: 400 + 300 * random.fraction() }, group));
+  const listJobs = (): Job[] => workers.flatMap(({ jobs }) => jobs);
+  const findJobs = (resource: string): Job[] => listJobs().filter((job) => job.resource === resource);
+
+  const dataKeys = await writeApplicationData(servers, seed);
+  const original = await dumpKeys(servers, dataKeys);
+
+  // A console that is short of CPU can miss a whole batch.
+  const teachBaseline = (group: string): Promise<void> =>
+    until(
+      async () => {
+        const batch = Array.from({ length: SHORT_JOBS }, () => startShortJob(group));
+        await until(() => batch.every(hasLeft), "the short jobs to finish");
+        return ((await api.detail(`${prefix}:${group}:0`)).usual.pattern?.holds ?? 0) >= 0.8 * SHORT_JOBS;
+      },
+      "a baseline of short jobs",
+      TIMEOUT_MS,
+    );
+  await Promise.all(["export", "report"].map(teachBaseline));
+
+  const renewing = { ttlMs: RENEWED_TTL_MS, renews: true };
+  const long = LIBRARIES.map((library) => healthy.start(plan({ library, ttlMs: LONG_TTL_MS })));
+  const busy = LIBRARIES.map((library) => healthy.start(plan({ library, ...renewing }, "report")));
+  const hung = LIBRARIES.map((library) => healthy.start(plan({ library, ...renewing, hangs: true }, "report")));
+  const faulty = [paused, killed, partitioned].flatMap((worker) => [
+    worker.start(plan({ ttlMs: LONG_TTL_MS })),
+    ...LIBRARIES.map((library) => worker.start(plan({ library, renews: true }, "sync"))),
+    worker.start(plan(renewing, "sync")),
+  ]);
+  const holders = [...long, ...busy, ...hung, ...faulty];
+  await until(() => holders.every(hasEntered), "the holders to acquire their locks");
+  for (const { resource } of holders) waiting.start(plan({ resource, library: "engine", fair: true, workMs: 400 }));
+
+  // Only the engine's tokens show by their format that a majority is needed.
+  const split = async (worker: Worker, resource: string): Promise<string[]> => {
+    await splitLock(servers, worker, plan({ resource, library: "engine", ttlMs: LONG_TTL_MS }));
+    waiting.start(plan({ resource, workMs: 400 }));
+    return [resource];
+  };
+  const abandoned = await split(killed, `lock:${prefix}:abandoned`);
+  const reliedOn = await split(healthy, `lock:${prefix}:relied-on`);
+
+  // The console needs a few renewals to notice that they have stopped.
+  await sleep(3000 + 500 * random.fraction());
+  paused.pause();
+  for (const link of links) link.setMode("partitioned");
+  await killed.kill();
+
+  const names = (jobs: readonly Job[]): string[] => jobs.map(({ resource }) => resource);
+  // The console looks for a queue only behind the engine's locks.
+  const queued = (jobs: readonly Job[]): string[] => names(jobs.filter(({ library }) => library === "engine"));
+  return {
+    resources: { long: names(long), busy: queued(busy), hung: queued(hung), abandoned, reliedOn },
+    async operate(operator, isDone) {
+      const deadline = monotonicMs() + TIMEOUT_MS;
+      do {
+        if (monotonicMs() > deadline) {
+          throw new Error(`Timeout. Last seen:\n${[...operator.lastSeen.values()].sort().join("\n")}`);
+        }
+        startShortJob("export");
+        const { locks } = await api.list();
+        const pending = [...new Set([...locks.map(({ resource }) => resource), ...dataKeys])];
+        while (pending.length > 0) {
+          const [resource = ""] = pending.splice(Math.floor(random.fraction() * pending.length), 1);
+          await operator.visit(resource, findJobs(resource));
+        }
+        await sleep(ROUND_PAUSE_MS);
+      } while (!(await isDone()));
+    },
+    isServed: (resource) => findJobs(resource).every(hasEntered),
+    heal() {
+      paused.resume();
+      for (const link of links) link.setMode("open");
+    },
+    async findHarm() {
+      const current = await dumpKeys(servers, dataKeys);
+      const changedKeys = dataKeys.filter((_, index) => current[index] !== original[index]);
+      return { overlaps: findOverlaps(listJobs()), changedKeys };
+    },
+  };
+}
+
+/** Nodes lose keys until a finished job and a running job each have a minority. Together they block all others. */
+async function splitLock(servers: readonly TestServer[], worker: Worker, plan: JobPlan): Promise<void> {
+  const { resource } = plan;
+  const loseKeys = async (from: number): Promise<void> => {
+    const isEverywhere = async (): Promise<boolean> =>
+      (await Promise.all(servers.map(({ client }) => client.exists(resource)))).every(Boolean);
+    await until(isEverywhere, `${resource} to reach every node`);
+    await Promise.all(servers.slice(from).map(({ client }) => client.del(resource)));
+  };
+  const finished = worker.start({ ...plan, workMs: 0, skipsRelease: true });
+  await until(() => hasLeft(finished), `the first job on ${resource} to finish`);
+  await loseKeys(Math.floor(servers.length / 2));
+  const running = worker.start(plan);
+  await until(() => hasEntered(running), `the second job on ${resource} to start`);
+  await loseKeys(servers.length - 1);
+}
+
+/** Writes keys that resemble locks in name or value. @returns their names */
+async function writeApplicationData(servers: readonly TestServer[], seed: number): Promise<string[]> {
+  const hex = (text: string): string => createHash("md5").update(`${seed} ${text}`).digest("hex");
+  for (const [index, { client }] of servers.entries()) {
+    if (index === 0) await client.set("user:sherlock:apikey", hex("apikey"));
+    await client.set("account_locked:bob", "3f2b8c1e-7a4d-4e9b-9c55-0d6e1f2a3b4c");
+    await client.set("refresh:ann", hex("refresh"), "PX", LONG_TTL_MS);
+    await client.set("session:ann", '{"locked":false}', "PX", LONG_TTL_MS);
+    // A different value on each node looks like a split vote.
+    await client.set("blocklist:etag", hex(`etag ${index}`), "PX", LONG_TTL_MS);
+  }
+  return ["user:sherlock:apikey", "account_locked:bob", "refresh:ann", "session:ann", "blocklist:etag"];
+}
+
+/** For each key, its value and expiry on all nodes. */
+function dumpKeys(servers: readonly TestServer[], keys: readonly string[]): Promise<string[]> {
+  const dump = (key: string): Promise<unknown> =>
+    Promise.all(servers.flatMap(({ client }) => [client.get(key), client.pexpiretime(key)]));
+  return Promise.all(keys.map(async (key) => JSON.stringify(await dump(key))));
+}

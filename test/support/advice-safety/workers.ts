@@ -1,0 +1,95 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll } from "vitest";
+import { fingerprintOf } from "@/lib/engine/redis";
+import { bundle } from "@/lib/setup/bundle.mjs";
+import { makeBundleFolder, ROOT } from "../run-bundled.mjs";
+import { type JobPlan, monotonicMs, type Report } from "./protocol";
+
+/** The time during which a job relies on its lock. A paused job does so too: it may resume at any moment. */
+interface Section {
+  readonly fingerprint: string;
+  readonly from: number;
+  /** When the job left or was killed, or else the end of its validity. */
+  until: number;
+}
+
+export interface Job extends JobPlan {
+  /** Null while it waits for the lock. */
+  section: Section | null;
+}
+
+/** Bundles the worker for the tests of one file. @returns the path of the program */
+export function bundleWorker(): string {
+  const folder = makeBundleFolder();
+  beforeAll(() => bundle(ROOT, { worker: "test/support/advice-safety/worker-main.ts" }, folder));
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  return join(folder, "worker.mjs");
+}
+
+/** A worker process, and what it has reported. */
+export class Worker {
+  readonly jobs: Job[] = [];
+  readonly #child: ChildProcess;
+  readonly #closed: Promise<unknown>;
+
+  constructor(program: string, nodes: readonly { readonly port: number }[]) {
+    const urls = nodes.map(({ port }) => `redis://127.0.0.1:${port}`);
+    this.#child = fork(program, urls, { execArgv: [] });
+    this.#closed = new Promise((resolve) => this.#child.once("close", resolve));
+    this.#child.on("message", (report: Report) => this.#record(report));
+  }
+
+  start(plan: JobPlan): Job {
+    const job: Job = { ...plan, section: null };
+    this.#child.send({ id: this.jobs.length, plan });
+    this.jobs.push(job);
+    return job;
+  }
+
+  pause(): void {
+    this.#child.kill("SIGSTOP");
+  }
+
+  resume(): void {
+    this.#child.kill("SIGCONT");
+  }
+
+  async kill(): Promise<void> {
+    this.#child.kill("SIGKILL");
+    await this.#closed;
+    for (const id of this.jobs.keys()) this.#record({ kind: "left", id, at: monotonicMs() });
+  }
+
+  #record(report: Report): void {
+    const job = this.jobs[report.id];
+    if (job === undefined) throw new Error(`Report for unknown job ${report.id}`);
+    if (report.kind === "entered") {
+      job.section = { fingerprint: fingerprintOf(report.token), from: report.at, until: report.validUntil };
+    } else if (job.section !== null) {
+      job.section.until = report.kind === "renewed" ? report.validUntil : Math.min(job.section.until, report.at);
+    }
+  }
+}
+
+export function hasEntered({ section }: Job): boolean {
+  return section !== null;
+}
+
+export function isInside({ section }: Job): boolean {
+  return section !== null && section.until > monotonicMs();
+}
+
+export function hasLeft(job: Job): boolean {
+  return hasEntered(job) && !isInside(job);
+}
+
+/** The resources on which two critical sections overlap. */
+export function findOverlaps(jobs: readonly Job[]): string[] {
+  const sections = jobs.flatMap(({ resource, section }) => (section === null ? [] : [{ resource, ...section }]));
+  const overlapping = sections.filter((a) =>
+    sections.some((b) => a !== b && a.resource === b.resource && Math.max(a.from, b.from) < Math.min(a.until, b.until)),
+  );
+  return [...new Set(overlapping.map(({ resource }) => resource))];
+}
