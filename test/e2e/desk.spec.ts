@@ -54,14 +54,14 @@ test("the unusual one of 300 locks is found and force-expired with four clicks, 
   await expect(cards()).toHaveCount(1);
   await click(card("order:137"));
   const answers = page.getByRole("article", { name: "order:137" });
-  await expect(answers.getByRole("region", { name: "What was observed?" })).toContainText("unusually long TTL");
+  await expect(answers.getByRole("region", { name: "What was observed?" })).toContainText("Unusually long TTL");
   await expect(answers.getByRole("region", { name: "Advice" })).toContainText("Investigate");
   await expect(answers.getByText("expires after 4 d 3 h")).toBeVisible();
   await expect(answers.getByRole("list", { name: "Node by node" })).toContainText("e deletes it");
   await click(answers.getByRole("button", { name: "Force-expire…" }));
   const dialog = page.getByRole("dialog");
   await click(dialog.getByRole("button", { name: "holder crashed" }));
-  await click(dialog.getByRole("button", { name: /^(Force-expire|Free now)$/ }));
+  await click(dialog.getByRole("button", { name: "Force-expire", exact: true }));
   await expect(dialog.getByRole("status")).toContainText("Freed on every node");
   expect(clicks).toBeLessThanOrEqual(4);
   expect(await onNodes("EXISTS", "order:137")).toEqual(Array(5).fill("0"));
@@ -85,7 +85,7 @@ test("locks with one cause are freed together, with one entry in the record that
   await dialog.getByLabel("Reason").fill("left over");
   await dialog.getByLabel("Ticket").fill("INC-4711");
   await dialog.getByLabel(/to confirm/).fill("3");
-  await dialog.getByRole("button", { name: "Free 3 now" }).click();
+  await dialog.getByRole("button", { name: "Force-expire 3" }).click();
   await expect(dialog.getByRole("status")).toContainText("3 freed");
   await dialog.getByRole("button", { name: "Done" }).click();
   expect(await onNodes("EXISTS", "job:1", "job:2", "job:3")).toEqual(Array(5).fill("0"));

@@ -33,7 +33,7 @@ async function expectToShowAndFree(page: Page, resource: string) {
   await page.getByRole("button", { name: "Force-expire…" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "holder crashed" }).click();
-  await dialog.getByRole("button", { name: /^(Force-expire|Free now)$/ }).click();
+  await dialog.getByRole("button", { name: "Force-expire", exact: true }).click();
   await expect(dialog.getByRole("status")).toContainText("Freed on every node");
 }
 

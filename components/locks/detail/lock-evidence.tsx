@@ -2,7 +2,6 @@ import { CircleCheck, CircleDashed, TriangleAlert } from "lucide-react";
 import { type LockDetail, seenForMs, type Usual } from "@/lib/contract";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TimeSince } from "../../ui/time-left";
-import { EVIDENCE_WORDS } from "./evidence-words";
 import { LastRenewal } from "./holder-facts";
 import { LockWaiters } from "./lock-waiters";
 
@@ -91,9 +90,7 @@ export function EvidenceList({ lock }: { readonly lock: LockDetail }) {
       {evidence.map(({ kind, text }) => (
         <li key={kind} className="grid grid-cols-[1rem_minmax(0,1fr)] items-baseline gap-x-2">
           <TriangleAlert aria-hidden className="size-4 translate-y-0.5 text-risk" />
-          <span>
-            <b className="inline-block text-risk first-letter:uppercase">{EVIDENCE_WORDS[kind]}.</b> {text}
-          </span>
+          <span>{text}</span>
         </li>
       ))}
     </ul>

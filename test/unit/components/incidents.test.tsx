@@ -61,7 +61,7 @@ describe("a lock's page", () => {
       evidence: [{ kind: "held_long", text, numbers: { heldMs: 9000 } }],
     });
     const reasons = within(screen.getByRole("list", { name: "Evidence" }));
-    expect(reasons.getByRole("listitem").textContent).toBe(`held far longer than usual. ${text}`);
+    expect(reasons.getByRole("listitem").textContent).toBe(text);
     expect(screen.getByText("0.9 s (half of 40), 4.1 s (99 %); half renewed once or more")).toBeTruthy();
   });
 
