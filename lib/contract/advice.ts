@@ -12,7 +12,7 @@ export const adviceSchema = z.strictObject({
 export type Advice = z.infer<typeof adviceSchema>;
 
 export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
-  none: "No action needed",
+  none: "No action advised",
   wait: "Wait",
   investigate: "Investigate",
   request_release: "Request release",
