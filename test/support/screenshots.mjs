@@ -98,7 +98,10 @@ try {
     executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium",
     args: ARGS,
   });
-  await photograph(browser, "desk-light", "/");
+  await photograph(browser, "desk-light", "/", async (page) => {
+    await page.getByRole("button", { name: /orders:4711/ }).click();
+    await page.getByRole("region", { name: "Advice" }).waitFor();
+  });
   await photograph(browser, "lock-light", `/locks/${encodeURIComponent("billing:close-month")}`);
   await photograph(browser, "lab-light", `/lab?run=${await playLab()}`, showTwoHolders);
   await browser.close();
