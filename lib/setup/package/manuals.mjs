@@ -14,7 +14,8 @@ const LINK = /\]\((?!\w+:)([^)#\s]+)[^)]*\)/g;
  * @param {string} page its path in `root`
  */
 export function copyManuals(root, target, page = "README.md") {
-  if (existsSync(join(target, page))) return;
+  // Only pages can link in a circle. A folder may exist already with some of its files.
+  if (page.endsWith(".md") && existsSync(join(target, page))) return;
   cpSync(join(root, page), join(target, page), { recursive: true });
   if (!page.endsWith(".md") || statSync(join(root, page)).isDirectory()) return;
   for (const [, link] of readFileSync(join(root, page), "utf8").matchAll(LINK)) {
