@@ -39,8 +39,10 @@ function RevokedLock({ resource }: { readonly resource: string }) {
 
 /** "taken by another client after 4.0 s" */
 export function followedWords({ locks, taken, firstAfterMs }: Followed): string {
-  if (taken === 0 || firstAfterMs === null) return `no client has taken ${locks === 1 ? "it" : "one"} since`;
+  if (taken === 0) return `no client has taken ${locks === 1 ? "it" : "one"} since`;
+  const many = `${taken.toLocaleString("en-US")} of ${locks.toLocaleString("en-US")} taken by other clients`;
+  if (firstAfterMs === null) return locks === 1 ? "taken by another client" : many;
   const after = formatDuration(firstAfterMs);
   if (locks === 1) return `taken by another client after ${after}`;
-  return `${taken.toLocaleString("en-US")} of ${locks.toLocaleString("en-US")} taken by other clients, the first after ${after}`;
+  return `${many}, the first after ${after}`;
 }

@@ -67,7 +67,7 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
       return {
         subject:
           event.nodes.length === 0 ? "" : `${event.nodes.length === 1 ? "Node" : "Nodes"} ${event.nodes.join(", ")}`,
-        text: `${event.voting} of ${event.n} nodes could vote, so no lock could be acquired`,
+        text: `${event.voting} of ${event.n} nodes could vote, so the console had no quorum`,
       };
     case "node":
       return { subject: `Node ${event.node}`, text: STATE_WORDS[event.state] ?? event.state.replaceAll("_", " ") };

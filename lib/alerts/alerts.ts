@@ -4,10 +4,10 @@ import type { Store } from "@/lib/history";
 import type { Facts } from "./facts";
 import type { Frame } from "./forms";
 import { Leadership } from "./leadership";
-import { alertListOf } from "./list";
+import { alertListOf, recheckAlerts } from "./list";
 import { maintenanceIn } from "./node-rules";
 import { Outbox, withNews, withResults } from "./outbox";
-import { sightOf } from "./problems";
+import { markUnconfirmed, sightOf } from "./problems";
 import { type Channel, isSuperseded, progress } from "./progress";
 import { type AlertState, type Message, type Mute, readState, type StoredAlert } from "./state";
 import { StateRow } from "./state-row";
@@ -84,7 +84,10 @@ export class Alerts {
 
   /** @param now epoch milliseconds */
   async list(now: number): Promise<AlertList> {
-    return alertListOf(readState((await this.#row.read()).text), this.#webhooks, { now, browsers: BROWSERS.id });
+    const stored = readState((await this.#row.read()).text);
+    const isCurrent = this.#leadership.isOf(stored) || stored.alerts.every(({ goneAt }) => goneAt !== null);
+    const state = isCurrent ? stored : recheckAlerts(stored, await this.#options.facts());
+    return alertListOf(state, this.#webhooks, { now, browsers: BROWSERS.id });
   }
 
   /** @throws RangeError when there are too many */
@@ -147,7 +150,13 @@ export class Alerts {
     const seen = [...this.#seenHere, ...sight.problems.map(({ id }) => id)];
     this.#seenHere = new Set(seen.filter((id) => alerts.some((alert) => alert.id === id)));
     const posted = news.filter(({ channel }) => channel !== BROWSERS.id);
-    return { ...state, maintenance, mutes, alerts, messages: withNews(state.messages, posted, now) };
+    return {
+      ...state,
+      maintenance,
+      mutes,
+      alerts: alerts.map((alert) => markUnconfirmed(alert, sight, facts)),
+      messages: withNews(state.messages, posted, now),
+    };
   }
 
   /**

@@ -14,7 +14,8 @@ type Form = (message: Message, frame: Frame) => object;
 const BEGINNINGS = { began: "", ended: "Over: ", test: "Test: " } as const;
 
 const json: Form = ({ id, event, cause, title, text, nextStep, page, since, at }, { cluster, linkTo }) => ({
-  ...{ id, event, cause, cluster, title, text, nextStep, link: linkTo(page) },
+  ...{ id, event, cause, cluster, title, text, link: linkTo(page) },
+  nextStep: event === "ended" ? "No action is needed for this alert." : nextStep,
   ...{ since: new Date(since).toISOString(), at: new Date(at).toISOString() },
 });
 

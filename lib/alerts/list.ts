@@ -1,5 +1,7 @@
 import type { AlertList } from "@/lib/contract";
-import { isSuperseded } from "./progress";
+import type { Facts } from "./facts";
+import { markUnconfirmed, sightOf } from "./problems";
+import { isSuperseded, lookedAt } from "./progress";
 import type { AlertState, Message } from "./state";
 import type { Webhook } from "./webhook";
 
@@ -30,4 +32,15 @@ export function alertListOf(
 function stateOf({ nextAt, failure }: Pick<Message, "nextAt" | "failure">): AlertList["deliveries"][number]["state"] {
   if (nextAt !== null) return "waiting";
   return failure === null ? "delivered" : "failed";
+}
+
+/** Checks another process's alerts against current facts, for display only. They may come from a backup or a crashed console. */
+export function recheckAlerts(state: AlertState, facts: Facts): AlertState {
+  const sight = sightOf(facts, { ...state, seenHere: new Set() });
+  const alerts = state.alerts.map((alert) => {
+    if (alert.goneAt !== null) return alert;
+    const problem = sight.problems.find(({ id }) => id === alert.id);
+    return markUnconfirmed(lookedAt(alert, problem, sight, facts.now), sight, facts);
+  });
+  return { ...state, alerts };
 }

@@ -12,11 +12,15 @@ export const noQuorum: Rule = {
     const missing = missingIn(cluster);
     if (canLose >= 0 || missing.every(({ id }) => mutes.some(({ node, until }) => node === id && until > now)))
       return [];
+    const impact =
+      cluster.nodes.filter(isAnswering).length < quorum
+        ? "No client can acquire or extend a lock while these nodes are unavailable to it."
+        : "The console cannot acquire locks. Enough nodes respond, so other clients may still acquire them.";
     return [
       problemOf("no_quorum", missing, {
         title: `No quorum: ${voting} of ${n} nodes vote, ${quorum} are needed`,
-        text: `No client can acquire or extend a lock. Nodes that do not vote: ${namesOf(missing)}.`,
-        nextStep: "Start these nodes again, or restore the network to them.",
+        text: `${impact} Nodes that do not vote: ${namesOf(missing)}.${describeFaults(missing)}`,
+        nextStep: recoverySteps(missing),
       }),
     ];
   },
@@ -32,7 +36,7 @@ export const oneFailureAway: Rule = {
     return [
       problemOf("one_failure_away", missing, {
         title: `One failure away from no quorum: ${voting} of ${n} nodes vote`,
-        text: `When one more node fails, no client can acquire a lock. Nodes that do not vote: ${namesOf(missing)}.`,
+        text: `When one more node fails, no client can acquire a lock. Nodes that do not vote: ${namesOf(missing)}.${describeFaults(missing)}`,
         nextStep: "Bring these nodes back before you restart another one.",
       }),
     ];
@@ -67,6 +71,31 @@ export function maintenanceIn({ nodes }: Cluster, before: readonly string[]): st
   const isIn = (node: ClusterNode) =>
     node.condition === "drained" || node.undrainable || (before.includes(node.id) && !node.voting);
   return nodes.filter(isIn).map(({ id }) => id);
+}
+
+function isUnreachable(node: ClusterNode): boolean {
+  return !isAnswering(node) && node.state !== "loading";
+}
+
+function describeFaults(nodes: readonly ClusterNode[]): string {
+  return nodes
+    .map(
+      ({ id, faults, state, condition }) =>
+        ` Node ${id}: ${faults[0] ?? `${state === "loading" ? state : condition}.`}`,
+    )
+    .join("");
+}
+
+/** Never advises starting a node that responds: a restart can lose its locks. */
+function recoverySteps(nodes: readonly ClusterNode[]): string {
+  const unreachable = nodes.filter(isUnreachable);
+  const responding = nodes.filter((node) => !isUnreachable(node));
+  const steps: string[] = [];
+  if (unreachable.length > 0)
+    steps.push(`Restore the connection to these nodes, and start any that are stopped: ${namesOf(unreachable)}.`);
+  if (responding.length > 0)
+    steps.push(`See the Nodes page for why these running nodes do not vote: ${namesOf(responding)}.`);
+  return steps.join(" ");
 }
 
 function isQuarantined({ condition }: ClusterNode): boolean {

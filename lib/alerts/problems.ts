@@ -1,4 +1,4 @@
-import type { AlertCause } from "@/lib/contract";
+import { type AlertCause, formatAdvice } from "@/lib/contract";
 import type { Before, Facts, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";
@@ -26,5 +26,25 @@ export function sightOf(facts: Facts, before: Before): Sight {
   return {
     problems: Object.values(RULES).flatMap((rule) => rule.find(facts, before)),
     isOver: (alert) => RULES[alert.cause].isOver(alert, facts, before),
+  };
+}
+
+const UNCONFIRMED = "Not confirmed now. Last observed: ";
+
+/** Marks a firing alert that is neither observed nor known to be resolved, and replaces its outdated lock advice. */
+export function markUnconfirmed(alert: StoredAlert, { problems }: Sight, { lockOf }: Facts): StoredAlert {
+  if (alert.goneAt !== null || alert.cause === "two_holders" || problems.some(({ id }) => id === alert.id))
+    return alert;
+  const steps = new Set(
+    alert.locks.map(({ resource }) => {
+      const lock = lockOf(resource);
+      return lock === undefined ? null : formatAdvice(lock.advice);
+    }),
+  );
+  const [shared] = steps.size === 1 ? steps : [];
+  return {
+    ...alert,
+    text: alert.text.startsWith(UNCONFIRMED) ? alert.text : `${UNCONFIRMED}${alert.text}`,
+    nextStep: shared ?? "Check the current state in the console before you act.",
   };
 }

@@ -77,7 +77,12 @@ export function isSuperseded({ cause, goneAt }: StoredAlert, alerts: readonly St
   return alerts.some((other) => other.cause === "no_quorum" && other.goneAt === null);
 }
 
-function lookedAt(alert: StoredAlert, problem: Problem | undefined, { isOver }: Sight, now: number): StoredAlert {
+export function lookedAt(
+  alert: StoredAlert,
+  problem: Problem | undefined,
+  { isOver }: Sight,
+  now: number,
+): StoredAlert {
   if (problem === undefined) return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now } : alert;
   return { ...alert, ...problem, since: alert.goneAt === null ? alert.since : now, goneAt: null };
 }

@@ -82,7 +82,7 @@ const followedSchema = z.strictObject({
   resource: z.string(),
   /** How many of them another client has held since. */
   taken: z.number().int().nonnegative(),
-  /** Time from the action to the first of these holders, milliseconds; null without one. */
+  /** Time from the action to the first of these holders, milliseconds; null without one, or when unknown. */
   firstAfterMs: remainingMs.nullable(),
 });
 

@@ -8,6 +8,8 @@ const ACTIONS_MAX = 20;
 interface Taken {
   readonly entry: AuditEntry & { readonly action: Followed["action"] };
   readonly locks: readonly { readonly resource: string; readonly fingerprints: readonly (string | null)[] }[];
+  /** When each lock was next acquired; null = at an unknown time. Kept here because timelines drop old events. */
+  readonly acquiredAt: Map<string, number | null>;
 }
 
 /** The last force-expires and revokes, and which clients have taken the locks since. */
@@ -21,19 +23,28 @@ export class FollowedActions {
       const { fingerprint, replacement } = readTakeAway({ ...entry, details });
       return isDone ? [{ resource: target, fingerprints: [fingerprint, replacement] }] : [];
     });
-    if (locks.length > 0) this.#actions = [{ entry, locks }, ...this.#actions].slice(0, ACTIONS_MAX);
+    if (locks.length > 0)
+      this.#actions = [{ entry, locks, acquiredAt: new Map() }, ...this.#actions].slice(0, ACTIONS_MAX);
   }
 
   /** Newest first. @param now epoch milliseconds */
   list(now: number, timelineOf: (resource: string) => readonly LockEvent[]): Followed[] {
     this.#actions = this.#actions.filter(({ entry }) => now - entry.at < SHOWN_MS);
-    return this.#actions.map(({ entry, locks }) => {
+    return this.#actions.map(({ entry, locks, acquiredAt }) => {
       const { id, at, action, actor, reason } = entry;
-      const takenAt = locks.flatMap((lock) => nextHolderAt(timelineOf(lock.resource), lock.fingerprints) ?? []);
+      for (const { resource, fingerprints } of locks) {
+        if (acquiredAt.has(resource)) continue;
+        const events = timelineOf(resource);
+        const next = nextHolderAt(events, fingerprints);
+        const coversAction = events.some((event) => event.at <= at);
+        if (next !== null) acquiredAt.set(resource, coversAction ? next : null);
+      }
+      const takenAt = [...acquiredAt.values()].filter((time) => time !== null);
       return {
         ...{ id, at, action, actor, reason, locks: locks.length, resource: locks[0]?.resource ?? entry.target },
-        taken: takenAt.length,
-        firstAfterMs: takenAt.length === 0 ? null : Math.max(0, Math.min(...takenAt) - at),
+        taken: acquiredAt.size,
+        firstAfterMs:
+          takenAt.length === 0 || takenAt.length < acquiredAt.size ? null : Math.max(0, Math.min(...takenAt) - at),
       };
     });
   }

@@ -56,3 +56,10 @@ test("the end needs no next step", () => {
     expect(text).not.toContain("Free it.");
   }
 });
+
+test("resolved JSON drops the advice and keeps the field", () => {
+  expect(FORMS.json({ ...MESSAGE, event: "ended" }, FRAME)).toHaveProperty(
+    "nextStep",
+    "No action is needed for this alert.",
+  );
+});

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { Before, Facts } from "@/lib/alerts/facts";
+import { recheckAlerts } from "@/lib/alerts/list";
 import { maintenanceIn } from "@/lib/alerts/node-rules";
 import { sightOf } from "@/lib/alerts/problems";
-import type { Mute, StoredAlert } from "@/lib/alerts/state";
+import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
 import type { Cluster, ClusterNode, LockState } from "@/lib/contract";
 import {
   causeOf,
@@ -166,4 +167,28 @@ test("many second holders with one reason are one problem, until the time of the
   // After a restart nothing is known of them but the alert.
   expect([isOver(alert, facts()), isOver(alert, facts({ now: NOW + 600_000 }))]).toEqual([false, true]);
   expect(problemsIn(facts({ incidents, now: NOW + 600_000 }))).toEqual([]);
+});
+
+test("a responding node without a vote is reported with its fault", () => {
+  const nodes = [clusterNode("a", { voting: false, faults: ["It can evict locks."] })];
+  const { text, nextStep } = alertIn(facts({ cluster: clusterOf({ nodes, n: 1, quorum: 1, voting: 0, canLose: -1 }) }));
+  expect(text).toContain("It can evict locks.");
+  expect(`${text} ${nextStep}`).not.toMatch(/no client|start/i);
+});
+
+describe("stored alerts", () => {
+  const outage = cluster({ a: DOWN, b: DOWN, c: DOWN });
+  const stuck = alertIn(facts({ causes: [causeOf({ kind: "stuck" })], lockOf: () => lockView("held", HELD_SPECS) }));
+  const state = { ...readState(null), alerts: [stuck, alertIn(facts({ cluster: outage }))] };
+
+  test("are shown as resolved on a healthy cluster", () => {
+    expect(recheckAlerts(state, facts()).alerts.map(({ goneAt }) => goneAt)).toEqual([NOW, NOW]);
+  });
+
+  test("follow the lock's advice during an outage", () => {
+    const lock = lockView("held", HELD_SPECS, { advice: { action: "wait", reason: "No quorum.", check: null } });
+    const [alert] = recheckAlerts(state, facts({ cluster: outage, lockOf: () => lock })).alerts;
+    expect(alert).toMatchObject({ goneAt: null, nextStep: "Wait. No quorum." });
+    expect(alert?.text).toMatch(/^Not confirmed now/);
+  });
 });

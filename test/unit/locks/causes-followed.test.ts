@@ -59,3 +59,13 @@ test("after a minute, and for an action that did nothing, there is nothing to fo
   expect(followed(entry({ fingerprint: "old" }), {}, AT + 60_000)).toEqual([]);
   expect(followed(entry({ fingerprint: "old" }, { outcome: "none" }), {})).toEqual([]);
 });
+
+test("a truncated timeline does not move the time of the next acquisition", () => {
+  const action = entry({ fingerprint: "old" });
+  const actions = new FollowedActions();
+  actions.note(action);
+  actions.list(AT + 5000, () => [seen(AT - 5000, "old"), seen(AT + 100, "new")]);
+  const truncated = [seen(AT + 9100, "later")];
+  expect(actions.list(AT + 53_000, () => truncated)).toMatchObject([{ taken: 1, firstAfterMs: 100 }]);
+  expect(followed(action, { a: truncated })).toMatchObject([{ taken: 1, firstAfterMs: null }]);
+});
