@@ -23,6 +23,8 @@ export function changeNodes(
       const expected = expectedResult(node, done);
       const hasWork = expected.result === done || expected.result === "unreachable";
       const result = isDryRun || !hasWork ? expected : resultOf(node, done, await apply(node));
+      // A revoke keeps the TTL.
+      if (result.result === "revoked") return { ...result, remainingMs: expected.remainingMs };
       if (result.result !== "unreachable") return result;
       const remainingMs = inventory.lastKnownRemaining(node.master.id, resource);
       return { ...result, remainingMs: remainingMs === null ? null : Math.round(remainingMs) };

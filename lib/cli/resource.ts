@@ -1,4 +1,4 @@
-import { AppError, resourceOfId } from "@/lib/contract";
+import { AppError, codedIdOf, readableKey, resourceOfId } from "@/lib/contract";
 import { canonicalKey } from "@/lib/engine/core";
 
 /**
@@ -10,4 +10,15 @@ export function resourceOf(word: string | undefined): string {
   const resource = word?.startsWith("~") ? resourceOfId(word) : canonicalKey(word ?? "");
   if (resource !== null && resource !== "") return resource;
   throw new AppError("invalid_request", "A lock needs a name. One that begins with ~ must be the id of a lock.");
+}
+
+/** A name as the pages show it, followed by its ID if it cannot be typed as shown. */
+export function formatName(resource: string): string {
+  const name = readableKey(resource);
+  return name === resource && !name.startsWith("~") ? name : `${name} (${codedIdOf(resource)})`;
+}
+
+/** Whether a word may be the printed form of a different key. */
+export function hasEscapes(word: string): boolean {
+  return /\\(x[0-9a-f]{2}|u[0-9a-f]{4})/i.test(word);
 }

@@ -1,6 +1,6 @@
 import { type Bytes, bytesOf, isText } from "./bytes";
 import { TELLING_NAME } from "./helper-keys";
-import { type Layout, type StringLayout, stringLayout } from "./layout";
+import { type Layout, type StringLayout, stringLayout, type WaiterSource } from "./layout";
 import { isoTime, uuid1Ms } from "./times";
 
 // Clients whose value is a random token. It can only be recognised by its format, which several clients share. Identifiers and hashes in caches have
@@ -36,10 +36,7 @@ export const hexTokens: readonly Layout[] = [
     // Its fair lock stores the waiters in another key, including the holder.
     wake: (key, value) => [{ kind: "remove", key: `${bytesOf(key)}:queue`, element: value }],
     waiters: (key) => ({
-      sources: [
-        { kind: "sorted_set", key: `redlock:{guard}:queue:${bytesOf(key)}` },
-        { kind: "sorted_set", key: `${bytesOf(key)}:queue` },
-      ],
+      sources: [ownQueue(key), { kind: "sorted_set", key: `${bytesOf(key)}:queue` }],
       isComplete: false,
       note: "Seen in the queue of a fair lock, of this library or of redlock4j; other clients leave no trace while they wait.",
       nameOf: ownWaiter,
@@ -50,6 +47,12 @@ export const hexTokens: readonly Layout[] = [
     label: "node-redlock or compatible",
     confidence: "probable",
     value: /^[0-9a-f]{32}$/,
+    waiters: (key) => ({
+      sources: [ownQueue(key)],
+      isComplete: false,
+      note: "Seen in the fair queue of this library; other clients leave no trace while they wait.",
+      nameOf: ownWaiter,
+    }),
   }),
 ];
 
@@ -125,6 +128,10 @@ const REGISTRY_WORDS_MAX = 4;
 function springRegistries(key: string): readonly Bytes[] {
   const words = bytesOf(key).split(":");
   return words.slice(1, REGISTRY_WORDS_MAX + 1).map((_, index) => words.slice(0, index + 1).join(":"));
+}
+
+function ownQueue(key: string): WaiterSource {
+  return { kind: "sorted_set", key: `redlock:{guard}:queue:${bytesOf(key)}` };
 }
 
 /** A waiter of this library, named by its engine. Its score is when it began to wait, on the clocks of the nodes. */

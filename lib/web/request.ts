@@ -61,7 +61,7 @@ export async function request<Data>(
     signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
     ...(body === undefined ? {} : { body: JSON.stringify(body), headers: { "content-type": "application/json" } }),
   });
-  const answer = await parse(response);
+  const answer = await parse(response, timeout);
   // A refused login says nothing about the session of the page.
   if (path !== keys.session) noteSession(response.status === 401);
   if (response.ok && "data" in answer) return answer.data as Data;
@@ -73,19 +73,22 @@ async function send(path: string, init: RequestInit): Promise<Response> {
   try {
     return await fetch(addressOf(path), init);
   } catch (cause) {
-    const isTimeout = cause instanceof DOMException && cause.name === "TimeoutError";
-    throw isTimeout
-      ? new ApiError("console_timeout", "The console did not answer in time.", { cause })
-      : new ApiError("console_unreachable", "The console cannot be reached.", { cause });
+    throw toTransportError(cause);
   }
 }
 
-async function parse(response: Response): Promise<object> {
+function toTransportError(cause: unknown): ApiError {
+  return cause instanceof DOMException && cause.name === "TimeoutError"
+    ? new ApiError("console_timeout", "The console did not answer in time.", { cause })
+    : new ApiError("console_unreachable", "The console cannot be reached.", { cause });
+}
+
+async function parse(response: Response, timeout: AbortSignal): Promise<object> {
   try {
     const answer: unknown = await response.json();
     if (typeof answer === "object" && answer !== null) return answer;
   } catch (cause) {
-    throw unreadable(response.status, cause);
+    throw timeout.aborted ? toTransportError(timeout.reason) : unreadable(response.status, cause);
   }
   throw unreadable(response.status);
 }

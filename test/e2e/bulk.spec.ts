@@ -58,7 +58,7 @@ async function open(...resources: string[]): Promise<Locator> {
 test("two of three selected locks are gone on all nodes after count and reason, the third is untouched", async () => {
   await setOnAllNodes("bulk:1", "bulk:2", "bulk:3");
   const dialog = await open("bulk:1", "bulk:2");
-  await expect(dialog).toContainText(/All 2 can be (expired|freed)\./);
+  await expect(dialog).toContainText(/All 2 can be force-expired\./);
   // The dry run deletes nothing.
   expect(await onNodes("EXISTS", "bulk:1", "bulk:2", "bulk:3")).toEqual(Array(5).fill("3"));
   await expectNoViolations(page);
@@ -66,7 +66,7 @@ test("two of three selected locks are gone on all nodes after count and reason, 
   await expect(dialog.getByRole("button", { name: /^(Force-expire|Free) 2/ })).toHaveAttribute("aria-disabled", "true");
   await dialog.getByLabel(/to confirm/).fill("2");
   await dialog.getByRole("button", { name: /^(Force-expire 2|Free 2 now)$/ }).click();
-  await expect(dialog.getByRole("status")).toContainText(/2 (expired|freed)/);
+  await expect(dialog.getByRole("status")).toContainText(/2 force-expired/);
   expect(await onNodes("EXISTS", "bulk:1", "bulk:2")).toEqual(Array(5).fill("0"));
   expect(await onNodes("GET", "bulk:3")).toEqual(Array(5).fill(tokenOf("bulk:3")));
   await dialog.getByRole("button", { name: "Done" }).click();
@@ -81,7 +81,7 @@ test("a lock that changed hands after it was looked at is reported as changed an
   await dialog.getByLabel("Reason").fill("stuck since the deployment");
   await dialog.getByLabel(/to confirm/).fill("2");
   await dialog.getByRole("button", { name: /^(Force-expire 2|Free 2 now)$/ }).click();
-  await expect(dialog.getByRole("status")).toContainText(/1 (expired|freed) · 1 changed meanwhile/);
+  await expect(dialog.getByRole("status")).toContainText(/1 force-expired · 1 changed meanwhile/);
   await expect(dialog.getByRole("row", { name: /bulk:5/ })).toContainText("changed meanwhile");
   expect(await onNodes("EXISTS", "bulk:4")).toEqual(Array(5).fill("0"));
   expect(await onNodes("GET", "bulk:5")).toEqual(Array(5).fill(successor));

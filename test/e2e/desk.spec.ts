@@ -62,7 +62,7 @@ test("the unusual one of 300 locks is found and force-expired with four clicks, 
   const dialog = page.getByRole("dialog");
   await click(dialog.getByRole("button", { name: "holder crashed" }));
   await click(dialog.getByRole("button", { name: "Force-expire", exact: true }));
-  await expect(dialog.getByRole("status")).toContainText("Freed on every node");
+  await expect(dialog.getByRole("status")).toContainText("Force-expired on every node");
   expect(clicks).toBeLessThanOrEqual(4);
   expect(await onNodes("EXISTS", "order:137")).toEqual(Array(5).fill("0"));
   expect((await running.get<{ total: number }>("/api/v1/locks?limit=1")).total).toBe(299);
@@ -86,7 +86,7 @@ test("locks with one cause are freed together, with one entry in the record that
   await dialog.getByLabel("Ticket").fill("INC-4711");
   await dialog.getByLabel(/to confirm/).fill("3");
   await dialog.getByRole("button", { name: "Force-expire 3" }).click();
-  await expect(dialog.getByRole("status")).toContainText("3 freed");
+  await expect(dialog.getByRole("status")).toContainText("3 force-expired");
   await dialog.getByRole("button", { name: "Done" }).click();
   expect(await onNodes("EXISTS", "job:1", "job:2", "job:3")).toEqual(Array(5).fill("0"));
   const { entries } = await running.get<AuditList>("/api/v1/audit?resource=job%3A2");

@@ -140,7 +140,7 @@ test("a lock set by hand on all nodes is force-expired with a reason, is gone ev
   expect(await onNodes("EXISTS", "by:hand")).toEqual(Array(5).fill("1"));
   await dialog.getByLabel("Reason").fill("stuck since the deployment");
   await dialog.getByRole("button", { name: /^(Force-expire|Free now)$/ }).click();
-  await expect(dialog.getByRole("status")).toContainText(/Force-expired|Freed/);
+  await expect(dialog.getByRole("status")).toContainText(/Force-expired/);
   expect(await onNodes("EXISTS", "by:hand")).toEqual(Array(5).fill("0"));
 
   const again = await running.send("POST", "/api/v1/locks/by%3Ahand/force-expire", {

@@ -24,7 +24,7 @@ test.afterAll(async () => {
   await running.stop();
 });
 
-/** Sets a lock past the console. Then it appears on the page, which is behind a proxy, and can be freed there. */
+/** Sets a lock past the console. Then it appears on the page, which is behind a proxy, and can be force-expired there. */
 async function expectToShowAndFree(page: Page, resource: string) {
   const { nodes } = await running.cluster();
   for (const node of nodes) await redisCli(node.address, "SET", resource, "0123456789abcdef", "PX", "600000");
@@ -34,7 +34,7 @@ async function expectToShowAndFree(page: Page, resource: string) {
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "holder crashed" }).click();
   await dialog.getByRole("button", { name: "Force-expire", exact: true }).click();
-  await expect(dialog.getByRole("status")).toContainText("Freed on every node");
+  await expect(dialog.getByRole("status")).toContainText("Force-expired on every node");
 }
 
 /** What went wrong on a page, and what it requested elsewhere than below the path. */

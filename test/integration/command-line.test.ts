@@ -149,8 +149,17 @@ describe("the command line", () => {
     const token = (await run(["acquire", "orders:7", "--ttl", "10m"])).out.trim();
     expect(await run(["why", "orders:7"])).toMatchObject({ code: 0, out: expect.stringContaining("  a: no, ") });
     const words = ["revoke", "orders:7", "--holder", fingerprintOf(token), "--reason", "stuck", "--yes"];
-    expect(await run(words)).toMatchObject({ code: 0 });
+    expect((await run(["force-expire", "orders:7", "--dry-run"])).out).toMatch(/deleted +\d/);
+    expect(await run(words)).toMatchObject({ code: 0, out: expect.stringMatching(/revoked +\d/) });
     expect(await run(["extend", "orders:7", "--token", token])).toMatchObject({ code: 1 });
+  });
+
+  test("a name with escapes is listed with its ID, and its copy is not reported as free", async () => {
+    await lockByOther("orders:\nx", TOKEN);
+    const [, name = "", id = ""] = /(\S+) \((~\S+)\)/.exec((await run(["list"])).out) ?? [];
+    expect(name).toBe("orders:\\x0ax");
+    expect(await run(["show", name])).toMatchObject({ code: 2, out: "" });
+    expect(await run(["show", id])).toMatchObject({ code: 0 });
   });
 
   test("connects as the settings say: with an own CA, a client certificate and a password from a file", async () => {

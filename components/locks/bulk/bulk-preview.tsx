@@ -24,7 +24,7 @@ export function BulkPreview({ verb, plan: { doable, leftAlone }, onAct, onLookAg
   const expected = confirmationFor(doable.length, useCluster().data?.environment ?? null);
   const count = doable.length.toLocaleString("en-US");
   const all = doable.length + leftAlone.length;
-  const can = verb === "revoke" ? "can be revoked" : "can be freed";
+  const can = verb === "revoke" ? "can be revoked" : "can be force-expired";
   const flagged = doable.filter(({ answer }) => answer !== null && listCautions(answer).length > 0);
   const reports = [...new Set([...flagged, ...leftAlone, ...doable])];
   return (

@@ -12,7 +12,13 @@ interface OutcomeLook {
 }
 
 export const OUTCOME_LOOKS: Readonly<Record<BulkOutcome, OutcomeLook>> = {
-  expired: { did: "freed", will: "will be freed", color: "text-ok", willColor: "text-bad", isWorthRetry: false },
+  expired: {
+    did: "force-expired",
+    will: "will be force-expired",
+    color: "text-ok",
+    willColor: "text-bad",
+    isWorthRetry: false,
+  },
   revoked: { did: "revoked", will: "will be revoked", color: "text-ok", willColor: "text-ink", isWorthRetry: false },
   partial: {
     did: "done in part",
@@ -39,7 +45,7 @@ export function confirmationFor(count: number, environment: string | null): stri
   return count > 1 ? String(count) : null;
 }
 
-/** `2 freed · 1 changed meanwhile` */
+/** `2 force-expired · 1 changed meanwhile` */
 export function tally(reports: readonly BulkReport[]): string {
   return BULK_OUTCOMES.flatMap((outcome) => {
     const count = reports.filter((report) => report.outcome === outcome).length;

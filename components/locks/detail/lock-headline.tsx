@@ -20,6 +20,7 @@ export function LockHeadline({ lock }: { readonly lock: Timed<LockDetail> }) {
         <span className="mr-6 origin-left scale-125 pl-1">
           <LockPips lock={lock} />
         </span>
+        {lock.stuck && <Badge tone="bad">stuck</Badge>}
         {noExpiry && <Badge tone="bad">no expiry</Badge>}
         {revoked && <Badge tone="unk">revoked</Badge>}
         {ownedByConsole !== null && !revoked && (

@@ -6,7 +6,7 @@ import { Consequences, OldHolder } from "./consequences";
 import type { TakeAwayAnswer } from "./take-away";
 
 const HEADLINES = {
-  expired: "Freed on every node that had the key.",
+  expired: "Force-expired on every node that had the key.",
   revoked: "Revoked: the holder can no longer extend.",
   partial: "Done only in part.",
   none: "Nothing was changed.",
@@ -31,7 +31,7 @@ export function TakeAwayResult({ verb, preview, result }: Props) {
       <div role="status" className={`rounded-lg px-3.5 py-3 ${isDone ? "bg-ok-soft" : "bg-risk-soft"}`}>
         <p className={`flex items-center gap-2 font-semibold ${isDone ? "text-ok" : "text-risk"}`}>
           {isDone ? <CircleCheck aria-hidden className="size-4" /> : <TriangleAlert aria-hidden className="size-4" />}
-          {outcome === "expired" && kept.length > 0 ? "Freed, but only of this token." : HEADLINES[outcome]}
+          {outcome === "expired" && kept.length > 0 ? "Force-expired, but only of this token." : HEADLINES[outcome]}
         </p>
         {unreached.length > 0 && (
           <p className="mt-1">

@@ -16,6 +16,7 @@ import {
   READING_LIMITS,
   referToConsole,
 } from "../observation";
+import { formatName } from "../resource";
 import type { Session } from "../session";
 import { plain, table, time } from "../text";
 
@@ -105,7 +106,7 @@ async function allLocks(session: Session, asked: object, limit: number): Promise
 
 function printLocks({ locks, total }: LockList, output: Output, isIncomplete: boolean): void {
   const rows = locks.map((lock) => [
-    lock.resource,
+    formatName(lock.resource),
     VERDICT_WORDS[lock.verdict],
     nodesText(lock),
     holderText(lock),

@@ -1,7 +1,7 @@
-import { formatAdvice, VERDICT_WORDS } from "@/lib/contract";
-import { type Command, EXIT, type Output } from "../command";
+import { codedIdOf, formatAdvice, VERDICT_WORDS } from "@/lib/contract";
+import { type Command, EXIT, type Output, UsageError } from "../command";
 import { type CommandDetail, completeDetail, loadFindings, READING_LIMITS, referToConsole } from "../observation";
-import { resourceOf } from "../resource";
+import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { plain, table, time } from "../text";
 import { holderText, nodesText } from "./list";
@@ -39,7 +39,14 @@ export const why: Command = {
 
 async function readLock(session: Session, words: readonly string[], output: Output): Promise<CommandDetail> {
   const findings = await loadFindings(session, output);
-  return completeDetail(await session.inventory.detail(resourceOf(words[0])), findings);
+  const lock = await session.inventory.detail(resourceOf(words[0]));
+  if (lock.verdict === "free" && hasEscapes(words[0] ?? "")) {
+    throw new UsageError(
+      "Escapes in a name are not decoded, so the lock that you mean may be held. Use the ~ID that list prints. " +
+        `For the key with literal backslashes, use ${codedIdOf(lock.resource)}.`,
+    );
+  }
+  return completeDetail(lock, findings);
 }
 
 function printAssessment(lock: CommandDetail, output: Output): void {
@@ -59,7 +66,7 @@ function noteLimits({ id, verdict }: CommandDetail, output: Output): void {
 
 function printLock(lock: CommandDetail, output: Output): void {
   const { resource, verdict, nodes, quorum, layout, revoked } = lock;
-  output.print(`${plain(resource)}: ${VERDICT_WORDS[verdict]}${revoked ? ", revoked by an operator" : ""}`);
+  output.print(`${formatName(resource)}: ${VERDICT_WORDS[verdict]}${revoked ? ", revoked by an operator" : ""}`);
   if (lock.holder !== null) {
     output.print(`holder ${plain(holderText(lock))}, on ${nodesText(lock)} nodes; ${quorum} are a majority`);
   }

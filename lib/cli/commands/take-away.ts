@@ -2,7 +2,7 @@ import { createInterface } from "node:readline/promises";
 import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/actions";
 import { resourceIdOf } from "@/lib/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { resourceOf } from "../resource";
+import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { plain, table, time } from "../text";
 import { reasonOf } from "./nodes";
@@ -42,6 +42,7 @@ function takeAway(
     options,
     async run({ words, values, output, signal }, session) {
       const resource = resourceOf(words[0]);
+      if (hasEscapes(words[0] ?? "")) output.note("Escapes in a name are not decoded. Use the ~ID that list prints.");
       const isDryRun = values["dry-run"] === true;
       const reason = isDryRun ? DRY_RUN_REASON : reasonOf(values);
       const fingerprint = await holderOf(values, { resource, output }, session);
@@ -67,9 +68,12 @@ function takeAway(
         expiry ??= preview.expiry;
         if (!(await isConfirmed(question, signal))) return EXIT.refused;
       }
+      // If this dry run is refused, the action reports the refusal and records it in the audit log.
+      const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
+      if (unconfirmed !== null) printCautions({ ...unconfirmed, dryRun: false }, output);
       const answer = await act(false);
       output.answer(answer, () => printAnswer(answer, output));
-      if (!mustAsk) printCautions(answer, output);
+      if (!mustAsk && unconfirmed === null) printCautions(answer, output);
       return answer.outcome === "none" ? EXIT.refused : answer.outcome === "partial" ? EXIT.unknown : EXIT.done;
     },
   };
@@ -86,9 +90,9 @@ async function holderOf(
     throw new UsageError("With --yes, also name the holder that you saw: --holder ID, as show prints it.");
   const lock = await session.inventory.detail(resource);
   const found = lock.holder?.fingerprint ?? lock.nodes.find(({ reading }) => reading === "token")?.fingerprint;
-  if (found == null) throw new UsageError(`${plain(resource)} has no holder on any node that answered.`);
+  if (found == null) throw new UsageError(`${formatName(resource)} has no holder on any node that answered.`);
   output.note(
-    `${plain(resource)} is held by ${found}${lock.holder?.label == null ? "" : ` (${plain(lock.holder.label)})`}.`,
+    `${formatName(resource)} is held by ${found}${lock.holder?.label == null ? "" : ` (${plain(lock.holder.label)})`}.`,
   );
   return found;
 }
@@ -100,7 +104,7 @@ function printAnswer(
   const rows = nodes.map(({ node, result, remainingMs, reason }) => [
     node,
     result,
-    result === "deleted" || result === "gone" ? "" : time(remainingMs),
+    (result === "deleted" && !dryRun) || result === "gone" ? "" : time(remainingMs),
     reason ?? "",
   ]);
   for (const line of table([["NODE", dryRun ? "WOULD BE" : "RESULT", "KEY EXPIRES IN", ""], ...rows]))

@@ -135,7 +135,7 @@ describe("force-expiring a selection", () => {
   it("runs dry first, asks for count and reason, and acts on the tokens that were selected", async () => {
     const posts = open();
     const dialog = await choose("orders:1", "orders:2");
-    await dialog.findByText("All 2 can be freed.");
+    await dialog.findByText("All 2 can be force-expired.");
     expect(dialog.getAllByText("key deleted on 5 nodes")).toHaveLength(2);
     expect(dialog.getByText(/Old holders may go on working/).textContent).toMatch(/at most (20\.0|1\d\.\d) s/);
     const button = dialog.getByRole("button", { name: /^Force-expire 2/ });
@@ -144,7 +144,7 @@ describe("force-expiring a selection", () => {
     expect(posts()).toHaveLength(1);
     await userEvent.type(dialog.getByLabelText(/to confirm/), "2");
     await userEvent.click(button);
-    await dialog.findByText("2 freed");
+    await dialog.findByText("2 force-expired");
     expect(posts().map(({ body }) => body)).toEqual([
       expect.objectContaining({ dryRun: true }),
       {
@@ -160,7 +160,7 @@ describe("force-expiring a selection", () => {
   it("reports what changed after the dry run as changed", async () => {
     open({ real: { "orders:2": "lock_changed" } });
     const dialog = await freeTwo();
-    await dialog.findByText("1 freed · 1 changed meanwhile");
+    await dialog.findByText("1 force-expired · 1 changed meanwhile");
     expect(dialog.getByRole("row", { name: /orders:2/ }).textContent).toContain("changed meanwhile");
   });
 
@@ -179,7 +179,7 @@ describe("force-expiring a selection", () => {
     });
     const dialog = await freeTwo();
     await userEvent.click(await dialog.findByRole("button", { name: "Stop" }));
-    await dialog.findByText("1 freed · 1 not begun");
+    await dialog.findByText("1 force-expired · 1 not begun");
     expect(dialog.getByRole("row", { name: /orders:2/ }).textContent).toContain("not begun");
     const [started, stop] = posts().slice(-2);
     expect(stop?.body).toEqual({ ...started?.body, stop: true });
@@ -188,12 +188,12 @@ describe("force-expiring a selection", () => {
   it("leaves alone what the dry run rules out, and counts only the rest", async () => {
     const posts = open({ dry: { "orders:2": "lock_changed", "orders:3": "layout_refused" } });
     const dialog = await choose("orders:1", "orders:2", "orders:3");
-    await dialog.findByText("1 of 3 can be freed;");
+    await dialog.findByText("1 of 3 can be force-expired;");
     expect(dialog.getByRole("row", { name: /orders:3/ }).textContent).toContain("because layout_refused");
     expect(dialog.queryByLabelText(/to confirm/)).toBeNull();
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(dialog.getByRole("button", { name: "Force-expire 1" }));
-    await dialog.findByText("1 freed · 1 changed meanwhile · 1 refused");
+    await dialog.findByText("1 force-expired · 1 changed meanwhile · 1 refused");
     expect(posts().at(-1)?.body.items).toEqual([{ resource: "orders:1", fingerprint: "8f3a91c2" }]);
   });
 

@@ -140,7 +140,7 @@ describe("force-expire", () => {
     show(<Dialog />);
     await userEvent.type(await screen.findByLabelText("Reason"), "worker crashed");
     await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
-    expect(await screen.findByText("Freed, but only of this token.")).toBeTruthy();
+    expect(await screen.findByText("Force-expired, but only of this token.")).toBeTruthy();
     expect(screen.getByText(/^b has another key, as was said before/)).toBeTruthy();
     expect(screen.getByText(/^c had another token by then/)).toBeTruthy();
   });

@@ -37,6 +37,17 @@ describe("a request", () => {
     },
   );
 
+  it("reports a timeout while the body is read", async () => {
+    vi.stubGlobal(
+      "fetch",
+      async (_: string, { signal }: RequestInit) =>
+        new Response(
+          new ReadableStream({ start: (body) => signal?.addEventListener("abort", () => body.error(signal.reason)) }),
+        ),
+    );
+    await expect(request("/x", { extraTimeoutMs: -9_999 })).rejects.toMatchObject({ code: "console_timeout" });
+  });
+
   it("says that the console cannot be reached", async () => {
     vi.stubGlobal("fetch", async () => Promise.reject(new TypeError("Failed to fetch")));
     await expect(request("/x")).rejects.toMatchObject({ code: "console_unreachable" });
