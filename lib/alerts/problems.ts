@@ -1,4 +1,4 @@
-import { type AlertCause, formatAdvice } from "@/lib/contract";
+import type { AlertCause } from "@/lib/contract";
 import type { Before, Facts, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";
@@ -32,19 +32,15 @@ export function sightOf(facts: Facts, before: Before): Sight {
 const UNCONFIRMED = "Not confirmed now. Last observed: ";
 
 /** Marks a firing alert that is neither observed nor known to be resolved, and replaces its outdated lock advice. */
-export function markUnconfirmed(alert: StoredAlert, { problems }: Sight, { lockOf }: Facts): StoredAlert {
+export function markUnconfirmed(alert: StoredAlert, { problems }: Sight, { cluster }: Facts): StoredAlert {
   if (alert.goneAt !== null || alert.cause === "two_holders" || problems.some(({ id }) => id === alert.id))
     return alert;
-  const steps = new Set(
-    alert.locks.map(({ resource }) => {
-      const lock = lockOf(resource);
-      return lock === undefined ? null : formatAdvice(lock.advice);
-    }),
-  );
-  const [shared] = steps.size === 1 ? steps : [];
+  const isBlocked = alert.locks.length > 0 && cluster.canLose < 0;
   return {
     ...alert,
     text: alert.text.startsWith(UNCONFIRMED) ? alert.text : `${UNCONFIRMED}${alert.text}`,
-    nextStep: shared ?? "Check the current state in the console before you act.",
+    nextStep: isBlocked
+      ? "Wait. Restore the quorum first, then check the lock again."
+      : "Check the current state in the console before you act.",
   };
 }

@@ -185,10 +185,10 @@ describe("stored alerts", () => {
     expect(recheckAlerts(state, facts()).alerts.map(({ goneAt }) => goneAt)).toEqual([NOW, NOW]);
   });
 
-  test("follow the lock's advice during an outage", () => {
-    const lock = lockView("held", HELD_SPECS, { advice: { action: "wait", reason: "No quorum.", check: null } });
+  test("advise waiting during an outage", () => {
+    const lock = lockView("held", HELD_SPECS);
     const [alert] = recheckAlerts(state, facts({ cluster: outage, lockOf: () => lock })).alerts;
-    expect(alert).toMatchObject({ goneAt: null, nextStep: "Wait. No quorum." });
+    expect(alert).toMatchObject({ goneAt: null, nextStep: expect.stringMatching(/^Wait/) });
     expect(alert?.text).toMatch(/^Not confirmed now/);
   });
 });
