@@ -1,0 +1,41 @@
+import { expect } from "vitest";
+import { makeCommandLine } from "./command-line";
+import { listFields, readRecording } from "./released";
+
+interface Call {
+  line: string;
+  env: Record<string, string>;
+  code: number;
+  input?: string;
+  fields?: string[];
+}
+
+/** Replays the first `count` recorded calls in order. `$TOKEN` is the last lock token printed, `$HOLDER` the last holder. */
+export async function replayCommands(count?: number): Promise<void> {
+  const commands = await makeCommandLine();
+  let token = "";
+  let holder = "";
+  const fill = (text: string) =>
+    text.replace("$TOKEN", token).replace("$HOLDER", holder).replace("$NODES", commands.nodes.join(","));
+  try {
+    for (const { line, env, code, input, fields } of readRecording<Call[]>("commands").slice(0, count)) {
+      const words = line.split(" ").map(fill);
+      const started = input === undefined ? undefined : commands.start(words, env);
+      started?.child.stdin.end(fill(input ?? ""));
+      const result = await (started?.finished ?? commands.run(words, env));
+      expect.soft(result.code, `${line}: ${result.err}`).toBe(code);
+      token = /"token": ?"(.*?)"/.exec(result.out)?.[1] ?? token;
+      holder = /\b[0-9a-f]{8}\b/.exec(result.err)?.[0] ?? holder;
+      if (!fields) continue;
+      const current = listFields(JSON.parse(result.out));
+      expect
+        .soft(
+          fields.filter((field) => !current.includes(field)),
+          line,
+        )
+        .toEqual([]);
+    }
+  } finally {
+    await commands.remove();
+  }
+}

@@ -1,0 +1,32 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+
+/** Reads a recording of release d922d57. Recordings are never changed to fit the code. */
+export function readRecording<T>(name: string): T {
+  return JSON.parse(gunzipSync(readFileSync(`test/released/d922d57/${name}.json.gz`)).toString());
+}
+
+/** Calls a synchronous function in a temporary working directory that contains the files. */
+export function withFiles<T>(files: Record<string, string>, use: (folder: string) => T): T {
+  const previous = process.cwd();
+  const folder = mkdtempSync(join(tmpdir(), "redlock-released-"));
+  try {
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+    process.chdir(folder);
+    return use(process.cwd());
+  } finally {
+    process.chdir(previous);
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** The path of every field in a JSON value, without array indexes. */
+export function listFields(value: unknown, path = ""): string[] {
+  if (value === null || typeof value !== "object") return [path];
+  const fields = Object.entries(value).flatMap(([key, item]) =>
+    listFields(item, `${path}/${Array.isArray(value) ? "*" : key}`),
+  );
+  return [...new Set([path, ...fields])];
+}
