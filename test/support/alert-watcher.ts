@@ -11,6 +11,7 @@ async function facts(): Promise<Facts> {
   const nodes = ["a", "b", "c"].map((id, index) => ({
     id,
     voting: index < voting,
+    faults: [],
     condition: "admitted",
     state: "up",
   }));
