@@ -17,6 +17,7 @@ export default defineConfig({
   use: {
     launchOptions: { executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium", args: CHROMIUM_ARGS },
     viewport: { width: 1280, height: 900 },
+    actionTimeout: 60_000,
     screenshot: "only-on-failure",
   },
   projects: [

@@ -85,9 +85,7 @@ export function HeldFor({ lock, times }: TimedProps) {
       );
     case "possibly_held": {
       const silent = silentNodes(lock).join(", ");
-      return (
-        <span className="text-mute">{silent === "" ? "no majority seen" : `no answer from ${silent}`}</span>
-      );
+      return <span className="text-mute">{silent === "" ? "no majority seen" : `no answer from ${silent}`}</span>;
     }
     case "split":
     case "leftover":

@@ -36,8 +36,7 @@ export function readEntries(name, text, { readFile, errors, id, ...options }, re
   return list.flatMap((entry, index) => {
     const wrong = isObject(entry) ? [] : ["it must be an object: { … }."];
     const read = isObject(entry) ? readEntry(entry, wrong) : undefined;
-    if (id !== undefined && read !== undefined && ids.has(read[id]))
-      wrong.push(`the ${id} ${read[id]} is used twice.`);
+    if (id !== undefined && read !== undefined && ids.has(read[id])) wrong.push(`the ${id} ${read[id]} is used twice.`);
     ids.add(read?.[id]);
     for (const sentence of wrong) errors.push(`${name}: entry ${index + 1}: ${sentence}`);
     return wrong.length === 0 ? [read] : [];
