@@ -1,5 +1,13 @@
-import { type CreateTableBuilder, type Kysely, type RawBuilder, type SchemaModule, sql } from "kysely";
-import { type Migration, type MigrationProvider, Migrator } from "kysely/migration";
+import {
+  type CreateTableBuilder,
+  type Kysely,
+  type Migration,
+  type MigrationProvider,
+  Migrator,
+  type RawBuilder,
+  type SchemaModule,
+  sql,
+} from "kysely";
 
 // biome-ignore lint/suspicious/noExplicitAny: the tables of a migration are those of its time, not of `Tables`
 type AnyDatabase = Kysely<any>;

@@ -31,7 +31,7 @@ type OpenDatabase = Database & { readonly inTransaction: boolean };
 /**
  * SQLite in one file. Kysely's own dialect would commit on the event loop: on a slow disk the console's votes would be late meanwhile.
  *
- * Kysely lets one query or transaction use the connection at a time.
+ * One query or transaction uses the connection at a time.
  */
 export function sqliteDialect(path: string, enableWal: boolean): Dialect {
   return {
@@ -53,6 +53,9 @@ class SqliteFile implements Driver, DatabaseConnection {
   readonly #path: string;
   readonly #settings: readonly string[];
   #database: OpenDatabase | null = null;
+  /** Resolves when the last caller in line has released the connection. */
+  #released: Promise<void> = Promise.resolve();
+  #release: () => void = () => {};
 
   constructor(path: string, settings: readonly string[]) {
     this.#settings = settings;
@@ -65,11 +68,18 @@ class SqliteFile implements Driver, DatabaseConnection {
   }
 
   async acquireConnection(): Promise<DatabaseConnection> {
+    const previous = this.#released;
+    let release = (): void => {};
+    this.#released = new Promise((resolve) => {
+      release = resolve;
+    });
+    await previous;
+    this.#release = release;
     return this;
   }
 
   async releaseConnection(): Promise<void> {
-    // There is one connection, which stays open.
+    this.#release();
   }
 
   beginTransaction(_: DatabaseConnection, { accessMode }: TransactionSettings): Promise<void> {
