@@ -1,10 +1,10 @@
 import { createRequire } from "node:module";
 import { PHASE_PRODUCTION_BUILD } from "next/constants.js";
+import { removeForeignSettings } from "./lib/config/settings.mjs";
+import { STATIC_HEADERS } from "./lib/server/http/security-headers.mjs";
 import { PLACEHOLDER } from "./lib/setup/build-path.mjs";
-import { STATIC_HEADERS } from "./lib/setup/serving/security-headers.mjs";
-import { removeForeignSettings } from "./lib/setup/settings/settings.mjs";
 
-// Next reads `.env` before this file. Our settings in it have a reader of their own: see lib/setup/settings/settings.mjs.
+// Next reads `.env` before this file. Our settings in it have a reader of their own: see lib/config/settings.mjs.
 const nextRequire = createRequire(createRequire(import.meta.url).resolve("next/package.json"));
 removeForeignSettings(process.env, nextRequire("@next/env").initialEnv ?? process.env);
 

@@ -1,6 +1,6 @@
 import { DeskSection } from "@/components/desk/desk-section";
 import { FirstValues } from "@/components/layout/first-values";
-import { resourceOfId } from "@/lib/contract";
+import { resourceOfId } from "@/lib/api/contract";
 import { firstList, incidentList, type PageProps, pageRuntime, titled } from "@/lib/server";
 
 export const generateMetadata = titled("Desk");

@@ -1,5 +1,5 @@
 import { defineConfig } from "@playwright/test";
-import { CHROMIUM_ARGS } from "./support/chromium";
+import { CHROMIUM_ARGS } from "./support/browser/chromium";
 
 /** Of what these show, `npm test` has tests without a browser. */
 const LONG_FILES = /(content-policy|many-locks|shared-record|single-sign-on)\.spec/;

@@ -8,7 +8,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const alias = {
   "@": root.replace(/\/$/, ""),
   // Next replaces this package at build time; outside Next importing it would throw.
-  "server-only": `${root}test/support/empty.ts`,
+  "server-only": `${root}test/support/fakes/empty.ts`,
 };
 
 /** Files that mostly wait for fixed periods of the product. */
@@ -48,7 +48,7 @@ export default defineConfig({
       },
       {
         plugins: [react()],
-        resolve: { alias: { ...alias, "next/navigation": `${root}test/support/next-navigation.ts` } },
+        resolve: { alias: { ...alias, "next/navigation": `${root}test/support/fakes/next-navigation.ts` } },
         test: {
           name: "component",
           include: ["test/unit/**/*.test.tsx"],

@@ -1,7 +1,7 @@
 "use client";
 
 import { CircleCheck } from "lucide-react";
-import type { Alert } from "@/lib/contract";
+import type { Alert } from "@/lib/api/contract";
 import { useAlerts } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { ClockTime, TimeAgo } from "../ui/clock-time";

@@ -1,7 +1,7 @@
 "use client";
 
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
-import type { CauseList, Cluster } from "@/lib/contract";
+import type { CauseList, Cluster } from "@/lib/api/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { causeFacts, causeTitle, KIND_LOOKS } from "../desk/cause-words";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";

@@ -1,5 +1,5 @@
 import { CircleCheck } from "lucide-react";
-import type { Cluster } from "@/lib/contract";
+import type { Cluster } from "@/lib/api/contract";
 import { formatRoundTrip, type LockPage, presetCounts, useIncidents } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { Cause, LockDetail } from "@/lib/contract";
+import type { Cause, LockDetail } from "@/lib/api/contract";
 import { type BulkItem, readCause, type TakeAwayVerb, type Timed } from "@/lib/web";
 import { BulkDialog } from "../locks/bulk/bulk-dialog";
 import { LockAdvice } from "../locks/detail/lock-advice";

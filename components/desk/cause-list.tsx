@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import { StickyNote } from "lucide-react";
 import type { KeyboardEvent } from "react";
-import { ADVICE_LABELS, type Cause } from "@/lib/contract";
+import { ADVICE_LABELS, type Cause } from "@/lib/api/contract";
 import { TimeLeft } from "../ui/time-left";
 import { causeFacts, causeTitle, KIND_LOOKS } from "./cause-words";
 

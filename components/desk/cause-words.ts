@@ -8,7 +8,7 @@ import {
   Split,
   TriangleAlert,
 } from "lucide-react";
-import { type Cause, readableKey, VERDICT_WORDS } from "@/lib/contract";
+import { type Cause, readableKey, VERDICT_WORDS } from "@/lib/api/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 
 interface KindLook {

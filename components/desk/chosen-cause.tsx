@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { Cause, Cluster } from "@/lib/contract";
+import type { Cause, Cluster } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
 import { LockPanel } from "./lock-panel";
 import { NodePanel } from "./node-panel";

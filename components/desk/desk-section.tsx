@@ -2,7 +2,7 @@
 
 import { ChevronLeft } from "lucide-react";
 import { useEffect, useRef, useState } from "react";
-import type { CauseList as Causes, Cluster, ListFilter } from "@/lib/contract";
+import type { CauseList as Causes, Cluster, ListFilter } from "@/lib/api/contract";
 import { type LockPage, presetCounts, type Timed, useCauses, useCluster, useLocks } from "@/lib/web";
 import { Panel, PanelLink } from "../ui/panel";
 import { Loaded } from "../ui/states";

@@ -1,5 +1,5 @@
 import { CircleCheck } from "lucide-react";
-import { type Followed, formatDuration, readableKey, resourceIdOf } from "@/lib/contract";
+import { type Followed, formatDuration, readableKey, resourceIdOf } from "@/lib/api/contract";
 import { useLock } from "@/lib/web";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";

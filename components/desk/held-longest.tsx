@@ -1,4 +1,4 @@
-import { isProblem, type LockState } from "@/lib/contract";
+import { isProblem, type LockState } from "@/lib/api/contract";
 import type { LockPage, Timed } from "@/lib/web";
 import { HeldFor, ResourceLink, SeenSince } from "../locks/lock-cells";
 import { LockPips } from "../locks/pips";

@@ -1,5 +1,5 @@
-import type { DoubleHolder, IncidentList, Outage } from "@/lib/contract";
-import { readableKey } from "@/lib/contract";
+import type { DoubleHolder, IncidentList, Outage } from "@/lib/api/contract";
+import { readableKey } from "@/lib/api/contract";
 import { formatDuration, useIncidents } from "@/lib/web";
 import { CAUSE_LOOKS, overlapWords } from "../history/cause-words";
 import { EVENT_LOOKS, getIncidentLook } from "../history/event-looks";

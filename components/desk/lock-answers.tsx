@@ -1,5 +1,5 @@
 import clsx from "clsx";
-import { formatDuration, type LockDetail, readableKey, seenForMs } from "@/lib/contract";
+import { formatDuration, type LockDetail, readableKey, seenForMs } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
 import { LastRenewal, OldHolderWarning } from "../locks/detail/holder-facts";
 import { EvidenceList } from "../locks/detail/lock-evidence";

@@ -1,4 +1,4 @@
-import { type Cause, readableKey } from "@/lib/contract";
+import { type Cause, readableKey } from "@/lib/api/contract";
 import { useLock } from "@/lib/web";
 import { LockNotes } from "../locks/detail/lock-notes";
 import { LockPips } from "../locks/pips";

@@ -1,4 +1,4 @@
-import type { Cause, Cluster, ClusterNode } from "@/lib/contract";
+import type { Cause, Cluster, ClusterNode } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
 import { clusterStatus } from "../nodes/cluster-status";
 import { Link } from "../ui/link";

@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { Fragment } from "react";
-import type { Cluster, ClusterNode } from "@/lib/contract";
+import type { Cluster, ClusterNode } from "@/lib/api/contract";
 import { formatRoundTrip } from "@/lib/web";
 import { nodeLook } from "../nodes/node-looks";
 import { Link } from "../ui/link";

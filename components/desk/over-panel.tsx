@@ -1,6 +1,6 @@
 import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cause } from "@/lib/contract";
+import type { Cause } from "@/lib/api/contract";
 import { Button } from "../ui/button";
 import { causeTitle } from "./cause-words";
 

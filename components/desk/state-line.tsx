@@ -1,4 +1,4 @@
-import { type Cluster, SEVERITY } from "@/lib/contract";
+import { type Cluster, SEVERITY } from "@/lib/api/contract";
 import { type LockPage, presetCounts } from "@/lib/web";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 import { QuorumWords } from "../nodes/quorum-pips";

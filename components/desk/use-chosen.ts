@@ -1,6 +1,6 @@
 import { parseAsString, useQueryStates } from "nuqs";
 import { useState } from "react";
-import type { Cause } from "@/lib/contract";
+import type { Cause } from "@/lib/api/contract";
 
 /**
  * The cause that the URL names, else the one that was the most urgent when the page was opened. It never changes by itself: a button must not

@@ -1,5 +1,5 @@
 import { Fragment } from "react";
-import type { LockDetail, Reading } from "@/lib/contract";
+import type { LockDetail, Reading } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
 import { Pip, tokensOf } from "../locks/pips";
 import { tokenHues } from "../locks/token-hue";

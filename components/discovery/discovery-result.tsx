@@ -1,5 +1,5 @@
 import { CircleCheck, CircleDashed, CircleOff, KeyRound, ServerOff } from "lucide-react";
-import type { DiscoveryAnswer } from "@/lib/contract";
+import type { DiscoveryAnswer } from "@/lib/api/contract";
 import { TimeAgo } from "../ui/clock-time";
 import { ButtonLink } from "../ui/link";
 import { Panel } from "../ui/panel";

@@ -1,7 +1,7 @@
 "use client";
 
 import { RefreshCw, Search } from "lucide-react";
-import type { DiscoveryAnswer } from "@/lib/contract";
+import type { DiscoveryAnswer } from "@/lib/api/contract";
 import { type DiscoveryState, useDiscovery } from "@/lib/web";
 import { Button } from "../ui/button";
 import { EmptyState, FailedState } from "../ui/states";

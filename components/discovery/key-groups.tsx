@@ -1,5 +1,5 @@
 import { CircleCheck, CircleDot, CircleHelp, CircleSlash } from "lucide-react";
-import type { DiscoveryAnswer } from "@/lib/contract";
+import type { DiscoveryAnswer } from "@/lib/api/contract";
 import { Cell, ColumnHead, Table } from "../ui/table";
 
 type Props = {

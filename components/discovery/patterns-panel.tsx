@@ -1,4 +1,4 @@
-import type { DiscoveryAnswer } from "@/lib/contract";
+import type { DiscoveryAnswer } from "@/lib/api/contract";
 import { CopyButton } from "../ui/copy-button";
 import { Panel } from "../ui/panel";
 

@@ -1,4 +1,4 @@
-import { type HistoryEvent, resourceIdOf } from "@/lib/contract";
+import { type HistoryEvent, resourceIdOf } from "@/lib/api/contract";
 import { useAction } from "@/lib/web";
 import { Button } from "../ui/button";
 import { Link } from "../ui/link";

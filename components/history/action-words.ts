@@ -1,4 +1,4 @@
-import type { AuditEntry } from "@/lib/contract";
+import type { AuditEntry } from "@/lib/api/contract";
 
 /** Shown before the target. */
 const WORDS: Readonly<Record<string, string>> = {

@@ -8,7 +8,13 @@ import {
   UserRound,
   UsersRound,
 } from "lucide-react";
-import { type DoubleHolder, formatDuration, type HistoryEvent, isPossibleOverlap, readableKey } from "@/lib/contract";
+import {
+  type DoubleHolder,
+  formatDuration,
+  type HistoryEvent,
+  isPossibleOverlap,
+  readableKey,
+} from "@/lib/api/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { actionWords, withMore } from "./action-words";
 

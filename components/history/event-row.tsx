@@ -1,6 +1,6 @@
 import { ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { HistoryEvent } from "@/lib/contract";
+import type { HistoryEvent } from "@/lib/api/contract";
 import { ClockTime } from "../ui/clock-time";
 import { ActionDetails } from "./action-details";
 import { eventWords, getEventLook, lengthWords } from "./event-looks";

@@ -1,7 +1,7 @@
 "use client";
 
 import { useEffect } from "react";
-import type { AuditList, History } from "@/lib/contract";
+import type { AuditList, History } from "@/lib/api/contract";
 import { useAudit, useHistory, useRecordProblem } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 import { CopyButton } from "../ui/copy-button";

@@ -1,6 +1,6 @@
 import { scaleLinear } from "@visx/scale";
 import { AreaStack } from "@visx/shape";
-import type { History } from "@/lib/contract";
+import type { History } from "@/lib/api/contract";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 import { Lane } from "./lane";
 import type { TimeScale } from "./time-axis";

@@ -1,5 +1,5 @@
 import clsx from "clsx";
-import type { HistoryEvent } from "@/lib/contract";
+import type { HistoryEvent } from "@/lib/api/contract";
 import { getEventLook } from "./event-looks";
 import { Lane } from "./lane";
 import type { TimeScale } from "./time-axis";

@@ -1,4 +1,4 @@
-import { type HistoryMoment, namePatternOf, readableKey, resourceIdOf } from "@/lib/contract";
+import { type HistoryMoment, namePatternOf, readableKey, resourceIdOf } from "@/lib/api/contract";
 import { formatDuration, useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { VERDICT_LOOKS } from "../locks/verdicts";

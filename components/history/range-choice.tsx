@@ -1,5 +1,5 @@
 import { type FormEvent, useState } from "react";
-import { readMoment } from "@/lib/contract";
+import { readMoment } from "@/lib/api/contract";
 import { formatInput, useZone } from "@/lib/web";
 import { Button } from "../ui/button";
 import { inputLook } from "../ui/field";

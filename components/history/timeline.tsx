@@ -1,5 +1,5 @@
 import { ZoomIn, ZoomOut } from "lucide-react";
-import type { History } from "@/lib/contract";
+import type { History } from "@/lib/api/contract";
 import { useZone } from "@/lib/web";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";

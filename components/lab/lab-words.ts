@@ -1,4 +1,4 @@
-import type { LabEvent, LabRun, LabVote } from "@/lib/contract";
+import type { LabEvent, LabRun, LabVote } from "@/lib/api/contract";
 import type { Overlapping } from "./picture/lanes";
 
 /** Seconds of a run's clock, with hundredths. */

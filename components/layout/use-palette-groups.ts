@@ -1,5 +1,5 @@
 import { ArrowRight, Boxes, Plus, Search, Server } from "lucide-react";
-import { resourceIdOf } from "@/lib/contract";
+import { resourceIdOf } from "@/lib/api/contract";
 import { useCluster, useLocksNamed } from "@/lib/web";
 import { usePathFor } from "../clusters/cluster-switch";
 import { useClusters } from "../clusters/clusters-context";

@@ -1,5 +1,5 @@
 import { memo } from "react";
-import { type LockState, readableKey, seenForMs } from "@/lib/contract";
+import { type LockState, readableKey, seenForMs } from "@/lib/api/contract";
 import { belowProxy } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { usePath } from "../ui/link";

@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { type CSSProperties, Fragment, memo } from "react";
-import type { LockState, Reading } from "@/lib/contract";
+import type { LockState, Reading } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { tokenHues } from "./token-hue";
 

@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { memo } from "react";
-import type { LockState } from "@/lib/contract";
+import type { LockState } from "@/lib/api/contract";
 import type { VerdictKind } from "@/lib/engine/core";
 import { useVerdictTooltip } from "./verdict-tooltip";
 import { VERDICT_LOOKS } from "./verdicts";

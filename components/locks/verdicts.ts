@@ -1,5 +1,5 @@
 import { CircleQuestionMark, Ghost, Lock, LockOpen, type LucideIcon, Split, TriangleAlert } from "lucide-react";
-import { type LockState, VERDICT_WORDS } from "@/lib/contract";
+import { type LockState, VERDICT_WORDS } from "@/lib/api/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { Tone } from "../ui/badge";
 

@@ -1,4 +1,4 @@
-import type { Cluster } from "@/lib/contract";
+import type { Cluster } from "@/lib/api/contract";
 
 /** Summary of all nodes. */
 export interface ClusterStatus {

@@ -1,6 +1,6 @@
 import { ShieldAlert, ShieldOff } from "lucide-react";
 import { useState } from "react";
-import type { Cluster } from "@/lib/contract";
+import type { Cluster } from "@/lib/api/contract";
 import { bootstrapCluster, type Timed } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";

@@ -1,6 +1,6 @@
 import { EyeOff, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cluster, ClusterNode } from "@/lib/contract";
+import type { Cluster, ClusterNode } from "@/lib/api/contract";
 import { formatDuration, formatRoundTrip, type Timed } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { CopyButton } from "../ui/copy-button";

@@ -1,6 +1,6 @@
 "use client";
 
-import type { Cluster } from "@/lib/contract";
+import type { Cluster } from "@/lib/api/contract";
 import { type Timed, useCluster } from "@/lib/web";
 import { Loaded } from "../ui/states";
 import { GuardNote } from "./guard-note";

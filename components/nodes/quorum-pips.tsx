@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { Fragment } from "react";
-import type { Cluster } from "@/lib/contract";
+import type { Cluster } from "@/lib/api/contract";
 import { clusterStatus } from "./cluster-status";
 import { nodeLook } from "./node-looks";
 

@@ -1,4 +1,4 @@
-import type { LabEvent, LabRun } from "@/lib/contract";
+import type { LabEvent, LabRun } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { restsOf } from "../lab/playback/run-at";
 import { nodesAt } from "../lab/scene/scene-nodes";

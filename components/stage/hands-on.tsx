@@ -1,5 +1,5 @@
 import { useRef } from "react";
-import type { Cluster, ClusterNode, LabScenarioId } from "@/lib/contract";
+import type { Cluster, ClusterNode, LabScenarioId } from "@/lib/api/contract";
 import { healFault, setFault, useForbiddenReason } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { useBlockedReason } from "../locks/use-blocked-reason";

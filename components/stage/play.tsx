@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from "react";
-import type { LabScenarioId } from "@/lib/contract";
+import type { LabScenarioId } from "@/lib/api/contract";
 import { isRunOn, startLabRun, useLab, useLabRun } from "@/lib/web";
 import { Link } from "../ui/link";
 import { useAct } from "../ui/use-act";

@@ -2,7 +2,7 @@
 
 import { useSearchParams } from "next/navigation";
 import { useState } from "react";
-import type { LabScenarioId } from "@/lib/contract";
+import type { LabScenarioId } from "@/lib/api/contract";
 import { useCluster } from "@/lib/web";
 import { FailedState, LoadingState } from "../ui/states";
 import styles from "./frame.module.css";

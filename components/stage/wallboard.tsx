@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import type { Cluster } from "@/lib/contract";
+import type { Cluster } from "@/lib/api/contract";
 import { useCauses, useServerTime } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { causeFacts, causeTitle, KIND_LOOKS } from "../desk/cause-words";

@@ -1,4 +1,4 @@
-import { codedIdOf } from "@/lib/contract";
+import { codedIdOf } from "@/lib/api/contract";
 import { CopyButton } from "./copy-button";
 
 /** One command, without the name of the program. */

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import { AppError, type Person } from "@/lib/contract";
+import { AppError, type Person } from "@/lib/api/contract";
 import type { Session, Sessions } from "@/lib/history";
 import { type PendingLogoutOptions, PendingLogouts } from "./pending-logouts";
 

@@ -1,4 +1,4 @@
-import { hasRole, type Rights } from "@/lib/contract";
+import { hasRole, type Rights } from "@/lib/api/contract";
 
 /** What a group of the provider may do. */
 export interface GroupRole extends Rights {

@@ -1,5 +1,5 @@
 import * as oidc from "openid-client";
-import type { LoginProblem } from "@/lib/contract";
+import type { LoginProblem } from "@/lib/api/contract";
 import type { GroupRole } from "./oidc-roles";
 
 /** Longest wait for an answer of the provider, seconds. */

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { ALERT_CAUSES, type AlertCause, type AlertList } from "@/lib/contract";
+import { ALERT_CAUSES, type AlertCause, type AlertList } from "@/lib/api/contract";
 import type { Store } from "@/lib/history";
 import type { Facts } from "./facts";
 import type { Frame } from "./forms";

@@ -1,4 +1,4 @@
-import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib/contract";
+import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib/api/contract";
 import type { AlertState, Problem, StoredAlert } from "./state";
 
 /** What is known of a cluster at one moment, without a request to any node. */

@@ -1,4 +1,4 @@
-import { type DoubleHolder, isPossibleOverlap, resourceIdOf } from "@/lib/contract";
+import { type DoubleHolder, isPossibleOverlap, resourceIdOf } from "@/lib/api/contract";
 import type { Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import type { Problem } from "./state";

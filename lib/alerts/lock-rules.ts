@@ -1,4 +1,4 @@
-import { type Cause, formatAdvice, type LockState, readableKey } from "@/lib/contract";
+import { type Cause, formatAdvice, type LockState, readableKey } from "@/lib/api/contract";
 import { type Facts, isKnown, type Rule } from "./facts";
 import type { Problem, StoredAlert } from "./state";
 

@@ -1,4 +1,4 @@
-import type { AlertCause } from "@/lib/contract";
+import type { AlertCause } from "@/lib/api/contract";
 import type { Before, Facts, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";

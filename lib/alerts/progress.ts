@@ -1,4 +1,4 @@
-import type { AlertCause } from "@/lib/contract";
+import type { AlertCause } from "@/lib/api/contract";
 import type { Sight } from "./problems";
 import type { Problem, StoredAlert } from "./state";
 

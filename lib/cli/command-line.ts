@@ -1,5 +1,5 @@
 import { type ParseArgsConfig, parseArgs } from "node:util";
-import { AppError } from "@/lib/contract";
+import { AppError } from "@/lib/api/contract";
 import { BootError, readEnv, setSettings } from "@/lib/server";
 import { type Command, EXIT, type LocalCommand, type Output, UsageError, type Values } from "./command";
 import { COMMANDS, COMMON_OPTIONS } from "./commands";

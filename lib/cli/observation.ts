@@ -12,7 +12,7 @@ import {
   type SearchWord,
   searchWords,
   spelledValues,
-} from "@/lib/contract";
+} from "@/lib/api/contract";
 import { readCurrentProblems, type StoredProblem } from "@/lib/history";
 import { advise } from "@/lib/server";
 import type { Output } from "./command";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import * as z from "zod";
-import { type Calls, ENDPOINTS } from "@/lib/actions";
-import { AppError, type Endpoint, mayUse, type Person } from "@/lib/contract";
-import { embeddedNodesIn } from "@/lib/nodes";
+import { type Calls, ENDPOINTS } from "@/lib/api/actions";
+import { AppError, type Endpoint, mayUse, type Person } from "@/lib/api/contract";
+import { embeddedNodesIn } from "@/lib/embedded";
 import {
   actingAs,
   BootError,

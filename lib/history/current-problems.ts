@@ -1,4 +1,4 @@
-import type { Evidence, LockState } from "@/lib/contract";
+import type { Evidence, LockState } from "@/lib/api/contract";
 import { BUCKET_MS } from "./store/measurements";
 import type { Store } from "./store/store";
 

@@ -1,14 +1,7 @@
-import type { LabEvent } from "@/lib/contract";
+import type { LabEvent } from "@/lib/api/contract";
 import { describeRefusal, type Lock, quorumOf, RedlockEngine } from "@/lib/engine/core";
-import {
-  createMasters,
-  fingerprintOf,
-  Guard,
-  type Master,
-  noGuard,
-  systemClock,
-  systemRandom,
-} from "@/lib/engine/redis";
+import { fingerprintOf, Guard, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
+import { createMasters, type Master } from "@/lib/masters";
 import { type ContestResult, type ContestTask, Crowd } from "./client-contest";
 import { isReady, labVoteOf, recorded, SentRequests } from "./client-nodes";
 import type { ClientTask } from "./client-task";

@@ -1,7 +1,8 @@
-import type { LabEvent } from "@/lib/contract";
+import type { LabEvent } from "@/lib/api/contract";
 import { RedlockEngine } from "@/lib/engine/core";
-import { createMasters, fingerprintOf, type Master, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
+import { fingerprintOf, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { SeededRandom } from "@/lib/engine/testing";
+import { createMasters, type Master } from "@/lib/masters";
 import { inTurn, isReady, recorded, SentRequests } from "./client-nodes";
 import type { ClientTask } from "./client-task";
 import { endOf } from "./client-work";

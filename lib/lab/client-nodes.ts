@@ -1,4 +1,4 @@
-import type { LabVote } from "@/lib/contract";
+import type { LabVote } from "@/lib/api/contract";
 import {
   type AcquireRequest,
   type AcquireVote,
@@ -10,7 +10,7 @@ import {
   type ReleaseRequest,
   type ReleaseVote,
 } from "@/lib/engine/core";
-import type { Master } from "@/lib/engine/redis";
+import type { Master } from "@/lib/masters";
 
 /** The requests that one client has sent to its masters. */
 export class SentRequests {

@@ -1,5 +1,6 @@
 import { type Random, RedlockEngine } from "@/lib/engine/core";
-import { createMasters, fingerprintOf, type Guard, type Master, systemClock, systemRandom } from "@/lib/engine/redis";
+import { fingerprintOf, type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
+import { createMasters, type Master } from "@/lib/masters";
 import { HABITS, type Habit } from "./habits";
 import { connected, releaseAll, type Worker } from "./worker";
 

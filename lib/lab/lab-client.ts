@@ -1,5 +1,5 @@
-import type { LabEvent } from "@/lib/contract";
-import type { ClientListeners, ClientProcess } from "@/lib/nodes";
+import type { LabEvent } from "@/lib/api/contract";
+import type { ClientListeners, ClientProcess } from "@/lib/embedded";
 import type { ClientCommands } from "./client-commands";
 import type { ClientNews, ClientOrder } from "./client-task";
 

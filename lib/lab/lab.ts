@@ -9,8 +9,8 @@ import {
   type LabRun,
   type LabRunBody,
   type Lab as LabView,
-} from "@/lib/contract";
-import { findServer } from "@/lib/nodes";
+} from "@/lib/api/contract";
+import { findServer } from "@/lib/embedded";
 import { Audience } from "./audience";
 import { Feed, type LabStreamEvent } from "./feed";
 import { checkChoice, Run } from "./run";

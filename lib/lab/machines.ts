@@ -1,5 +1,4 @@
-import { AppError, type LabFault, type LabFaultEvent } from "@/lib/contract";
-import { nodeId } from "@/lib/engine/core";
+import { AppError, type LabFault, type LabFaultEvent } from "@/lib/api/contract";
 import {
   closeLinks,
   type EmbeddedCluster,
@@ -7,7 +6,8 @@ import {
   type Link,
   openLinks,
   type ProcessView,
-} from "@/lib/nodes";
+} from "@/lib/embedded";
+import { nodeId } from "@/lib/engine/core";
 import type { AbortableWait } from "./abortable-wait";
 import type { NetworkFaults } from "./network-faults";
 import { sendRaw } from "./raw-command";

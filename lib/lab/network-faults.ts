@@ -1,5 +1,5 @@
-import type { LabFault, LabLink } from "@/lib/contract";
-import { closeLinks, type Link } from "@/lib/nodes";
+import type { LabFault, LabLink } from "@/lib/api/contract";
+import { closeLinks, type Link } from "@/lib/embedded";
 import type { LabRecord } from "./record";
 
 type Way = Omit<LabLink, "client" | "node">;

@@ -1,6 +1,7 @@
-import type { LabEvent } from "@/lib/contract";
-import { createMasters, fingerprintOfBytes, type Master } from "@/lib/engine/redis";
-import type { EmbeddedCluster, ProcessView } from "@/lib/nodes";
+import type { LabEvent } from "@/lib/api/contract";
+import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
+import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { createMasters, type Master } from "@/lib/masters";
 import type { LabRecord } from "./record";
 
 const LOOK_EVERY_MS = 40;

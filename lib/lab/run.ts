@@ -6,7 +6,7 @@ import {
   type LabRun,
   type LabRunSummary,
   refusedField,
-} from "@/lib/contract";
+} from "@/lib/api/contract";
 import { judge } from "./judge";
 import { LabRecord } from "./record";
 import type { Scenario } from "./scenario";

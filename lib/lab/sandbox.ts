@@ -1,5 +1,5 @@
-import { AppError, type LabCommandBody, refusedField } from "@/lib/contract";
-import type { ProcessView } from "@/lib/nodes";
+import { AppError, type LabCommandBody, refusedField } from "@/lib/api/contract";
+import type { ProcessView } from "@/lib/embedded";
 import type { Actor } from "./actor";
 import { DOOR, type Stage } from "./stage";
 

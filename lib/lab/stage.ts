@@ -1,7 +1,7 @@
-import { AppError, type LabCommandBody, type LabCrowd, type LabEvent } from "@/lib/contract";
+import { AppError, type LabCommandBody, type LabCrowd, type LabEvent } from "@/lib/api/contract";
+import { type EmbeddedCluster, openLinks, startEmbeddedCluster } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import { SeededRandom } from "@/lib/engine/testing";
-import { type EmbeddedCluster, openLinks, startEmbeddedCluster } from "@/lib/nodes";
 import { AbortableWait } from "./abortable-wait";
 import { Actor } from "./actor";
 import type { ClientTask } from "./client-task";

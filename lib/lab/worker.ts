@@ -1,5 +1,5 @@
 import type { Clock, Lock, LockNode, Random, RedlockEngine } from "@/lib/engine/core";
-import type { Master } from "@/lib/engine/redis";
+import type { Master } from "@/lib/masters";
 
 /** One demonstration client, with its own connections and engine, and a signal that ends its work. */
 export interface Worker {

@@ -1,5 +1,6 @@
 import { type MonotonicMs, quorumOf } from "@/lib/engine/core";
-import type { Master, MasterStatus } from "@/lib/engine/redis";
+import type { MasterStatus } from "@/lib/engine/redis";
+import type { Master } from "@/lib/masters";
 
 /** What the states of all nodes add to the keys of one lock. */
 export interface ViewContext {

@@ -4,12 +4,13 @@
 // lock-store.ts, inventory.ts; event-stream.ts in lib/server, which sends what page-feed.ts finds changed; live-provider.tsx and use-locks.ts in
 // lib/web; locks-section.tsx, locks-list.tsx, locks-table.tsx and lock-cells.tsx in components/locks.
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
-export { advise } from "./advice";
+
 export { Discovery } from "./discovery/discovery";
 export type { NodeFacts } from "./incidents/node-troubles";
 export { IncidentWatch } from "./incidents/watch";
 export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./inventory-options";
-export type { PageFeed } from "./page-feed";
-export { entriesByLock } from "./past/operator-actions";
+export type { PageFeed } from "./list/page-feed";
+export { advise } from "./problems/advice";
 export type { LockDifference } from "./publisher";
+export { entriesByLock } from "./timeline/operator-actions";

@@ -1,8 +1,8 @@
-import type { LockDetail } from "@/lib/contract";
+import type { LockDetail } from "@/lib/api/contract";
 import type { Clock } from "@/lib/engine/core";
-import type { Master } from "@/lib/engine/redis";
 import type { HoldTimes } from "@/lib/history";
-import type { Layouts } from "@/lib/layouts";
+import type { Master } from "@/lib/masters";
+import type { Layouts } from "@/lib/masters/layouts";
 import type { ViewContext } from "./context";
 import type { IncidentWatch } from "./incidents/watch";
 

@@ -8,27 +8,27 @@ import {
   type Scan,
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
-} from "@/lib/contract";
+} from "@/lib/api/contract";
 import type { NodeId } from "@/lib/engine/core";
-import { mayNotBeLock } from "@/lib/layouts";
-import { type AdviceFacts, advise } from "./advice";
-import { Causes, type CausesNow } from "./causes/causes";
+import { mayNotBeLock } from "@/lib/masters/layouts";
 import type { ViewContext } from "./context";
 import { contextOf } from "./context";
 import { detailOf } from "./detail/detail";
 import { createQueueReader } from "./detail/waiters";
 import type { InventoryOptions } from "./inventory-options";
+import { pageOf } from "./list/page";
+import { PageFeed, type PageView } from "./list/page-feed";
 import { LockStore } from "./lock-store";
 import { earliestEnd } from "./mirror/key-state";
 import { KeyTable } from "./mirror/key-table";
 import { Patterns } from "./mirror/patterns";
 import { PollScheduler } from "./mirror/poll-scheduler";
 import { NodeWatch } from "./mirror/watch";
-import { pageOf } from "./page";
-import { PageFeed, type PageView } from "./page-feed";
-import { entriesByLock } from "./past/operator-actions";
+import { type AdviceFacts, advise } from "./problems/advice";
+import { Causes, type CausesNow } from "./problems/causes";
+import type { QueueReader } from "./problems/queues";
 import { type LockDifference, Publisher } from "./publisher";
-import type { QueueReader } from "./queues";
+import { entriesByLock } from "./timeline/operator-actions";
 
 /** How long the start waits for the first scans, milliseconds. */
 const FIRST_READING_MS_MAX = 2000;

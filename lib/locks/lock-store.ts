@@ -1,21 +1,21 @@
-import type { AuditEntry, LockState } from "@/lib/contract";
+import type { AuditEntry, LockState } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "./context";
 import type { LockStoreOptions } from "./inventory-options";
-import { assess } from "./judging/assess";
-import { type Claim, claimsAfter, isEnough, type Known } from "./judging/claims";
-import { hasExpiryMoved, hasLostKey, hasSameKeys, isExtended, promisedBy, promisedForMs } from "./judging/compare";
-import { completeReading, keepLastKnown, nextHoldersEnd, unifyFingerprints } from "./judging/complete-reading";
-import { isDisputed, needsSecondReading, UnconfirmedVerdicts } from "./judging/unconfirmed";
-import { judgedAt, lockStateOf, longestRemaining } from "./judging/view";
 import { LockRows } from "./list/lock-rows";
 import { kindsOf, LockRow } from "./list/row";
 import { earliestEnd, latestEnd, type NodeKeyState } from "./mirror/key-state";
-import { isOutdated } from "./past/evidence";
-import { History } from "./past/history";
-import { Placements } from "./past/placements";
-import { expiryOf } from "./past/renewal-times";
-import { QueueWatch } from "./queues";
+import { QueueWatch } from "./problems/queues";
+import { isOutdated } from "./timeline/evidence";
+import { History } from "./timeline/history";
+import { Placements } from "./timeline/placements";
+import { expiryOf } from "./timeline/renewal-times";
+import { assess } from "./verdict/assess";
+import { type Claim, claimsAfter, isEnough, type Known } from "./verdict/claims";
+import { hasExpiryMoved, hasLostKey, hasSameKeys, isExtended, promisedBy, promisedForMs } from "./verdict/compare";
+import { completeReading, keepLastKnown, nextHoldersEnd, unifyFingerprints } from "./verdict/complete-reading";
+import { isDisputed, needsSecondReading, UnconfirmedVerdicts } from "./verdict/unconfirmed";
+import { judgedAt, lockStateOf, longestRemaining } from "./verdict/view";
 
 /** New evidence by time alone is looked for so often, milliseconds: it goes through all locks. */
 const EVIDENCE_EVERY_MS = 500;

@@ -1,11 +1,11 @@
-import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
+import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/api/contract";
 import type { Clock } from "@/lib/engine/core";
 import { membershipOf, type ViewContext } from "./context";
-import { Backlog, type BacklogSetup } from "./judging/backlog";
-import { CONFIRM_AFTER_MS } from "./judging/unconfirmed";
 import type { LockStore } from "./lock-store";
 import type { ColumnListener, NodeColumn } from "./mirror/column";
 import { scanSignature, withoutFigures } from "./mirror/scan-reasons";
+import { Backlog, type BacklogSetup } from "./verdict/backlog";
+import { CONFIRM_AFTER_MS } from "./verdict/unconfirmed";
 
 /** Changes within this time are published together, milliseconds: about as long as an acquire takes on all nodes. */
 const SETTLE_MS = 3;

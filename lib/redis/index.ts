@@ -1,8 +1,10 @@
 // lib/redis: the name under which programs import the engine on Redis. It stays; the code is in lib/engine/redis.
 
 import type * as engine from "@/lib/engine/redis";
+import type * as masters from "@/lib/masters";
 
 export * from "@/lib/engine/redis";
+export * from "@/lib/masters";
 
 // Programs also write a `Master` of their own. Members that are newer than the first release are optional here, so that those still compile.
 
@@ -12,11 +14,11 @@ export interface MasterStatus extends Omit<engine.MasterStatus, "isVoting"> {
 
 type NewerMembers = "limits" | "keyspace" | "releaseLock" | "grantNextWaiter";
 
-export interface Master extends Omit<engine.Master, NewerMembers | "status" | "probe"> {
-  readonly limits?: engine.Master["limits"];
-  keyspace?: engine.Master["keyspace"];
-  releaseLock?: engine.Master["releaseLock"];
-  grantNextWaiter?: engine.Master["grantNextWaiter"];
+export interface Master extends Omit<masters.Master, NewerMembers | "status" | "probe"> {
+  readonly limits?: masters.Master["limits"];
+  keyspace?: masters.Master["keyspace"];
+  releaseLock?: masters.Master["releaseLock"];
+  grantNextWaiter?: masters.Master["grantNextWaiter"];
   status(): MasterStatus;
   probe(): Promise<MasterStatus>;
 }

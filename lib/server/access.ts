@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { Access, type AccessSettings } from "@/lib/access";
 import { Sessions } from "@/lib/history";
 import { type Config, readEnv } from "./env";
-import { log } from "./log";
 import type { OpenRecord } from "./record";
+import { log } from "./telemetry/log";
 
 /** The login of a console. Its settings are read again while it runs. */
 export function accessOf(config: Config, [record]: readonly OpenRecord[]): Access {

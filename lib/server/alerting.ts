@@ -1,8 +1,8 @@
 import { Alerts, type Facts } from "@/lib/alerts";
-import type { LockState } from "@/lib/contract";
+import type { LockState } from "@/lib/api/contract";
 import type { Runtime } from "./compose";
 import type { ClusterConfig } from "./env";
-import { log } from "./log";
+import { log } from "./telemetry/log";
 
 type AlertingParts = Pick<Runtime, "store" | "cluster" | "clusters" | "inventory" | "incidents">;
 

@@ -1,16 +1,16 @@
 import * as z from "zod";
-import { ENDPOINTS } from "@/lib/actions";
-import { AppError, type Endpoint, type Input, openApiDocument, type Person } from "@/lib/contract";
-import { logForbidden } from "./access-log";
+import { ENDPOINTS } from "@/lib/api/actions";
+import { AppError, type Endpoint, type Input, openApiDocument, type Person } from "@/lib/api/contract";
 import { clusterOf } from "./cluster-of";
 import type { Runtime } from "./compose";
 import { fail, requestIdOf, safeError, succeed } from "./envelope";
-import { STREAMS } from "./event-stream";
-import { streamHead } from "./event-writer";
+import { STREAMS } from "./events/stream";
+import { streamHead } from "./events/writer";
 import { jsonBodyOf, paramsAt, parseInput, queryOf } from "./input";
-import { log } from "./log";
 import { actingAs, authenticate, checkNames, checkPermission } from "./permission";
 import { SESSION_ENDPOINTS, type SessionContext } from "./session";
+import { logForbidden } from "./telemetry/access-log";
+import { log } from "./telemetry/log";
 
 /** A route handler for Next. */
 export type RouteHandler = (request: Request) => Promise<Response>;

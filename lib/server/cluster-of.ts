@@ -1,4 +1,4 @@
-import { type Endpoint, mayUse, type Person, refusedField } from "@/lib/contract";
+import { type Endpoint, mayUse, type Person, refusedField } from "@/lib/api/contract";
 import type { Runtime } from "./compose";
 import { getRuntime, getRuntimes } from "./runtime";
 

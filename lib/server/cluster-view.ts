@@ -1,7 +1,8 @@
-import type { Cluster, ClusterNode, ReadingReport, Scan } from "@/lib/contract";
+import type { Cluster, ClusterNode, ReadingReport, Scan } from "@/lib/api/contract";
+import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
-import type { Guard, Master, MasterStatus } from "@/lib/engine/redis";
-import type { EmbeddedCluster, ProcessView } from "@/lib/nodes";
+import type { Guard, MasterStatus } from "@/lib/engine/redis";
+import type { Master } from "@/lib/masters";
 import type { Runtime } from "./compose";
 
 /** What the state of the cluster is computed from. */

@@ -1,31 +1,32 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { Access } from "@/lib/access";
-import { type ActionContext, Holdings } from "@/lib/actions";
 import type { Alerts } from "@/lib/alerts";
-import type { Cluster, ClusterSummary } from "@/lib/contract";
+import { type ActionContext, Holdings } from "@/lib/api/actions";
+import type { Cluster, ClusterSummary } from "@/lib/api/contract";
+import { type EmbeddedCluster, programFile, startEmbeddedCluster } from "@/lib/embedded";
 import { type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
-import { createMasters, type Guard, type Master, systemClock, systemRandom } from "@/lib/engine/redis";
+import { type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { HoldTimes, Notes } from "@/lib/history";
 import { Demonstration, Lab } from "@/lib/lab";
-import { layoutsWith } from "@/lib/layouts";
 import { entriesByLock } from "@/lib/locks";
-import { type EmbeddedCluster, programFile, startEmbeddedCluster } from "@/lib/nodes";
+import { createMasters, type Master } from "@/lib/masters";
+import { layoutsWith } from "@/lib/masters/layouts";
 import { accessOf } from "./access";
 import { alertsOf } from "./alerting";
 import { clusterOf } from "./cluster-view";
 import { connected } from "./connected";
 import { endInOrder, once } from "./ending";
 import { BootError, type ClusterConfig, type Config } from "./env";
-import { EventHub } from "./event-hub";
+import { EventHub } from "./events/hub";
 import { admitOwnCluster, announceAddresses, announceGuard, guardOf } from "./guard";
-import { log } from "./log";
 import { startMeasuring } from "./measuring";
 import { discoveryOf, incidentsOf, inventoryOf } from "./readings";
 import { followOthers, type OpenRecord, openRecords } from "./record";
 import { Requests } from "./requests";
-import { Tally } from "./tally";
-import { type Tracing, tracingOf } from "./tracing";
+import { log } from "./telemetry/log";
+import { Tally } from "./telemetry/tally";
+import { type Tracing, tracingOf } from "./telemetry/tracing";
 
 /** Everything long-lived of one cluster. Requests, lab and signals are those of the whole console. */
 export interface Runtime extends ActionContext {

@@ -1,4 +1,4 @@
-import type { Master } from "@/lib/engine/redis";
+import type { Master } from "@/lib/masters";
 
 /** After this time the console starts even if some masters are not connected, milliseconds. */
 const CONNECT_MS_MAX = 1500;

@@ -1,9 +1,9 @@
-import { releaseOwnLock } from "@/lib/actions";
+import { releaseOwnLock } from "@/lib/api/actions";
 import type { Lab } from "@/lib/lab";
 import type { Runtime } from "./compose";
-import { log } from "./log";
 import type { Requests } from "./requests";
-import type { Tracing } from "./tracing";
+import { log } from "./telemetry/log";
+import type { Tracing } from "./telemetry/tracing";
 
 /** Time for requests to end, milliseconds: an action on nodes that hang takes a few of their time limits. */
 const REQUESTS_MS_MAX = 3000;

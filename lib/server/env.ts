@@ -1,6 +1,6 @@
-import { readSettings, type Settings } from "../setup/settings/settings.mjs";
+import { readSettings, type Settings } from "../config/settings.mjs";
 
-export { setSettings } from "../setup/settings/settings.mjs";
+export { setSettings } from "../config/settings.mjs";
 
 export type Config = Settings["config"];
 

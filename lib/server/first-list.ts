@@ -1,4 +1,4 @@
-import { type ListFilter, type LockList, listQuery, locksQuerySchema, PRESETS } from "@/lib/contract";
+import { type ListFilter, type LockList, listQuery, locksQuerySchema, PRESETS } from "@/lib/api/contract";
 import type { Inventory } from "@/lib/locks";
 
 /** Rows that are sent with a page: more than one screen shows. */

@@ -1,7 +1,8 @@
-import { Guard, type Master, membersOf } from "@/lib/engine/redis";
-import type { EmbeddedCluster } from "@/lib/nodes";
+import type { EmbeddedCluster } from "@/lib/embedded";
+import { Guard, membersOf } from "@/lib/engine/redis";
+import type { Master } from "@/lib/masters";
 import type { Config } from "./env";
-import { log } from "./log";
+import { log } from "./telemetry/log";
 
 const ADMIT_MS_MAX = 3000;
 const ADMIT_PAUSE_MS = 50;

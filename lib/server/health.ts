@@ -1,10 +1,10 @@
-import { AppError, mayUse, type Scan } from "@/lib/contract";
-import { logForbidden } from "./access-log";
+import { AppError, mayUse, type Scan } from "@/lib/api/contract";
 import type { Runtime } from "./compose";
 import { fail, REQUEST_ID_HEADER, requestIdOf, safeError, succeed } from "./envelope";
-import { metricsOf } from "./metrics";
 import { authenticate } from "./permission";
 import { getRuntime, getRuntimes } from "./runtime";
+import { logForbidden } from "./telemetry/access-log";
+import { metricsOf } from "./telemetry/metrics";
 
 /** How long a probe waits for a console that is starting, milliseconds. */
 const STARTING_MS_MAX = 500;

@@ -2,7 +2,7 @@
 // errors, event streams. An import starts nothing.
 import "server-only";
 
-export { incidentList } from "@/lib/actions";
+export { incidentList } from "@/lib/api/actions";
 export { advise } from "@/lib/locks";
 export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler } from "./api";
 export { compose, type Runtime } from "./compose";

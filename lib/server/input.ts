@@ -1,5 +1,5 @@
 import type * as z from "zod";
-import { AppError, refusedField } from "@/lib/contract";
+import { AppError, refusedField } from "@/lib/api/contract";
 
 /** Longest body, unless an endpoint takes longer ones, bytes. */
 const BODY_BYTES_MAX = 64 * 1024;

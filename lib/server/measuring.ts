@@ -1,6 +1,6 @@
 import { BUCKET_MS, HOLDS_BUCKET_MS, type HoldTimes, Measurements, trimHistory, trimStore } from "@/lib/history";
 import type { Runtime } from "./compose";
-import { log } from "./log";
+import { log } from "./telemetry/log";
 
 /** Locks with a problem that are written each time: the worst ones. */
 const PROBLEM_LOCKS_MAX = 500;

@@ -1,11 +1,11 @@
 import type { Metadata } from "next";
 import { headers } from "next/headers";
 import { notFound, redirect } from "next/navigation";
-import { type ClusterSummary, type LoginWays, mayUse, type Person } from "@/lib/contract";
+import { type ClusterSummary, type LoginWays, mayUse, type Person } from "@/lib/api/contract";
 import type { Runtime } from "./compose";
 import { getRuntime, getRuntimes } from "./runtime";
 
-/** Set by lib/setup/serving/requests.mjs. */
+/** Set by lib/server/http/requests.mjs. */
 const PAGE_HEADER = "x-page";
 
 /** What Next passes to a page: the query of its address. */
@@ -16,7 +16,7 @@ export interface PageProps {
 /**
  * The runtime for a page, of the cluster in its address. Without a login it leads to the login page.
  *
- * A browser always names a cluster where there are several: see lib/setup/serving/cluster-pages.mjs.
+ * A browser always names a cluster where there are several: see lib/server/http/cluster-pages.mjs.
  */
 export async function pageRuntime({ searchParams }: PageProps): Promise<Runtime> {
   const person = await personOfPage();

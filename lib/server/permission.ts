@@ -1,8 +1,8 @@
-import { AppError, type Endpoint, hasRole, mayChange, mayUse, neededRole, type Person } from "@/lib/contract";
-import { logAccess } from "./access-log";
+import { AppError, type Endpoint, hasRole, mayChange, mayUse, neededRole, type Person } from "@/lib/api/contract";
 import { clientOf } from "./client";
 import type { Runtime } from "./compose";
 import { getRuntimes } from "./runtime";
+import { logAccess } from "./telemetry/access-log";
 
 type Rule = Pick<Endpoint<Runtime>, "method" | "isOfConsole" | "role" | "changes">;
 
@@ -85,7 +85,7 @@ export function actingAs(
 
 /**
  * Whether another web site made a browser send this: `Origin` or `Sec-Fetch-Site` names it. Programs send neither. A site whose own name
- * points to this machine (DNS rebinding) is refused earlier, by `refuseForeignName` in lib/setup/serving/requests.mjs.
+ * points to this machine (DNS rebinding) is refused earlier, by `refuseForeignName` in lib/server/http/requests.mjs.
  */
 function isFromOtherSite({ headers, url }: Request): boolean {
   const site = headers.get("sec-fetch-site");

@@ -1,11 +1,12 @@
-import { isPossibleOverlap } from "@/lib/contract";
-import { type Master, systemClock } from "@/lib/engine/redis";
+import { isPossibleOverlap } from "@/lib/api/contract";
+import { systemClock } from "@/lib/engine/redis";
 import type { HoldTimes } from "@/lib/history";
-import type { Layouts } from "@/lib/layouts";
 import { Discovery, IncidentWatch, Inventory } from "@/lib/locks";
+import type { Master } from "@/lib/masters";
+import type { Layouts } from "@/lib/masters/layouts";
 import type { Runtime } from "./compose";
 import type { Config } from "./env";
-import { log } from "./log";
+import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<Runtime, "masters" | "embedded" | "holdings" | "demonstration" | "incidents" | "layouts"> & {
   readonly holdTimes: HoldTimes;

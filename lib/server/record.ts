@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
-import type { AuditEntry } from "@/lib/contract";
+import type { AuditEntry } from "@/lib/api/contract";
 import { ActionRecord, followActions, Store, type StorePlace } from "@/lib/history";
 import type { Runtime } from "./compose";
 import { BootError, type ClusterConfig, type Config, clusterConfigsOf, ONLY_CLUSTER } from "./env";

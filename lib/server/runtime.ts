@@ -1,8 +1,8 @@
-import { AppError, mayUse } from "@/lib/contract";
-import { logAccess } from "./access-log";
+import { AppError, mayUse } from "@/lib/api/contract";
 import { composeAll, type Runtime } from "./compose";
 import { BootError, isBuilding, readEnv } from "./env";
-import { log } from "./log";
+import { logAccess } from "./telemetry/access-log";
+import { log } from "./telemetry/log";
 
 interface LoginHeaders {
   readonly cookie?: string;

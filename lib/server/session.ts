@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { SESSION_COOKIE, setCookie } from "@/lib/access";
-import { ENDPOINTS } from "@/lib/actions";
+import { ENDPOINTS } from "@/lib/api/actions";
 import {
   AppError,
   credentialsSchema,
@@ -11,11 +11,11 @@ import {
   meSchema,
   neededRole,
   type Person,
-} from "@/lib/contract";
-import { logAccess } from "./access-log";
+} from "@/lib/api/contract";
 import { clientOf, cookiePlace } from "./client";
 import type { Runtime } from "./compose";
 import { leaveProvider } from "./single-sign-on";
+import { logAccess } from "./telemetry/access-log";
 
 /** The context of these endpoints. */
 export interface SessionContext extends Runtime {

@@ -1,10 +1,10 @@
 import * as z from "zod";
 import { cookieIn, type LoginFailure, type Provider, SESSION_COOKIE, setCookie } from "@/lib/access";
-import { ownPath } from "@/lib/contract";
-import { logAccess } from "./access-log";
+import { ownPath } from "@/lib/api/contract";
 import { clientOf, cookiePlace } from "./client";
 import type { Runtime } from "./compose";
 import { getRuntimes } from "./runtime";
+import { logAccess } from "./telemetry/access-log";
 
 /** The provider has to know only this address. */
 const PATH = "/login/oidc";

@@ -1,5 +1,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { readSettings, requireSettings, settingsLines } from "../config/settings.mjs";
+import { serve } from "../server/http/serve.mjs";
 import { ensureBuild } from "./build.mjs";
 import { bundleLabClient } from "./bundle.mjs";
 import { runCheck, runSoak, runTests } from "./check.mjs";
@@ -14,8 +16,6 @@ import { requireFreePort } from "./port.mjs";
 import { ensurePostgres } from "./postgres.mjs";
 import { ensureRedis } from "./redis.mjs";
 import { printError, SetupError, surviveClosedOutput } from "./sentences.mjs";
-import { serve } from "./serving/serve.mjs";
-import { readSettings, requireSettings, settingsLines } from "./settings/settings.mjs";
 
 const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
@@ -31,7 +31,7 @@ const VERBS = {
   build,
   package: makePackages,
   prepare,
-  screenshots: () => tool("test/support/screenshots.mjs", { needsBrowser: true }),
+  screenshots: () => tool("test/support/browser/screenshots.mjs", { needsBrowser: true }),
   fault: () => tool("test/fault/main.mjs"),
   lab: () => tool("test/lab/main.mjs"),
   simulate: () => tool("test/simulation/main.mjs"),

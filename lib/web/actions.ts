@@ -1,5 +1,5 @@
 import { mutate } from "swr";
-import type { Calls, FaultBody } from "@/lib/actions";
+import type { Calls, FaultBody } from "@/lib/api/actions";
 import { connectionStore } from "./connection";
 import { type HeldLock, heldLocks } from "./held-locks";
 import { keys } from "./keys";

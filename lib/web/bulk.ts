@@ -1,5 +1,5 @@
-import type { BulkBody, Calls, ForceExpireAnswer, RevokeAnswer } from "@/lib/actions";
-import { BULK_ITEMS_MAX } from "@/lib/contract";
+import type { BulkBody, Calls, ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
+import { BULK_ITEMS_MAX } from "@/lib/api/contract";
 import { refresh, type TakeAwayVerb } from "./actions";
 import { type ApiError, asApiError } from "./api-error";
 import { call } from "./request";

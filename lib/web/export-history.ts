@@ -1,4 +1,4 @@
-import type { AuditEntry, AuditList, History, HistoryEvent } from "@/lib/contract";
+import type { AuditEntry, AuditList, History, HistoryEvent } from "@/lib/api/contract";
 import { csvFile, type ExportedFile, type ExportFormat } from "./export-locks";
 import { keys } from "./keys";
 import { request } from "./request";

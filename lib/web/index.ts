@@ -10,8 +10,8 @@ export type {
   ReleaseAnswer,
   RevokeAnswer,
   Vote,
-} from "@/lib/actions";
-export { formatDuration } from "@/lib/contract";
+} from "@/lib/api/actions";
+export { formatDuration } from "@/lib/api/contract";
 export {
   acquireLock,
   bootstrapCluster,

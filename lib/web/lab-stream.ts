@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { mutate } from "swr";
-import type { Lab, LabAudience, LabRun, LabStreamEvents } from "@/lib/contract";
+import type { Lab, LabAudience, LabRun, LabStreamEvents } from "@/lib/api/contract";
 import { keys } from "./keys";
 import { labViewer } from "./lab-viewer";
 import { LiveStream } from "./live-stream";

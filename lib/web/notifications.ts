@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import type { Alert, AlertList } from "@/lib/contract";
+import type { Alert, AlertList } from "@/lib/api/contract";
 import { addressOf, clusterOfPage } from "./address";
 import { keys } from "./keys";
 import { request } from "./request";

@@ -1,4 +1,4 @@
-import { type ListFilter, type LockList, type LockState, listQuery } from "@/lib/contract";
+import { type ListFilter, type LockList, type LockState, listQuery } from "@/lib/api/contract";
 import { keys } from "./keys";
 import { request } from "./request";
 

@@ -1,5 +1,5 @@
-import type { Calls } from "@/lib/actions";
-import type { ErrorBody } from "@/lib/contract";
+import type { Calls } from "@/lib/api/actions";
+import type { ErrorBody } from "@/lib/api/contract";
 import { addressOf } from "./address";
 import { ApiError, knownCode } from "./api-error";
 import { keys } from "./keys";
@@ -24,7 +24,7 @@ export type Sent<Name extends keyof Calls> = Part<"params", Calls[Name]["params"
   Part<"body", Calls[Name]["body"]> & { readonly query?: Calls[Name]["query"] } & Options;
 
 /**
- * Calls an endpoint of lib/actions; types follow from its definition there.
+ * Calls an endpoint of lib/api/actions; types follow from its definition there.
  *
  * @param name method and path, as `POST /locks/{id}/release`
  * @param sent `params` percent-encoded, as the `id` of every lock is

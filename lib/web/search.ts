@@ -6,7 +6,7 @@ import {
   searchWords,
   spelledValues,
   VERDICTS,
-} from "@/lib/contract";
+} from "@/lib/api/contract";
 
 export type SortColumn = (typeof LOCK_SORTS)[number];
 

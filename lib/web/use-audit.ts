@@ -1,5 +1,5 @@
 import useSWR from "swr";
-import type { AuditEntry, AuditList } from "@/lib/contract";
+import type { AuditEntry, AuditList } from "@/lib/api/contract";
 import { asApiError } from "./api-error";
 import { keys } from "./keys";
 import { request } from "./request";

@@ -1,5 +1,5 @@
 import useSWR from "swr";
-import type { Cause, CauseList, Cluster, IncidentList } from "@/lib/contract";
+import type { Cause, CauseList, Cluster, IncidentList } from "@/lib/api/contract";
 import { withCluster } from "./address";
 import { connectionStore } from "./connection";
 import { keys } from "./keys";

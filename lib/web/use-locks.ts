@@ -9,7 +9,7 @@ import {
   type Preset,
   type Scan,
   type StreamEvents,
-} from "@/lib/contract";
+} from "@/lib/api/contract";
 import { connectionStore, useConnection } from "./connection";
 import { keys } from "./keys";
 import { readFirstLocks } from "./read-pages";

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { getRuntime } from "@/lib/server";
-import { callApi } from "../support/api";
-import { type BenchRow, percentile, rounded, sleep } from "../support/bench";
+import { callApi } from "../support/console/api";
+import { type BenchRow, percentile, rounded, sleep } from "./support/bench";
 
 /** A request is made so long after the answer to the one before, milliseconds. */
 const REQUEST_EVERY_MS = 100;

@@ -6,12 +6,12 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { LockStore } from "@/lib/locks/lock-store";
 import { getRuntime } from "@/lib/server";
-import { callApi } from "../support/api";
-import { type BenchRow, rounded, sleep } from "../support/bench";
-import { startChanger } from "../support/bench-changer";
-import { fill } from "../support/bench-mirror";
-import { startRedisServers } from "../support/redis-server";
+import { callApi } from "../support/console/api";
+import { startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
+import { type BenchRow, rounded, sleep } from "./support/bench";
+import { startChanger } from "./support/bench-changer";
+import { fill } from "./support/bench-mirror";
 
 const PAGES = 50;
 const CHANGES_PER_SECOND = 200;

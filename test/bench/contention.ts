@@ -3,10 +3,10 @@
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import type { Readable, Writable } from "node:stream";
-import { percentile, rounded, sleep } from "../support/bench";
-import { openSubject, SUBJECTS } from "../support/bench-subjects";
-import { benchWords, listOf, numberOf } from "../support/bench-words";
-import { startRedisServers, type TestServer } from "../support/redis-server";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
+import { percentile, rounded, sleep } from "./support/bench";
+import { openSubject, SUBJECTS } from "./support/bench-subjects";
+import { benchWords, listOf, numberOf } from "./support/bench-words";
 
 const NODES = 5;
 const CLIENTS = 50;

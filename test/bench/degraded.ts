@@ -1,10 +1,10 @@
 // Ten acquires at a time while nodes hang or are gone: `npm run bench -- degraded [--json FILE] [--seconds 3] [--subjects engine,redlock-5,…]`
 // Each subject is opened anew for each fault, used while all is well, and goes on when the fault strikes.
 
-import { median, percentile, rounded } from "../support/bench";
-import { openSubject, SUBJECTS, type Subject } from "../support/bench-subjects";
-import { benchWords, listOf, numberOf } from "../support/bench-words";
-import { startRedisServers, type TestServer } from "../support/redis-server";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
+import { median, percentile, rounded } from "./support/bench";
+import { openSubject, SUBJECTS, type Subject } from "./support/bench-subjects";
+import { benchWords, listOf, numberOf } from "./support/bench-words";
 
 const NODES = 5;
 const AT_A_TIME = 10;

@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readHistory, Store, type StorePlace } from "@/lib/history";
-import { rounded } from "../support/bench";
-import { benchWords, numberOf } from "../support/bench-words";
-import { writeHistory } from "../support/made-history";
-import { postgresPrograms, startPostgres } from "../support/postgres";
+import { writeHistory } from "../support/fakes/made-history";
+import { postgresPrograms, startPostgres } from "../support/servers/postgres";
+import { rounded } from "./support/bench";
+import { benchWords, numberOf } from "./support/bench-words";
 
 const HOUR_MS = 60 * 60 * 1000;
 const MINUTE_MS = 60_000;

@@ -2,12 +2,12 @@
 
 import { randomBytes } from "node:crypto";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
-import { KNOWN_LAYOUTS } from "@/lib/layouts";
 import { IncidentWatch } from "@/lib/locks";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
 import { type NodeKeyState, ReplyTimes, storedKeyOf } from "@/lib/locks/mirror/key-state";
-import { type BenchRow, rounded } from "../support/bench";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
+import { type BenchRow, rounded } from "./support/bench";
 
 const NODES = ["a", "b", "c", "d", "e"].map(nodeId);
 const TTL_MS = 600_000;

@@ -1,12 +1,12 @@
 // What a list costs on the server: a synthetic ledger, filtered, sorted and paged as the API does it. Nothing is asserted: figures.
 
-import { locksQuerySchema } from "@/lib/contract";
+import { locksQuerySchema } from "@/lib/api/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import type { ViewContext } from "@/lib/locks/context";
+import { pageOf } from "@/lib/locks/list/page";
+import { PageFeed } from "@/lib/locks/list/page-feed";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
-import { pageOf } from "@/lib/locks/page";
-import { PageFeed } from "@/lib/locks/page-feed";
 
 const NODES = ["a", "b", "c", "d", "e"].map((name) => nodeId(name));
 const ROUNDS = 50;

@@ -3,10 +3,10 @@
 
 import { randomBytes } from "node:crypto";
 import { Redis } from "ioredis";
-import { median, percentile, rounded } from "../support/bench";
-import { openSubject, type Subject } from "../support/bench-subjects";
-import { benchWords, listOf, numberOf } from "../support/bench-words";
-import { startRedisServers, type TestServer } from "../support/redis-server";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
+import { median, percentile, rounded } from "./support/bench";
+import { openSubject, type Subject } from "./support/bench-subjects";
+import { benchWords, listOf, numberOf } from "./support/bench-words";
 
 const NODES = 5;
 const QUORUM = 3;

@@ -1,9 +1,9 @@
 // Whether a million locks leave anything behind: `npm run bench -- memory [--json FILE] [--cycles 1000000] [--subjects engine,…]`
 
-import { heapBytes, rounded } from "../support/bench";
-import { cycle, openSubject } from "../support/bench-subjects";
-import { benchWords, listOf, numberOf } from "../support/bench-words";
-import { startRedisServers } from "../support/redis-server";
+import { startRedisServers } from "../support/servers/redis-server";
+import { heapBytes, rounded } from "./support/bench";
+import { cycle, openSubject } from "./support/bench-subjects";
+import { benchWords, listOf, numberOf } from "./support/bench-words";
 
 const NODES = 5;
 const AT_A_TIME = 100;

@@ -1,12 +1,12 @@
 // What the mirror costs, side by side with plain readings in the same run:
 // `npm run bench -- mirror [--json FILE] [quick] [reading] [following] [streams] [judging] [LOCKSxOTHERS …]`
 
-import { type BenchRow, commandsDone, heapBytes, median, rounded, sleep, startWriter } from "../support/bench";
-import { cpuOf, fill, readings, type Watched, watch } from "../support/bench-mirror";
-import { streams } from "../support/bench-streams";
-import { startRedisServers, type TestServer } from "../support/redis-server";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 import { run as judging } from "./judging";
+import { type BenchRow, commandsDone, heapBytes, median, rounded, sleep, startWriter } from "./support/bench";
+import { cpuOf, fill, readings, type Watched, watch } from "./support/bench-mirror";
+import { streams } from "./support/bench-streams";
 
 const NODES = 5;
 const OPERATIONS_PER_SECOND = 5000;

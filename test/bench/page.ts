@@ -3,11 +3,11 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
-import { type BenchRow, percentile, rounded, sleep } from "../support/bench";
-import { metrics, scrolling } from "../support/bench-scroll";
-import { CHROMIUM_ARGS } from "../support/chromium";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
+import { CHROMIUM_ARGS } from "../support/browser/chromium";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 import { until } from "../support/until";
+import { type BenchRow, percentile, rounded, sleep } from "./support/bench";
+import { metrics, scrolling } from "./support/bench-scroll";
 
 const FILL = `
 for i = tonumber(ARGV[1]), tonumber(ARGV[2]) do

@@ -2,11 +2,11 @@
 // `npm run bench -- throughput [--json FILE] [--seconds 80] [--rounds 3] [--subjects engine,redlock-5,…] [--concurrency 1,10,…]
 // [--cores busy]`: with another process on each core, as on a server that does other work, too
 
-import { serverCpuSeconds } from "../support/bench";
-import { cycle, openSubject, SUBJECTS, type Subject } from "../support/bench-subjects";
-import { benchWords, listOf, numberOf } from "../support/bench-words";
-import { occupyCores } from "../support/busy-cores";
-import { startRedisServers, type TestServer } from "../support/redis-server";
+import { occupyCores } from "../support/load/busy-cores";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
+import { serverCpuSeconds } from "./support/bench";
+import { cycle, openSubject, SUBJECTS, type Subject } from "./support/bench-subjects";
+import { benchWords, listOf, numberOf } from "./support/bench-words";
 
 const NODES = 5;
 /** No attempt fails for a busy machine. */

@@ -1,9 +1,9 @@
 import { expect, type Page } from "@playwright/test";
-import type { IncidentList } from "@/lib/contract";
-import { expectNoViolations, expectNoViolationsInBothThemes } from "../support/axe";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import type { IncidentList } from "@/lib/api/contract";
+import { expectNoViolations, expectNoViolationsInBothThemes } from "../support/browser/axe";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 import { until } from "../support/until";
 
 const PHONE = { width: 360, height: 740 };

@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { expect, type Locator, type Page } from "@playwright/test";
-import type { Cluster } from "@/lib/contract";
-import { expectNoViolations } from "../support/axe";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import type { Cluster } from "@/lib/api/contract";
+import { expectNoViolations } from "../support/browser/axe";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 
 // Acting on many locks at once, and saving the list, in one browser against the built product; every result checked with redis-cli.
 test.describe.configure({ mode: "serial" });

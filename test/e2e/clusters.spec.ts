@@ -1,7 +1,7 @@
 import { expect, type Page } from "@playwright/test";
-import { type RunningConsole, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { startRedisServers, type TestServers } from "../support/redis-server";
+import { test } from "../support/browser/one-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
+import { startRedisServers, type TestServers } from "../support/servers/redis-server";
 
 // One console for two clusters of real servers: `eu` has three, `us` has one.
 

@@ -3,10 +3,10 @@
 import { readdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect, type Page } from "@playwright/test";
-import { type RunningConsole, startConsole } from "../support/console";
-import { reportsOf } from "../support/content-policy";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import { reportsOf } from "../support/browser/content-policy";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
 
 const PATH = "/locks-console";
 /** Values for the parameters in the paths of pages. */

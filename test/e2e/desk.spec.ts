@@ -1,9 +1,9 @@
 import { expect, type Locator, type Page } from "@playwright/test";
-import type { AuditList, Cluster } from "@/lib/contract";
-import { expectNoViolationsInBothThemes } from "../support/axe";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import type { AuditList, Cluster } from "@/lib/api/contract";
+import { expectNoViolationsInBothThemes } from "../support/browser/axe";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 
 // A night on the desk: 300 locks on five real nodes, of which one has an unusually long TTL; then others never expire; then nodes stop.
 test.describe.configure({ mode: "serial" });

@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { expect, type Page } from "@playwright/test";
-import { expectNoViolations } from "../support/axe";
-import { type RunningConsole, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import { expectNoViolations } from "../support/browser/axe";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
 import { runs } from "../support/soak";
 
 /** The longest scenario waits for a quarantine; the rest is a busy machine. */

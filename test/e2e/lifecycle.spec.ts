@@ -2,9 +2,9 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { expect, test } from "@playwright/test";
-import type { Cluster } from "@/lib/contract";
-import { startConsole } from "../support/console";
-import { startRedisServers } from "../support/redis-server";
+import type { Cluster } from "@/lib/api/contract";
+import { startConsole } from "../support/console/console";
+import { startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 /** Those of the processes that still run as redis-servers. By id: another console may take the ports at once. */

@@ -1,7 +1,7 @@
 import { expect } from "@playwright/test";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 
 /** After so long without a ping from the console a page takes it for gone. Tests set the page's clock ahead instead of waiting. */
 const SILENCE_MS = 20_000;

@@ -1,8 +1,8 @@
 import { expect, type Page } from "@playwright/test";
-import { expectNoViolationsInBothThemes } from "../support/axe";
-import { type RunningConsole, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { quickHash } from "../support/quick-hash";
+import { expectNoViolationsInBothThemes } from "../support/browser/axe";
+import { test } from "../support/browser/one-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
+import { quickHash } from "../support/fakes/quick-hash";
 
 const PASSWORD = "correct horse";
 const LOCK = "/locks/orders%3A42";

@@ -1,8 +1,8 @@
 import { expect, type Locator, type Page } from "@playwright/test";
-import type { AuditList, Cluster } from "@/lib/contract";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
-import { asNew, test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import type { AuditList, Cluster } from "@/lib/api/contract";
+import { asNew, test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 import { until } from "../support/until";
 
 // The whole story an operator goes through, in one browser against the built product, every number checked with redis-cli.

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { expect, type Page } from "@playwright/test";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 
 // A list far longer than a browser keeps, on five real nodes: what is on screen is drawn, the rest is a place to scroll to.
 test.describe.configure({ mode: "serial" });

@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, type Page } from "@playwright/test";
-import type { History, HistoryEvent } from "@/lib/contract";
-import { type RunningConsole, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
-import { startRedisServers, type TestServers } from "../support/redis-server";
+import type { History, HistoryEvent } from "@/lib/api/contract";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
+import { startRedisServers, type TestServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 /** Measurements are so far apart, milliseconds: a console that is killed was last seen up to so long before. */

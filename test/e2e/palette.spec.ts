@@ -1,8 +1,8 @@
 import { expect, type Locator, type Page } from "@playwright/test";
-import { expectNoViolations, expectNoViolationsInBothThemes } from "../support/axe";
-import { type RunningConsole, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import { expectNoViolations, expectNoViolationsInBothThemes } from "../support/browser/axe";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
 
 // Getting around and showing: the command palette, the time zone, the wallboard, hidden nodes.
 

@@ -2,10 +2,10 @@
 
 import { expect, type Page } from "@playwright/test";
 import { findNginx } from "@/lib/setup/nginx.mjs";
-import { type RunningConsole, redisCli, startConsole } from "../support/console";
-import { manualConfiguration, type RunningNginx, startNginx } from "../support/nginx";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
+import { manualConfiguration, type RunningNginx, startNginx } from "../support/servers/nginx";
 import { runs } from "../support/soak";
 
 const PATH = "/locks-console";

@@ -1,9 +1,9 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, test } from "@playwright/test";
-import type { Cluster } from "@/lib/contract";
-import { copyProject } from "../support/project-copy";
-import { freePort, startRedisServers } from "../support/redis-server";
+import type { Cluster } from "@/lib/api/contract";
+import { copyProject } from "../support/console/project-copy";
+import { freePort, startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 /** Without what the shell that runs the tests says about the console. */

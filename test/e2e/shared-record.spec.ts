@@ -1,11 +1,11 @@
 // Two consoles of one team, with the same masters and one PostgreSQL.
 
 import { expect } from "@playwright/test";
-import { type RunningConsole, startConsole } from "../support/console";
-import { test } from "../support/one-page";
-import { openPage } from "../support/open-page";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../support/postgres";
-import { startRedisServers, type TestServers } from "../support/redis-server";
+import { test } from "../support/browser/one-page";
+import { openPage } from "../support/browser/open-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
+import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { startRedisServers, type TestServers } from "../support/servers/redis-server";
 
 const programs = postgresPrograms();
 test.skip(programs === null, "PostgreSQL is not installed");

@@ -2,11 +2,11 @@
 
 import { expect, type Page } from "@playwright/test";
 import { hashPassword } from "@/lib/setup/password.mjs";
-import { type RunningConsole, startConsole } from "../support/console";
-import { reportsOf } from "../support/content-policy";
-import { CLIENT, startProvider, type TestProvider } from "../support/oidc-provider";
-import { test } from "../support/one-page";
-import { freePort } from "../support/redis-server";
+import { reportsOf } from "../support/browser/content-policy";
+import { test } from "../support/browser/one-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
+import { CLIENT, startProvider, type TestProvider } from "../support/servers/oidc-provider";
+import { freePort } from "../support/servers/redis-server";
 
 const PATH = "/locks-console";
 const ROLES = { sre: "admin", orders: { role: "operator", patterns: ["orders:*"] }, staff: "viewer" };

@@ -1,7 +1,7 @@
 import { expect, type Page } from "@playwright/test";
-import { expectNoViolationsInBothThemes } from "../support/axe";
-import { type RunningConsole, startConsole } from "../support/console";
-import { asNew, test } from "../support/one-page";
+import { expectNoViolationsInBothThemes } from "../support/browser/axe";
+import { asNew, test } from "../support/browser/one-page";
+import { type RunningConsole, startConsole } from "../support/console/console";
 
 // The stage is shown on a projector, so it never scrolls, and four keys show what a quorum does.
 

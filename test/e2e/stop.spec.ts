@@ -4,7 +4,7 @@ import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "@playwright/test";
-import { type RunningConsole, startConsole } from "../support/console";
+import { type RunningConsole, startConsole } from "../support/console/console";
 import { until } from "../support/until";
 
 interface Answer {
@@ -64,7 +64,7 @@ test("SIGTERM under load: what was answered is on record, what comes after gets 
   const [code] = await once(running.process, "exit");
   await clients;
   // Not above: Playwright loads all test files before the first test, and this would double the time for it.
-  const { recordIn } = await import("../support/record");
+  const { recordIn } = await import("../support/console/record");
   const record = await recordIn(folder);
   rmSync(folder, { recursive: true, force: true });
   expect(code).toBe(0);

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { oneOf, wholeNumber } from "../support/command";
+import { oneOf, wholeNumber } from "../support/console/command";
 import { CLIENTS, type ClientKind } from "./clients";
 import { NEMESES, type NemesisKind, REMEMBERING, SHIMMED } from "./plan";
 

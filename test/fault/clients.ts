@@ -2,7 +2,8 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { RedlockEngine } from "@/lib/engine/core";
-import { createMasters, Guard, Redlock, systemClock, systemRandom } from "@/lib/engine/redis";
+import { Guard, Redlock, systemClock, systemRandom } from "@/lib/engine/redis";
+import { createMasters } from "@/lib/masters";
 import { watchFences } from "./fence-watch";
 
 /** This project's engine, and three libraries to compare it with and to show that the checker sees. */

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { ServerShim, ShimBuild } from "@/lib/nodes";
-import { startRedisServers, type TestServer, type TestServers } from "../support/redis-server";
+import type { ServerShim, ShimBuild } from "@/lib/embedded";
+import { startRedisServers, type TestServer, type TestServers } from "../support/servers/redis-server";
 
 /** A redis-server that keeps its data when it is killed, since every write is on disk before it is answered. */
 export interface FaultNode {

@@ -1,5 +1,5 @@
 import type { FenceReading, NodeId } from "@/lib/engine/core";
-import type { MasterNode } from "@/lib/engine/redis";
+import type { MasterNode } from "@/lib/masters";
 
 /**
  * Tells when nodes are given fence counters that nobody can vouch for: so many had lost theirs together that what was won before

@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { setTimeout as pauseMs } from "node:timers/promises";
+import type { ServerShim } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
-import type { ServerShim } from "@/lib/nodes";
 import type { InflictedFault } from "./checker";
 import type { FaultLink } from "./fault-link";
 import type { FaultNode } from "./fault-nodes";

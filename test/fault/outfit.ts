@@ -1,4 +1,4 @@
-import { buildServerShim, type ShimBuild } from "@/lib/nodes";
+import { buildServerShim, type ShimBuild } from "@/lib/embedded";
 import type { FaultArguments } from "./arguments";
 import { CLOCK_NODES_MIN, type NemesisKind, SHIMMED } from "./plan";
 

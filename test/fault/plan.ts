@@ -23,7 +23,7 @@ export type NemesisKind = (typeof NEMESES)[number];
  */
 const FORGETTING: readonly NemesisKind[] = ["kill-empty", "flush", "clock-step"];
 
-/** Inflicted from within the server, by the shim that has to be compiled (`lib/nodes/server-shim.c`). */
+/** Inflicted from within the server, by the shim that has to be compiled (`lib/embedded/server-shim.c`). */
 export const SHIMMED: readonly NemesisKind[] = ["slow-fsync", "clock-step"];
 
 /** With fewer nodes a client cannot know whose clock is wrong. */

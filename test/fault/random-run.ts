@@ -1,8 +1,8 @@
 import { fork } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { ShimBuild } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
-import type { ShimBuild } from "@/lib/nodes";
 import type { FaultArguments } from "./arguments";
 import { checkHistory, type InflictedFault, type Violation } from "./checker";
 import { FaultLink } from "./fault-link";

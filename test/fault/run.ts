@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runCommand, say } from "../support/command";
+import { runCommand, say } from "../support/console/command";
 import { type FaultArguments, faultArguments, USAGE } from "./arguments";
 import { outfitFor } from "./outfit";
 import { runRandom } from "./random-run";

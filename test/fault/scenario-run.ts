@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { buildServerShim } from "@/lib/nodes";
+import { buildServerShim } from "@/lib/embedded";
 import { CLIENTS, type ClientKind } from "./clients";
 import type { Scenario, ScenarioOutcome } from "./scenario";
 import { type PlaySetup, play } from "./scenario-stage";

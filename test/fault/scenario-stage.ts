@@ -1,7 +1,8 @@
 import { basename, join } from "node:path";
-import { createMasters, Guard, membersOf } from "@/lib/engine/redis";
+import type { ShimBuild } from "@/lib/embedded";
+import { Guard, membersOf } from "@/lib/engine/redis";
 import { nowMs } from "@/lib/lab";
-import type { ShimBuild } from "@/lib/nodes";
+import { createMasters } from "@/lib/masters";
 import { until } from "../support/until";
 import { type ClientKind, type ClientOptions, createClient, type LockClient } from "./clients";
 import { FaultLink } from "./fault-link";

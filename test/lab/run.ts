@@ -1,11 +1,11 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { LabRun } from "@/lib/contract";
+import type { LabRun } from "@/lib/api/contract";
 import { Run, SCENARIOS, type Scenario } from "@/lib/lab";
-import { runCommand, say } from "../support/command";
+import { runCommand, say } from "../support/console/command";
 import { inTurns } from "../support/in-turns";
-import { troublesOf } from "../support/lab-verdict";
+import { troublesOf } from "../support/lab/lab-verdict";
 import { type LabArguments, labArguments, USAGE } from "./arguments";
 import { closingLine, labTable, type Tally } from "./report";
 

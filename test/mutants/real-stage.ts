@@ -1,10 +1,11 @@
 // Loaded with mutated scripts. Each check uses a real redis-server. @returns what is broken, in words, or null
 
 import { asToken } from "@/lib/engine/core";
-import { createMasters, Guard, type MasterNode, membersOf } from "@/lib/engine/redis";
+import { Guard, membersOf } from "@/lib/engine/redis";
 import { FENCE_KEY, MARKER_KEY } from "@/lib/engine/redis/scripts/admission";
-import { startRedisServers, type TestServer } from "../support/redis-server";
-import { OTHER, RELEASE, request, TOKEN, untilVoting } from "../support/test-master";
+import { createMasters, type MasterNode } from "@/lib/masters";
+import { OTHER, RELEASE, request, TOKEN, untilVoting } from "../support/engine/test-master";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 const LIMIT_MS = 150;

@@ -1,8 +1,8 @@
 // Loaded with a mutated engine beneath it: everything here, the simulation included, runs on that engine.
 
 import fc from "fast-check";
-import { World, type WorldPlan } from "../support/redlock-world";
-import { faultPlans, stepPlans } from "../support/world-plans";
+import { World, type WorldPlan } from "../support/engine/redlock-world";
+import { faultPlans, stepPlans } from "../support/engine/world-plans";
 import "../unit/engine/core/acquire.test";
 import "../unit/engine/core/extend.test";
 import "../unit/engine/core/fair.test";

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { World, type WorldPlan } from "../support/redlock-world";
+import { World, type WorldPlan } from "../support/engine/redlock-world";
 import {
   fairPlans,
   fairStepPlans,
@@ -9,7 +9,7 @@ import {
   shortFaultPlans,
   shortStepPlans,
   stepPlans,
-} from "../support/world-plans";
+} from "../support/engine/world-plans";
 
 /** Plans are made in portions, so that a long run costs no memory. */
 const PORTION = 500;

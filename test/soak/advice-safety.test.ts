@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Operator } from "../support/advice-safety/operator";
 import { startScenario } from "../support/advice-safety/scenario";
 import { bundleWorker } from "../support/advice-safety/workers";
-import { apiConsole, PATIENT_MS } from "../support/api-console";
+import { apiConsole, PATIENT_MS } from "../support/console/api-console";
 
 const ROUNDS_AFTER_HEALING = 6;
 

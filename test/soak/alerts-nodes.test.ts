@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { apiConsole } from "../support/api-console";
+import { apiConsole } from "../support/console/api-console";
+import { startWebhookReceiver, type WebhookReceiver } from "../support/servers/webhook-receiver";
 import { until } from "../support/until";
-import { startWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver";
 
 /** A node that restarted may vote again after this time. The alerts are checked every five seconds. */
 const LONGEST_TTL_MS = 12_000;

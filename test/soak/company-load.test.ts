@@ -1,14 +1,14 @@
 import { chromium, type Page } from "@playwright/test";
 import { expect, test } from "vitest";
-import { type LockList, VERDICT_WORDS } from "@/lib/contract";
-import { median, sleep } from "../support/bench";
-import { occupyCores } from "../support/busy-cores";
-import { CHROMIUM_ARGS } from "../support/chromium";
-import { type RunningConsole, startConsole } from "../support/console";
-import { startClients } from "../support/load-clients";
-import { heapOf, REPORT_HEAP } from "../support/load-memory";
-import { listedLocks, StreamPage } from "../support/load-pages";
-import { disturbNodes, type Ledger, ledgerOf, phasesOf, readRecord, useLocks } from "../support/load-people";
+import { type LockList, VERDICT_WORDS } from "@/lib/api/contract";
+import { median, sleep } from "../bench/support/bench";
+import { CHROMIUM_ARGS } from "../support/browser/chromium";
+import { type RunningConsole, startConsole } from "../support/console/console";
+import { occupyCores } from "../support/load/busy-cores";
+import { startClients } from "../support/load/load-clients";
+import { heapOf, REPORT_HEAP } from "../support/load/load-memory";
+import { listedLocks, StreamPage } from "../support/load/load-pages";
+import { disturbNodes, type Ledger, ledgerOf, phasesOf, readRecord, useLocks } from "../support/load/load-people";
 import { until } from "../support/until";
 
 const MINUTES = Number(process.env.LOAD_SOAK_MINUTES ?? 5);

@@ -16,9 +16,9 @@ import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findOnPath, runProgram } from "@/lib/setup/children.mjs";
-import { environmentIn, instructionsIn } from "../support/containerfile";
-import { makePackages } from "../support/packages";
-import { freePort, startRedisServers, type TestServers } from "../support/redis-server";
+import { environmentIn, instructionsIn } from "../support/console/containerfile";
+import { makePackages } from "../support/console/packages";
+import { freePort, startRedisServers, type TestServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 const INSTALL_MS_MAX = 300_000;

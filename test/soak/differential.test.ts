@@ -1,2 +1,2 @@
 // The same comparison, with many more random steps.
-import "../integration/differential.test";
+import "../integration/engine/differential.test";

@@ -1,2 +1,2 @@
 // The same, with more locks while another library tries to get in.
-import "../integration/fair.test";
+import "../integration/engine/fair.test";

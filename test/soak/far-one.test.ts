@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { doMainJob, farConsole } from "../support/far-console";
+import { doMainJob, farConsole } from "../support/console/far-console";
 
 const { cluster } = farConsole([{ ms: 0 }, { ms: 150 }, { ms: 0 }]);
 

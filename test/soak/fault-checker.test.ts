@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
-import { runFault } from "../support/run-fault";
+import { runFault } from "../support/engine/run-fault";
 
 const SECONDS = 60;
 

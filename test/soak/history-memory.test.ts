@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import type { AuditEntry, LockState } from "@/lib/contract";
+import type { AuditEntry, LockState } from "@/lib/api/contract";
 import { ActionRecord, Measurements, readHistory, Store } from "@/lib/history";
-import { heapBytes } from "../support/bench";
+import { heapBytes } from "../bench/support/bench";
 import { paced } from "../support/paced";
 
 /** Set it to 60 for an hour. */

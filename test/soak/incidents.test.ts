@@ -1,2 +1,2 @@
 // The same faults, and one that takes longer.
-import "../integration/incidents.test";
+import "../integration/locks/incidents.test";

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SCENARIOS } from "@/lib/lab";
-import { headlessLab } from "../support/lab";
-import { troublesOf } from "../support/lab-verdict";
+import { headlessLab } from "../support/lab/lab";
+import { troublesOf } from "../support/lab/lab-verdict";
 
 // A machine on which redis-server is, and no C compiler: nothing else is on the PATH.
 

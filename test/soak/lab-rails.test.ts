@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import type { Lab } from "@/lib/lab";
-import { clientPids, headlessLab, isAlive } from "../support/lab";
-import { troublesOf } from "../support/lab-verdict";
+import { clientPids, headlessLab, isAlive } from "../support/lab/lab";
+import { troublesOf } from "../support/lab/lab-verdict";
 import { until } from "../support/until";
 
 const headless = headlessLab();

@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from "vitest";
-import type { LabStreamEvents } from "@/lib/contract";
+import type { LabStreamEvents } from "@/lib/api/contract";
 import type { Lab } from "@/lib/lab";
-import { clientPids, headlessLab, isAlive } from "../support/lab";
-import { troublesOf } from "../support/lab-verdict";
+import { clientPids, headlessLab, isAlive } from "../support/lab/lab";
+import { troublesOf } from "../support/lab/lab-verdict";
 import { until } from "../support/until";
 
 const headless = headlessLab();

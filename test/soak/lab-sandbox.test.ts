@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from "vitest";
-import { type LabCommandBody, type LabRun, labCommandAnswerSchema } from "@/lib/contract";
+import { type LabCommandBody, type LabRun, labCommandAnswerSchema } from "@/lib/api/contract";
 import type { Lab } from "@/lib/lab";
-import { headlessLab } from "../support/lab";
-import { troublesOf } from "../support/lab-verdict";
+import { headlessLab } from "../support/lab/lab";
+import { troublesOf } from "../support/lab/lab-verdict";
 import { until } from "../support/until";
 
 // A run that viewers command, driven as the API drives it.

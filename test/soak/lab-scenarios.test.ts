@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { wordsOf } from "@/components/lab/lab-words";
-import { isLabelled, type LabEvent, type LabRun } from "@/lib/contract";
+import { isLabelled, type LabEvent, type LabRun } from "@/lib/api/contract";
 import { SCENARIOS, type Scenario } from "@/lib/lab";
-import { blindSpots } from "../support/forged-record";
+import { present } from "../support/engine/redlock-rig";
+import { blindSpots } from "../support/fakes/forged-record";
 import { inTurns } from "../support/in-turns";
-import { clientPids, headlessLab, isAlive } from "../support/lab";
-import { FORGERIES } from "../support/lab-forgeries";
-import { troublesOf } from "../support/lab-verdict";
-import { present } from "../support/redlock-rig";
+import { clientPids, headlessLab, isAlive } from "../support/lab/lab";
+import { FORGERIES } from "../support/lab/lab-forgeries";
+import { troublesOf } from "../support/lab/lab-verdict";
 
 /** More at a time are too slow for each other. */
 const AT_A_TIME = 2;

@@ -3,13 +3,13 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { getRuntime } from "@/lib/server";
-import { lateConsole, PATIENCE_MS } from "../support/late-console";
+import { lateConsole, PATIENCE_MS } from "../support/console/late-console";
 import { until } from "../support/until";
 
 // The console reads its answers late, again and again, as on a busy machine: that alone says nothing about any lock.
 
 const { lateUntil, server, untilFound } = await lateConsole();
-const TAKERS = fileURLToPath(new URL("../support/lock-takers.mjs", import.meta.url));
+const TAKERS = fileURLToPath(new URL("../support/load/lock-takers.mjs", import.meta.url));
 const HOLDERS = 150;
 /** Nothing is usual on a busy machine. */
 const COMPARED_WITH_USUAL = ["held_long", "never_renewed"];

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { lateConsole } from "../support/late-console";
+import { lateConsole } from "../support/console/late-console";
 
 // A console that reads its answers late finds a second holder all the same, and why. A flush is tried in every run of the tests.
 

@@ -1,2 +1,2 @@
 // The same contract, with more combinations of mode and way.
-import "../integration/lock-node-contract.test";
+import "../integration/engine/lock-node-contract.test";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Access, SESSION_COOKIE } from "@/lib/access";
 import { Sessions, Store } from "@/lib/history";
-import { postgresPrograms, startPostgres } from "../support/postgres";
-import { quickHash } from "../support/quick-hash";
+import { quickHash } from "../support/fakes/quick-hash";
+import { postgresPrograms, startPostgres } from "../support/servers/postgres";
 import { until } from "../support/until";
 
 const programs = postgresPrograms();

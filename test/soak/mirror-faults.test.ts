@@ -1,2 +1,2 @@
 // The same faults, and those that are like one of them.
-import "../integration/mirror-faults.test";
+import "../integration/locks/mirror-faults.test";

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { MirrorWorld } from "../support/mirror-world";
+import { MirrorWorld } from "../support/locks/mirror-world";
 import { until } from "../support/until";
 
 let world: MirrorWorld;

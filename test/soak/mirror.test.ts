@@ -1,7 +1,7 @@
 // Many locks and many listeners on the mirror of the nodes.
 
 import { afterEach, expect, test } from "vitest";
-import { commandCounts, MirrorWorld } from "../support/mirror-world";
+import { commandCounts, MirrorWorld } from "../support/locks/mirror-world";
 import { until } from "../support/until";
 
 let world: MirrorWorld;

@@ -4,8 +4,8 @@ import { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
 import { getRuntime } from "@/lib/server";
-import { apiConsole, FINGERPRINT } from "../support/api-console";
-import { makeCommandLine } from "../support/command-line";
+import { apiConsole, FINGERPRINT } from "../support/console/api-console";
+import { makeCommandLine } from "../support/console/command-line";
 import { until } from "../support/until";
 
 const { act, detail, list, server, setByHand } = apiConsole(5);

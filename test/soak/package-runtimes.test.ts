@@ -9,7 +9,7 @@ import { npmEnvironment } from "@/lib/setup/dependencies.mjs";
 import { bundleEngine } from "@/lib/setup/package/engine.mjs";
 import { engineManifest } from "@/lib/setup/package/manifest.mjs";
 import project from "@/package.json";
-import { startRedisServers, type TestServers } from "../support/redis-server";
+import { startRedisServers, type TestServers } from "../support/servers/redis-server";
 
 /** The oldest version that the package allows, and later ones: versions of the npm package `node`, which contains the program. */
 const NODES = ["20.19.0", "22.12.0", "24.9.0"];

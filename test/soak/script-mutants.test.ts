@@ -1,2 +1,2 @@
 // All of them: `SOAK` makes the test choose every mutant.
-import "../integration/script-mutants.test";
+import "../integration/engine/script-mutants.test";

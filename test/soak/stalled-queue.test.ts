@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { causeListSchema } from "@/lib/contract";
+import { causeListSchema } from "@/lib/api/contract";
 import { Redlock } from "@/lib/engine/redis";
-import { callApi, dataOf } from "../support/api";
-import { apiConsole, PATIENT_MS } from "../support/api-console";
+import { callApi, dataOf } from "../support/console/api";
+import { apiConsole, PATIENT_MS } from "../support/console/api-console";
 
 const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 const readCauses = async () => (await dataOf(callApi("causes"), causeListSchema)).causes;

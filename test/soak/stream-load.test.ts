@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { LockList } from "@/lib/contract";
-import { sleep } from "../support/bench";
-import { startConsole } from "../support/console";
-import { listedLocks, StreamPage } from "../support/load-pages";
-import { startRedisServers } from "../support/redis-server";
+import type { LockList } from "@/lib/api/contract";
+import { sleep } from "../bench/support/bench";
+import { startConsole } from "../support/console/console";
+import { listedLocks, StreamPage } from "../support/load/load-pages";
+import { startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 const LOCKS = 2400;

@@ -1,4 +1,4 @@
-import { sleep } from "./bench";
+import { sleep } from "../bench/support/bench";
 
 const PAUSE_MS = 20;
 

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import { makeCommandLine } from "./command-line";
+import { makeCommandLine } from "./console/command-line";
 import { listFields, readRecording } from "./released";
 
 interface Call {

@@ -14,7 +14,7 @@ import {
 } from "./tidy-source";
 
 const PURE = /^lib\/(engine\/core|layouts|contract|history\/incidents)\//;
-const PACKAGES: Readonly<Record<string, readonly string[]>> = { "lib/contract/": ["zod"] };
+const PACKAGES: Readonly<Record<string, readonly string[]>> = { "lib/api/contract/": ["zod"] };
 
 /** Clocks, timers, chance, network, log and environment, as they are spelled. */
 const IMPURE_NAMES = new Set(["fetch", "setTimeout", "setInterval", "setImmediate"]);

@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { NAMES } from "@/lib/config/environment-names.mjs";
 import { settingsFor } from "@/lib/engine/core/options";
-import { NAMES } from "@/lib/setup/settings/environment-names.mjs";
 import config from "@/next.config.js";
 
 /** Names in the first column of the tables on a page. */

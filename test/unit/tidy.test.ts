@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { ERROR_STATUS } from "@/lib/contract";
+import { ERROR_STATUS } from "@/lib/api/contract";
 import { plant, RULES } from "../support/tidy-cases";
 import { IMPORT_TABLE, moduleOf } from "../support/tidy-imports";
 import { topLevel, undocumentedCodes } from "../support/tidy-shape";
@@ -36,7 +36,7 @@ describe("the sources", () => {
 
   it("are all read", () => {
     const modules = new Set(sources.map((file) => moduleOf(file.path)));
-    expect([...modules]).toEqual(expect.arrayContaining(["lib/engine/core", "lib/contract", "lib/setup"]));
+    expect([...modules]).toEqual(expect.arrayContaining(["lib/engine/core", "lib/api/contract", "lib/setup"]));
   });
 });
 

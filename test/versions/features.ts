@@ -1,7 +1,7 @@
-import { drain, undrain } from "@/lib/actions";
+import { drain, undrain } from "@/lib/api/actions";
 import { Redlock } from "@/lib/engine/redis";
-import { inputOf } from "../support/action-input";
-import type { TestServer } from "../support/redis-server";
+import { inputOf } from "../support/fakes/action-input";
+import type { TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 import { bootstrap, everywhere, forced, MAIN_JOB, type Step, same } from "./main-job";
 import { NODE_TIMEOUT_MS, type Stage } from "./stage";

@@ -6,10 +6,10 @@ import {
   forceExpire,
   release,
   revoke,
-} from "@/lib/actions";
-import { type LockState, locksQuerySchema } from "@/lib/contract";
-import { inputOf } from "../support/action-input";
-import type { TestServer } from "../support/redis-server";
+} from "@/lib/api/actions";
+import { type LockState, locksQuerySchema } from "@/lib/api/contract";
+import { inputOf } from "../support/fakes/action-input";
+import type { TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 import type { Stage } from "./stage";
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { TestServer } from "../support/redis-server";
+import type { TestServer } from "../support/servers/redis-server";
 import { EVERY_FEATURE, FEATURES_OF_LOCKS, FEATURES_OF_READERS } from "./features";
 import { everywhere, MAIN_JOB, type Step, same } from "./main-job";
 import type { Role } from "./operators-page";

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { findServer } from "@/lib/nodes/find-server";
+import { findServer } from "@/lib/embedded/find-server";
 import { programAt, versionOf } from "./server-program";
 import { STEPS, tryProgram } from "./try-program";
 

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { readEnvironment } from "@/lib/config/environment.mjs";
 import { compose, type Runtime } from "@/lib/server/compose";
-import { readEnvironment } from "@/lib/setup/settings/environment.mjs";
-import { startRedisServers, type TestServer } from "../support/redis-server";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 /** Wide, for a busy machine: none of the steps is about being late. */

@@ -1,5 +1,5 @@
 import { notFound, redirect } from "next/navigation";
-import { LAB_SCENARIOS } from "@/lib/contract";
+import { LAB_SCENARIOS } from "@/lib/api/contract";
 
 type Props = {
   readonly params: Promise<{ readonly scenario: string }>;

@@ -1,4 +1,4 @@
-import type { LabEvent, LabRun } from "@/lib/contract";
+import type { LabEvent, LabRun } from "@/lib/api/contract";
 import { nodeLane, type Present, presentTokens } from "./node-lane";
 
 /** Tokens without a grant get a lane only after this time, because a refused attempt leaves some for a moment. Milliseconds. */

@@ -1,5 +1,5 @@
 import { Pause, Play, SkipBack, SkipForward, StepBack, StepForward } from "lucide-react";
-import type { LabRun } from "@/lib/contract";
+import type { LabRun } from "@/lib/api/contract";
 import { useStageKeys } from "../../stage/use-stage-keys";
 import { Button } from "../../ui/button";
 import { seconds } from "../lab-words";

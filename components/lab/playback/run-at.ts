@@ -1,4 +1,4 @@
-import { isLabelled, type LabEvent, type LabQuestion, type LabRun } from "@/lib/contract";
+import { isLabelled, type LabEvent, type LabQuestion, type LabRun } from "@/lib/api/contract";
 import { isRunOn } from "@/lib/web";
 
 /** Distance to an event, to stop just before it. */

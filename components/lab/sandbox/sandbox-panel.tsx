@@ -1,5 +1,5 @@
 import { memo, useState } from "react";
-import type { LabCommandBody, LabRun } from "@/lib/contract";
+import type { LabCommandBody, LabRun } from "@/lib/api/contract";
 import { commandLabRun } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { Problem } from "../../ui/states";

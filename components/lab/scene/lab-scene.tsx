@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { useMemo } from "react";
-import type { LabRun } from "@/lib/contract";
+import type { LabRun } from "@/lib/api/contract";
 import { tokenHues } from "../../locks/token-hue";
 import { ClientCard } from "./client-card";
 import { NodeCard } from "./node-card";

@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/contract";
+import type { LabEvent } from "@/lib/api/contract";
 import { seconds } from "../lab-words";
 import { SEEN_WITHIN_MS } from "../playback/run-at";
 

@@ -1,4 +1,4 @@
-import type { LockDetail } from "@/lib/contract";
+import type { LockDetail } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
 import { TimeLeft, TimeSince } from "../../ui/time-left";
 

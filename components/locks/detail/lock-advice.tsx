@@ -1,4 +1,4 @@
-import { ADVICE_LABELS, type Advice } from "@/lib/contract";
+import { ADVICE_LABELS, type Advice } from "@/lib/api/contract";
 
 /** The server's advice, always with its check. */
 export function LockAdvice({ advice: { action, reason, check } }: { readonly advice: Advice }) {

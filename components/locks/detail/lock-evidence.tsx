@@ -1,5 +1,5 @@
 import { CircleCheck, CircleDashed, TriangleAlert } from "lucide-react";
-import { type LockDetail, seenForMs, type Usual } from "@/lib/contract";
+import { type LockDetail, seenForMs, type Usual } from "@/lib/api/contract";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TimeSince } from "../../ui/time-left";
 import { LastRenewal } from "./holder-facts";

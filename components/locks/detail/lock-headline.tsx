@@ -1,4 +1,4 @@
-import type { LockDetail } from "@/lib/contract";
+import type { LockDetail } from "@/lib/api/contract";
 import { formatDuration, type Timed } from "@/lib/web";
 import { Badge } from "../../ui/badge";
 import { CopyButton } from "../../ui/copy-button";

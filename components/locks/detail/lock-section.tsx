@@ -1,7 +1,7 @@
 "use client";
 
 import { ArrowLeft } from "lucide-react";
-import { type LockDetail, readableKey } from "@/lib/contract";
+import { type LockDetail, readableKey } from "@/lib/api/contract";
 import { type Timed, useLock } from "@/lib/web";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { Link } from "../../ui/link";

@@ -1,4 +1,4 @@
-import type { LockDetail } from "@/lib/contract";
+import type { LockDetail } from "@/lib/api/contract";
 
 const LISTED_MAX = 10;
 

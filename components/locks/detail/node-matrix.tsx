@@ -1,4 +1,4 @@
-import type { LockDetail, Reading } from "@/lib/contract";
+import type { LockDetail, Reading } from "@/lib/api/contract";
 import { formatRoundTrip, type Timed, useCluster } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { Cell, ColumnHead, Table } from "../../ui/table";

@@ -1,5 +1,5 @@
 import { type FocusEvent, type RefObject, useMemo, useRef, useState } from "react";
-import type { LockState } from "@/lib/contract";
+import type { LockState } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
 import type { SelectAll, Selection } from "./selection";
 

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { type LockDetail, readableKey } from "@/lib/contract";
+import { type LockDetail, readableKey } from "@/lib/api/contract";
 import type { TakeAwayVerb } from "@/lib/web";
 import { refreshLock, type Timed } from "@/lib/web";
 import { Dialog } from "../../ui/dialog";

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import type { LockDetail } from "@/lib/contract";
+import type { LockDetail } from "@/lib/api/contract";
 import { type ApiError, asApiError, type TakeAwayVerb, type Timed, takeAway, useCluster } from "@/lib/web";
 import { lockWord } from "../../ui/command-line";
 import { SelectField } from "../../ui/field";

@@ -1,4 +1,4 @@
-import type { LockState } from "@/lib/contract";
+import type { LockState } from "@/lib/api/contract";
 import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/web";
 
 /** Usual reasons, so that nobody has to type at night. */

@@ -6,7 +6,7 @@ import {
   searchedTest,
   seenForMs,
   VERDICT_WORDS,
-} from "@/lib/contract";
+} from "@/lib/api/contract";
 import { type Command, EXIT, type Output } from "../command";
 import {
   addFindings,

@@ -32,7 +32,7 @@ export const run: Command = {
     const waitMs = durationOf("wait", values.wait, 0);
     const outageExitCode = parseOutageExitCode(values["outage-exit-code"]);
     // Loaded late, like the session, to keep the help fast.
-    const { acquireForRun, releaseOwnLock } = await import("@/lib/actions");
+    const { acquireForRun, releaseOwnLock } = await import("@/lib/api/actions");
     const runner = new ProgramRunner(durationOf("grace", values.grace, GRACE_MS), output);
     const refuse = (reason: string, code: number = EXIT.notStarted): number => {
       output.note(`${plain(reason)} The program was not started.`);

@@ -1,4 +1,4 @@
-import { codedIdOf, formatAdvice, VERDICT_WORDS } from "@/lib/contract";
+import { codedIdOf, formatAdvice, VERDICT_WORDS } from "@/lib/api/contract";
 import { type Command, EXIT, type Output, UsageError } from "../command";
 import { type CommandDetail, completeDetail, loadFindings, READING_LIMITS, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";

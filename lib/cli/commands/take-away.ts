@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
-import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/actions";
-import { resourceIdOf } from "@/lib/contract";
+import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
+import { resourceIdOf } from "@/lib/api/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";

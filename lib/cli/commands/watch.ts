@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { type LockState, resourceOfId, VERDICT_WORDS } from "@/lib/contract";
+import { type LockState, resourceOfId, VERDICT_WORDS } from "@/lib/api/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { findHistoryTerms, referToConsole } from "../observation";
 import { plain } from "../text";

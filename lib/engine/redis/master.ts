@@ -1,5 +1,5 @@
 import type { Fault, LockNode, NodeId, NodeStatus } from "@/lib/engine/core";
-import type { Bytes, ReleaseRecipe, WaiterSource } from "@/lib/layouts";
+import type { Bytes, ReleaseRecipe, WaiterSource } from "@/lib/masters/layouts";
 import type { TimeLimits } from "./connection/node-limits";
 
 /** One key on one node. */

@@ -1,5 +1,5 @@
 import { type ExpressionBuilder, sql } from "kysely";
-import type { HistoryEvent } from "@/lib/contract";
+import type { HistoryEvent } from "@/lib/api/contract";
 import { type ActionFilter, fitting } from "../store/action-filter";
 import type { Store } from "../store/store";
 import type { Tables } from "../store/tables";

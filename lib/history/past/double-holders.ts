@@ -1,4 +1,4 @@
-import type { DoubleHolder } from "@/lib/contract";
+import type { DoubleHolder } from "@/lib/api/contract";
 import type { Store } from "../store/store";
 import type { Range } from "./timelines";
 

@@ -1,4 +1,4 @@
-import { type DoubleHolder, type History, type HistoryEvent, isPossibleOverlap } from "@/lib/contract";
+import { type DoubleHolder, type History, type HistoryEvent, isPossibleOverlap } from "@/lib/api/contract";
 import type { Store } from "../store/store";
 import { actionEvents } from "./actions";
 import { gapsIn, nodeFailuresIn, type Outage } from "./outages";

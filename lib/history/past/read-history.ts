@@ -1,5 +1,5 @@
 import { sql } from "kysely";
-import type { History, HistoryKind } from "@/lib/contract";
+import type { History, HistoryKind } from "@/lib/api/contract";
 import type { ActionFilter } from "../store/action-filter";
 import { BUCKET_MS } from "../store/measurements";
 import type { Store } from "../store/store";

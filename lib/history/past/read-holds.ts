@@ -1,4 +1,4 @@
-import type { HoldTrend } from "@/lib/contract";
+import type { HoldTrend } from "@/lib/api/contract";
 import type { Store } from "../store/store";
 
 /** The last days are shown, milliseconds. */

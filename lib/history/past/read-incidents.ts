@@ -1,4 +1,4 @@
-import type { DoubleHolder, IncidentList } from "@/lib/contract";
+import type { DoubleHolder, IncidentList } from "@/lib/api/contract";
 import type { Store } from "../store/store";
 import { doubleHoldersIn, eachOnce, INCIDENTS_MAX } from "./double-holders";
 import { outagesIn } from "./outages";

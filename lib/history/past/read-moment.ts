@@ -1,4 +1,4 @@
-import type { HistoryMoment, LockState } from "@/lib/contract";
+import type { HistoryMoment, LockState } from "@/lib/api/contract";
 import { BUCKET_MS } from "../store/measurements";
 import type { Store } from "../store/store";
 import { doubleHoldersIn } from "./double-holders";

@@ -1,4 +1,4 @@
-import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf, OWN_SIGNS } from "@/lib/contract";
+import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf, OWN_SIGNS } from "@/lib/api/contract";
 import type { Store } from "../store/store";
 import type { Run } from "./combined";
 import { groupedBy } from "./grouped";

@@ -1,4 +1,4 @@
-import { type DoubleHolder, formatDuration, isPossibleOverlap } from "@/lib/contract";
+import { type DoubleHolder, formatDuration, isPossibleOverlap } from "@/lib/api/contract";
 import type { Freed } from "./actions";
 import type { Outage } from "./outages";
 import type { Range } from "./timelines";

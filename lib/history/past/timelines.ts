@@ -1,4 +1,4 @@
-import type { History } from "@/lib/contract";
+import type { History } from "@/lib/api/contract";
 import { BUCKET_MS } from "../store/measurements";
 import type { Store } from "../store/store";
 import { combined, type Run, type Seen, type Since } from "./combined";

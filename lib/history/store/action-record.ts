@@ -1,5 +1,5 @@
 import type { Transaction } from "kysely";
-import type { AuditEntry } from "@/lib/contract";
+import type { AuditEntry } from "@/lib/api/contract";
 import type { AuditFilter, AuditLog } from "../audit/audit-log";
 import type { UnreadableLines } from "../audit/entries-in";
 import { fitting } from "./action-filter";

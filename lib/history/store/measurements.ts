@@ -1,5 +1,5 @@
 import type { Transaction } from "kysely";
-import type { DoubleHolder, LockState } from "@/lib/contract";
+import type { DoubleHolder, LockState } from "@/lib/api/contract";
 import { addRows } from "./add-rows";
 import type { Store } from "./store";
 import type { Tables } from "./tables";

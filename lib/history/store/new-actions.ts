@@ -1,4 +1,4 @@
-import type { AuditEntry } from "@/lib/contract";
+import type { AuditEntry } from "@/lib/api/contract";
 import { entryOf } from "./actions-table";
 import type { Store } from "./store";
 

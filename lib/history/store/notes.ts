@@ -1,4 +1,4 @@
-import type { LockNote } from "@/lib/contract";
+import type { LockNote } from "@/lib/api/contract";
 import type { Store } from "./store";
 
 /** Open notes that are read at once. */

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX, type LabEvent, type LabVote } from "@/lib/contract";
+import { LAB_NODES_MAX, type LabEvent, type LabVote } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { votesInWords } from "../actor";
 import { judge } from "../judge";

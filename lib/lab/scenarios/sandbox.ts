@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX } from "@/lib/contract";
+import { LAB_NODES_MAX } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { countOf, hadTwoHolders, of } from "../reading";
 import { Sandbox } from "../sandbox";

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX } from "@/lib/contract";
+import { LAB_NODES_MAX } from "@/lib/api/contract";
 import { DRIFT_FACTOR, driftMs } from "@/lib/engine/core";
 import type { Actor } from "../actor";
 import type { AcquireWishes } from "../client-commands";

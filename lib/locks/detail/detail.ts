@@ -1,8 +1,8 @@
-import { isStuck, type LockDetail, type LockState } from "@/lib/contract";
+import { isStuck, type LockDetail, type LockState } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { type AdviceFacts, advise } from "../advice";
 import type { InventoryOptions } from "../inventory-options";
-import type { History } from "../past/history";
+import { type AdviceFacts, advise } from "../problems/advice";
+import type { History } from "../timeline/history";
 import { hintsOf } from "./hints";
 import { nextChanceOf, obstaclesOf } from "./obstacles";
 import { waitersOf } from "./waiters";

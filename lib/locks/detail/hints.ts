@@ -1,5 +1,5 @@
-import type { LockState } from "@/lib/contract";
-import type { Layouts } from "@/lib/layouts";
+import type { LockState } from "@/lib/api/contract";
+import type { Layouts } from "@/lib/masters/layouts";
 
 /** What no other field says of a lock: how its client differs from the rest. */
 export function hintsOf(lock: LockState, layouts: Layouts): string[] {

@@ -1,8 +1,9 @@
-import type { LockDetail, LockState } from "@/lib/contract";
-import { fingerprintOf, type Master, type WaiterAnswer } from "@/lib/engine/redis";
-import type { Layouts, WaiterProbe } from "@/lib/layouts";
+import type { LockDetail, LockState } from "@/lib/api/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
+import type { Master, WaiterAnswer } from "@/lib/masters";
+import type { Layouts, WaiterProbe } from "@/lib/masters/layouts";
 import type { LockRow } from "../list/row";
-import type { QueueReader } from "../queues";
+import type { QueueReader } from "../problems/queues";
 
 type Waiters = LockDetail["waiters"];
 type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;

@@ -1,5 +1,5 @@
-import type { DiscoveryAnswer } from "@/lib/contract";
-import { globMatcher } from "@/lib/layouts";
+import type { DiscoveryAnswer } from "@/lib/api/contract";
+import { globMatcher } from "@/lib/masters/layouts";
 import type { InventoryOptions } from "../inventory-options";
 import { groupsOf, patternsLine, type Sample } from "./groups";
 import { type NodeSample, readExisting, sampleNode } from "./node-sample";

@@ -1,5 +1,11 @@
-import type { DiscoveryAnswer } from "@/lib/contract";
-import { type Layouts, type Recognition, recogniseByAgreement, type Sighting, TELLING_NAME } from "@/lib/layouts";
+import type { DiscoveryAnswer } from "@/lib/api/contract";
+import {
+  type Layouts,
+  type Recognition,
+  recogniseByAgreement,
+  type Sighting,
+  TELLING_NAME,
+} from "@/lib/masters/layouts";
 import { add, groupKeys } from "./name-patterns";
 
 /** One key on one node. */

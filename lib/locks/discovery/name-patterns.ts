@@ -1,5 +1,5 @@
 import { bytesOfKey } from "@/lib/engine/core";
-import { TELLING_NAME } from "@/lib/layouts";
+import { TELLING_NAME } from "@/lib/masters/layouts";
 
 /** Separators between the words of a key's name. */
 const DELIMITERS = /([:/.|])/;

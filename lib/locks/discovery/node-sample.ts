@@ -1,7 +1,7 @@
-import type { DiscoveryAnswer } from "@/lib/contract";
+import type { DiscoveryAnswer } from "@/lib/api/contract";
 import type { Clock } from "@/lib/engine/core";
-import { asSighting, type KeyReading, type Master } from "@/lib/engine/redis";
-import { isHelperKey } from "@/lib/layouts";
+import { asSighting, type KeyReading, type Master } from "@/lib/masters";
+import { isHelperKey } from "@/lib/masters/layouts";
 import { reasonOf } from "../mirror/scan-reasons";
 import type { Sample } from "./groups";
 

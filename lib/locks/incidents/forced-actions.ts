@@ -1,5 +1,5 @@
-import type { AuditEntry } from "@/lib/contract";
-import { isTakeAway, readTakeAway } from "../past/operator-actions";
+import type { AuditEntry } from "@/lib/api/contract";
+import { isTakeAway, readTakeAway } from "../timeline/operator-actions";
 
 /** An operator's force-expire or revoke. */
 export interface ForcedAction {

@@ -1,5 +1,5 @@
 import { quorumOf } from "@/lib/engine/core";
-import { REVOKED_LAYOUT_ID } from "@/lib/layouts";
+import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { isRenewed, type KeyState, type NodeKeyState } from "../mirror/key-state";
 
 /** One reading of a resource on all nodes. */

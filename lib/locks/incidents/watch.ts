@@ -1,6 +1,6 @@
-import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
+import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/api/contract";
 import type { NodeKeyState } from "../mirror/key-state";
-import { RecentMap } from "../past/recent-map";
+import { RecentMap } from "../timeline/recent-map";
 import { type Causes, fatesOf, isUnreleased, leadingCause } from "./fates";
 import { type ForcedAction, forcedActionOf } from "./forced-actions";
 import { heldKeysIn, isActiveAfterTakeover, type Look, majorityIn } from "./look";

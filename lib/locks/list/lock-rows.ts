@@ -1,4 +1,4 @@
-import { dependsOnTime, type LocksQuery, type PageNow, searchedTest, VERDICTS } from "@/lib/contract";
+import { dependsOnTime, type LocksQuery, type PageNow, searchedTest, VERDICTS } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
 import { DueHeap } from "../due-heap";

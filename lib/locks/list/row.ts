@@ -1,13 +1,13 @@
-import { type Evidence, isProblem, type LockState, nodeMeant, SEVERITY, type Searched } from "@/lib/contract";
+import { type Evidence, isProblem, type LockState, nodeMeant, SEVERITY, type Searched } from "@/lib/api/contract";
 import type { Verdict } from "@/lib/engine/core";
-import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/layouts";
+import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import { membershipOf, type ViewContext } from "../context";
-import type { Claim } from "../judging/claims";
-import type { Period } from "../judging/compare";
-import { readingAt } from "../judging/view";
 import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
 import { withoutFigures } from "../mirror/scan-reasons";
-import type { ResourceFacts } from "../past/history";
+import type { ResourceFacts } from "../timeline/history";
+import type { Claim } from "../verdict/claims";
+import type { Period } from "../verdict/compare";
+import { readingAt } from "../verdict/view";
 
 /** The time of a list: monotonic and wall clock, milliseconds. */
 export type Moment = Pick<ViewContext, "now" | "readAt">;

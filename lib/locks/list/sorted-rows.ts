@@ -1,4 +1,4 @@
-import type { LOCK_SORTS } from "@/lib/contract";
+import type { LOCK_SORTS } from "@/lib/api/contract";
 import type { LockRow } from "./row";
 
 export type SortKey = string | number;

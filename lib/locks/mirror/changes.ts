@@ -1,5 +1,5 @@
 import type { Clock } from "@/lib/engine/core";
-import type { ReadAnswer } from "@/lib/engine/redis";
+import type { ReadAnswer } from "@/lib/masters";
 import { ChangeRate } from "./change-rate";
 
 /**

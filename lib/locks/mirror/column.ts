@@ -1,7 +1,7 @@
-import type { Scan } from "@/lib/contract";
+import type { Scan } from "@/lib/api/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
-import type { KeyReading, Master, ReadAnswer } from "@/lib/engine/redis";
-import { isHelperKey, type Layouts } from "@/lib/layouts";
+import type { KeyReading, Master, ReadAnswer } from "@/lib/masters";
+import { isHelperKey, type Layouts } from "@/lib/masters/layouts";
 import {
   FORBIDDEN,
   isChanged,

@@ -1,5 +1,5 @@
-import { asSighting } from "@/lib/engine/redis";
-import { isHelperKey } from "@/lib/layouts";
+import { asSighting } from "@/lib/masters";
+import { isHelperKey } from "@/lib/masters/layouts";
 import type { ColumnScan, ColumnSetup } from "./column";
 
 /** Keys read to find out whether some match no pattern. */

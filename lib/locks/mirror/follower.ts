@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs } from "@/lib/engine/core";
-import type { ChangeFeed, Master } from "@/lib/engine/redis";
-import { prefixesOf } from "@/lib/layouts";
+import type { ChangeFeed, Master } from "@/lib/masters";
+import { prefixesOf } from "@/lib/masters/layouts";
 import { AverageRate } from "./change-rate";
 import { ChangeQueue } from "./changes";
 import type { NodeColumn } from "./column";

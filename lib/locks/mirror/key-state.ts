@@ -1,6 +1,7 @@
 import type { MonotonicMs, NodeId } from "@/lib/engine/core";
-import { asSighting, fingerprintOfBytes, type KeyReading } from "@/lib/engine/redis";
-import type { Bytes, Layouts, Recognition } from "@/lib/layouts";
+import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { asSighting, type KeyReading } from "@/lib/masters";
+import type { Bytes, Layouts, Recognition } from "@/lib/masters/layouts";
 
 /** A jump of the remaining time counts as one from this size on, milliseconds: below it is rounding and network. */
 export const JUMP_MS = 50;

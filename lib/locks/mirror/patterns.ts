@@ -1,4 +1,4 @@
-import { globMatcher, isHelperKey } from "@/lib/layouts";
+import { globMatcher, isHelperKey } from "@/lib/masters/layouts";
 
 /** Which keys the inventory keeps, and which patterns no key has matched yet. */
 export class Patterns {

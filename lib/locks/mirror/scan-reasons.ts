@@ -1,4 +1,4 @@
-import type { Scan } from "@/lib/contract";
+import type { Scan } from "@/lib/api/contract";
 import type { Fault } from "@/lib/engine/core";
 import type { KeyTable } from "./key-table";
 

@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs } from "@/lib/engine/core";
-import type { ScanAnswer, ScanStep } from "@/lib/engine/redis";
-import { prefixesOf } from "@/lib/layouts";
+import type { ScanAnswer, ScanStep } from "@/lib/masters";
+import { prefixesOf } from "@/lib/masters/layouts";
 import type { NodeColumn } from "./column";
 
 /** ended: every key was read. failed: the node became unreachable. void: the scan must start again. */

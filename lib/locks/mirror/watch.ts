@@ -1,4 +1,4 @@
-import type { Scan } from "@/lib/contract";
+import type { Scan } from "@/lib/api/contract";
 import { type ColumnSetup, NodeColumn } from "./column";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
 import { Follower } from "./follower";

@@ -1,8 +1,8 @@
 // The options of the command `redlock-console`: one for each setting, from the table of the settings.
 
 import { parseArgs } from "node:util";
+import { NAMES, nearest } from "../../config/environment-names.mjs";
 import { SetupError } from "../sentences.mjs";
-import { NAMES, nearest } from "../settings/environment-names.mjs";
 
 const OTHERS = { help: "print this", version: "print the version" };
 const SHORT = { "-h": "--help", "-v": "--version" };

@@ -2,12 +2,12 @@ import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { readSettings, requireSettings, setSettings } from "../../config/settings.mjs";
+import { TARGET_SETTINGS } from "../../config/sources.mjs";
+import { serve } from "../../server/http/serve.mjs";
 import { PLACEHOLDER } from "../build-path.mjs";
 import { requireRedis } from "../redis.mjs";
 import { printError, surviveClosedOutput } from "../sentences.mjs";
-import { serve } from "../serving/serve.mjs";
-import { readSettings, requireSettings, setSettings } from "../settings/settings.mjs";
-import { TARGET_SETTINGS } from "../settings/sources.mjs";
 import { systemDataFolder } from "./data-folder.mjs";
 import { helpLines, readFlags } from "./flags.mjs";
 

@@ -12,12 +12,12 @@ const NOT_LOADED =
 /** Next links to the packages that it does not bundle, but npm packs no links. */
 const LINKS = ".next/standalone/.next/node_modules";
 const NOT_PACKED = /\.(map|nft\.json)$/;
-/** Started or compiled at run time, see lib/nodes/program-file.ts. */
+/** Started or compiled at run time, see lib/embedded/program-file.ts. */
 const PROGRAMS = [
   ".next/lab-client.mjs",
-  "lib/nodes/keeper.mjs",
-  "lib/nodes/process-start.mjs",
-  "lib/nodes/server-shim.c",
+  "lib/embedded/keeper.mjs",
+  "lib/embedded/process-start.mjs",
+  "lib/embedded/server-shim.c",
 ];
 
 /**
@@ -36,6 +36,7 @@ export function copyConsole(root, target) {
   copy(".next/static", ".next/static");
   for (const program of PROGRAMS) copy(program, program);
   copy("lib/setup", "lib/setup", (path) => path !== "/lib/setup/package");
+  for (const folder of ["lib/config", "lib/server/http"]) copy(folder, folder);
   hideFolder(join(target, ".next/required-server-files.json"), root);
 }
 

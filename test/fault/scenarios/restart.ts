@@ -2,7 +2,7 @@
 
 import { setTimeout as pauseMs } from "node:timers/promises";
 import { nowMs } from "@/lib/lab";
-import { startRedisServers } from "../../support/redis-server";
+import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 import { FaultLink } from "../fault-link";
 import type { FaultNode } from "../fault-nodes";

@@ -1,6 +1,6 @@
-import type { LockDetail } from "@/lib/contract";
-import { errorOf } from "../api";
-import type { ApiConsole } from "../api-console";
+import type { LockDetail } from "@/lib/api/contract";
+import { errorOf } from "../console/api";
+import type { ApiConsole } from "../console/api-console";
 import { hasEntered, isInside, type Job } from "./workers";
 
 export type Adviser = (lock: LockDetail) => Pick<LockDetail["advice"], "action" | "check">;

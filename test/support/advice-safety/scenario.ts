@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { onTestFinished } from "vitest";
+import { closeLinks, openLinks } from "@/lib/embedded";
 import { SeededRandom } from "@/lib/engine/testing";
-import { closeLinks, openLinks } from "@/lib/nodes";
-import type { ApiConsole } from "../api-console";
-import type { TestServer } from "../redis-server";
+import type { ApiConsole } from "../console/api-console";
+import type { TestServer } from "../servers/redis-server";
 import { until } from "../until";
 import type { Operator } from "./operator";
 import { type JobPlan, LIBRARIES, monotonicMs } from "./protocol";

@@ -4,7 +4,7 @@ import { recheckAlerts } from "@/lib/alerts/list";
 import { maintenanceIn } from "@/lib/alerts/node-rules";
 import { sightOf } from "@/lib/alerts/problems";
 import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
-import type { Cluster, ClusterNode, LockState } from "@/lib/contract";
+import type { Cluster, ClusterNode, LockState } from "@/lib/api/contract";
 import {
   causeOf,
   clusterNode,
@@ -14,7 +14,7 @@ import {
   lockView,
   NODE_IDS,
   type ReadingSpec,
-} from "../../support/view-fixtures";
+} from "../../support/fakes/view-fixtures";
 
 const NOW = 1_800_000_000_000;
 const DOWN: Partial<ClusterNode> = { state: "down", condition: "unreachable", voting: false };

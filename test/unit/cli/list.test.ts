@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { list } from "@/lib/cli/commands/list";
 import { sessionOf } from "@/lib/cli/session";
 import type { Runtime } from "@/lib/server";
-import { fakeMasters } from "../../support/fake-master";
-import { contextOver } from "../actions/context-over";
+import { fakeMasters } from "../../support/fakes/fake-master";
+import { contextOver } from "../api/actions/context-over";
 
 test.each([{ sort: "colour" }, { limit: "many" }])("list refuses %j as the API does", async (values) => {
   const session = sessionOf(contextOver(fakeMasters(3)) as Runtime, null);

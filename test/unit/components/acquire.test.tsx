@@ -4,10 +4,10 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { closeOverlay, openOverlay } from "@/components/layout/overlay";
 import { Overlays } from "@/components/layout/overlays";
 import { HeldTray } from "@/components/locks/acquire/held-tray";
-import type { AcquireAnswer } from "@/lib/actions";
+import type { AcquireAnswer } from "@/lib/api/actions";
 import { type HeldLock, heldLocks } from "@/lib/web";
-import { type Answer, clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf, lockList } from "../../support/view-fixtures";
+import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, lockList } from "../../support/fakes/view-fixtures";
 
 afterEach(async () => {
   for (const { token } of heldLocks.get()) heldLocks.forget(token);

@@ -2,9 +2,9 @@ import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { AlertsSection } from "@/components/alerts/alerts-section";
-import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf } from "../../support/view-fixtures";
+import { ALERT_CAUSES, type AlertList } from "@/lib/api/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf } from "../../support/fakes/view-fixtures";
 
 const AT = 1_800_000_000_000;
 const LIST: AlertList = {

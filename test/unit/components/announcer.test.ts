@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { verdictChanges } from "@/components/layout/announcer";
-import { HELD_SPECS, lockList, lockPageOf, lockView } from "../../support/view-fixtures";
+import { HELD_SPECS, lockList, lockPageOf, lockView } from "../../support/fakes/view-fixtures";
 
 it("announces changed verdicts in words, but neither new nor vanished locks", () => {
   const before = new Map([

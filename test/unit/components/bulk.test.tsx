@@ -4,9 +4,9 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { BulkDialog } from "@/components/locks/bulk/bulk-dialog";
 import { confirmationFor } from "@/components/locks/bulk/bulk-words";
 import { LocksSection } from "@/components/locks/list/locks-section";
-import type { LockList, LockState } from "@/lib/contract";
-import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser-rig";
-import { clusterOf, HELD_SPECS, lockDetail, lockList, lockView, NODE_IDS } from "../../support/view-fixtures";
+import type { LockList, LockState } from "@/lib/api/contract";
+import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, HELD_SPECS, lockDetail, lockList, lockView, NODE_IDS } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { clusterStatus } from "@/components/nodes/cluster-status";
-import { clusterNode, clusterOf, NODE_IDS } from "../../support/view-fixtures";
+import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 
 describe("the state of the nodes", () => {
   it.each([

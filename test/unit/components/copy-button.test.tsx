@@ -2,7 +2,7 @@ import { screen } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { CopyView } from "@/components/ui/copy-button";
-import { clearBrowser, show } from "../../support/browser-rig";
+import { clearBrowser, show } from "../../support/browser/browser-rig";
 
 afterEach(clearBrowser);
 

@@ -5,8 +5,8 @@ import { DeskSection } from "@/components/desk/desk-section";
 import { FollowedList, followedWords } from "@/components/desk/followed-list";
 import { LockPanel } from "@/components/desk/lock-panel";
 import { LockSection } from "@/components/locks/detail/lock-section";
-import type { Advice, Cause, Cluster, Followed, LockDetail } from "@/lib/contract";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
+import type { Advice, Cause, Cluster, Followed, LockDetail } from "@/lib/api/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeList,
   causeOf,
@@ -16,7 +16,7 @@ import {
   lockDetail,
   lockList,
   lockView,
-} from "../../support/view-fixtures";
+} from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { heldStateOf } from "@/components/locks/acquire/use-held-state";
 import type { HeldLock } from "@/lib/web";
-import { HELD_SPECS, lockList, lockPageOf, lockView } from "../../support/view-fixtures";
+import { HELD_SPECS, lockList, lockPageOf, lockView } from "../../support/fakes/view-fixtures";
 
 const lock = lockView("held", HELD_SPECS);
 const held: HeldLock = {

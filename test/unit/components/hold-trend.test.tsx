@@ -1,8 +1,8 @@
 import { screen } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { HoldTrend } from "@/components/locks/detail/hold-trend";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf } from "../../support/view-fixtures";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

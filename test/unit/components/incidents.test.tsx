@@ -4,12 +4,12 @@ import { IncidentsPanel } from "@/components/desk/incidents-panel";
 import { LockEvidence } from "@/components/locks/detail/lock-evidence";
 import { NextChance } from "@/components/locks/detail/next-chance";
 import { NodeMatrix } from "@/components/locks/detail/node-matrix";
-import type { LockDetail } from "@/lib/contract";
+import type { LockDetail } from "@/lib/api/contract";
 import { keys } from "@/lib/web/keys";
 import { applyEvent } from "@/lib/web/live-provider";
 import { timed } from "@/lib/web/ticker";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf, HELD_SPECS, incidentOf, lockDetail, lockView } from "../../support/view-fixtures";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, HELD_SPECS, incidentOf, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -2,9 +2,9 @@ import { screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { logLines } from "@/components/lab/log-lines";
-import type { LabEvent, LabRun } from "@/lib/contract";
-import { clearBrowser } from "../../support/browser-rig";
-import { openLab, PLAYING, RUN } from "../../support/lab-page";
+import type { LabEvent, LabRun } from "@/lib/api/contract";
+import { clearBrowser } from "../../support/browser/browser-rig";
+import { openLab, PLAYING, RUN } from "../../support/lab/lab-page";
 
 afterEach(clearBrowser);
 

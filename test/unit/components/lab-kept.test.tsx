@@ -1,9 +1,9 @@
 import { act, screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import type { LabRun, LabRunSummary } from "@/lib/contract";
-import { clearBrowser } from "../../support/browser-rig";
-import { LAB, openLab, RUN } from "../../support/lab-page";
+import type { LabRun, LabRunSummary } from "@/lib/api/contract";
+import { clearBrowser } from "../../support/browser/browser-rig";
+import { LAB, openLab, RUN } from "../../support/lab/lab-page";
 
 afterEach(clearBrowser);
 

@@ -8,8 +8,8 @@ import { advanced, movedTo, type Playhead, shownMs } from "@/components/lab/play
 import { gateOf, runAt, stopsOf } from "@/components/lab/playback/run-at";
 import { sceneOf } from "@/components/lab/scene/scene";
 import { tokenHues } from "@/components/locks/token-hue";
-import type { LabEvent, LabRun } from "@/lib/contract";
-import { LAB, RUN } from "../../support/lab-page";
+import type { LabEvent, LabRun } from "@/lib/api/contract";
+import { LAB, RUN } from "../../support/lab/lab-page";
 
 afterEach(cleanup);
 

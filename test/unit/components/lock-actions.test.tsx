@@ -2,8 +2,8 @@ import { screen } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it, vi } from "vitest";
 import { LockActions } from "@/components/locks/detail/lock-actions";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/view-fixtures";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

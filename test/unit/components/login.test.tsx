@@ -2,7 +2,7 @@ import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it, vi } from "vitest";
 import { LoginWays } from "@/components/login/login-ways";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 
 afterEach(clearBrowser);
 

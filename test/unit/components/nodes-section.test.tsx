@@ -3,9 +3,9 @@ import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { NodePanel } from "@/components/desk/node-panel";
 import { NodesSection } from "@/components/nodes/nodes-section";
-import type { Cluster } from "@/lib/contract";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { causeOf, clusterNode, clusterOf, NODE_IDS } from "../../support/view-fixtures";
+import type { Cluster } from "@/lib/api/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { causeOf, clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -2,8 +2,8 @@ import { screen } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
 import { Pips } from "@/components/locks/pips";
 import { tokenHues } from "@/components/locks/token-hue";
-import { clearBrowser, show } from "../../support/browser-rig";
-import { lockView } from "../../support/view-fixtures";
+import { clearBrowser, show } from "../../support/browser/browser-rig";
+import { lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

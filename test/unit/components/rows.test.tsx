@@ -1,8 +1,8 @@
 import { renderHook } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { useFrozenOrder } from "@/components/locks/list/rows";
-import { clearBrowser } from "../../support/browser-rig";
-import { HELD_SPECS, lockView } from "../../support/view-fixtures";
+import { clearBrowser } from "../../support/browser/browser-rig";
+import { HELD_SPECS, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -2,9 +2,9 @@ import { fireEvent, screen } from "@testing-library/react";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { SoftLinks } from "@/components/layout/soft-links";
 import { ResourceLink } from "@/components/locks/lock-cells";
-import { clearBrowser, show } from "../../support/browser-rig";
-import { navigation } from "../../support/next-navigation";
-import { HELD_SPECS, lockView } from "../../support/view-fixtures";
+import { clearBrowser, show } from "../../support/browser/browser-rig";
+import { navigation } from "../../support/fakes/next-navigation";
+import { HELD_SPECS, lockView } from "../../support/fakes/view-fixtures";
 
 beforeEach(() => {
   show(

@@ -3,11 +3,11 @@ import { afterEach, expect, it, vi } from "vitest";
 import { HandsOn } from "@/components/stage/hands-on";
 import { Play } from "@/components/stage/play";
 import { Wallboard } from "@/components/stage/wallboard";
-import type { LabRun } from "@/lib/contract";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { FakeEventSource } from "../../support/fake-event-source";
-import { LAB, RUN } from "../../support/lab-page";
-import { causeList, causeOf, clusterNode, clusterOf, NODE_IDS } from "../../support/view-fixtures";
+import type { LabRun } from "@/lib/api/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { FakeEventSource } from "../../support/fakes/fake-event-source";
+import { causeList, causeOf, clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
+import { LAB, RUN } from "../../support/lab/lab-page";
 
 afterEach(clearBrowser);
 

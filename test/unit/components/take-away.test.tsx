@@ -4,10 +4,10 @@ import { useState } from "react";
 import { afterEach, describe, expect, it } from "vitest";
 import { LockActions } from "@/components/locks/detail/lock-actions";
 import { TakeAwayDialog } from "@/components/locks/take-away/take-away-dialog";
-import type { ForceExpireAnswer } from "@/lib/actions";
+import type { ForceExpireAnswer } from "@/lib/api/actions";
 import type { TakeAwayVerb } from "@/lib/web";
-import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser-rig";
-import { clusterOf, lockDetail, lockView, NODE_IDS, scanOf } from "../../support/view-fixtures";
+import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, lockDetail, lockView, NODE_IDS, scanOf } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -2,7 +2,7 @@ import { act, screen } from "@testing-library/react";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { TimeLeft } from "@/components/ui/time-left";
 import { ticker } from "@/lib/web/ticker";
-import { clearBrowser, show } from "../../support/browser-rig";
+import { clearBrowser, show } from "../../support/browser/browser-rig";
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { TwoClocks } from "@/components/locks/detail/two-clocks";
-import type { LockDetail } from "@/lib/contract";
-import { clearBrowser, show } from "../../support/browser-rig";
-import { lockDetail, lockView, type ReadingSpec } from "../../support/view-fixtures";
+import type { LockDetail } from "@/lib/api/contract";
+import { clearBrowser, show } from "../../support/browser/browser-rig";
+import { lockDetail, lockView, type ReadingSpec } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -1,10 +1,10 @@
 import { screen } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { UnreadBanner } from "@/components/layout/banners";
-import type { Cluster } from "@/lib/contract";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { navigation } from "../../support/next-navigation";
-import { clusterOf } from "../../support/view-fixtures";
+import type { Cluster } from "@/lib/api/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { navigation } from "../../support/fakes/next-navigation";
+import { clusterOf } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -4,8 +4,8 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { LocksSection } from "@/components/locks/list/locks-section";
 import { VerdictBadge } from "@/components/locks/verdict-badge";
 import { VERDICT_LOOKS } from "@/components/locks/verdicts";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/view-fixtures";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

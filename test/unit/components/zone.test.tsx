@@ -6,8 +6,8 @@ import { SettingsMenu } from "@/components/layout/settings-menu";
 import { ZoneInUrl } from "@/components/layout/zone-in-url";
 import { ClockTime, TimeAgo } from "@/components/ui/clock-time";
 import { formatMoment, zoneChoice } from "@/lib/web";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf } from "../../support/view-fixtures";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf } from "../../support/fakes/view-fixtures";
 
 afterEach(async () => {
   zoneChoice.reset();

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { DoubleHolder, History } from "@/lib/contract";
+import type { DoubleHolder, History } from "@/lib/api/contract";
 import { outagesIn } from "@/lib/history/past/outages";
 import { summaryOf } from "@/lib/history/past/summary";
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { SeededRandom } from "@/lib/engine/testing";
 import { crashing } from "@/lib/lab/habits";
-import { makeRig, type Rig } from "../../support/redlock-rig";
+import { makeRig, type Rig } from "../../support/engine/redlock-rig";
 
 const FEEDS = ["imports:feed-7", "imports:feed-9"];
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import type { ClientListeners } from "@/lib/embedded";
 import { LabClient } from "@/lib/lab/lab-client";
-import type { ClientListeners } from "@/lib/nodes";
 
 const LONG_MS = 60_000;
 

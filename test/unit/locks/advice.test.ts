@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { type Advice, type Evidence, isStuck } from "@/lib/contract";
-import { type AdviceFacts, advise, adviseGroup } from "@/lib/locks/advice";
-import { HELD_SPECS, lockView, type ReadingSpec } from "../../support/view-fixtures";
+import { type Advice, type Evidence, isStuck } from "@/lib/api/contract";
+import { type AdviceFacts, advise, adviseGroup } from "@/lib/locks/problems/advice";
+import { HELD_SPECS, lockView, type ReadingSpec } from "../../support/fakes/view-fixtures";
 
 function lock(kinds: Evidence["kind"][], more: Partial<AdviceFacts> = {}, specs = HELD_SPECS): AdviceFacts {
   const evidence = kinds.map((kind) => ({ kind, text: "", numbers: {} }));

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { AppError, LOCK_SORTS, type LocksQuery, locksQuerySchema } from "@/lib/contract";
-import { pageOf } from "@/lib/locks/page";
+import { AppError, LOCK_SORTS, type LocksQuery, locksQuerySchema } from "@/lib/api/contract";
+import { pageOf } from "@/lib/locks/list/page";
 import { runs } from "../../support/soak";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { AuditEntry, LockEvent } from "@/lib/contract";
-import { FollowedActions } from "@/lib/locks/causes/followed";
+import type { AuditEntry, LockEvent } from "@/lib/api/contract";
+import { FollowedActions } from "@/lib/locks/problems/followed";
 
 const AT = 1_800_000_000_000;
 

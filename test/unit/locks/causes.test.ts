@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { Cluster, Evidence } from "@/lib/contract";
-import { causesOf, type ProblemLock } from "@/lib/locks/causes/group";
-import { clusterNode, clusterOf, NODE_IDS } from "../../support/view-fixtures";
+import type { Cluster, Evidence } from "@/lib/api/contract";
+import { causesOf, type ProblemLock } from "@/lib/locks/problems/group";
+import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 
 type Made = Partial<Omit<ProblemLock, "evidence" | "states">> & {
   readonly signs?: readonly Evidence["kind"][];

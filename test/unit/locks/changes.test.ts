@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { ReadAnswer } from "@/lib/engine/redis";
 import { VirtualClock } from "@/lib/engine/testing";
 import { ChangeQueue } from "@/lib/locks/mirror/changes";
+import type { ReadAnswer } from "@/lib/masters";
 
 /** A queue over a node that answers as told. */
 function queueOver(answer: (resources: readonly string[]) => Promise<ReadAnswer>) {

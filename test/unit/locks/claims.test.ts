@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import type { LocksOn } from "@/lib/layouts";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
+import type { LocksOn } from "@/lib/masters/layouts";
 import { contextAt, statesAt } from "./lock-store-rig";
 
 // What earlier readings prove of the client behind a key that is on too few nodes for a majority. Five nodes that others use, too.

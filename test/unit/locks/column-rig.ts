@@ -1,9 +1,9 @@
 import type { Clock } from "@/lib/engine/core";
-import type { Master } from "@/lib/engine/redis";
-import { KNOWN_LAYOUTS } from "@/lib/layouts";
 import { NodeColumn } from "@/lib/locks/mirror/column";
 import { KeyTable } from "@/lib/locks/mirror/key-table";
 import { Patterns } from "@/lib/locks/mirror/patterns";
+import type { Master } from "@/lib/masters";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 
 /** What the keys of one node are kept with, when nothing listens. */
 export function columnSetup(master: Master, clock: Clock, pattern = "*") {

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { KeyReading } from "@/lib/engine/redis";
 import { VirtualClock } from "@/lib/engine/testing";
 import { NodeColumn } from "@/lib/locks/mirror/column";
 import { KeyTable } from "@/lib/locks/mirror/key-table";
-import { fakeMasters } from "../../support/fake-master";
+import type { KeyReading } from "@/lib/masters";
+import { fakeMasters } from "../../support/fakes/fake-master";
 import { columnSetup } from "./column-rig";
 
 const clock = new VirtualClock();

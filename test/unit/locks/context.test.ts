@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { MasterStatus } from "@/lib/engine/redis";
 import { notCountedOf } from "@/lib/locks/context";
-import { FakeMaster } from "../../support/fake-master";
+import { FakeMaster } from "../../support/fakes/fake-master";
 
 function notCounted(nodes: Readonly<Record<string, Partial<MasterStatus>>>) {
   const statuses = Object.entries(nodes).map(

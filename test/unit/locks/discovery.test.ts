@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { discoverySchema } from "@/lib/contract";
+import { discoverySchema } from "@/lib/api/contract";
 import { systemClock } from "@/lib/engine/redis";
-import { KNOWN_LAYOUTS } from "@/lib/layouts";
 import { Discovery } from "@/lib/locks";
-import { type FakeMaster, fakeMasters } from "../../support/fake-master";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
+import { type FakeMaster, fakeMasters } from "../../support/fakes/fake-master";
 
 const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
 

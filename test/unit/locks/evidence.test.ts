@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { isProblem, type LockState } from "@/lib/contract";
+import { isProblem, type LockState } from "@/lib/api/contract";
 import { asFingerprint } from "@/lib/engine/core";
-import { type Examined, evidenceOf, heldForMs } from "@/lib/locks/past/evidence";
-import type { ResourceFacts } from "@/lib/locks/past/history";
+import { type Examined, evidenceOf, heldForMs } from "@/lib/locks/timeline/evidence";
+import type { ResourceFacts } from "@/lib/locks/timeline/history";
 import { lockView } from "./lock-view";
 
 type Grounds = Partial<ResourceFacts & Pick<Examined, "maxTtlMs" | "unevenForMs" | "unreadMs">>;

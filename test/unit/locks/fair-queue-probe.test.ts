@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { hexTokens } from "@/lib/layouts/random-tokens";
+import { hexTokens } from "@/lib/masters/layouts/random-tokens";
 
 test("the fair queue is read behind a node-redlock holder, and an empty one proves nothing", () => {
   expect(hexTokens.find(({ id }) => id === "redlock-hex")?.waiters?.("r")).toMatchObject({

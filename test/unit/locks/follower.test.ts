@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { VirtualClock } from "@/lib/engine/testing";
 import { NodeColumn } from "@/lib/locks/mirror/column";
 import { Follower } from "@/lib/locks/mirror/follower";
-import { ToldMaster } from "../../support/told-master";
+import { ToldMaster } from "../../support/fakes/told-master";
 import { columnSetup } from "./column-rig";
 
 function rig({ pattern = "lock:*", isShared = true } = {}) {

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import type { AuditEntry } from "@/lib/contract";
-import { namePatternOf } from "@/lib/contract";
-import { History } from "@/lib/locks/past/history";
-import type { Observation } from "@/lib/locks/past/observation";
+import type { AuditEntry } from "@/lib/api/contract";
+import { namePatternOf } from "@/lib/api/contract";
+import { History } from "@/lib/locks/timeline/history";
+import type { Observation } from "@/lib/locks/timeline/observation";
 
 test.each([
   ["orders:42", "orders:*"],

@@ -1,7 +1,7 @@
-import { type AuditEntry, type DoubleHolder, incidentListSchema } from "@/lib/contract";
-import { REVOKED_LAYOUT_ID } from "@/lib/layouts";
+import { type AuditEntry, type DoubleHolder, incidentListSchema } from "@/lib/api/contract";
 import { IncidentWatch, type NodeFacts } from "@/lib/locks";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
+import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { statesAt } from "./lock-store-rig";
 
 const NODES = ["a", "b", "c", "d", "e"];

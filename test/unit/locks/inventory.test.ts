@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { locksQuerySchema } from "@/lib/contract";
+import { locksQuerySchema } from "@/lib/api/contract";
 import type { Inventory, InventoryOptions } from "@/lib/locks";
-import { type FakeMaster, fakeMasters } from "../../support/fake-master";
-import { inventoryOver } from "../../support/inventory-over";
+import { type FakeMaster, fakeMasters } from "../../support/fakes/fake-master";
+import { inventoryOver } from "../../support/locks/inventory-over";
 import { until } from "../../support/until";
 
 const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";

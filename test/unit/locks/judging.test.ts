@@ -1,14 +1,14 @@
 // How often locks are judged, and that nobody waits for it without an end: counted, since times say little on a busy machine.
 
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { locksQuerySchema } from "@/lib/contract";
+import { locksQuerySchema } from "@/lib/api/contract";
 import type { Clock } from "@/lib/engine/core";
 import { systemClock } from "@/lib/engine/redis";
 import type { Inventory } from "@/lib/locks";
 import { LockStore } from "@/lib/locks/lock-store";
-import { History } from "@/lib/locks/past/history";
-import { type FakeMaster, fakeMasters } from "../../support/fake-master";
-import { inventoryOver } from "../../support/inventory-over";
+import { History } from "@/lib/locks/timeline/history";
+import { type FakeMaster, fakeMasters } from "../../support/fakes/fake-master";
+import { inventoryOver } from "../../support/locks/inventory-over";
 import { until } from "../../support/until";
 
 const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { KeyReading } from "@/lib/engine/redis";
-import { KNOWN_LAYOUTS } from "@/lib/layouts";
 import { contentOf } from "@/lib/locks/mirror/key-state";
+import type { KeyReading } from "@/lib/masters";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 
 function reading(value: Uint8Array | null, remainingMs: number | null): KeyReading {
   return {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { globMatcher, KNOWN_LAYOUTS } from "@/lib/layouts";
+import { readEnvironment } from "@/lib/config/environment.mjs";
 import { groupsOf, patternsLine, type Sample } from "@/lib/locks/discovery/groups";
 import { groupKeys } from "@/lib/locks/discovery/name-patterns";
-import { readEnvironment } from "@/lib/setup/settings/environment.mjs";
+import { globMatcher, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 
 const HEX = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);

@@ -1,5 +1,5 @@
-import type { LockState } from "@/lib/contract";
-import { type ReadingSpec, lockView as viewOf } from "../../support/view-fixtures";
+import type { LockState } from "@/lib/api/contract";
+import { type ReadingSpec, lockView as viewOf } from "../../support/fakes/view-fixtures";
 
 const NOTHING = {
   ...{ readAt: 0, layout: null, holder: null, votes: 0, noExpiry: false, firstSeenAt: null },

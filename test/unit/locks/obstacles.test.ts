@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { KNOWN_LAYOUTS } from "@/lib/layouts";
 import { hintsOf } from "@/lib/locks/detail/hints";
 import { type NodeState, obstaclesOf } from "@/lib/locks/detail/obstacles";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { lockView } from "./lock-view";
 
 const layoutOf = (id: string) => ({ id, label: id, confidence: "possible" }) as const;

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { locksQuerySchema } from "@/lib/contract";
+import { locksQuerySchema } from "@/lib/api/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { KNOWN_LAYOUTS } from "@/lib/layouts";
+import { pageOf } from "@/lib/locks/list/page";
 import { type NodeKeyState, ReplyTimes, storedKeyOf } from "@/lib/locks/mirror/key-state";
-import { pageOf } from "@/lib/locks/page";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { contextAt, newLockStore } from "./lock-store-rig";
 
 const TOKEN = "0123456789abcdef0123456789abcdef01234567";

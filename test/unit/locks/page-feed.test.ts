@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
+import { PageFeed, type PageView } from "@/lib/locks/list/page-feed";
 import type { LockStore } from "@/lib/locks/lock-store";
-import { PageFeed, type PageView } from "@/lib/locks/page-feed";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";
 
 let store: LockStore;

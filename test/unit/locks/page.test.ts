@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { AppError, locksQuerySchema } from "@/lib/contract";
+import { AppError, locksQuerySchema } from "@/lib/api/contract";
+import { pageOf } from "@/lib/locks/list/page";
 import type { LockStore } from "@/lib/locks/lock-store";
-import { pageOf } from "@/lib/locks/page";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";
 
 let store: LockStore;

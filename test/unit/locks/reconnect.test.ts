@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { locksQuerySchema } from "@/lib/contract";
+import { locksQuerySchema } from "@/lib/api/contract";
 import type { Inventory } from "@/lib/locks";
-import { inventoryOver } from "../../support/inventory-over";
-import { ToldMaster } from "../../support/told-master";
+import { ToldMaster } from "../../support/fakes/told-master";
+import { inventoryOver } from "../../support/locks/inventory-over";
 import { until } from "../../support/until";
 
 const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Sample } from "@/lib/locks/past/sample";
+import { Sample } from "@/lib/locks/timeline/sample";
 
 test("says what sorting the latest values says, whatever came, went and was taken back", () => {
   const steps = fc.array(fc.tuple(fc.integer({ min: 0, max: 20 }), fc.boolean()), { maxLength: 200 });

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { Fault } from "@/lib/engine/core";
-import type { ScanStep } from "@/lib/engine/redis";
 import { VirtualClock } from "@/lib/engine/testing";
 import { Scanner } from "@/lib/locks/mirror/scanner";
-import { ToldMaster } from "../../support/told-master";
+import type { ScanStep } from "@/lib/masters";
+import { ToldMaster } from "../../support/fakes/told-master";
 import { columnOver } from "./column-rig";
 
 /** A node of three pages, a key on each, that answers each step after `stepMs`. @returns when each was asked for, and what was known then */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { UsualTimes } from "@/lib/locks/past/usual-times";
+import { UsualTimes } from "@/lib/locks/timeline/usual-times";
 
 const LONG = ["jobs:a", "jobs:b", "jobs:c", "jobs:d"];
 

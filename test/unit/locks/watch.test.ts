@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { ScanAnswer, ScanStep } from "@/lib/engine/redis";
 import { VirtualClock } from "@/lib/engine/testing";
 import { NodeWatch } from "@/lib/locks/mirror/watch";
-import { ToldMaster } from "../../support/told-master";
+import type { ScanAnswer, ScanStep } from "@/lib/masters";
+import { ToldMaster } from "../../support/fakes/told-master";
 import { columnSetup } from "./column-rig";
 
 function rig() {

@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
+import { readEnvironment } from "@/lib/config/environment.mjs";
 import { runProgram } from "@/lib/setup/children.mjs";
-import { readEnvironment } from "@/lib/setup/settings/environment.mjs";
-import { environmentIn, instructionsIn } from "../../support/containerfile";
+import { environmentIn, instructionsIn } from "../../support/console/containerfile";
 
 const FOLDER = "lib/server/deploy";
 const read = (name: string) => readFileSync(join(FOLDER, name), "utf8");

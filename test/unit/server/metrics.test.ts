@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { AuditEntry } from "@/lib/contract";
-import { expositionOf, type Series } from "@/lib/server/exposition";
-import { Tally } from "@/lib/server/tally";
+import type { AuditEntry } from "@/lib/api/contract";
+import { expositionOf, type Series } from "@/lib/server/telemetry/exposition";
+import { Tally } from "@/lib/server/telemetry/tally";
 
 const quiet = { onIncident: () => () => false };
 const entry = (action: string, outcome: string, details: unknown = {}): AuditEntry => ({

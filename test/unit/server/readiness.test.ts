@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Scan } from "@/lib/contract";
+import type { Scan } from "@/lib/api/contract";
 import { readiness } from "@/lib/server";
-import { errorOf } from "../../support/api";
+import { errorOf } from "../../support/console/api";
 
 type NodeScan = Pick<Scan["nodes"][number], "node" | "ageMs" | "problem" | "progress">;
 

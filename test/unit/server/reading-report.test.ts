@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import type { Scan } from "@/lib/contract";
+import type { Scan } from "@/lib/api/contract";
 import { readingReportOf } from "@/lib/server/cluster-view";
-import { fakeMasters } from "../../support/fake-master";
-import { scanOf } from "../../support/view-fixtures";
+import { fakeMasters } from "../../support/fakes/fake-master";
+import { scanOf } from "../../support/fakes/view-fixtures";
 
 const withFirst = (over: Partial<Scan["nodes"][number]>): Scan => {
   const { nodes, ...scan } = scanOf(5);

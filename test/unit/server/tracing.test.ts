@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from "vitest";
 import { RedlockEngine } from "@/lib/engine/core";
 import { systemClock, systemRandom } from "@/lib/engine/redis";
-import { tracingOf } from "@/lib/server/tracing";
-import { fakeMasters } from "../../support/fake-master";
-import { startWebhookReceiver } from "../../support/webhook-receiver";
+import { tracingOf } from "@/lib/server/telemetry/tracing";
+import { fakeMasters } from "../../support/fakes/fake-master";
+import { startWebhookReceiver } from "../../support/servers/webhook-receiver";
 
 const NAME = "OTEL_EXPORTER_OTLP_ENDPOINT";
 afterEach(() => Reflect.deleteProperty(process.env, NAME));

@@ -2,8 +2,8 @@ import { act, screen } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { useAudit, useCluster, useLocks } from "@/lib/web";
 import { applyEvent } from "@/lib/web/live-provider";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { clusterOf, HELD_SPECS, lockList, lockView, pageNowOf, scanOf } from "../../support/view-fixtures";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, HELD_SPECS, lockList, lockView, pageNowOf, scanOf } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from "vitest";
-import type { ForceExpireAnswer } from "@/lib/actions";
+import type { ForceExpireAnswer } from "@/lib/api/actions";
 import { type BulkItem, bulkTakeAway } from "@/lib/web/bulk";
-import { type Answer, clearBrowser, type SeenRequest, stubApi } from "../../support/browser-rig";
-import { lockDetail, lockView, NODE_IDS } from "../../support/view-fixtures";
+import { type Answer, clearBrowser, type SeenRequest, stubApi } from "../../support/browser/browser-rig";
+import { lockDetail, lockView, NODE_IDS } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 

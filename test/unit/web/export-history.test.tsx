@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from "vitest";
-import type { AuditEntry, History } from "@/lib/contract";
+import type { AuditEntry, History } from "@/lib/api/contract";
 import { exportHistory } from "@/lib/web";
-import { clearBrowser, stubApi } from "../../support/browser-rig";
+import { clearBrowser, stubApi } from "../../support/browser/browser-rig";
 
 afterEach(clearBrowser);
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { csvCell, type ExportedList, exportedFile } from "@/lib/web/export-locks";
-import { HELD_SPECS, lockView, scanOf } from "../../support/view-fixtures";
+import { HELD_SPECS, lockView, scanOf } from "../../support/fakes/view-fixtures";
 
 const held = lockView("held", HELD_SPECS, { resource: "orders:42" });
 const list: ExportedList = {

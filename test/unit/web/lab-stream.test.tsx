@@ -1,9 +1,9 @@
 import { act, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, it, vi } from "vitest";
 import { useLabRun } from "@/lib/web";
-import { clearBrowser, show, stubApi } from "../../support/browser-rig";
-import { FakeEventSource } from "../../support/fake-event-source";
-import { LAB, PLAYING, RUN } from "../../support/lab-page";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { FakeEventSource } from "../../support/fakes/fake-event-source";
+import { LAB, PLAYING, RUN } from "../../support/lab/lab-page";
 
 afterEach(clearBrowser);
 

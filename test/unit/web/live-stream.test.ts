@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { StreamEvents } from "@/lib/contract";
+import type { StreamEvents } from "@/lib/api/contract";
 import { type ConnectionState, LiveStream, SILENCE_MS_MAX } from "@/lib/web/live-stream";
-import { FakeEventSource } from "../../support/fake-event-source";
+import { FakeEventSource } from "../../support/fakes/fake-event-source";
 
 let states: ConnectionState[];
 let events: string[];

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { LockState } from "@/lib/contract";
+import type { LockState } from "@/lib/api/contract";
 import { ageOf } from "@/lib/web";
 import { mergeDifference, pageOfSnapshot } from "@/lib/web/use-locks";
-import { clusterOf, HELD_SPECS, lockView, pageNowOf, scanOf } from "../../support/view-fixtures";
+import { clusterOf, HELD_SPECS, lockView, pageNowOf, scanOf } from "../../support/fakes/view-fixtures";
 
 /** Two rows at a time, and one lock besides. */
 const URL = "/api/v1/events?sort=resource&offset=0&limit=2&watch=w";

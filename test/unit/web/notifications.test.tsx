@@ -1,8 +1,8 @@
 import { waitFor } from "@testing-library/react";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { Alert } from "@/lib/contract";
+import type { Alert } from "@/lib/api/contract";
 import { followAlerts } from "@/lib/web";
-import { clearBrowser, stubApi } from "../../support/browser-rig";
+import { clearBrowser, stubApi } from "../../support/browser/browser-rig";
 
 const ALERT: Alert = {
   ...{

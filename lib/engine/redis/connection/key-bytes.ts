@@ -1,5 +1,5 @@
 import { bytesOfKey, keyFromBytes } from "@/lib/engine/core";
-import type { Bytes } from "@/lib/layouts";
+import type { Bytes } from "@/lib/masters/layouts";
 import type { Argument } from "./wire";
 
 /** The key of a resource, to be sent to Redis. */

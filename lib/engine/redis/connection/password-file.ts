@@ -1,4 +1,4 @@
-import { passwordIn } from "../../../setup/settings/node-files.mjs";
+import { passwordIn } from "../../../config/node-files.mjs";
 
 /** A file with the password of a node. It is read for each connection, since passwords are changed while a program runs. */
 export class PasswordFile {

@@ -1,4 +1,4 @@
-import type { ReleaseRecipe } from "@/lib/layouts";
+import type { ReleaseRecipe } from "@/lib/masters/layouts";
 import { EXPIRY_FUNCTIONS } from "./expiry-script";
 import type { ScriptInput } from "./run-script";
 import { script } from "./script";
@@ -7,7 +7,7 @@ import { script } from "./script";
 const WOKEN_MAX = 1000;
 
 /**
- * Releases a lock of any client by a recipe of lib/layouts: if all expectations are met, every step is done; otherwise nothing.
+ * Releases a lock of any client by a recipe of lib/masters/layouts: if all expectations are met, every step is done; otherwise nothing.
  *
  * An error in a step that does not concern the lock's own key is ignored. The user may not have the right to publish (a new user of Redis 7 has no
  * channels), or to use the keys that the client keeps besides the lock. A script does not undo earlier writes, so the lock would be released and the

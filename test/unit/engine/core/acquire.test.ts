@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { fingerprint } from "../../../support/lock-node-harness";
-import { lockOf, makeRig, present } from "../../../support/redlock-rig";
+import { fingerprint } from "../../../support/engine/lock-node-harness";
+import { lockOf, makeRig, present } from "../../../support/engine/redlock-rig";
 
 describe("one attempt", () => {
   test.each([1, 2, 3, 4, 5, 6, 7])("wins a free resource on %i nodes with one token everywhere", async (membership) => {

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { bytesOfKey, type CallSettings, keyFromBytes, RedlockEngine, type Settings } from "@/lib/engine/core";
 import { checkResources } from "@/lib/engine/core/options";
 import { KEY_BYTES_MAX } from "@/lib/engine/core/resource-key";
-import { makeRig, type Rig } from "../../../support/redlock-rig";
+import { makeRig, type Rig } from "../../../support/engine/redlock-rig";
 
 // Input that is refused with the reason, before anything is sent to a node.
 

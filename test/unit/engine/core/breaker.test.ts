@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { makeRig, present } from "../../../support/redlock-rig";
+import { makeRig, present } from "../../../support/engine/redlock-rig";
 
 /** One node that hangs, and an engine that has noticed. */
 async function silentNode() {

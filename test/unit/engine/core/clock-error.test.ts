@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { lockOf, makeRig, present } from "../../../support/redlock-rig";
-import { World, type WorldPlan } from "../../../support/redlock-world";
-import type { WorldFault } from "../../../support/world-faults";
+import { lockOf, makeRig, present } from "../../../support/engine/redlock-rig";
+import { World, type WorldPlan } from "../../../support/engine/redlock-world";
+import type { WorldFault } from "../../../support/engine/world-faults";
 
 // R11: clocks of nodes that are set while locks are held, by no more than the bound that was promised.
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { asToken, quorumOf } from "@/lib/engine/core";
-import { lockOf, makeRig, type Rig } from "../../../support/redlock-rig";
+import { lockOf, makeRig, type Rig } from "../../../support/engine/redlock-rig";
 
 /** A lock of 10 s on every node. */
 async function held(membership: number, settings = {}) {

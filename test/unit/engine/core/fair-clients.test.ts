@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { engineOver, lockOf, makeRig, queuesOf } from "../../../support/redlock-rig";
+import { engineOver, lockOf, makeRig, queuesOf } from "../../../support/engine/redlock-rig";
 import { ScriptedNode } from "./scripted-node";
 
 const TTL_MS = 10_000;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { lockOf, makeRig, queuesOf } from "../../../support/redlock-rig";
+import { lockOf, makeRig, queuesOf } from "../../../support/engine/redlock-rig";
 
 /** Begins to wait for a lock that is held, while one node has yet to learn the script and answers after the others. */
 async function waitWhileOneNodeLearns() {

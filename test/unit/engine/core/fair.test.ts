@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { CallSettings } from "@/lib/engine/core";
-import { lockOf, makeRig, present, queuesOf, type Rig } from "../../../support/redlock-rig";
+import { lockOf, makeRig, present, queuesOf, type Rig } from "../../../support/engine/redlock-rig";
 
 const TTL_MS = 10_000;
 const FAIR = { fair: true, waitMs: 60_000 };

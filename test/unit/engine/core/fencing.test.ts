@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type AcquireVote, type LockNode, RedlockEngine } from "@/lib/engine/core";
 import { SeededRandom, type SimulatedServer } from "@/lib/engine/testing";
-import { engineOver, lockOf, makeRig, present, type Rig, WALL_START_MS } from "../../../support/redlock-rig";
+import { engineOver, lockOf, makeRig, present, type Rig, WALL_START_MS } from "../../../support/engine/redlock-rig";
 import { ScriptedNode } from "./scripted-node";
 
 const TTL_MS = 1000;

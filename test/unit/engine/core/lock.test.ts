@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import { describe, expect, test, vi } from "vitest";
-import { lockOf, makeRig } from "../../../support/redlock-rig";
+import { lockOf, makeRig } from "../../../support/engine/redlock-rig";
 
 async function held(ttlMs: number) {
   const rig = makeRig(3);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type Settings, TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
-import { makeRig } from "../../../support/redlock-rig";
+import { makeRig } from "../../../support/engine/redlock-rig";
 
 test.each([TTL_MS_MIN, 1000, TTL_MS_MAX, 1000 * TTL_MS_MAX])("a ttl of %i ms is fine", async (ttlMs) => {
   const { engine, clock } = makeRig(5);

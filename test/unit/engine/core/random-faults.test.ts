@@ -1,9 +1,8 @@
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
-import { makeRig } from "../../../support/redlock-rig";
-import { World, type WorldPlan } from "../../../support/redlock-world";
-import { runs } from "../../../support/soak";
-import { expectSound } from "../../../support/sound-property";
+import { makeRig } from "../../../support/engine/redlock-rig";
+import { World, type WorldPlan } from "../../../support/engine/redlock-world";
+import { expectSound } from "../../../support/engine/sound-property";
 import {
   fairPlans,
   fairStepPlans,
@@ -11,7 +10,8 @@ import {
   shortFairPlans,
   shortFaultPlans,
   stepPlans,
-} from "../../../support/world-plans";
+} from "../../../support/engine/world-plans";
+import { runs } from "../../../support/soak";
 
 /** Seed of this run; with it a failing one can be repeated. */
 const SEED = 20_260_131;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { asToken, quorumOf, type ReleaseOutcome } from "@/lib/engine/core";
-import { lockOf, makeRig, words } from "../../../support/redlock-rig";
+import { lockOf, makeRig, words } from "../../../support/engine/redlock-rig";
 
 type Fate = "kept" | "gone" | "stolen" | "dead";
 

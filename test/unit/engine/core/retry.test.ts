@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import { SeededRandom } from "@/lib/engine/testing";
-import { lockOf, makeRig } from "../../../support/redlock-rig";
+import { lockOf, makeRig } from "../../../support/engine/redlock-rig";
 
 describe("acquire with retries", () => {
   test("gets the lock after the holder has released it", async () => {

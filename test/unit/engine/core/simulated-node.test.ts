@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { asToken, nodeId } from "@/lib/engine/core";
 import { SimulatedServer, VirtualClock } from "@/lib/engine/testing";
-import { lockNodeContract } from "../../../support/lock-node-contract";
-import { fingerprint, LONG_MS, MINE, OTHERS, releaseOf, request } from "../../../support/lock-node-harness";
+import { lockNodeContract } from "../../../support/engine/lock-node-contract";
+import { fingerprint, LONG_MS, MINE, OTHERS, releaseOf, request } from "../../../support/engine/lock-node-harness";
 
 function makeServer() {
   const clock = new VirtualClock();

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import type { AcquireRequest } from "@/lib/engine/core";
-import { engineOver } from "../../../support/redlock-rig";
+import { engineOver } from "../../../support/engine/redlock-rig";
 import { ScriptedNode } from "./scripted-node";
 
 test("each of many acquires has the time limit for itself, and one timer serves them all", async () => {

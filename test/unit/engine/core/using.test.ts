@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { LockLostError, type RedlockEngine } from "@/lib/engine/core";
 import type { VirtualClock } from "@/lib/engine/testing";
-import { lockOf, makeRig } from "../../../support/redlock-rig";
+import { lockOf, makeRig } from "../../../support/engine/redlock-rig";
 
 function pause(clock: VirtualClock, ms: number): Promise<void> {
   return new Promise((resolve) => clock.schedule(ms, resolve));

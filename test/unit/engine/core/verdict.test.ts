@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type NodeReading, type VerdictKind, verdictOf } from "@/lib/engine/core";
-import { words } from "../../../support/redlock-rig";
+import { words } from "../../../support/engine/redlock-rig";
 
 /**
  * One letter per node: `A` `B` hold a token for 10 s, `a` holds A for 5 s, `N` holds A without expiry, `.` free, `?` unknown,

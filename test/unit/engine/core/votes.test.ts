@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { quorumOf } from "@/lib/engine/core";
-import { engineOver, words } from "../../../support/redlock-rig";
+import { engineOver, words } from "../../../support/engine/redlock-rig";
 import { type Behaviour, ScriptedNode } from "./scripted-node";
 
 const BEHAVIOURS: readonly Behaviour[] = ["grant", "refuse", "fault", "silent"];

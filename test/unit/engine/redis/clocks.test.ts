@@ -3,7 +3,7 @@ import { nodeId } from "@/lib/engine/core";
 import { Clocks } from "@/lib/engine/redis/guard/clocks";
 import { ServerTime, timeOf } from "@/lib/engine/redis/guard/server-time";
 import { conditionOf, faultsOf, type Outlook } from "@/lib/engine/redis/health/condition";
-import { healthyOutlook } from "../../../support/outlook";
+import { healthyOutlook } from "../../../support/locks/outlook";
 
 // Clocks that disagree, and the latest time at which a request may still be executed.
 

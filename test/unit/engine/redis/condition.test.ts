@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { NodeLimits } from "@/lib/engine/redis/connection/node-limits";
 import { faultsOf, grantRefusal } from "@/lib/engine/redis/health/condition";
 import { durabilityOf, NO_FACTS } from "@/lib/engine/redis/health/facts";
-import { healthyOutlook } from "../../../support/outlook";
+import { healthyOutlook } from "../../../support/locks/outlook";
 
 test("a silent node is as silent as its last answer is old, however often it was connected anew since", () => {
   const anew = { isOpen: true, silentForMs: 957, reason: "" };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { KeyReading, ReadAnswer } from "@/lib/engine/redis";
 import { type Facts, NO_FACTS } from "@/lib/engine/redis/health/facts";
 import { Losses } from "@/lib/engine/redis/health/losses";
+import type { KeyReading, ReadAnswer } from "@/lib/masters";
 
 test("what is known of flushes is no more complete than before a flush that is still looked into", async () => {
   const losses = new Losses();

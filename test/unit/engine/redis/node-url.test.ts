@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { readEnvironment } from "@/lib/config/environment.mjs";
 import { maskUrl, membersOf, parseNodeUrl } from "@/lib/engine/redis";
-import { readEnvironment } from "@/lib/setup/settings/environment.mjs";
 import { runs } from "../../../support/soak";
 
 describe("parseNodeUrl", () => {

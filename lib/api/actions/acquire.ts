@@ -1,0 +1,203 @@
+import * as z from "zod";
+import { AppError, endpoint, type Input, resourceIdOf } from "@/lib/api/contract";
+import { type AcquireOutcome, type Lock, quorumOf } from "@/lib/engine/core";
+import { fingerprintOf, systemClock } from "@/lib/engine/redis";
+import type { ActionContext } from "./context";
+import { checkResources, checkTtl, resourcesSchema, ttlMsSchema } from "./input";
+import { type Done, recorded } from "./record";
+import { release } from "./release";
+import { type Vote, voteSchema, votesOf } from "./votes";
+
+const WAIT_MS_MAX = 60_000;
+const NOTE_MAX = 500;
+const KEEP_ALIVE_MS_MAX = 7 * 24 * 60 * 60 * 1000;
+
+const bodySchema = z.strictObject({
+  resources: resourcesSchema.min(1, "name at least one resource"),
+  ttlMs: ttlMsSchema,
+  /** How long to keep trying; 0 tries once. */
+  waitMs: z.number().int().min(0).max(WAIT_MS_MAX).default(0),
+  /** The console extends the lock by itself until it is released. */
+  keepAlive: z.boolean().default(false),
+  /** With `keepAlive`: it extends the lock for so long at most. Left out: until it is released, or the console ends. */
+  keepAliveForMs: z.number().int().min(1000).max(KEEP_ALIVE_MS_MAX).optional(),
+  /** Adds a fencing token: a number that increases with each lock, for resources that check it. */
+  fencing: z.boolean().default(false),
+  note: z.string().trim().max(NOTE_MAX).optional(),
+});
+export type AcquireBody = z.infer<typeof bodySchema>;
+
+export const acquireAnswerSchema = z.strictObject({
+  outcome: z.enum(["acquired", "not_acquired"]),
+  lock: z
+    .strictObject({
+      id: z.string(),
+      resources: z.array(z.string()),
+      token: z.string(),
+      fingerprint: z.string(),
+      validityMs: z.number(),
+      keepAlive: z.boolean(),
+      fencingToken: z.number().int().nullable(),
+    })
+    .nullable(),
+  /** 0 when the client closed its connection before the first one. */
+  attempts: z.number().int().nonnegative(),
+  /** One sentence: why it was not acquired; null when it was. */
+  reason: z.string().nullable(),
+  votes: z.array(voteSchema),
+});
+export type AcquireAnswer = z.infer<typeof acquireAnswerSchema>;
+
+const GONE_REASON = "The sender went away before it could be told.";
+const STOPPING_REASON = "This console is stopping, so it waits no longer. Nothing is held.";
+
+/**
+ * Acquires one lock over one or several resources. When the client closes its connection, waiting ends, and a lock that was acquired
+ * in the meantime is released, since no other client has its token.
+ */
+export const acquire = endpoint("POST /locks", {
+  summary: "Acquire; a refusal is an answer too",
+  role: "operator",
+  changes: { names: ({ body }) => body.resources },
+  body: bodySchema,
+  answer: acquireAnswerSchema,
+  async run(input, context: ActionContext) {
+    const { body, signal } = input;
+    const { note = null, ...details } = body;
+    checkTtl(context, details.ttlMs);
+    checkResources(details.resources);
+    const target = details.resources[0] ?? "";
+    const intent = { action: "lock.acquired", target, reason: note, details } as const;
+    let acquired: Lock | null = null;
+    const answer = await recorded(context, intent, async () => {
+      const outcome = await tryAcquire(context, body, signal);
+      if (outcome.kind === "acquired") acquired = outcome.lock;
+      const votes = votesOf(await outcome.settled());
+      const done =
+        outcome.kind === "acquired" && !signal.aborted
+          ? keepLock(context, body, outcome.lock, votes)
+          : await refusal(context, body, outcome, votes);
+      await context.inventory.refresh(details.resources);
+      return { ...done, details: { ...details, ...done.details } };
+    }).catch(async (error: unknown) => {
+      if (acquired === null) throw error;
+      await releaseUndelivered(context, input, acquired);
+      if (!AppError.is(error) || error.code !== "not_recorded") throw error;
+      const why = (error.cause as Error).message;
+      const message = `The lock was acquired and given back: it could not be recorded. ${why}`;
+      throw new AppError("record_unavailable", message, { cause: error });
+    });
+    if (answer.lock === null) return answer;
+    // Read again, since the slowest node, the list and the record took time. The client may also have closed its connection.
+    const lock = context.holdings.find(answer.lock.token, target);
+    if (!signal.aborted) {
+      return { ...answer, lock: { ...answer.lock, validityMs: Math.floor(lock?.remaining() ?? 0) } };
+    }
+    if (lock !== null) await releaseUndelivered(context, input, lock);
+    return { ...answer, outcome: "not_acquired" as const, lock: null, reason: GONE_REASON };
+  },
+});
+
+function tryAcquire({ engine, stopping }: ActionContext, body: AcquireBody, signal: AbortSignal) {
+  const { resources, ttlMs, waitMs, fencing } = body;
+  const waiting = waitMs === 0 ? signal : AbortSignal.any([signal, stopping]);
+  return engine.tryAcquire(resources, ttlMs, { waitMs, fencing, signal: waiting });
+}
+
+/** Releases a lock whose client will not get its token. */
+async function releaseUndelivered(context: ActionContext, input: Input, lock: Lock): Promise<void> {
+  const [resource = "", ...resources] = lock.resources;
+  try {
+    await release.run({ ...input, params: { resource }, query: {}, body: { token: lock.token, resources } }, context);
+  } catch (error) {
+    // The release cannot be recorded. It is done anyway, since the lock would block all clients until it expires.
+    await lock.release();
+    context.onAuditFailure(error);
+  } finally {
+    context.holdings.remove(lock.token);
+  }
+}
+
+function keepLock(context: ActionContext, body: AcquireBody, lock: Lock, votes: Vote[]): Done<AcquireAnswer> {
+  const { engine, holdings } = context;
+  const { token, fencingToken } = lock;
+  const onLost = () => holdings.remove(token);
+  const keepAlive = body.keepAlive ? engine.keepAlive(lock, body.ttlMs, { onLost }) : null;
+  const forMs = keepAlive === null ? undefined : body.keepAliveForMs;
+  // Then the lock ends with its lifetime.
+  if (forMs !== undefined) setTimeout(() => keepAlive?.stop(), forMs).unref();
+  const keepAliveUntil = forMs === undefined ? null : systemClock.now() + forMs;
+  holdings.add(lock, { note: body.note ?? null, keepAlive, keepAliveUntil });
+  const fingerprint = fingerprintOf(token);
+  const shown = {
+    id: resourceIdOf(lock.resources[0] ?? ""),
+    resources: [...lock.resources],
+    token,
+    fingerprint,
+    validityMs: Math.floor(lock.remaining()),
+    keepAlive: body.keepAlive,
+    fencingToken,
+  };
+  return {
+    outcome: "acquired",
+    details: { fingerprint, fencingToken, votes },
+    answer: { outcome: "acquired", lock: shown, attempts: lock.attempts, reason: null, votes },
+  };
+}
+
+async function refusal(
+  context: ActionContext,
+  { waitMs }: AcquireBody,
+  outcome: AcquireOutcome<Lock>,
+  votes: Vote[],
+): Promise<Done<AcquireAnswer>> {
+  // Acquired after the client closed its connection.
+  if (outcome.kind === "acquired") await outcome.lock.release();
+  const kind = outcome.kind === "acquired" ? "aborted" : outcome.refusal;
+  const reason =
+    kind === "aborted" && context.stopping.aborted
+      ? STOPPING_REASON
+      : reasonOf(kind, votes, { waitMs, n: context.masters.length });
+  return {
+    outcome: `not_acquired: ${kind}`,
+    details: { votes },
+    answer: { outcome: "not_acquired", lock: null, attempts: outcome.attempts, reason, votes },
+  };
+}
+
+/** One sentence for the client. */
+export function reasonOf(
+  kind: Extract<AcquireOutcome<Lock>, { readonly kind: "not_acquired" }>["refusal"],
+  votes: readonly Vote[],
+  { waitMs, n }: { readonly waitMs: number; readonly n: number },
+): string {
+  const quorum = quorumOf(n);
+  const able = votes.filter(({ vote }) => vote === "granted" || vote === "refused").length;
+  const refused = votes.filter(({ vote }) => vote === "refused");
+  const holders = [...new Set(refused.map(({ holder }) => holder ?? "a key that is no lock"))].join(" and ");
+  switch (kind) {
+    case "held_by_other":
+      return `Held by ${holders} on ${refused.length} of ${n} nodes; ${quorum} must grant it.`;
+    case "quorum_unreachable":
+      return `Only ${able} of ${n} nodes could vote; ${quorum} must grant it.${quarantineHint(votes)}`;
+    case "too_late":
+      return "A majority granted it, but so late that nothing of its lifetime was left: take a longer one.";
+    case "deadline":
+      return refused.length === 0
+        ? `No majority within ${waitMs} ms; ${able} of ${n} nodes could vote, ${quorum} must grant it.${quarantineHint(votes)}`
+        : `Still held by ${holders} after ${waitMs} ms.`;
+    case "aborted":
+      return GONE_REASON;
+    default:
+      return kind satisfies never;
+  }
+}
+
+/** What to do about nodes in quarantine; empty when there are none. */
+function quarantineHint(votes: readonly Vote[]): string {
+  const left = votes.flatMap((vote) => (vote.vote === "quarantined" ? [vote.remainingMs ?? 0] : []));
+  if (left.length === 0) return "";
+  const seconds = Math.ceil(Math.min(...left) / 1000);
+  const those = left.length === 1 ? "1 is" : `${left.length} are`;
+  return ` ${those} quarantined, for ${seconds} s more: wait, or bootstrap on the Nodes page if no lock can be held.`;
+}

@@ -1,0 +1,53 @@
+import type { Alerts } from "@/lib/alerts";
+import type { AuditEntry, Cluster, ClusterSummary } from "@/lib/api/contract";
+import type { EmbeddedCluster } from "@/lib/embedded";
+import type { RedlockEngine } from "@/lib/engine/core";
+import type { AuditLog, Notes, Store } from "@/lib/history";
+import type { Demonstration, Lab } from "@/lib/lab";
+import type { Discovery, IncidentWatch, Inventory } from "@/lib/locks";
+import type { Master } from "@/lib/masters";
+import type { Layouts } from "@/lib/masters/layouts";
+import type { Holdings } from "./holdings";
+
+/** What every endpoint works with. `lib/server` builds it once for each cluster. */
+export interface ActionContext {
+  readonly masters: readonly Master[];
+  readonly engine: RedlockEngine;
+  readonly layouts: Layouts;
+  readonly inventory: Inventory;
+  readonly discovery: Discovery;
+  readonly incidents: IncidentWatch;
+  readonly audit: AuditLog;
+  /** With the measurements. */
+  readonly store: Store;
+  readonly notes: Pick<Notes, "list" | "add" | "end">;
+  readonly alerts: Pick<Alerts, "list" | "counts" | "mute" | "unmute" | "test">;
+  readonly holdings: Holdings;
+  /** Null where the masters are not the console's own. */
+  readonly embedded: EmbeddedCluster | null;
+  readonly demonstration: Demonstration | null;
+  readonly lab: Lab;
+  /** Aborts when the console begins to stop. */
+  readonly stopping: AbortSignal;
+  /** The restart guard is on. */
+  readonly isGuarded: boolean;
+  /** A longer TTL is refused, milliseconds. */
+  readonly maxTtlMs: number;
+  /** Epoch milliseconds. */
+  readonly wallClock: () => number;
+  /** Whether the person who acts may change this lock. */
+  readonly mayChange: (resource: string) => boolean;
+  /** Who acts, for the record. */
+  readonly actor: string;
+  readonly newId: () => string;
+  /** Random value for a revoke, 40 hexadecimal digits. */
+  readonly newToken: () => string;
+  /** Nodes and quorum health, without a request to any node. */
+  readonly cluster: () => Cluster;
+  /** All clusters of the console. */
+  readonly clusters: () => readonly ClusterSummary[];
+  /** Called with the outcome of each action. */
+  readonly onAction: (entry: AuditEntry) => void;
+  /** Called when an action was done and its outcome could not be recorded. */
+  readonly onAuditFailure: (error: unknown) => void;
+}

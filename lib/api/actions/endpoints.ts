@@ -1,0 +1,49 @@
+import type { CallsOf } from "@/lib/api/contract";
+import { acquire } from "./acquire";
+import { endMute, listAlerts, mute, testWebhook } from "./alerts";
+import { bootstrap } from "./bootstrap";
+import { bulkForceExpire, bulkRevoke } from "./bulk";
+import { listCauses, readCause } from "./causes";
+import { setDemonstration } from "./demonstration";
+import { drain, undrain } from "./drain";
+import { extend } from "./extend";
+import { healFault, setFault } from "./faults";
+import { forceExpire } from "./force-expire";
+import {
+  commandLabRun,
+  listLabScenarios,
+  readLab,
+  readLabRun,
+  startLabRun,
+  startLabScenario,
+  stopLabRun,
+  takeOverLabRun,
+} from "./lab";
+import { addNote, endNote, listNotes } from "./notes";
+import {
+  discover,
+  listActions,
+  listClusters,
+  listHistory,
+  listIncidents,
+  listLocks,
+  readCluster,
+  readHistoryMoment,
+  readHoldTimes,
+  readLock,
+} from "./reads";
+import { release } from "./release";
+import { revoke } from "./revoke";
+
+/** Every endpoint that answers with JSON. If several match a path, the first one is used. */
+export const ENDPOINTS = [
+  ...[listClusters, readCluster, bootstrap, drain, undrain, setFault, healFault],
+  ...[listLocks, acquire, readLock, extend, release, bulkForceExpire, forceExpire, bulkRevoke, revoke],
+  ...[readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
+  ...[listAlerts, mute, endMute, testWebhook],
+  ...[listIncidents, discover, listActions, listHistory, readHistoryMoment, setDemonstration],
+  ...[readLab, listLabScenarios, startLabScenario, startLabRun, readLabRun, stopLabRun, takeOverLabRun, commandLabRun],
+];
+
+/** The types of their requests and answers. */
+export type Calls = CallsOf<(typeof ENDPOINTS)[number]>;

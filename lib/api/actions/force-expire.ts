@@ -1,0 +1,97 @@
+import * as z from "zod";
+import { AppError, endpoint } from "@/lib/api/contract";
+import { changeNodes } from "./change-nodes";
+import type { ActionContext } from "./context";
+import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
+import { type Done, recorded } from "./record";
+import type { ChosenLock } from "./seen-expiry";
+import {
+  freeFromMs,
+  mayRemain,
+  type NodeResult,
+  oldHolderMayActForMs,
+  readSeenLock,
+  type SeenLock,
+  type SeenNode,
+  seenLockAnswer,
+} from "./seen-lock";
+
+export const forceExpireAnswerSchema = z.strictObject({
+  outcome: z.enum(["expired", "partial", "none"]),
+  ...seenLockAnswer,
+});
+export type ForceExpireAnswer = z.infer<typeof forceExpireAnswerSchema>;
+
+/**
+ * Releases the lock that the operator saw, node by node, as its own client would, and nothing else.
+ * When it is refused, nothing was deleted.
+ */
+export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
+  summary: "Delete the token that was seen, and nothing else",
+  role: "operator",
+  changes: { names: ({ params }) => [params.resource] },
+  errors: ["not_found", "lock_changed", "layout_refused", "quorum_unreachable"],
+  params: lockParamsSchema,
+  body: z.strictObject({
+    fingerprint: fingerprintSchema,
+    expiry: expirySchema,
+    reason: reasonSchema,
+    /** Only on these nodes; all when left out. */
+    nodes: z.array(z.string().min(1)).min(1).optional(),
+    dryRun: dryRunSchema,
+  }),
+  answer: forceExpireAnswerSchema,
+  async run({ params: { resource }, body }, context: ActionContext) {
+    const { fingerprint, reason, nodes = "all", dryRun } = body;
+    const expire = () => expireSeenLock(context, { ...body, resource });
+    const intent = { action: "lock.force_expired", target: resource, reason, details: { fingerprint, nodes } } as const;
+    return dryRun ? (await expire()).answer : recorded(context, intent, expire);
+  },
+});
+
+/** The same without the record. */
+export async function expireSeenLock(
+  context: ActionContext,
+  request: ChosenLock & { readonly nodes?: readonly string[] | "all" },
+): Promise<Done<ForceExpireAnswer>> {
+  const { resource, fingerprint, nodes = "all", dryRun } = request;
+  const lock = await readSeenLock(context, request);
+  const chosen = nodes === "all" ? lock.nodes : chosenNodes(lock.nodes, nodes);
+  const oldHolderMs = oldHolderMayActForMs(context, lock);
+  const results = await changeNodes(context, resource, chosen, {
+    done: "deleted",
+    apply: ({ master, recipe }) => master.releaseLock({ ...recipe, expiresAt: lock.expiresAt }),
+    isDryRun: dryRun,
+  });
+  const answer = {
+    outcome: outcomeOf(lock, chosen, results),
+    dryRun,
+    oldHolderMayActForMs: oldHolderMs,
+    freeFromMs: freeFromMs(lock, results),
+    nodes: results,
+    ...lock.cautions,
+  };
+  if (!dryRun) await context.inventory.refresh([resource]);
+  return { answer, outcome: answer.outcome, details: { fingerprint, nodes: results } };
+}
+
+/** @throws AppError not_found for a name that is not configured */
+function chosenNodes(nodes: readonly SeenNode[], names: readonly string[]): readonly SeenNode[] {
+  const stranger = names.find((name) => !nodes.some(({ master }) => master.id === name));
+  if (stranger !== undefined) throw new AppError("not_found", `There is no node named ${stranger}.`);
+  return nodes.filter(({ master }) => names.includes(master.id));
+}
+
+/** expired: the token is on no node any more. partial: it is, or may be, on some node. none: nothing was deleted. */
+function outcomeOf(
+  lock: SeenLock,
+  chosen: readonly SeenNode[],
+  results: readonly NodeResult[],
+): ForceExpireAnswer["outcome"] {
+  if (!results.some(({ result }) => result === "deleted")) return "none";
+  const mayStay = results.some((result) => mayRemain(lock, result));
+  const staysElsewhere = lock.nodes.some(
+    (node) => !chosen.includes(node) && (node.isSeen || node.reading.kind === "unknown"),
+  );
+  return mayStay || staysElsewhere ? "partial" : "expired";
+}

@@ -1,0 +1,74 @@
+import type { LockDetail } from "@/lib/api/contract";
+import type { KeepAlive, Lock } from "@/lib/engine/core";
+import { fingerprintOf, systemClock } from "@/lib/engine/redis";
+
+/** A lock that was acquired through this console and not released yet. */
+interface Holding {
+  readonly lock: Lock;
+  readonly note: string | null;
+  readonly keepAlive: KeepAlive | null;
+  /** When the extension ends, monotonic milliseconds; null = with the release. */
+  readonly keepAliveUntil: number | null;
+}
+
+/** The locks that were acquired through this console. */
+export class Holdings {
+  readonly #byToken = new Map<string, Holding>();
+  readonly #fingerprints = new Set<string>();
+
+  add(lock: Lock, facts: Omit<Holding, "lock">): void {
+    this.#prune();
+    this.#byToken.set(lock.token, { lock, ...facts });
+    this.#fingerprints.add(fingerprintOf(lock.token));
+  }
+
+  /** The lock with this token, if this console acquired it for this resource. */
+  find(token: string, resource: string): Lock | null {
+    const holding = this.#byToken.get(token);
+    return holding?.lock.resources.includes(resource) ? holding.lock : null;
+  }
+
+  /** The lock of this resource that this console extends by itself. */
+  findKeptAlive(resource: string): Lock | null {
+    const holdings = [...this.#byToken.values()];
+    return (
+      holdings.find(({ lock, keepAlive }) => keepAlive !== null && lock.resources.includes(resource))?.lock ?? null
+    );
+  }
+
+  remove(token: string): void {
+    this.#byToken.get(token)?.keepAlive?.stop();
+    this.#byToken.delete(token);
+    this.#fingerprints.delete(fingerprintOf(token));
+  }
+
+  /** Whether the token of one of them has this fingerprint. Called for every lock in the list, so it must be fast. */
+  isOwn(fingerprint: string): boolean {
+    return this.#fingerprints.has(fingerprint);
+  }
+
+  /** What a page may show of it, without the token. */
+  ownedByConsole(resource: string): LockDetail["ownedByConsole"] {
+    this.#prune();
+    for (const { lock, note, keepAlive, keepAliveUntil } of this.#byToken.values()) {
+      if (!lock.resources.includes(resource)) continue;
+      const endsInMs = keepAliveUntil === null ? null : Math.max(0, Math.round(keepAliveUntil - systemClock.now()));
+      const end = endsInMs === null ? {} : { keepAliveEndsInMs: endsInMs };
+      return { keepAlive: keepAlive !== null, resources: [...lock.resources], note, ...end };
+    }
+    return null;
+  }
+
+  /** Removes and returns the locks that the console extends. The others belong to the clients that have their tokens. */
+  takeKeptAlive(): Lock[] {
+    this.#prune();
+    const locks = [...this.#byToken.values()].filter(({ keepAlive }) => keepAlive !== null).map(({ lock }) => lock);
+    for (const { token } of locks) this.remove(token);
+    return locks;
+  }
+
+  /** Removes expired locks. */
+  #prune(): void {
+    for (const [token, { lock }] of this.#byToken) if (lock.remaining() === 0) this.remove(token);
+  }
+}

@@ -1,0 +1,102 @@
+import * as z from "zod";
+import { AppError, type Input, refusedField, resourceIdSchema } from "@/lib/api/contract";
+import { canonicalKey, isGuardKey, marginMs, TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
+import type { Master } from "@/lib/masters";
+import type { ActionContext } from "./context";
+
+// Input that several actions take, and the checks of it that need more than a schema.
+
+/** Longest name of a resource, in UTF-8 bytes. Redis would take 512 MB, but every node stores the name. */
+const RESOURCE_BYTES_MAX = 1024;
+const RESOURCES_MAX = 16;
+const REASON_MAX = 500;
+
+export const resourceSchema = z
+  .string()
+  .overwrite(canonicalKey)
+  .min(1, "a resource needs a name")
+  // In UTF-8 each half would become the same replacement character, so that different names would be one lock.
+  .refine((name) => name.isWellFormed(), "half a character (a lone surrogate) is in it")
+  .refine((name) => new TextEncoder().encode(name).length <= RESOURCE_BYTES_MAX, `at most ${RESOURCE_BYTES_MAX} bytes`);
+export const resourcesSchema = z.array(resourceSchema).max(RESOURCES_MAX);
+
+export const ttlMsSchema = z.number().int().min(TTL_MS_MIN).max(TTL_MS_MAX);
+export const tokenSchema = z
+  .string()
+  .min(1)
+  .max(512)
+  .refine((token) => !token.includes("\0"), "no NUL character");
+export const fingerprintSchema = z.string().regex(/^[0-9a-f]{8}$/, "8 lower-case hexadecimal digits");
+/** The `expiry` of a dry run, or `any` to compare only the value. Ignored for a lock with a unique token. */
+export const expirySchema = z
+  .string()
+  .max(512)
+  .regex(/^(any|(never|\d{1,16})(,(never|\d{1,16}))*)$/, 'the expiry that a dry run returned, or "any"')
+  .optional();
+/** Why an operator acts, for the record. */
+export const reasonSchema = z.string().trim().min(3, "say why, in at least 3 characters").max(REASON_MAX);
+/** Only report what would happen. */
+export const dryRunSchema = z.boolean().default(false);
+
+/** `{id}` of a path, as the resource that it names. */
+export const lockParamsSchema = z.object({ id: resourceIdSchema }).transform(({ id }) => ({ resource: id }));
+
+/** `{node}` of a path: the label of a node, percent-encoded. */
+export const nodeParamsSchema = z.object({
+  node: z.string().transform((text, context) => {
+    try {
+      return decodeURIComponent(text);
+    } catch {
+      context.addIssue({ code: "custom", message: "must be the name of a node, percent-encoded" });
+      return z.NEVER;
+    }
+  }),
+});
+
+/** The locks that a token changes: one over several resources is extended and released as a whole. */
+export function namesWithToken(
+  {
+    params: { resource },
+    body: { token, resources = [] },
+  }: Input<{ readonly resource: string }, unknown, { readonly token?: string; readonly resources?: readonly string[] }>,
+  { holdings }: ActionContext,
+): readonly string[] {
+  const lock = token === undefined ? holdings.findKeptAlive(resource) : holdings.find(token, resource);
+  return [resource, ...resources, ...(lock?.resources ?? [])];
+}
+
+/** @throws AppError invalid_request for a key of the guard: a lock written over a fence counter, or a release of one, breaks fencing */
+export function checkResources(resources: readonly string[]): void {
+  const value = resources.find(isGuardKey);
+  if (value === undefined) return;
+  const rule =
+    "another name: keys that begin with redlock:{guard}: are what locks rest on, the guard's and the fences'";
+  throw refusedField("body", "resources", value, rule);
+}
+
+/** @throws AppError invalid_request for a TTL longer than REDLOCK_MAX_TTL_MS, or not longer than the margin for clocks */
+export function checkTtl({ maxTtlMs, engine }: ActionContext, ttlMs: number): void {
+  if (ttlMs > maxTtlMs) {
+    const rule = `at most ${maxTtlMs}, which is REDLOCK_MAX_TTL_MS: a node that forgot votes is kept out for as long`;
+    throw refusedField("body", "ttlMs", ttlMs, rule);
+  }
+  const takenOffMs = Math.ceil(marginMs(ttlMs, engine.settings));
+  if (ttlMs <= takenOffMs) {
+    const { clockErrorMs } = engine.settings;
+    const rule = `longer: ${takenOffMs} ms are taken off for clocks, with REDLOCK_CLOCK_ERROR_MS=${clockErrorMs}`;
+    throw refusedField("body", "ttlMs", ttlMs, rule);
+  }
+}
+
+/** @throws AppError guard_off */
+export function checkGuard({ isGuarded }: ActionContext): void {
+  if (isGuarded) return;
+  throw new AppError("guard_off", "No restart guard is in use, so no node waits: REDLOCK_GUARD=full switches it on.");
+}
+
+/** @throws AppError not_found */
+export function masterNamed({ masters }: ActionContext, node: string): Master {
+  const master = masters.find(({ id }) => id === node);
+  if (master === undefined) throw new AppError("not_found", `There is no node named ${node}.`);
+  return master;
+}

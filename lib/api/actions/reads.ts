@@ -1,0 +1,111 @@
+import {
+  auditListSchema,
+  auditQuerySchema,
+  clusterListSchema,
+  clusterSchema,
+  discoverySchema,
+  endpoint,
+  historyMomentSchema,
+  historyQuerySchema,
+  historySchema,
+  holdTrendSchema,
+  type IncidentList,
+  incidentListSchema,
+  lockDetailSchema,
+  lockListSchema,
+  locksQuerySchema,
+  momentQuerySchema,
+  namePatternOf,
+} from "@/lib/api/contract";
+import { readHistory, readHolds, readIncidents, readMoment } from "@/lib/history";
+import type { ActionContext } from "./context";
+import { lockParamsSchema } from "./input";
+
+// Endpoints that only read.
+
+export const listClusters = endpoint("GET /clusters", {
+  summary: "The clusters of this console",
+  isOfConsole: true,
+  answer: clusterListSchema,
+  run: async (_, { clusters }: ActionContext) => ({ clusters: [...clusters()] }),
+});
+
+export const readCluster = endpoint("GET /cluster", {
+  summary: "Nodes and quorum health",
+  answer: clusterSchema,
+  run: async (_, context: ActionContext) => context.cluster(),
+});
+
+export const listLocks = endpoint("GET /locks", {
+  summary: "Locks seen on any node",
+  query: locksQuerySchema,
+  answer: lockListSchema,
+  run: async ({ query }, { inventory }: ActionContext) => inventory.list(query),
+});
+
+export const readLock = endpoint("GET /locks/{id}", {
+  summary: "One lock on every node, also when it is free",
+  params: lockParamsSchema,
+  answer: lockDetailSchema,
+  run: async ({ params }, { inventory }: ActionContext) => inventory.detail(params.resource),
+});
+
+export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
+  summary: "How long locks with similar names were held in the last seven days",
+  params: lockParamsSchema,
+  answer: holdTrendSchema,
+  async run({ params }, { store, wallClock }: ActionContext) {
+    const name = namePatternOf(params.resource);
+    return name === null ? { name, times: [] } : readHolds(store, name, Math.round(wallClock()));
+  },
+});
+
+export const listIncidents = endpoint("GET /incidents", {
+  summary: "Locks with two holders, and times without a quorum, newest first",
+  answer: incidentListSchema,
+  run: async (_, context: ActionContext) => incidentList(context),
+});
+
+/** Also for the pages that show incidents. */
+export function incidentList({ store, incidents, wallClock }: ActionContext): Promise<IncidentList> {
+  return readIncidents(store, incidents, Math.round(wallClock()));
+}
+
+export const discover = endpoint("GET /discovery", {
+  summary: "Samples every node's keys, at most one sampling at a time, and says which look like locks and why",
+  answer: discoverySchema,
+  run: async (_, { discovery }: ActionContext) => discovery.run(),
+});
+
+export const listActions = endpoint("GET /audit", {
+  summary: "Every action that is kept, newest first",
+  query: auditQuerySchema,
+  answer: auditListSchema,
+  async run({ query }, { audit }: ActionContext) {
+    // One more than requested, to know whether another page follows.
+    const found = await audit.list({ ...query, limit: query.limit + 1 });
+    const entries = found.slice(0, query.limit);
+    const nextCursor = found.length > entries.length ? (entries.at(-1)?.id ?? null) : null;
+    const unreadable = await audit.unreadable();
+    return { entries, nextCursor, ...(unreadable === null ? {} : { unreadable }) };
+  },
+});
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+export const listHistory = endpoint("GET /history", {
+  summary: "What happened between two times: quorum, nodes, number of locks, events",
+  query: historyQuerySchema,
+  answer: historySchema,
+  async run({ query }, { store, wallClock }: ActionContext) {
+    const to = query.to ?? Math.round(wallClock());
+    return readHistory(store, { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to });
+  },
+});
+
+export const readHistoryMoment = endpoint("GET /history/moment", {
+  summary: "Nodes and problem locks as they were at one time",
+  query: momentQuerySchema,
+  answer: historyMomentSchema,
+  run: async ({ query }, { store }: ActionContext) => readMoment(store, query.at),
+});

@@ -1,0 +1,106 @@
+import { AppError, type AuditEntry } from "@/lib/api/contract";
+import type { ActionContext } from "./context";
+
+/** Every action in the record: noun and past verb. */
+export type ActionName =
+  | "lock.acquired"
+  | "lock.extended"
+  | "lock.released"
+  | "lock.force_expired"
+  | "lock.revoked"
+  | "node.faulted"
+  | "node.healed"
+  | "node.drained"
+  | "node.undrained"
+  | "cluster.bootstrapped"
+  | "alerts.muted"
+  | "alerts.unmuted"
+  | "alerts.tested"
+  | "demonstration.started"
+  | "demonstration.stopped"
+  | "lab.started"
+  | "lab.commanded"
+  | "lab.stopped"
+  | "lab.taken_over";
+
+/** An action before it is done. `details` must not hold a token, only its fingerprint. */
+interface Intent {
+  readonly action: ActionName;
+  /** The resource, or the node. */
+  readonly target: string;
+  readonly reason?: string | null;
+  readonly details: Readonly<Record<string, unknown>>;
+}
+
+/** What an action did: its answer, and its outcome for the record. */
+export interface Done<Answer> {
+  readonly answer: Answer;
+  readonly outcome: string;
+  readonly details: Readonly<Record<string, unknown>>;
+}
+
+/**
+ * Records the intent, acts, and records the outcome, both under one correlation id. The intent is on disk before the act.
+ *
+ * @throws AppError record_unavailable when the intent cannot be written: then nothing is done; not_recorded when the outcome cannot
+ */
+export async function recorded<Answer>(
+  context: ActionContext,
+  intent: Intent,
+  act: () => Promise<Done<Answer>>,
+): Promise<Answer> {
+  const common = {
+    correlationId: context.newId(),
+    actor: context.actor,
+    action: intent.action,
+    target: intent.target,
+    reason: intent.reason ?? null,
+  };
+  await writeIntent(context, entryOf(context, { ...common, phase: "intent", outcome: null, details: intent.details }));
+  const noteOutcome = (outcome: string, details: Intent["details"]) =>
+    writeOutcome(context, entryOf(context, { ...common, phase: "outcome", outcome, details }));
+  let done: Done<Answer>;
+  try {
+    done = await act();
+  } catch (error) {
+    await noteOutcome(AppError.is(error) ? `refused: ${error.code}` : "failed", intent.details);
+    throw error;
+  }
+  const { answer, outcome, details } = done;
+  const failure = await noteOutcome(outcome, details);
+  if (failure === null) return answer;
+  throw new AppError("not_recorded", `This was done (${outcome}), but it is not in the record. ${failure.message}`, {
+    details: { outcome, ...details },
+    cause: failure,
+  });
+}
+
+function entryOf({ newId, wallClock }: ActionContext, entry: Omit<AuditEntry, "id" | "at">): AuditEntry {
+  return { id: newId(), at: Math.round(wallClock()), ...entry };
+}
+
+async function writeIntent({ audit }: ActionContext, entry: AuditEntry): Promise<void> {
+  try {
+    await audit.append(entry);
+  } catch (error) {
+    const cause = asError(error);
+    throw new AppError("record_unavailable", `Nothing was done: it could not be recorded. ${cause.message}`, { cause });
+  }
+}
+
+/** @returns why it could not be written; null when it was */
+async function writeOutcome(context: ActionContext, entry: AuditEntry): Promise<Error | null> {
+  let failure: Error | null = null;
+  try {
+    await context.audit.append(entry);
+  } catch (error) {
+    failure = asError(error);
+    context.onAuditFailure(error);
+  }
+  context.onAction(entry);
+  return failure;
+}
+
+function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}

@@ -1,0 +1,50 @@
+import * as z from "zod";
+import { AppError, endpoint } from "@/lib/api/contract";
+import { asToken } from "@/lib/engine/core";
+import { fingerprintOf } from "@/lib/engine/redis";
+import type { ActionContext } from "./context";
+import { checkResources, lockParamsSchema, namesWithToken, resourcesSchema, tokenSchema } from "./input";
+import { recorded } from "./record";
+import { voteSchema, votesOf } from "./votes";
+
+export const releaseAnswerSchema = z.strictObject({
+  outcome: z.enum(["released", "expired", "lost", "unknown"]),
+  votes: z.array(
+    voteSchema.extend({
+      vote: z.enum(["released", "gone", "refused", "timeout", "unreachable", "quarantined", "error"]),
+    }),
+  ),
+});
+export type ReleaseAnswer = z.infer<typeof releaseAnswerSchema>;
+
+/** Releases the lock that a token holds, on every node. A lock that is gone already is an outcome. */
+export const release = endpoint("POST /locks/{id}/release", {
+  summary: "Release",
+  role: "operator",
+  changes: { names: namesWithToken },
+  errors: ["not_found"],
+  params: lockParamsSchema,
+  /** `resources`: the others of a lock over several resources. Without a `token`: the lock that this console keeps alive. */
+  body: z.strictObject({ token: tokenSchema.optional(), resources: resourcesSchema.optional() }),
+  answer: releaseAnswerSchema,
+  async run({ params: { resource }, body }, context: ActionContext) {
+    const kept = body.token === undefined ? context.holdings.findKeptAlive(resource) : null;
+    const token = body.token ?? kept?.token;
+    if (token === undefined) throw new AppError("not_found", "This console keeps no lock of this name alive.");
+    const resources = [...new Set([resource, ...(body.resources ?? [])])];
+    checkResources(resources);
+    const details = { resources, fingerprint: fingerprintOf(token) };
+    return recorded(context, { action: "lock.released", target: resource, details }, async () => {
+      const lock = kept ?? context.holdings.find(token, resource);
+      const outcome = await context.engine.release(lock ?? { resources, token: asToken(token) });
+      const votes = votesOf(await outcome.settled());
+      if (outcome.kind !== "unknown") context.holdings.remove(token);
+      const released = lock?.resources ?? resources;
+      // The console acquires without queueing, so its release does not wake the next client of a fair lock's queue. By a call of its own: where
+      // the rights for the queue are missing, the release still succeeds.
+      await Promise.all(context.masters.flatMap((master) => released.map((name) => master.grantNextWaiter(name))));
+      await context.inventory.refresh(released);
+      return { answer: { outcome: outcome.kind, votes }, outcome: outcome.kind, details: { ...details, votes } };
+    });
+  },
+});

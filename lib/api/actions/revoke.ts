@@ -1,0 +1,77 @@
+import * as z from "zod";
+import { AppError, endpoint } from "@/lib/api/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { fingerprintOf } from "@/lib/engine/redis";
+import { revokedValue } from "@/lib/masters/layouts";
+import { changeNodes } from "./change-nodes";
+import type { ActionContext } from "./context";
+import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
+import { type Done, recorded } from "./record";
+import type { ChosenLock } from "./seen-expiry";
+import { freeFromMs, mayRemain, oldHolderMayActForMs, readSeenLock, seenLockAnswer } from "./seen-lock";
+
+const NOT_SWAPPABLE =
+  "This client keeps more in the key than a token, so it cannot be swapped for one of the console. Force-expire works.";
+
+export const revokeAnswerSchema = z.strictObject({
+  /** revoked: the holder can no longer extend the lock. */
+  outcome: z.enum(["revoked", "partial", "none"]),
+  ...seenLockAnswer,
+});
+export type RevokeAnswer = z.infer<typeof revokeAnswerSchema>;
+
+/**
+ * Takes a lock away safely: swaps the token that the operator saw for another value and keeps the remaining time. The holder's next
+ * extension fails, and others can acquire the lock only after the holder's time is over.
+ * When it is refused, nothing was changed.
+ */
+export const revoke = endpoint("POST /locks/{id}/revoke", {
+  summary: "Swap the token that was seen, keep the remaining time",
+  role: "operator",
+  changes: { names: ({ params }) => [params.resource] },
+  errors: ["lock_changed", "layout_refused", "quorum_unreachable"],
+  params: lockParamsSchema,
+  body: z.strictObject({
+    fingerprint: fingerprintSchema,
+    expiry: expirySchema,
+    reason: reasonSchema,
+    dryRun: dryRunSchema,
+  }),
+  answer: revokeAnswerSchema,
+  async run({ params: { resource }, body }, context: ActionContext) {
+    const { fingerprint, reason, dryRun } = body;
+    const swap = () => revokeSeenLock(context, { ...body, resource });
+    const intent = { action: "lock.revoked", target: resource, reason, details: { fingerprint } } as const;
+    return dryRun ? (await swap()).answer : recorded(context, intent, swap);
+  },
+});
+
+/** The same without the record. */
+export async function revokeSeenLock(context: ActionContext, request: ChosenLock): Promise<Done<RevokeAnswer>> {
+  const { resource, fingerprint, dryRun } = request;
+  const lock = await readSeenLock(context, request);
+  const { swappable, nodes } = lock;
+  if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
+  const replacement = Buffer.from(revokedValue(context.newToken()));
+  const oldHolderMs = oldHolderMayActForMs(context, lock);
+  const results = await changeNodes(context, resource, nodes, {
+    done: "revoked",
+    apply: ({ master }) => master.compareAndSwap(resource, swappable, replacement, lock.expiresAt),
+    isDryRun: dryRun,
+  });
+  // Every node that answered refuses an extension: the token is gone there. Without these nodes no majority is left to grant one.
+  const refusing = results.filter((result) => !mayRemain(lock, result)).length;
+  const isEnough = refusing >= nodes.length - quorumOf(nodes.length) + 1;
+  const isRevoked = results.some(({ result }) => result === "revoked");
+  const answer: RevokeAnswer = {
+    outcome: !isRevoked ? "none" : isEnough ? "revoked" : "partial",
+    dryRun,
+    oldHolderMayActForMs: oldHolderMs,
+    freeFromMs: freeFromMs(lock, results),
+    nodes: results,
+    ...lock.cautions,
+  };
+  const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results };
+  if (!dryRun) await context.inventory.refresh([resource]);
+  return { answer, outcome: answer.outcome, details };
+}

@@ -1,0 +1,217 @@
+import * as z from "zod";
+import { AppError } from "@/lib/api/contract";
+import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
+import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { asSighting, type KeyReading, type Master } from "@/lib/masters";
+import { compareAndDelete, type Identity, isHelperKey, isUniqueToken, type ReleaseRecipe } from "@/lib/masters/layouts";
+import type { ActionContext } from "./context";
+import { type ChosenLock, formatExpiry, verifyExpiry } from "./seen-expiry";
+import { MAY_NOT_BE_LOCK, type Warning, warningSchema, warnOfConstantValue } from "./warnings";
+
+// Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint and, without a unique token, by its expiry.
+
+const HELPER_REASON =
+  "This key is no lock: a lock client keeps it beside its locks, and they may break without it. Leave it alone.";
+
+/** One node as it was read for this action. */
+interface NodeRead {
+  readonly master: Master;
+  readonly reading: NodeReading;
+  /** With the key's value, which must not leave lib/api/actions. */
+  readonly key: KeyReading | null;
+  readonly identity: Identity | null;
+  /** Why it did not answer; null when it did. */
+  readonly fault: Fault["kind"] | null;
+}
+
+/** One node of a seen lock. */
+export interface SeenNode extends NodeRead {
+  /** The node holds the lock that the operator saw. */
+  readonly isSeen: boolean;
+  /** How to release the lock there. On a node that holds another one or did not answer: as on the others. */
+  readonly recipe: ReleaseRecipe;
+}
+
+/** The lock that the operator saw, as all nodes have it now. */
+export interface SeenLock {
+  readonly resource: string;
+  readonly fingerprint: string;
+  readonly nodes: readonly SeenNode[];
+  /** The key's value; null where the lock is more than one value, so that it cannot be swapped. */
+  readonly swappable: Buffer | null;
+  /** Its client locks on one server, not on a majority. */
+  readonly isOneServer: boolean;
+  /** The expiry times that a change must compare; undefined if it compares only the value. */
+  readonly expiresAt: readonly number[] | undefined;
+  /** For the response, see `seenLockAnswer`. */
+  readonly cautions: { readonly warnings: Warning[]; readonly check: string | null; readonly expiry?: string };
+}
+
+const remainingMs = z.number().nonnegative();
+
+const nodeResultSchema = z.strictObject({
+  node: z.string(),
+  /** With `dryRun` what would happen. unreachable: the key may still be there. */
+  result: z.enum(["deleted", "revoked", "changed", "gone", "unreachable"]),
+  /** When the key on this node expires, milliseconds; null = never or not known. */
+  remainingMs: remainingMs.nullable(),
+  reason: z.string().nullable(),
+});
+/** What an action did, or would do, on one node. */
+export type NodeResult = z.infer<typeof nodeResultSchema>;
+
+/** Fields of the answer of every action on a seen lock. */
+export const seenLockAnswer = {
+  dryRun: z.boolean(),
+  /** How long the old holder may still rely on the lock, at most; null = no end known. */
+  oldHolderMayActForMs: remainingMs.nullable(),
+  freeFromMs: remainingMs.nullable(),
+  nodes: z.array(nodeResultSchema),
+  warnings: z.array(warningSchema).optional(),
+  /** `advice.check` of the lock before the action. */
+  check: z.string().nullable().optional(),
+  /** Identifies the holder of a lock without a unique token. Send it with the action that follows a dry run. */
+  expiry: z.string().optional(),
+};
+
+/**
+ * Reads a resource on all nodes and finds the lock that the operator saw.
+ *
+ * @throws AppError lock_changed when no node holds it any more, quorum_unreachable when too few answered to know,
+ *   layout_refused when this client's locks must not be touched from outside
+ */
+export async function readSeenLock(context: ActionContext, chosen: ChosenLock): Promise<SeenLock> {
+  const { resource, fingerprint } = chosen;
+  const [read, detail] = await Promise.all([
+    Promise.all(context.masters.map((master) => readNode(context, master, resource))),
+    context.inventory.detail(resource),
+  ]);
+  // The operator may have seen the fingerprint of a node that does not reply now. The others may have another one for the same lock.
+  const group = context.inventory.lastKnownGroup(resource, fingerprint);
+  const match =
+    read.find(({ reading }) => reading.kind === "token" && reading.fingerprint === fingerprint) ??
+    (group === null ? undefined : read.find(({ identity }) => identity?.recognition.group === group));
+  if (match === undefined || match.key === null) throw notHeld(resource, read);
+
+  const { key, identity } = match;
+  const recipe = recipeOf(key, identity);
+  const nodes = read.map((node): SeenNode => {
+    const isSeen = isSameLock(node, match);
+    return { ...node, isSeen, recipe: isSeen && node.key !== null ? recipeOf(node.key, node.identity) : recipe };
+  });
+  const isSwappable = key.value !== null && (identity === null || identity.isRevocable);
+  const isUnique = isUniqueToken(identity?.owner ?? key.value ?? "", identity?.recognition.id);
+  const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
+  const expiresAt = isUnique ? undefined : await verifyExpiry(context, chosen, holding);
+  // A client's key prefix, or agreement between masters, only confirms a lock whose value is a token. The inventory keeps no values.
+  const isToken = isUnique && !/^[{[]/.test(key.value ?? "");
+  const isData = !isToken && key.type === "string" && identity?.recognition.confidence !== "certain";
+  const warnings: Warning[] = [];
+  if (context.inventory.mayNotBeLock(isData ? { ...detail, layout: null } : detail)) warnings.push(MAY_NOT_BE_LOCK);
+  if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
+  return {
+    resource,
+    fingerprint,
+    nodes,
+    expiresAt,
+    cautions: { warnings, check: detail.advice.check, expiry: formatExpiry(expiresAt) },
+    swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
+    isOneServer: identity?.recognition.locksOn === "one_server",
+  };
+}
+
+async function readNode({ layouts }: ActionContext, master: Master, resource: string): Promise<NodeRead> {
+  const answer = await master.read([resource]);
+  const nothing = { master, key: null, identity: null, fault: null };
+  if (answer.kind !== "readings") {
+    const reason = "reason" in answer ? answer.reason : "no answer within the time limit";
+    return { ...nothing, reading: { kind: "unknown", reason }, fault: answer.kind };
+  }
+  const key = answer.readings[0];
+  if (key === undefined || key.type === "none") return { ...nothing, reading: { kind: "free" } };
+  const { type, remainingMs } = key;
+  const sighting = asSighting(key, Date.now() + (master.status().clockOffsetMs ?? 0));
+  const identity = layouts.identify(sighting);
+  const owner = identity?.owner ?? sighting.value;
+  const reading: NodeReading =
+    owner === null
+      ? { kind: "foreign", type, remainingMs }
+      : { kind: "token", fingerprint: fingerprintOfBytes(owner), remainingMs };
+  return { master, key, identity, reading, fault: null };
+}
+
+/** A lock has one owner on all nodes, or one group where its client writes another owner on each. */
+function isSameLock({ reading, identity }: NodeRead, match: NodeRead): boolean {
+  if (reading.kind !== "token" || match.reading.kind !== "token") return false;
+  const group = identity?.recognition.group;
+  const isSameGroup = group !== undefined && group === match.identity?.recognition.group;
+  return isSameGroup || reading.fingerprint === match.reading.fingerprint;
+}
+
+/** @throws AppError layout_refused */
+function recipeOf(key: KeyReading, identity: Identity | null): ReleaseRecipe {
+  if (isHelperKey(key.resource, key.type)) throw new AppError("layout_refused", HELPER_REASON);
+  const release = identity?.release() ?? compareAndDelete(key.resource, key.value ?? "");
+  if (release.kind === "refused") throw new AppError("layout_refused", release.reason);
+  return release.recipe;
+}
+
+function notHeld(resource: string, nodes: readonly NodeRead[]): AppError {
+  const answered = nodes.filter(({ reading }) => reading.kind !== "unknown").length;
+  const votes = nodes.map(({ master, reading: { kind, ...facts }, fault }) => {
+    return { node: master.id, vote: fault ?? kind, ...facts };
+  });
+  if (answered < quorumOf(nodes.length)) {
+    const message = `Only ${answered} of ${nodes.length} nodes answered: whether ${resource} is still held cannot be known.`;
+    return new AppError("quorum_unreachable", message, { details: { votes } });
+  }
+  const message = "No node holds the token that was seen any more. Nothing was changed.";
+  return new AppError("lock_changed", message, { details: { votes } });
+}
+
+/**
+ * How long the old holder may still rely on the lock, at most: the q-th largest remaining time, or the largest where its client locks on one
+ * server. A node without a reply counts with its last known time, or as without end. If too few nodes have the lock now, their earlier remaining
+ * times count too.
+ *
+ * @returns milliseconds; null = no end known
+ */
+export function oldHolderMayActForMs({ inventory }: ActionContext, lock: SeenLock): number | null {
+  const seen = lock.nodes.filter(({ isSeen }) => isSeen);
+  const quorum = lock.isOneServer ? 1 : quorumOf(lock.nodes.length);
+  const promisedMs = seen.length < quorum ? inventory.promisedForMs(lock.resource, lock.fingerprint) : 0;
+  // If the lock's past is not known, a node without it may have just been flushed, and may have had it for as long as the others.
+  const elsewhereMs = promisedMs === null ? Math.max(...seen.map(remainingOf)) : 0;
+  const times = (lock.isOneServer ? seen : lock.nodes).map((node) => {
+    if (node.isSeen) return remainingOf(node);
+    if (node.reading.kind !== "unknown") return elsewhereMs;
+    return inventory.lastKnownRemaining(node.master.id, lock.resource) ?? Number.POSITIVE_INFINITY;
+  });
+  const qth = times.sort((a, b) => b - a)[quorum - 1] ?? 0;
+  const mayActMs = Math.max(qth, promisedMs ?? 0);
+  return Number.isFinite(mayActMs) ? Math.round(mayActMs) : null;
+}
+
+/** Whether the holder may still have its key on a node. Where the expiry is compared, `changed` can also mean a renewal. */
+export function mayRemain({ expiresAt, nodes }: SeenLock, { node, result }: NodeResult): boolean {
+  if (result !== "changed" || expiresAt === undefined) return result === "unreachable";
+  return nodes.some(({ master, isSeen, fault }) => master.id === node && (isSeen || fault !== null));
+}
+
+function remainingOf({ reading }: SeenNode): number {
+  return reading.kind === "token" ? (reading.remainingMs ?? Number.POSITIVE_INFINITY) : 0;
+}
+
+/** When other clients can acquire the lock after these results, milliseconds; null = never by itself, or not known. */
+export function freeFromMs({ nodes }: SeenLock, results: readonly NodeResult[]): number | null {
+  const { freeFromMs: free } = verdictOf(
+    nodes.map(({ master, reading }): NodeReading => {
+      const result = results.find(({ node }) => node === master.id);
+      if (result?.result === "deleted" || result?.result === "gone") return { kind: "free" };
+      if (result?.result === "unreachable") return { kind: "unknown", reason: result.reason ?? "no answer" };
+      // The key stays as long as before: the node was not chosen, the token was swapped, or it is another client's.
+      return reading;
+    }),
+  );
+  return free === null ? null : Math.round(free);
+}

@@ -1,0 +1,59 @@
+import type { AuditEntry, Followed, LockEvent } from "@/lib/api/contract";
+import { entriesByLock, isTakeAway, readTakeAway } from "../timeline/operator-actions";
+
+/** How long it is shown what followed an action, milliseconds. */
+const SHOWN_MS = 60_000;
+const ACTIONS_MAX = 20;
+
+interface Taken {
+  readonly entry: AuditEntry & { readonly action: Followed["action"] };
+  readonly locks: readonly { readonly resource: string; readonly fingerprints: readonly (string | null)[] }[];
+  /** When each lock was next acquired; null = at an unknown time. Kept here because timelines drop old events. */
+  readonly acquiredAt: Map<string, number | null>;
+}
+
+/** The last force-expires and revokes, and which clients have taken the locks since. */
+export class FollowedActions {
+  #actions: readonly Taken[] = [];
+
+  note(entry: AuditEntry): void {
+    if (!isTakeAway(entry)) return;
+    const locks = entriesByLock(entry).flatMap(({ target, outcome, details }) => {
+      const isDone = outcome === "expired" || outcome === "revoked" || outcome === "partial";
+      const { fingerprint, replacement } = readTakeAway({ ...entry, details });
+      return isDone ? [{ resource: target, fingerprints: [fingerprint, replacement] }] : [];
+    });
+    if (locks.length > 0)
+      this.#actions = [{ entry, locks, acquiredAt: new Map() }, ...this.#actions].slice(0, ACTIONS_MAX);
+  }
+
+  /** Newest first. @param now epoch milliseconds */
+  list(now: number, timelineOf: (resource: string) => readonly LockEvent[]): Followed[] {
+    this.#actions = this.#actions.filter(({ entry }) => now - entry.at < SHOWN_MS);
+    return this.#actions.map(({ entry, locks, acquiredAt }) => {
+      const { id, at, action, actor, reason } = entry;
+      for (const { resource, fingerprints } of locks) {
+        if (acquiredAt.has(resource)) continue;
+        const events = timelineOf(resource);
+        const next = nextHolderAt(events, fingerprints);
+        const coversAction = events.some((event) => event.at <= at);
+        if (next !== null) acquiredAt.set(resource, coversAction ? next : null);
+      }
+      const takenAt = [...acquiredAt.values()].filter((time) => time !== null);
+      return {
+        ...{ id, at, action, actor, reason, locks: locks.length, resource: locks[0]?.resource ?? entry.target },
+        taken: acquiredAt.size,
+        firstAfterMs:
+          takenAt.length === 0 || takenAt.length < acquiredAt.size ? null : Math.max(0, Math.min(...takenAt) - at),
+      };
+    });
+  }
+}
+
+/** When another client got the lock, epoch milliseconds; null when none has. @param old tokens from before, and of the console */
+function nextHolderAt(events: readonly LockEvent[], old: readonly (string | null)[]): number | null {
+  const isBegin = ({ kind, fingerprint }: LockEvent) =>
+    fingerprint !== null && (kind === "seen" || kind === "handed_over");
+  const last = events.findLastIndex((event) => isBegin(event) && old.includes(event.fingerprint));
+  return events.slice(last + 1).find(isBegin)?.at ?? null;
+}

@@ -1,0 +1,178 @@
+import {
+  type Advice,
+  CAUSE_KINDS,
+  type Cause,
+  type Cluster,
+  type ClusterNode,
+  EVIDENCE_KINDS,
+  isStuck,
+  namePatternOf,
+  OWN_SIGNS,
+  resourceIdOf,
+  VERDICTS,
+} from "@/lib/api/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
+import type { LockRow } from "../list/row";
+import { adviseGroup } from "./advice";
+
+/** What is read of a lock with a problem. */
+export type ProblemLock = Pick<
+  LockRow,
+  "resource" | "verdict" | "noExpiry" | "evidence" | "freeFromMs" | "fingerprint" | "holder" | "at"
+> & { readonly states: readonly { readonly node: string; readonly silent: string | null }[] };
+
+type Kind = Cause["kind"];
+type Trouble = NonNullable<Cause["trouble"]>;
+
+/** The locks of one cause. */
+interface Group {
+  readonly key: string;
+  readonly kind: Kind;
+  readonly pattern: string | null;
+  readonly holder: string | null;
+  readonly nodes: readonly string[];
+  readonly trouble: Trouble | null;
+  readonly locks: ProblemLock[];
+  readonly counts: Cause["counts"];
+  readonly signs: Set<string>;
+  /** When the last of the locks becomes free, monotonic milliseconds; infinite = never, or not known. */
+  freeAt: number;
+}
+
+export interface Grouping {
+  /** Locks that are named for each cause. */
+  readonly itemsMax: number;
+  readonly causesMax: number;
+  /** Monotonic milliseconds. */
+  readonly now: number;
+  readonly adviseLock: (resource: string) => Advice;
+}
+
+/**
+ * Problems by their cause, most urgent first. Locks that are a problem only because of a node's failure belong to the cause of that node. The others
+ * share a cause when the kind of problem, the pattern of their names and the holder are the same.
+ *
+ * @returns the first `causesMax`, and how many there are
+ */
+export function causesOf(
+  locks: Iterable<ProblemLock>,
+  cluster: Cluster,
+  grouping: Grouping,
+): { readonly causes: Cause[]; readonly total: number } {
+  const troubled = nodeGroups(cluster);
+  const groups = new Map(troubled.map((group) => [group.key, group]));
+  const absent = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
+  const hasQuorum = cluster.canLose >= 0;
+  for (const lock of locks) add(lock, consequenceOf(lock, absent, hasQuorum) ?? groupFor(lock, groups));
+  const sorted = [...groups.values()].sort(byUrgency);
+  return { causes: sorted.slice(0, grouping.causesMax).map((group) => causeOf(group, grouping)), total: sorted.length };
+}
+
+function add(lock: ProblemLock, group: Group): void {
+  group.locks.push(lock);
+  group.counts[lock.verdict] += 1;
+  for (const { kind } of lock.evidence) group.signs.add(kind);
+  group.freeAt = Math.max(
+    group.freeAt,
+    lock.freeFromMs === null ? Number.POSITIVE_INFINITY : lock.at + lock.freeFromMs,
+  );
+}
+
+function newGroup(facts: Pick<Group, "key" | "kind"> & Partial<Group>): Group {
+  const counts = Object.fromEntries(VERDICTS.map((verdict) => [verdict, 0])) as Cause["counts"];
+  const nothing = { pattern: null, holder: null, nodes: [], trouble: null, freeAt: 0 };
+  return { ...nothing, locks: [], counts, signs: new Set(), ...facts };
+}
+
+/** Nodes with the same problem are one cause, also without a lock. */
+function nodeGroups({ nodes, canLose }: Cluster): readonly Group[] {
+  const named = new Map<Trouble, string[]>();
+  for (const node of nodes) {
+    const trouble = troubleOf(node);
+    if (trouble !== null) named.set(trouble, [...(named.get(trouble) ?? []), node.id]);
+  }
+  return [...named].map(([trouble, ids]) => {
+    const kind = canLose < 0 && !isVotingStill(trouble) ? "no_quorum" : "nodes";
+    return newGroup({ key: `nodes ${trouble}`, kind, nodes: ids, trouble });
+  });
+}
+
+function troubleOf({ state, condition, voting, process, faults }: ClusterNode): Trouble | null {
+  if (state === "down" || (process !== null && process.state !== "running")) return "down";
+  if (state === "loading") return "loading";
+  if (condition === "quarantined" || condition === "drained") return condition;
+  if (!voting) return "not_voting";
+  if (state === "slow") return "slow";
+  return faults.length > 0 ? "faulty" : null;
+}
+
+function isVotingStill(trouble: Trouble | null): boolean {
+  return trouble === "slow" || trouble === "faulty";
+}
+
+/** The cause of a node's failure that a lock follows from; undefined when the lock has a problem of its own. */
+function consequenceOf(lock: ProblemLock, absent: ReadonlyMap<string, Group>, hasQuorum: boolean): Group | undefined {
+  if (absent.size === 0 || lock.verdict === "split" || lock.noExpiry) return undefined;
+  if ((hasQuorum && isStuck(lock)) || lock.evidence.some(({ kind }) => OWN_SIGNS.includes(kind))) return undefined;
+  const silent = lock.states.find(({ node, silent }) => silent !== null && absent.has(node));
+  // A node that answers but may not vote, such as a quarantined one.
+  const barred = lock.states.find(({ node }) => !isVotingStill(absent.get(node)?.trouble ?? "slow"));
+  return absent.get((silent ?? barred)?.node ?? "");
+}
+
+function groupFor(lock: ProblemLock, groups: Map<string, Group>): Group {
+  const kind = kindOf(lock);
+  const pattern = namePatternOf(lock.resource) ?? lock.resource;
+  const holder = processOf(lock.holder?.label ?? null);
+  const key = `${kind}\0${pattern}\0${holder ?? ""}`;
+  const known = groups.get(key);
+  if (known !== undefined) return known;
+  const group = newGroup({ key, kind, pattern, holder });
+  groups.set(key, group);
+  return group;
+}
+
+function kindOf({ verdict, noExpiry, evidence, freeFromMs }: ProblemLock): Kind {
+  if (noExpiry) return "no_expiry";
+  if (verdict === "leftover" || (verdict === "split" && freeFromMs === 0)) return "leftover";
+  if (verdict === "split") return "split";
+  if (isStuck({ verdict, evidence })) return "stuck";
+  if (evidence.some(({ kind }) => OWN_SIGNS.includes(kind))) return "expiry";
+  if (verdict === "possibly_held") return "unclear";
+  return verdict === "at_risk" ? "at_risk" : "expiry";
+}
+
+/** Host and process in the name of a holder: what follows is different for each lock. */
+function processOf(label: string | null): string | null {
+  const name = label?.replace(/(^|, )(since|thread|entered) .*$/, "") ?? "";
+  return name === "" ? null : name;
+}
+
+function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
+  const { key, kind, pattern, holder, nodes, trouble, locks, counts, signs, freeAt } = group;
+  const first = locks.slice(0, itemsMax);
+  const names = pattern !== null && locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
+  return {
+    ...{ id: `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`, kind, locks: locks.length, counts },
+    ...{ names, holder, nodes: [...nodes], trouble, search: searchOf(kind, pattern) },
+    advice: trouble === null ? adviseGroup(locks, adviseLock) : null,
+    evidence: EVIDENCE_KINDS.filter((each) => signs.has(each)),
+    freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
+    items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
+  };
+}
+
+function searchOf(kind: Kind, pattern: string | null): string {
+  if (pattern === null) return "is:problem";
+  // A quote cannot be searched for, so a name with one is found by the part before it.
+  const [name = ""] = pattern.replace(/\*$/, "").split('"');
+  const flag = { split: "verdict:split", leftover: "verdict:leftover", no_expiry: "no-expiry" }[kind as string];
+  return `${flag ?? "is:problem"}${name === "" ? "" : ` "${name}"`}`;
+}
+
+/** Of two causes of the same kind the one that lasts longer by itself comes first. */
+function byUrgency(a: Group, b: Group): number {
+  const kinds = CAUSE_KINDS.indexOf(a.kind) - CAUSE_KINDS.indexOf(b.kind);
+  if (kinds !== 0 || a.freeAt !== b.freeAt) return kinds || (a.freeAt > b.freeAt ? -1 : 1);
+  return b.locks.length - a.locks.length || (a.key < b.key ? -1 : 1);
+}

@@ -1,0 +1,259 @@
+import type { AuditEntry, LockEvent } from "@/lib/api/contract";
+import type { VerdictKind } from "@/lib/engine/core";
+import type { HoldTimes } from "@/lib/history";
+import {
+  beginText,
+  GOING_TEXTS,
+  type Going,
+  longer,
+  NO_EXPIRY_TEXT,
+  type Observation,
+  renewedText,
+  verdictText,
+} from "./observation";
+import { isTakeAway, readTakeAway } from "./operator-actions";
+import { RecentMap } from "./recent-map";
+import { type RenewalTimes, type Unrenewed, UsualIntervals } from "./renewal-times";
+import { MOMENT_MS, ShortOutages } from "./short-outages";
+import { type Hold, type UsualFor, UsualTimes } from "./usual-times";
+
+/** Resources whose timeline is kept; the least recently changed is removed first. */
+const TIMELINES_MAX = 5000;
+const EVENTS_MAX = 50;
+/** An action is recorded after its effect was read. An event that is older than this has another cause, milliseconds. */
+const RECORD_LATE_MS = 5000;
+
+/** What is known of a lock's past. */
+export interface ResourceFacts extends UsualFor {
+  /** Epoch ms at which the present token was seen first. */
+  readonly firstSeenAt: number | null;
+  readonly renewals: number;
+  /** Epoch ms at which the present token was last seen renewed on a quorum; null if it never was. */
+  readonly lastRenewedAt: number | null;
+  /** Largest remaining time seen of the present token, milliseconds. */
+  readonly fullMs: number | null;
+  /** Null when it is not known how often the lock is renewed. */
+  readonly unrenewed: Unrenewed | null;
+}
+
+interface Present {
+  firstSeenAt: number;
+  fingerprint: string | null;
+  verdict: VerdictKind;
+  /** Nodes with the token in the last event of the timeline. */
+  votes: number;
+  renewals: number;
+  lastRenewedAt: number | null;
+  renewedAtPercent: number | null;
+  renewalTimes: RenewalTimes | null;
+  fullMs: number | null;
+  /** Whether its duration counts for usual durations. False for a revoked lock, and for one that a scan found, since its start is unknown. */
+  isHold: boolean;
+}
+
+interface Timeline {
+  readonly events: LockEvent[];
+  /** What the last end added to the usual durations. It is removed when the record shows that an operator ended the lock. */
+  lastHold: Hold | null;
+  /** The token of the lock when too few nodes were reachable to know whether it ended. */
+  unknown: Present | null;
+}
+
+/** The past of each resource, with limits: first seen, renewals, new holders, ends, and what is usual. */
+export class History {
+  /** One for each lock that exists. Without a limit, since the past of an existing lock must stay known. */
+  readonly #present = new Map<string, Present>();
+  readonly #timelines = new RecentMap<Timeline>(TIMELINES_MAX);
+  readonly #usual: UsualTimes;
+  readonly #intervals = new UsualIntervals();
+  readonly #outages = new ShortOutages();
+
+  constructor(holdTimes?: HoldTimes) {
+    this.#usual = new UsualTimes(holdTimes);
+  }
+
+  factsOf(resource: string): ResourceFacts {
+    const present = this.#present.get(resource);
+    const {
+      firstSeenAt = null,
+      renewals = 0,
+      lastRenewedAt = null,
+      fullMs = null,
+      renewalTimes = null,
+    } = present ?? {};
+    const unrenewed = renewals === 0 ? null : this.#intervals.unrenewed(resource, renewalTimes);
+    return { firstSeenAt, renewals, lastRenewedAt, fullMs, unrenewed, ...this.#usual.of(resource) };
+  }
+
+  timelineOf(resource: string): readonly LockEvent[] {
+    return this.#timelines.get(resource)?.events ?? [];
+  }
+
+  observe(resource: string, seen: Observation): void {
+    const present = this.#present.get(resource) ?? this.#foundAgain(resource, seen);
+    if (present === undefined) {
+      this.#begin(resource, seen);
+      this.#note(resource, seen, "seen", beginText("seen", seen));
+      return;
+    }
+    if (!seen.isPartlyUnknown) this.#settle(resource, present, seen.at);
+    const isOther =
+      seen.fingerprint !== null && present.fingerprint !== null && seen.fingerprint !== present.fingerprint;
+    if (isOther) {
+      this.#note(resource, seen, "handed_over", beginText("handed_over", seen));
+      // A holder that a scan found may have had the lock for a long time.
+      if (!seen.isFound) this.#endHold(resource, present, seen.at);
+      this.#begin(resource, seen);
+      return;
+    }
+    // A failed renewal still extends the keys on the minority that it reaches.
+    const isRenewed = seen.isRenewed && (seen.verdict === "held" || seen.verdict === "at_risk");
+    if (isRenewed) {
+      if (present.renewals === 0) present.renewedAtPercent = overAt(present, seen.at);
+      present.renewals += 1;
+      present.lastRenewedAt = seen.at;
+      this.#note(resource, seen, "renewed", renewedText(seen));
+    }
+    present.renewalTimes = this.#intervals.after(resource, present.renewalTimes, {
+      at: seen.at,
+      expiry: seen.expiry,
+      isRenewed,
+    });
+    if (this.#isStillArriving(resource, present, seen)) {
+      present.votes = seen.votes;
+      this.#outages.take(resource, seen.at);
+    } else if (seen.verdict !== present.verdict) {
+      if (seen.isPartlyUnknown) this.#outages.note(resource, present.verdict, seen);
+      else this.#noteVerdict(resource, present.verdict, seen);
+    }
+    if (seen.remainingMs === null && present.fullMs !== null) this.#note(resource, seen, "verdict", NO_EXPIRY_TEXT);
+    present.verdict = seen.verdict;
+    present.fingerprint = seen.fingerprint ?? present.fingerprint;
+    present.fullMs = longer(present.fullMs, seen.remainingMs);
+  }
+
+  end(resource: string, { at, going }: { readonly at: number; readonly going: Going }): void {
+    const present = this.#present.get(resource);
+    if (present === undefined) return;
+    this.#settle(resource, present, at);
+    const { fingerprint } = present;
+    const { events } = this.#timelineOf(resource);
+    const last = events.at(-1);
+    // A release reaches one node after another, so a verdict of that moment was never true.
+    if (last?.kind === "verdict" && at - last.at < MOMENT_MS) events.pop();
+    this.#note(resource, { at, fingerprint }, going === "unknown" ? "verdict" : going, GOING_TEXTS[going]);
+    if (going === "unknown") this.#timelineOf(resource).unknown = present;
+    else this.#endHold(resource, present, at);
+    this.#present.delete(resource);
+    this.#usual.end(resource);
+  }
+
+  /** Adds the outages that have lasted until `at` to the timelines, and updates usual durations. */
+  settle(at: number): void {
+    this.#usual.compare(at);
+    for (const resource of this.#outages.lasting(at)) this.#settle(resource, this.#present.get(resource), at);
+  }
+
+  /** Adds what an operator did through this console, so that it is not shown as a release by the holder. */
+  noteAction(entry: AuditEntry): void {
+    const { outcome, at, target } = entry;
+    if (!isTakeAway(entry) || outcome === null) return;
+    if (outcome === "none" || outcome === "failed" || outcome.startsWith("refused")) return;
+    const isForced = entry.action === "lock.force_expired";
+    const { fingerprint, text } = readTakeAway(entry);
+    const timeline = this.#timelineOf(target);
+    const last = timeline.events.at(-1);
+    const isItsEnd = last !== undefined && last.kind === (isForced ? "released" : "handed_over");
+    if (isItsEnd && at - last.at < RECORD_LATE_MS) {
+      if (isForced && last.fingerprint === fingerprint) timeline.events.pop();
+      if (timeline.lastHold !== null) this.#usual.takeBack(target, timeline.lastHold);
+      timeline.lastHold = null;
+    }
+    const present = this.#present.get(target);
+    if (!isForced && present !== undefined) present.isHold = false;
+    this.#note(target, { at, fingerprint }, isForced ? "forced" : "revoked", text);
+  }
+
+  /** The token from before most nodes became unreachable, if the lock still has it. */
+  #foundAgain(resource: string, { fingerprint }: Observation): Present | undefined {
+    const timeline = this.#timelines.get(resource);
+    const unknown = timeline?.unknown ?? null;
+    if (timeline === undefined || unknown === null) return undefined;
+    timeline.unknown = null;
+    if (unknown.fingerprint !== fingerprint) return undefined;
+    // It may have been renewed meanwhile.
+    unknown.renewalTimes = null;
+    this.#present.set(resource, unknown);
+    this.#usual.begin(resource, unknown.firstSeenAt);
+    return unknown;
+  }
+
+  /** An acquire reaches one node after another: the first event is updated as long as more nodes show the new token. */
+  #isStillArriving(resource: string, { firstSeenAt, votes }: Present, seen: Observation): boolean {
+    if (seen.votes <= votes || seen.at - firstSeenAt >= MOMENT_MS) return false;
+    const { events } = this.#timelineOf(resource);
+    const last = events.at(-1);
+    if (last?.kind !== "seen" && last?.kind !== "handed_over") return false;
+    events[events.length - 1] = { ...last, text: beginText(last.kind, seen) };
+    return true;
+  }
+
+  /** Adds a verdict that only changed because nodes were unreachable, if that has lasted. Otherwise the verdict before it counts again. */
+  #settle(resource: string, present: Present | undefined, at: number): void {
+    const outage = this.#outages.take(resource, at);
+    if (outage === null) return;
+    if (outage.hasLasted) this.#noteVerdict(resource, outage.was, outage.seen);
+    else if (present !== undefined) present.verdict = outage.was;
+  }
+
+  #noteVerdict(resource: string, was: VerdictKind, seen: Observation): void {
+    this.#note(resource, seen, "verdict", verdictText(was, seen));
+  }
+
+  #begin(resource: string, seen: Observation): void {
+    const { at, fingerprint, verdict, votes, remainingMs, isFound } = seen;
+    this.#usual.begin(resource, at, remainingMs, isFound);
+    this.#present.set(resource, {
+      firstSeenAt: at,
+      fingerprint,
+      verdict,
+      votes,
+      renewals: 0,
+      lastRenewedAt: null,
+      renewedAtPercent: null,
+      renewalTimes: this.#intervals.after(resource, null, seen),
+      fullMs: remainingMs,
+      isHold: !isFound,
+    });
+  }
+
+  #endHold(resource: string, { firstSeenAt, isHold, ...past }: Present, at: number): void {
+    if (!isHold) return;
+    const { renewals, renewedAtPercent } = past;
+    const hold = { heldMs: Math.max(0, at - firstSeenAt), renewals, renewedAtPercent };
+    this.#usual.note(resource, hold);
+    this.#timelineOf(resource).lastHold = hold;
+  }
+
+  #note(
+    resource: string,
+    { at, fingerprint }: { readonly at: number; readonly fingerprint: string | null },
+    kind: LockEvent["kind"],
+    text: string,
+  ): void {
+    const { events } = this.#timelineOf(resource);
+    events.push({ at, kind, text, fingerprint });
+    if (events.length > EVENTS_MAX) events.shift();
+  }
+
+  #timelineOf(resource: string): Timeline {
+    const timeline = this.#timelines.get(resource) ?? { events: [], lastHold: null, unknown: null };
+    this.#timelines.set(resource, timeline);
+    return timeline;
+  }
+}
+
+/** How much of a token's time has passed, per cent; null when it never expires. */
+function overAt({ firstSeenAt, fullMs }: Present, at: number): number | null {
+  return fullMs === null || fullMs === 0 ? null : Math.round((100 * Math.max(0, at - firstSeenAt)) / fullMs);
+}

@@ -1,0 +1,155 @@
+import { namePatternOf } from "@/lib/api/contract";
+import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../mirror/key-state";
+import { RecentMap } from "./recent-map";
+import { type Quantiles, Sample } from "./sample";
+
+/** Intervals between renewals that are kept per lock, and how many are needed to expect the next one. */
+const INTERVALS_MAX = 8;
+const INTERVALS_MIN = 3;
+/** Patterns whose intervals are kept, locks of each, and how many locks are needed to judge others by them. */
+const PATTERNS_MAX = 500;
+const PATTERN_LOCKS_MAX = 100;
+const PATTERN_LOCKS_MIN = 5;
+/** A renewal reaches one node after another, so all changes within this time are one renewal, milliseconds. */
+const SAME_RENEWAL_MS = 500;
+/** An expiry that is longer by this factor was set for other work, so earlier intervals do not apply to it. */
+const LONGER = 1.1;
+/** A renewal is missed when it is late by this share of the interval or of the remaining time, and at least by this many milliseconds. */
+const LATE_SHARE = 0.5;
+const LATE_MS_MIN = 1000;
+/** When less than this share of the time is left at a renewal, a late renewal cannot be distinguished from an ended lock. */
+const LEFT_SHARE_MIN = 0.1;
+
+const NONE: readonly number[] = [];
+
+/** What a reading proves about the expiry of a lock; monotonic milliseconds. */
+export interface ExpiryRead {
+  /** The key expires between these two. */
+  readonly earliestEndAt: number;
+  readonly latestEndAt: number;
+  /** Remaining time when it was read. */
+  readonly leftMs: number;
+  /** When the reply arrived: the renewal that it shows was before. */
+  readonly receivedAt: number;
+  /** Every renewal before this time has been read, on all nodes. */
+  readonly readUntil: number;
+}
+
+/** The last renewal of a token, and the intervals before it. */
+export interface RenewalTimes extends ExpiryRead {
+  /** Epoch milliseconds of the reading that showed it. */
+  readonly shownAt: number;
+  readonly intervalsMs: readonly number[];
+}
+
+/** How long a lock has not been renewed, and how long is normal. */
+export interface Unrenewed {
+  /** The pattern whose locks were measured; null where the lock's own renewals were. */
+  readonly name: string | null;
+  /** The longest usual interval, milliseconds. */
+  readonly everyMs: number;
+  /** After so long the next renewal is missed, milliseconds. */
+  readonly limitMs: number;
+  /** For at least this time there was no renewal, milliseconds. */
+  readonly forMs: number;
+  readonly shownAt: number;
+}
+
+/**
+ * What the nodes prove about the expiry of a token; null without one.
+ * @param readUntil up to when a node's changes have been read, monotonic milliseconds; by default only the replies themselves count
+ */
+export function expiryOf(
+  states: readonly NodeKeyState[],
+  fingerprint: string | null,
+  readUntil: (node: string) => number = () => Number.NEGATIVE_INFINITY,
+): ExpiryRead | null {
+  let last: NodeKeyState["key"] = null;
+  let allReadUntil = Number.POSITIVE_INFINITY;
+  for (const { node, key } of states) {
+    allReadUntil = Math.min(allReadUntil, Math.max(readUntil(node), key?.sentAt ?? Number.NEGATIVE_INFINITY));
+    if (key === null || key.fingerprint !== fingerprint) continue;
+    if (last === null || earliestEnd(key) > earliestEnd(last)) last = key;
+  }
+  if (fingerprint === null || last === null || last.remainingMs === null) return null;
+  return {
+    earliestEndAt: earliestEnd(last),
+    latestEndAt: latestEnd(last),
+    leftMs: last.remainingMs,
+    receivedAt: last.receivedAt,
+    readUntil: allReadUntil,
+  };
+}
+
+/** How often locks are renewed, and which of them no longer are. */
+export class UsualIntervals {
+  readonly #patterns = new RecentMap<{ readonly everyMs: Sample; readonly leftMs: Sample }>(PATTERNS_MAX);
+
+  /** The renewals after one more reading. @param before the result for the reading before; null for a new token */
+  after(
+    resource: string,
+    before: RenewalTimes | null,
+    { at, isRenewed, expiry }: { readonly at: number; readonly isRenewed: boolean; readonly expiry: ExpiryRead | null },
+  ): RenewalTimes | null {
+    if (expiry === null) return null;
+    const isShortened = before !== null && expiry.latestEndAt < before.earliestEndAt - JUMP_MS;
+    const isLonger = before !== null && isRenewed && expiry.leftMs > LONGER * before.leftMs;
+    if (before === null || isShortened || isLonger) {
+      const { earliestEndAt, latestEndAt, leftMs, receivedAt, readUntil } = expiry;
+      // Written out, since a spread takes ten times as long and this runs for every new lock.
+      return { earliestEndAt, latestEndAt, leftMs, receivedAt, readUntil, shownAt: at, intervalsMs: NONE };
+    }
+    if (!isRenewed || expiry.receivedAt - before.receivedAt < SAME_RENEWAL_MS) {
+      return { ...before, readUntil: expiry.readUntil };
+    }
+    // If both renewals set the same ttl, the expiries differ by the time between the renewals, however late they were read.
+    const intervalMs = Math.max(expiry.earliestEndAt - before.earliestEndAt, expiry.receivedAt - before.receivedAt);
+    const intervalsMs = [...before.intervalsMs, intervalMs].slice(-INTERVALS_MAX);
+    const leftMs = Math.max(before.leftMs, expiry.leftMs);
+    if (intervalsMs.length === INTERVALS_MIN) this.#note(resource, Math.max(...intervalsMs), leftMs);
+    return { ...expiry, leftMs, shownAt: at, intervalsMs };
+  }
+
+  /** Null when it is not known how often the lock is renewed. */
+  unrenewed(resource: string, times: RenewalTimes | null): Unrenewed | null {
+    if (times === null) return null;
+    const isOwn = times.intervalsMs.length >= INTERVALS_MIN;
+    const name = isOwn ? null : namePatternOf(resource);
+    const usual = isOwn ? quantilesOf(times.intervalsMs) : this.#usualOf(name, times.leftMs);
+    const limitMs = usual === null ? null : limitOf(usual, times.leftMs);
+    if (usual === null || limitMs === null) return null;
+    const forMs = times.readUntil - times.receivedAt;
+    return { name, everyMs: usual.p99, limitMs, forMs, shownAt: times.shownAt };
+  }
+
+  #usualOf(pattern: string | null, leftMs: number): Quantiles | null {
+    const known = this.#patterns.get(pattern ?? "");
+    if (known === undefined || known.everyMs.size < PATTERN_LOCKS_MIN) return null;
+    return leftMs > LONGER * known.leftMs.quantile(0.5) ? null : known.everyMs.quantiles();
+  }
+
+  #note(resource: string, everyMs: number, leftMs: number): void {
+    const pattern = namePatternOf(resource);
+    if (pattern === null) return;
+    const known = this.#patterns.get(pattern) ?? {
+      everyMs: new Sample(PATTERN_LOCKS_MAX),
+      leftMs: new Sample(PATTERN_LOCKS_MAX),
+    };
+    known.everyMs.add(everyMs);
+    known.leftMs.add(leftMs);
+    this.#patterns.set(pattern, known);
+  }
+}
+
+/** The more the intervals differ, the longer the limit. */
+function limitOf({ p50, p99 }: Quantiles, leftMs: number): number | null {
+  const restMs = leftMs - p99;
+  if (restMs < LEFT_SHARE_MIN * leftMs) return null;
+  return p99 + (p99 - p50) + Math.max(LATE_MS_MIN, LATE_SHARE * Math.min(p99, restMs));
+}
+
+function quantilesOf(values: readonly number[]): Quantiles {
+  const sample = new Sample(values.length);
+  for (const value of values) sample.add(value);
+  return sample.quantiles();
+}

@@ -1,0 +1,201 @@
+import type { Usual } from "@/lib/api/contract";
+import { namePatternOf } from "@/lib/api/contract";
+import type { HoldTimes } from "@/lib/history";
+import { RecentMap } from "./recent-map";
+import { type Quantiles, Sample } from "./sample";
+
+/** Names and patterns whose figures are kept; the least recently used is removed first. */
+const RESOURCES_MAX = 5000;
+const PATTERNS_MAX = 500;
+const RESOURCE_HOLDS_MAX = 100;
+const PATTERN_HOLDS_MAX = 500;
+/** With fewer holds than this nothing is known as usual. */
+const HOLDS_MIN = 5;
+/**
+ * When more than this share of a pattern's locks is still held, each longer than 99 % of the ended holds were, only the short holds have ended
+ * so far, and they are not usual. One lock is left out of the count, since it may be the stuck one.
+ */
+const LASTING_SHARE = 0.1;
+
+/** Lengths of expiries that are kept per pattern. */
+const LENGTHS_MAX = 100;
+/** The usual expiry of a pattern is the one that this share of its locks does not exceed. The others may be stuck. */
+const RULE_SHARE = 0.8;
+/** Of a lock from before the console's start only the remaining time is known. Its full time is taken to be this many times as long. */
+const FOUND_FACTOR = 10;
+
+/** A hold that has ended. */
+export interface Hold {
+  readonly heldMs: number;
+  readonly renewals: number;
+  /** How much of its time had passed at its first renewal, per cent; null when it was never renewed. */
+  readonly renewedAtPercent: number | null;
+}
+
+/** When locks of a name are renewed for the first time, if most of them are renewed. */
+export interface Renewing {
+  readonly name: string;
+  /** Holds that were renewed. */
+  readonly holds: number;
+  /** How much of their time had passed then, per cent. */
+  readonly atPercent: Quantiles;
+}
+
+class Figures {
+  readonly #name: string;
+  readonly #heldMs: Sample;
+  readonly #renewals: Sample;
+  readonly #renewedAtPercent: Sample;
+  /** Cached until a hold is added or removed. */
+  #usual: Usual | null = null;
+  #renewing: Renewing | null = null;
+  #areOnlyShort = false;
+
+  constructor(name: string, holdsMax: number) {
+    this.#name = name;
+    this.#heldMs = new Sample(holdsMax);
+    this.#renewals = new Sample(holdsMax);
+    this.#renewedAtPercent = new Sample(holdsMax);
+  }
+
+  add({ heldMs, renewals, renewedAtPercent }: Hold): void {
+    this.#forget();
+    this.#heldMs.add(heldMs);
+    this.#renewals.add(renewals);
+    if (renewedAtPercent !== null) this.#renewedAtPercent.add(renewedAtPercent);
+  }
+
+  takeBack({ heldMs, renewals, renewedAtPercent }: Hold): void {
+    this.#forget();
+    this.#heldMs.takeBack(heldMs);
+    this.#renewals.takeBack(renewals);
+    if (renewedAtPercent !== null) this.#renewedAtPercent.takeBack(renewedAtPercent);
+  }
+
+  /** Compares ended holds with present ones. @param since when each present one began */
+  compare(since: ReadonlyMap<string, number> | undefined, at: number): void {
+    const { p99 } = this.#heldMs.quantiles();
+    let lasting = 0;
+    for (const begunAt of since?.values() ?? []) if (at - begunAt > p99) lasting += 1;
+    const all = this.#heldMs.size + (since?.size ?? 0);
+    this.#areOnlyShort = lasting > 1 && lasting - 1 >= LASTING_SHARE * all;
+  }
+
+  usual(): Usual | null {
+    const holds = this.#heldMs.size;
+    if (holds < HOLDS_MIN || this.#areOnlyShort) return null;
+    this.#usual ??= { name: this.#name, holds, holdMs: this.#heldMs.quantiles(), renewals: this.#renewals.quantiles() };
+    return this.#usual;
+  }
+
+  /** Null when too few holds were renewed, or fewer than half. */
+  renewing(): Renewing | null {
+    const holds = this.#renewedAtPercent.size;
+    if (holds < HOLDS_MIN || this.#renewals.quantiles().p50 === 0) return null;
+    this.#renewing ??= { name: this.#name, holds, atPercent: this.#renewedAtPercent.quantiles() };
+    return this.#renewing;
+  }
+
+  #forget(): void {
+    this.#usual = null;
+    this.#renewing = null;
+  }
+}
+
+/** What is usual for a lock, by the ended holds of its name and of its pattern; null when too few have ended, or only the short ones. */
+export interface UsualFor {
+  readonly usual: { readonly resource: Usual | null; readonly pattern: Usual | null };
+  /** Of the name if enough of its holds have ended, else of the pattern. */
+  readonly renewing: Renewing | null;
+  /** The usual expiry of its pattern; null when too few locks were seen. */
+  readonly length: UsualLength | null;
+}
+
+/** The usual expiry of a pattern's locks. */
+export interface UsualLength {
+  readonly name: string;
+  readonly locks: number;
+  readonly ms: number;
+}
+
+/** How long locks are held and how often they are renewed, per name and per pattern of names. */
+export class UsualTimes {
+  readonly #resources = new RecentMap<Figures>(RESOURCES_MAX);
+  readonly #patterns = new RecentMap<Figures>(PATTERNS_MAX);
+  /** By pattern: present holds, and when each began. */
+  readonly #lasting = new Map<string, Map<string, number>>();
+  /** By pattern: remaining times of its locks when they were seen first. */
+  readonly #lengths = new RecentMap<Sample>(PATTERNS_MAX);
+  readonly #holdTimes: HoldTimes | undefined;
+
+  /** @param holdTimes gets the holds of each pattern as well */
+  constructor(holdTimes?: HoldTimes) {
+    this.#holdTimes = holdTimes;
+  }
+
+  /** @param lengthMs remaining time, milliseconds; null = it never expires @param isFound the lock is older than the console's start */
+  begin(resource: string, at: number, lengthMs: number | null = null, isFound = false): void {
+    const pattern = namePatternOf(resource);
+    if (pattern === null) return;
+    if (lengthMs !== null) this.#lengthsOf(pattern).add(isFound ? FOUND_FACTOR * lengthMs : lengthMs);
+    const holds = this.#lasting.get(pattern);
+    if (holds === undefined) this.#lasting.set(pattern, new Map([[resource, at]]));
+    else holds.set(resource, at);
+  }
+
+  /** The hold has ended, or is no longer known. */
+  end(resource: string): void {
+    const pattern = namePatternOf(resource) ?? "";
+    const holds = this.#lasting.get(pattern);
+    holds?.delete(resource);
+    if (holds?.size === 0) this.#lasting.delete(pattern);
+  }
+
+  /** Compares present holds with ended ones. Call it at intervals. */
+  compare(at: number): void {
+    for (const [pattern, figures] of this.#patterns.entries()) figures.compare(this.#lasting.get(pattern), at);
+  }
+
+  note(resource: string, hold: Hold): void {
+    figuresOf(this.#resources, resource, RESOURCE_HOLDS_MAX).add(hold);
+    const pattern = namePatternOf(resource);
+    if (pattern === null) return;
+    figuresOf(this.#patterns, pattern, PATTERN_HOLDS_MAX).add(hold);
+    this.#holdTimes?.note(pattern, hold.heldMs);
+  }
+
+  /** Removes a hold that an operator ended: it says nothing about usual durations. */
+  takeBack(resource: string, hold: Hold): void {
+    this.#resources.get(resource)?.takeBack(hold);
+    this.#patterns.get(namePatternOf(resource) ?? "")?.takeBack(hold);
+  }
+
+  of(resource: string): UsualFor {
+    const pattern = namePatternOf(resource) ?? "";
+    const own = this.#resources.get(resource);
+    const shared = this.#patterns.get(pattern);
+    const usual = { resource: own?.usual() ?? null, pattern: shared?.usual() ?? null };
+    const renewing = usual.resource === null ? shared?.renewing() : own?.renewing();
+    return { usual, renewing: renewing ?? null, length: this.#usualLength(pattern) };
+  }
+
+  #usualLength(name: string): UsualLength | null {
+    const lengths = this.#lengths.get(name);
+    // The lock's own expiry is among them.
+    return lengths === undefined || lengths.size <= HOLDS_MIN
+      ? null
+      : { name, locks: lengths.size, ms: lengths.quantile(RULE_SHARE) };
+  }
+
+  #lengthsOf(pattern: string): Sample {
+    const lengths = this.#lengths.get(pattern) ?? new Sample(LENGTHS_MAX);
+    this.#lengths.set(pattern, lengths);
+    return lengths;
+  }
+}
+
+function figuresOf(map: RecentMap<Figures>, name: string, holdsMax: number): Figures {
+  const figures = map.get(name) ?? new Figures(name, holdsMax);
+  map.set(name, figures);
+  return figures;
+}

@@ -1,0 +1,19 @@
+// lib/masters: the console's view of a node: reading keys, following changes and releasing other clients' locks.
+
+export {
+  type ChangeAnswer,
+  type ChangeFeed,
+  type ChangeListener,
+  type Elements,
+  type KeyReading,
+  type Master,
+  type ReadAnswer,
+  type ScanAnswer,
+  type ScanStep,
+  VALUE_BYTES_MAX,
+  type WaiterAnswer,
+} from "../engine/redis/master";
+export { EXPIRY_TOLERANCE_MS } from "../engine/redis/scripts/expiry-script";
+export { createMasters, type MastersOptions } from "./create-masters";
+export { MasterNode } from "./master-node";
+export { asSighting } from "./reading/reader";

@@ -1,0 +1,136 @@
+import { keyFromBytes } from "@/lib/engine/core";
+import type { ReleaseRecipe, WaiterSource } from "@/lib/masters/layouts";
+import type { ClientFactory } from "../engine/redis/connection/connection-setup";
+import { keyArgument } from "../engine/redis/connection/key-bytes";
+import { whileAnswering, withinLimit } from "../engine/redis/connection/time-limit";
+import { drain, undrain } from "../engine/redis/guard/operator-changes";
+import type {
+  ChangeAnswer,
+  ChangeFeed,
+  ChangeListener,
+  DrainAnswer,
+  Master,
+  ReadAnswer,
+  ScanAnswer,
+  ScanStep,
+  WaiterAnswer,
+} from "../engine/redis/master";
+import type { MasterNodeOptions } from "../engine/redis/master-node-options";
+import { READ_EXPIRY } from "../engine/redis/scripts/expiry-script";
+import { RELEASE_BY_RECIPE, recipeInput } from "../engine/redis/scripts/recipe-script";
+import { runScript, type ScriptInput } from "../engine/redis/scripts/run-script";
+import type { Script } from "../engine/redis/scripts/script";
+import { COMPARE_AND_SWAP } from "../engine/redis/scripts/scripts";
+import { faultOf, UNEXPECTED } from "../engine/redis/scripts/votes";
+import { VotingNode } from "../engine/redis/voting-node";
+import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
+import { Tracking } from "./reading/tracking";
+import { readWaiters } from "./reading/waiter-reader";
+
+/** One Redis or Valkey master with everything that a console reads and changes on it. */
+export class MasterNode extends VotingNode implements Master {
+  readonly #createClient: ClientFactory;
+  readonly #keys: KeyReader;
+
+  constructor(options: MasterNodeOptions) {
+    super(options);
+    this.#createClient = options.createClient;
+    this.#keys = new KeyReader(this.reads, this.limits);
+    this.health.losses.readWith((resources) => this.#keys.read(resources));
+  }
+
+  async read(resources: readonly string[]): Promise<ReadAnswer> {
+    return this.health.losses.noteKeys(await this.#keys.read(resources));
+  }
+
+  async scan(step: ScanStep): Promise<ScanAnswer> {
+    return this.health.losses.noteKeys(await this.#keys.scan(step));
+  }
+
+  follow(prefixes: readonly string[], listener: ChangeListener): ChangeFeed {
+    const { changes, losses } = this.health;
+    const watched: ChangeListener = {
+      armed: () => listener.armed(),
+      changed(resources) {
+        changes.note(resources);
+        if (resources === null) losses.noteFlush();
+        listener.changed(resources);
+      },
+      lost(reason, isRefused) {
+        changes.note(null);
+        listener.lost(reason, isRefused);
+      },
+    };
+    return new Tracking({ createClient: this.#createClient, limits: this.limits, prefixes, listener: watched });
+  }
+
+  swaps(): Promise<number | null> {
+    return readSwaps(this.reads, this.limits.readMs);
+  }
+
+  keyspace(): Promise<ReadonlyMap<number, number> | null> {
+    return readKeyspace(this.reads, this.limits.readMs);
+  }
+
+  async releaseLock(recipe: ReleaseRecipe): Promise<ChangeAnswer> {
+    const answer = await this.#change(RELEASE_BY_RECIPE, recipeInput(recipe));
+    if (answer.kind === "done") await this.grantNextWaiter(keyFromBytes(Buffer.from(recipe.key, "latin1")));
+    return answer;
+  }
+
+  async grantNextWaiter(resource: string): Promise<void> {
+    await whileAnswering(this.locks, this.scripts.grantNextWaiter(resource), this.limits.actionMs);
+  }
+
+  /** The released name of `releaseLock`. */
+  carryOut(recipe: ReleaseRecipe): Promise<ChangeAnswer> {
+    return this.releaseLock(recipe);
+  }
+
+  /** The released name of `grantNextWaiter`. */
+  handOn(resource: string): Promise<void> {
+    return this.grantNextWaiter(resource);
+  }
+
+  compareAndSwap(
+    resource: string,
+    seen: Buffer,
+    replacement: Buffer,
+    expiresAt?: readonly number[],
+  ): Promise<ChangeAnswer> {
+    const args = [seen, replacement, ...(expiresAt === undefined ? [] : [JSON.stringify(expiresAt)])];
+    return this.#change(COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args });
+  }
+
+  async readExpiry(resource: string): Promise<number | null> {
+    if (this.locks.isDown) return null;
+    const request = runScript(this.locks.send, READ_EXPIRY, { keys: [keyArgument(resource)], args: [] });
+    const reply = await whileAnswering(this.locks, request, this.limits.actionMs);
+    return reply.kind === "answer" && Number(reply.value) >= -1 ? Number(reply.value) : null;
+  }
+
+  /**
+   * Changes the lock of any client by a script that returns 0 done, 1 changed or 2 gone. On the connection of the votes, so that the change is executed
+   * after the requests made before it.
+   */
+  async #change(script: Script, input: ScriptInput): Promise<ChangeAnswer> {
+    if (this.locks.isDown) return { kind: "unreachable", reason: this.locks.reason };
+    const reply = await whileAnswering(this.locks, runScript(this.locks.send, script, input), this.limits.actionMs);
+    if (reply.kind === "timeout") return reply;
+    if (reply.kind !== "answer") return faultOf(reply);
+    const kind = (["done", "changed", "gone"] as const)[Number(reply.value)];
+    return kind === undefined ? UNEXPECTED : { kind };
+  }
+
+  waiters(source: WaiterSource): Promise<WaiterAnswer> {
+    return withinLimit(readWaiters(this.reads, source), this.limits.readMs);
+  }
+
+  drain(): Promise<DrainAnswer> {
+    return drain(this.guarded).finally(() => this.health.review());
+  }
+
+  undrain(): Promise<DrainAnswer> {
+    return undrain(this.guarded).finally(() => this.health.review());
+  }
+}

@@ -1,0 +1,184 @@
+import type { Bytes } from "@/lib/masters/layouts";
+import type { Connection, Reply } from "../../engine/redis/connection/connection";
+import { keyArgument, resourceOf } from "../../engine/redis/connection/key-bytes";
+import type { Argument } from "../../engine/redis/connection/wire";
+import {
+  ELEMENT_BYTES_MAX,
+  ELEMENTS_MAX,
+  type KeyReading,
+  type ScanStep,
+  VALUE_BYTES_MAX,
+} from "../../engine/redis/master";
+
+/** Most round trips that one reading takes. */
+export const PLAIN_TRIPS = 7;
+
+/** Of a key that takes more memory no element is read: a lock is small. */
+const LOCK_BYTES_MAX = 16 * ELEMENT_BYTES_MAX;
+
+const SIZE_COMMANDS: Readonly<Record<string, string>> = { hash: "HLEN", zset: "ZCARD", list: "LLEN", set: "SCARD" };
+
+/** A command without a result. */
+export class NoAnswer extends Error {
+  readonly reply: Exclude<Reply, { kind: "answer" }>;
+
+  constructor(reply: Exclude<Reply, { kind: "answer" }>) {
+    super(reply.reason);
+    this.reply = reply;
+  }
+
+  /** Whether the server refused with an error that matches. */
+  says(words: RegExp): boolean {
+    return this.reply.kind === "error" && words.test(this.reply.reason);
+  }
+}
+
+/** The server's error when the user may not read the key with any command. */
+const KEY_REFUSED = /NOPERM.*access/i;
+const COMMAND_REFUSED = /NOPERM|unknown command/i;
+
+/**
+ * Reads keys by ordinary commands, where scripts are refused or unknown. GET, PTTL, TYPE and SCAN are enough for locks in strings. What it
+ * answers is what the scripts would, but the keys are not read at one instant, and a reading takes several round trips.
+ */
+export class PlainReader {
+  readonly #connection: Connection;
+  #unsent: (() => void)[] = [];
+  /** Some keys are no strings. Until then a key is taken for one, which saves TYPE. */
+  #isMixed = false;
+  /** Only GETRANGE keeps a long value from being sent whole. */
+  #mayReadPart = true;
+  /** Types whose content the user may not read. Each refusal is an entry in the server's ACL log. */
+  readonly #unreadTypes = new Set<string>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** @throws NoAnswer */
+  read(resources: readonly string[]): Promise<readonly KeyReading[]> {
+    return Promise.all(resources.map((resource) => this.#readKey(resource)));
+  }
+
+  /** @throws NoAnswer */
+  async scan({ cursor: from, match, count, prefixes = [] }: ScanStep) {
+    const [cursor, keys] = (await this.#ask("SCAN", from, "MATCH", match, "COUNT", count)) as [Buffer, Buffer[]];
+    const found = keys.map((key) => key.toString("latin1"));
+    const wanted = found.filter((key) => prefixes.length === 0 || prefixes.some((prefix) => key.startsWith(prefix)));
+    return { cursor: String(cursor), readings: await this.read(wanted.map(resourceOf)) };
+  }
+
+  async #readKey(resource: string): Promise<KeyReading> {
+    const key = keyArgument(resource);
+    const reading = { resource, value: null, elements: null, remainingMs: null };
+    try {
+      const type = this.#isMixed ? String(await this.#ask("TYPE", key)) : "string";
+      const content = type === "string" ? this.#valueOf(key) : this.#elementsOf(key, type);
+      // Together, so that the time is hardly ever that of another lock than the value.
+      const [found, pttl] = await Promise.all([content, this.#ask("PTTL", key)]);
+      if (pttl === -2) return { ...reading, type: "none" };
+      return { ...reading, type, ...found, remainingMs: Number(pttl) < 0 ? null : Number(pttl) };
+    } catch (error) {
+      if (!(error instanceof NoAnswer)) throw error;
+      if (error.says(KEY_REFUSED)) return { ...reading, type: "unknown" };
+      if (!error.says(/^WRONGTYPE/)) throw error;
+      this.#isMixed = true;
+      return this.#readKey(resource);
+    }
+  }
+
+  async #valueOf(key: Argument): Promise<Pick<KeyReading, "value">> {
+    // Kept for this key: while its reply is on the way, that of another key may bring the refusal.
+    const isPart = this.#mayReadPart;
+    try {
+      const value = await (isPart ? this.#ask("GETRANGE", key, 0, VALUE_BYTES_MAX) : this.#ask("GET", key));
+      const isShort = value instanceof Buffer && value.length <= VALUE_BYTES_MAX;
+      return { value: isShort ? value.toString("latin1") : null };
+    } catch (error) {
+      if (!isPart || !isRefusal(error)) throw error;
+      this.#mayReadPart = false;
+      return this.#valueOf(key);
+    }
+  }
+
+  async #elementsOf(key: Argument, type: string): Promise<Pick<KeyReading, "elements">> {
+    const command = SIZE_COMMANDS[type];
+    if (command === undefined || this.#unreadTypes.has(type)) return { elements: null };
+    try {
+      const usage = this.#ask("MEMORY", "USAGE", key, "SAMPLES", ELEMENTS_MAX);
+      const [size, bytes] = (await Promise.all([this.#ask(command, key), usage])).map(Number) as [number, number];
+      const isSmall = bytes * Math.min(1, ELEMENTS_MAX / size) <= LOCK_BYTES_MAX;
+      return { elements: { size, words: isSmall ? beginningOf(await this.#wordsOf(key, type, size)) : [] } };
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      this.#unreadTypes.add(type);
+      return { elements: null };
+    }
+  }
+
+  /** The words of `Elements`. */
+  async #wordsOf(key: Argument, type: string, size: number): Promise<readonly Bytes[]> {
+    const last = ELEMENTS_MAX - 1;
+    if (type === "zset") return bytesIn(await this.#ask("ZRANGE", key, 0, last, "WITHSCORES"));
+    if (type === "list") return bytesIn(await this.#ask("LRANGE", key, 0, last));
+    if (type === "set") return size <= ELEMENTS_MAX ? bytesIn(await this.#ask("SMEMBERS", key)) : [];
+    if (size <= ELEMENTS_MAX) return bytesIn(await this.#ask("HGETALL", key));
+    const [mode = ""] = bytesIn(await this.#ask("HMGET", key, "mode"));
+    if (mode !== "") return ["mode", mode];
+    return size % 3 === 0 ? this.#oneOfManyLocks(key) : [];
+  }
+
+  /** As in `LOOK`: a client may keep any number of locks in one hash, three fields for each. */
+  async #oneOfManyLocks(key: Argument): Promise<readonly Bytes[]> {
+    const [, some] = (await this.#ask("HSCAN", key, 0, "COUNT", ELEMENTS_MAX)) as [unknown, unknown];
+    const field = bytesIn(some).find((word, index) => index % 2 === 0 && word.indexOf(":") > 0);
+    if (field === undefined) return [];
+    const name = field.slice(0, field.indexOf(":"));
+    const valuesOf = async (...fields: readonly Bytes[]) =>
+      bytesIn(await this.#ask("HMGET", key, ...fields.map((each) => Buffer.from(each, "latin1"))));
+    const [owner = ""] = await valuesOf(name);
+    const counts = [`${name}:${owner}:lock_count`, `${name}:lock_count`];
+    const entered = await valuesOf(...counts);
+    const count = counts.find((_, index) => entered[index] !== "");
+    return count === undefined ? [] : [name, owner, count, "1"];
+  }
+
+  /** Commands of one turn leave in one write. @throws NoAnswer */
+  #ask(command: string, ...args: readonly Argument[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.#unsent.length === 0) process.nextTick(() => this.#flush());
+      this.#unsent.push(() => {
+        void this.#connection
+          .send(command, ...args)
+          .then((reply) => (reply.kind === "answer" ? resolve(reply.value) : reject(new NoAnswer(reply))));
+      });
+    });
+  }
+
+  #flush(): void {
+    const writes = this.#unsent;
+    this.#unsent = [];
+    this.#connection.together(() => {
+      for (const write of writes) write();
+    });
+  }
+}
+
+function isRefusal(error: unknown): boolean {
+  return error instanceof NoAnswer && error.says(COMMAND_REFUSED) && !error.says(KEY_REFUSED);
+}
+
+/** Anything but bytes becomes empty text. */
+function bytesIn(reply: unknown): readonly Bytes[] {
+  return Array.isArray(reply) ? reply.map((word) => (word instanceof Buffer ? word.toString("latin1") : "")) : [];
+}
+
+/** As many words as `ELEMENT_BYTES_MAX` allows. */
+function beginningOf(words: readonly Bytes[]): readonly Bytes[] {
+  let bytes = 0;
+  const end = words.findIndex((word) => {
+    bytes += word.length;
+    return bytes > ELEMENT_BYTES_MAX;
+  });
+  return end === -1 ? words : words.slice(0, end);
+}

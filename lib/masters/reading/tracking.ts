@@ -1,0 +1,140 @@
+import { Connection, type Reply, type Send } from "../../engine/redis/connection/connection";
+import type { ClientFactory } from "../../engine/redis/connection/connection-setup";
+import { resourceOf } from "../../engine/redis/connection/key-bytes";
+import type { TimeLimits } from "../../engine/redis/connection/node-limits";
+import type { ChangeFeed, ChangeListener } from "../../engine/redis/master";
+
+export interface TrackingSetup {
+  readonly createClient: ClientFactory;
+  readonly limits: TimeLimits;
+  /** Changes of keys with these prefixes are reported; no prefix may begin with another. None: every key. */
+  readonly prefixes: readonly string[];
+  readonly listener: ChangeListener;
+}
+
+/** The channel on which a RESP2 connection receives changes. */
+const CHANNEL = "__redis__:invalidate";
+/** Keys passed on in one turn of the event loop, so that requests and timers also run during a burst of changes. */
+const KEYS_PER_TURN = 1000;
+
+/**
+ * The changes on one master by `CLIENT TRACKING … BCAST`, on a connection of its own that redirects to itself.
+ *
+ * So there is no second connection that could be lost unnoticed, and the reply to a PING proves that all changes before it were received.
+ * RESP2, because ioredis 6 drops the pushes of RESP3. A lost connection is made again, and tracking is enabled again.
+ */
+export class Tracking implements ChangeFeed {
+  readonly #setup: TrackingSetup;
+  readonly #connection: Connection;
+  #isArmed = false;
+  #refusal: string | null = null;
+  #isClosed = false;
+  /** Counts how often tracking was enabled, so that a fence cannot span two connections. */
+  #epoch = 0;
+  /** Messages that are not passed on yet, and fences that wait for those before them. */
+  #arrived: (readonly unknown[] | null | (() => void))[] = [];
+  #keysLeft = KEYS_PER_TURN;
+  #nextTurn: NodeJS.Immediate | null = null;
+
+  constructor(setup: TrackingSetup) {
+    this.#setup = setup;
+    this.#connection = new Connection({
+      createClient: (safe) => {
+        const client = setup.createClient(safe);
+        client.on("messageBuffer", (_channel: unknown, message: unknown) => this.#received(message));
+        return client;
+      },
+      silentAfterMs: () => setup.limits.readMs,
+      onConnect: (send) => this.#arm(send),
+      onChange: () => this.#review(),
+    });
+  }
+
+  async fence(): Promise<boolean> {
+    const epoch = this.#epoch;
+    // The server sends changes before it waits for the next requests, so perhaps just after the reply to the first PING.
+    for (let ping = 0; ping < 2; ping += 1) {
+      if (!this.#isArmed || this.#epoch !== epoch) return false;
+      const reply = await this.#connection.send("ping");
+      if (reply.kind !== "answer") return false;
+    }
+    await new Promise<void>((resolve) => {
+      this.#arrived.push(resolve);
+      this.#passOn();
+    });
+    return this.#isArmed && this.#epoch === epoch;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#isArmed = false;
+    await this.#connection.close();
+  }
+
+  /** Names in lower case: ioredis knows `subscribe` and `ping` by these only. */
+  async #arm(send: Send): Promise<Reply> {
+    this.#refusal = null;
+    const id = await send("client", "ID");
+    if (id.kind !== "answer") return this.#unarmed(id, "CLIENT ID");
+    const prefixes = this.#setup.prefixes.flatMap((prefix) => ["PREFIX", prefix]);
+    const tracking = await send("client", "TRACKING", "ON", "REDIRECT", Number(id.value), "BCAST", ...prefixes);
+    if (tracking.kind !== "answer") return this.#unarmed(tracking, "CLIENT TRACKING");
+    const subscribed = await send("subscribe", CHANNEL);
+    return subscribed.kind === "answer" ? subscribed : this.#unarmed(subscribed, `SUBSCRIBE ${CHANNEL}`);
+  }
+
+  #unarmed(reply: Reply, command: string): Reply {
+    if (reply.kind === "error") this.#refusal = `${command} is refused: ${reply.reason}`;
+    return reply;
+  }
+
+  #review(): void {
+    if (this.#isClosed) return;
+    if (this.#refusal !== null) {
+      const reason = this.#refusal;
+      void this.close();
+      this.#setup.listener.lost(reason, true);
+    } else if (this.#connection.isOpen && !this.#isArmed) {
+      this.#isArmed = true;
+      this.#epoch += 1;
+      this.#setup.listener.armed();
+    } else if (!this.#connection.isOpen) {
+      this.#isArmed = false;
+      this.#setup.listener.lost(this.#connection.reason, false);
+    }
+  }
+
+  #received(message: unknown): void {
+    // Any other message was published to this channel by a client.
+    if (message !== null && !Array.isArray(message)) return;
+    this.#arrived.push(message);
+    this.#passOn();
+  }
+
+  #passOn(): void {
+    while (this.#arrived.length > 0 && this.#keysLeft > 0) {
+      const next = this.#arrived.shift();
+      if (typeof next === "function") next();
+      else if (next !== undefined) this.#tell(next);
+    }
+    if (this.#keysLeft === KEYS_PER_TURN) return;
+    this.#nextTurn ??= setImmediate(() => {
+      this.#nextTurn = null;
+      this.#keysLeft = KEYS_PER_TURN;
+      this.#passOn();
+    });
+  }
+
+  /** @param keys null: the node was flushed */
+  #tell(keys: readonly unknown[] | null): void {
+    this.#keysLeft -= keys?.length ?? 0;
+    if (!this.#isArmed) return;
+    if (keys === null) {
+      this.#setup.listener.changed(null);
+      return;
+    }
+    const resources: string[] = [];
+    for (const key of keys) if (key instanceof Buffer) resources.push(resourceOf(key.toString("latin1")));
+    this.#setup.listener.changed(resources);
+  }
+}

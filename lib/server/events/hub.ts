@@ -1,0 +1,124 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { AuditEntry, StreamEventName, StreamEvents } from "@/lib/api/contract";
+import { systemClock } from "@/lib/engine/redis";
+import type { Runtime } from "../compose";
+
+/** How often figures such as round trips are sent while a client listens, milliseconds. */
+const FIGURES_MS = 2000;
+/** Changes of several nodes within this time are one event, milliseconds. */
+const SETTLE_MS = 50;
+
+/** Actions and incidents that are kept for clients that reconnect. A snapshot replaces all other events. */
+const KEPT_MAX = 500;
+
+/** After a full snapshot, the next one waits three times as long as that one took, up to this limit. */
+const SNAPSHOT_PAUSE_MS_MAX = 1000;
+
+type Message = {
+  readonly [Name in StreamEventName]: { readonly name: Name; readonly data: StreamEvents[Name] };
+}[StreamEventName];
+
+/** One event of the stream. */
+export type StreamEvent = Message & { readonly id: number };
+
+interface EventHubOptions extends Pick<Runtime, "inventory" | "cluster" | "incidents"> {
+  /** Calls back after each change of a node, a process or the demonstration. @returns unsubscribes */
+  readonly onClusterChange: (listener: () => void) => () => void;
+}
+
+/** The events of the stream, made once for all clients, and only while there are any. */
+export class EventHub {
+  readonly #options: EventHubOptions;
+  readonly #listeners = new Set<(event: StreamEvent) => void>();
+  /** Oldest first. */
+  readonly #kept: StreamEvent[] = [];
+  #stopWatching: (() => void) | null = null;
+  #lastId = 0;
+  /** The full snapshot that has not started yet. */
+  #nextSnapshot: Promise<StreamEvent> | null = null;
+  #snapshotPause: Promise<void> = Promise.resolve();
+
+  constructor(options: EventHubOptions) {
+    this.#options = options;
+    options.incidents.onIncident((data) => this.#keep({ name: "incident", data }));
+  }
+
+  /** Based on the time, so that it is higher than every id before, also those of an earlier process. */
+  newId(): number {
+    this.#lastId = Math.max(this.#lastId + 1, Date.now());
+    return this.#lastId;
+  }
+
+  /** Actions and incidents after the event of this id, as far as they are kept. */
+  since(id: number): readonly StreamEvent[] {
+    return this.#kept.filter((event) => event.id > id);
+  }
+
+  /** @returns unsubscribes */
+  subscribe(listener: (event: StreamEvent) => void): () => void {
+    this.#listeners.add(listener);
+    this.#stopWatching ??= this.#watch();
+    return () => {
+      this.#listeners.delete(listener);
+      if (this.#listeners.size > 0) return;
+      this.#stopWatching?.();
+      this.#stopWatching = null;
+    };
+  }
+
+  /** A snapshot of every lock, started after this call. All streams that wait for it share the work and the encoded bytes. */
+  snapshot(): Promise<StreamEvent> {
+    this.#nextSnapshot ??= this.#snapshotPause.then(() => {
+      this.#nextSnapshot = null;
+      const startedAt = performance.now();
+      const snapshot = this.#takeSnapshot();
+      const pause = () => sleep(Math.min(SNAPSHOT_PAUSE_MS_MAX, 3 * (performance.now() - startedAt)));
+      this.#snapshotPause = snapshot.then(pause, pause);
+      return snapshot;
+    });
+    return this.#nextSnapshot;
+  }
+
+  async #takeSnapshot(): Promise<StreamEvent> {
+    // Lower than the IDs of all events during the snapshot: a client that loses the stream in between misses none.
+    const id = this.newId();
+    const locks = await this.#options.inventory.snapshot();
+    return { id, name: "snapshot", data: { cluster: this.#options.cluster(), ...locks } };
+  }
+
+  noteAction(entry: AuditEntry): void {
+    this.#keep({ name: "action", data: entry });
+  }
+
+  #watch(): () => void {
+    const { inventory, onClusterChange } = this.#options;
+    let cancel = (): void => undefined;
+    const sendIn = (delayMs: number): void => {
+      cancel();
+      cancel = systemClock.schedule(delayMs, () => {
+        this.#emit({ name: "cluster", data: this.#options.cluster() });
+        sendIn(FIGURES_MS);
+      });
+    };
+    const unsubscribes = [
+      inventory.subscribe((data) => this.#emit({ name: "locks", data })),
+      onClusterChange(() => sendIn(SETTLE_MS)),
+    ];
+    sendIn(FIGURES_MS);
+    return () => {
+      cancel();
+      for (const unsubscribe of unsubscribes) unsubscribe();
+    };
+  }
+
+  #keep(message: Message): void {
+    this.#kept.push(this.#emit(message));
+    if (this.#kept.length > KEPT_MAX) this.#kept.shift();
+  }
+
+  #emit(message: Message): StreamEvent {
+    const event = { id: this.newId(), ...message };
+    for (const listener of this.#listeners) listener(event);
+    return event;
+  }
+}

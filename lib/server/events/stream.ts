@@ -1,0 +1,151 @@
+import { dependsOnTime, type EventsQuery, endpoint, eventsQuerySchema, labViewerQuerySchema } from "@/lib/api/contract";
+import { clientOf } from "../client";
+import type { SessionContext } from "../session";
+import type { StreamEvent } from "./hub";
+import { StreamQuota } from "./quota";
+import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./writer";
+
+/** Shortest time between two differences of a page, milliseconds: it leaves the browser time to draw. */
+const PAGE_MS = 100;
+/** How often a page is checked whose filter depends on the time, milliseconds. */
+const PAGE_TIMED_MS = 1000;
+/** Most locks of a filter without a limit. */
+const FILTERED_MAX = 500;
+/** A stream ends when more events are waiting for its snapshot. */
+const BACKLOG_MAX = 10_000;
+
+const quota = new StreamQuota();
+
+/**
+ * A snapshot first, then differences; of every lock, or, with a filter or a `limit` in the query, of what one page shows.
+ *
+ * A client that reconnects gets a snapshot again, so the server need not remember what each client has received. After it come the actions
+ * and incidents since its `Last-Event-ID`, which are in no snapshot.
+ */
+const events = endpoint("GET /events", {
+  summary: "Server-sent events: snapshot, locks, cluster, action, incident; with a limit only of what a page shows",
+  query: eventsQuerySchema,
+  answer: null,
+  async run({ query, headers }, context: SessionContext) {
+    const { events, inventory } = context;
+    return streamFor(context, async (writer) => {
+      const limit = query.limit ?? (isFiltered(query) ? FILTERED_MAX : undefined);
+      // What happens before the snapshot is sent follows it.
+      let backlog: StreamEvent[] | null = [...events.since(lastIdOf(headers))];
+      const unsubscribe = events.subscribe((event) => {
+        if (event.name === "locks" && limit !== undefined) return;
+        if (backlog === null) writer.send(event);
+        else if (backlog.push(event) > BACKLOG_MAX) writer.end();
+      });
+      writer.onEnd(unsubscribe);
+      const sendSnapshot = (snapshot: StreamEvent): void => {
+        writer.send(snapshot);
+        for (const event of backlog ?? []) {
+          const isOutdated = event.id < snapshot.id && (event.name === "locks" || event.name === "cluster");
+          if (!isOutdated) writer.send(event);
+        }
+        backlog = null;
+      };
+      if (limit === undefined) {
+        const snapshot = await events.snapshot();
+        writer.schedule(() => sendSnapshot(snapshot));
+        return;
+      }
+      writer.schedule(() => {
+        const page = inventory.follow({ ...query, limit });
+        writer.onEnd(inventory.subscribe(throttled(writer, () => page.next(), dependsOnTime(query.q))));
+        sendSnapshot({ id: events.newId(), name: "snapshot", data: { cluster: context.cluster(), ...page.first() } });
+      });
+    });
+  },
+});
+
+/** The current or last run, then what is added. A page counts as a viewer of the lab while it reads this stream. */
+const labEvents = endpoint("GET /lab/events", {
+  summary: "Server-sent events: the run with its record so far, then what is added",
+  query: labViewerQuerySchema,
+  answer: null,
+  async run({ query }, context: SessionContext) {
+    return streamFor(context, async (writer) => {
+      // Every viewer is told of every other that joins or leaves. Sending only the latest audience avoids a quadratic number of writes.
+      let audience: OutgoingEvent | null = null;
+      const sendAudience = (): void => {
+        if (audience !== null) writer.send(audience);
+        audience = null;
+      };
+      const send = (event: OutgoingEvent): void => {
+        if (event.name === "audience") {
+          if (audience === null) writer.schedule(sendAudience);
+          audience = event;
+        } else {
+          sendAudience();
+          writer.send(event);
+        }
+      };
+      writer.schedule(() => writer.onEnd(context.lab.watch(query.viewer ?? null, send, writer.schedule)));
+    });
+  },
+});
+
+/** The endpoints that answer with server-sent events. */
+export const STREAMS = [events, labEvents];
+
+/** A stream that ends with the connection, the console, or the login of its request. */
+function streamFor(
+  { access, events, person, request, shutdownSignal }: SessionContext,
+  begin: (writer: EventWriter) => Promise<void>,
+): Response {
+  const client =
+    person.name === null ? clientOf(request).address : `${person.isToken ? "token" : "user"} ${person.name}`;
+  const source = {
+    slot: quota.acquire(client),
+    leaving: [request.signal, shutdownSignal],
+    newId: () => events.newId(),
+  };
+  return serverSentEvents(source, (writer) => {
+    writer.onEnd(access.follow(request.headers, person, writer.end));
+    return begin(writer);
+  });
+}
+
+function isFiltered({ q, verdict, layout, node }: EventsQuery): boolean {
+  return q !== "" || (verdict ?? layout ?? node) !== undefined;
+}
+
+/** The last event that a client received before it lost the stream; without one it missed nothing. */
+function lastIdOf(headers: Headers): number {
+  const id = headers.get("last-event-id") ?? "";
+  return /^\d+$/.test(id) ? Number(id) : Number.POSITIVE_INFINITY;
+}
+
+type Locks = Extract<StreamEvent, { readonly name: "locks" }>["data"];
+
+/**
+ * Sends a page its differences, never faster than the client reads: while it is behind, nothing is added to its queue, and one difference
+ * afterwards has all that it missed.
+ *
+ * @returns call it after each change
+ */
+function throttled(writer: EventWriter, next: () => Locks | null, isTimed: boolean): () => void {
+  let timer: ReturnType<typeof setTimeout> | null = null;
+  let lastAt = Number.NEGATIVE_INFINITY;
+  const sendNext = (): void => {
+    timer = null;
+    lastAt = performance.now();
+    if (writer.isBehind) {
+      later();
+      return;
+    }
+    const data = next();
+    if (data !== null) writer.send({ name: "locks", data });
+  };
+  const later = (): void => {
+    timer ??= setTimeout(() => writer.schedule(sendNext), Math.max(0, lastAt + PAGE_MS - performance.now()));
+  };
+  const ticks = isTimed ? setInterval(later, PAGE_TIMED_MS) : undefined;
+  writer.onEnd(() => {
+    if (timer !== null) clearTimeout(timer);
+    clearInterval(ticks);
+  });
+  return later;
+}

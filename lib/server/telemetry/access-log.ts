@@ -1,0 +1,63 @@
+import type { AppError, Person } from "@/lib/api/contract";
+import { clientOf } from "../client";
+import { log } from "./log";
+
+const EVENTS = {
+  login: { level: "info", message: "Login succeeded." },
+  logout: { level: "info", message: "Logout." },
+  login_failed: { level: "warn", message: "Login failed." },
+  forbidden: { level: "warn", message: "Access denied." },
+} as const;
+
+const FIELD_LENGTH_MAX = 200;
+/** Failures cost a client nothing, so their lines are limited per event and address within this window. */
+const WINDOW_MS = 60_000;
+const LINES_MAX = 200;
+const COUNTERS_MAX = 1000;
+
+/** Never a password, token, cookie or query string. */
+interface AccessFields extends Readonly<Record<string, string | number | null>> {
+  /** Null when the client is not identified. */
+  readonly name: string | null;
+  readonly address: string;
+}
+
+const counts = new Map<string, number>();
+
+export function logAccess(event: keyof typeof EVENTS, fields: AccessFields, cause?: unknown): void {
+  const { level, message } = EVENTS[event];
+  if (level === "warn" && countLine(`${event} from ${fields.address}`) > LINES_MAX) return;
+  const bounded = Object.entries(fields).map(([key, value]) => [
+    key,
+    typeof value === "string" ? value.slice(0, FIELD_LENGTH_MAX) : value,
+  ]);
+  log(level, message, { event, ...Object.fromEntries(bounded) }, cause);
+}
+
+/** Logs a request that is answered with 403. */
+export function logForbidden(request: Request, person: Person | null, error: AppError): void {
+  logAccess("forbidden", {
+    name: person?.name ?? null,
+    address: clientOf(request).address,
+    method: request.method,
+    path: new URL(request.url).pathname,
+    status: error.status,
+    code: error.code,
+    reason: error.message,
+  });
+}
+
+function countLine(source: string): number {
+  if (counts.size === 0) setTimeout(endWindow, WINDOW_MS).unref();
+  const key = counts.has(source) || counts.size < COUNTERS_MAX ? source : "other addresses";
+  const count = (counts.get(key) ?? 0) + 1;
+  counts.set(key, count);
+  return count;
+}
+
+function endWindow(): void {
+  for (const [source, count] of counts) {
+    if (count > LINES_MAX) log("warn", "Access log lines were suppressed.", { source, count: count - LINES_MAX });
+  }
+  counts.clear();
+}

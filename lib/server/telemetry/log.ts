@@ -1,0 +1,56 @@
+import { type Config, readEnv } from "../env";
+
+type LogLevel = Config["logLevel"];
+
+const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
+
+/** Characters that a terminal or log viewer would act on. Line feeds remain only in stack traces and messages. */
+const UNPRINTABLE = /(?!\n)[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
+
+let config: Config | null = null;
+
+/**
+ * Writes one line to stderr. Never pass a token: neither in `fields` nor in `message`.
+ *
+ * @param cause its stack is logged, but none of its fields: errors of ioredis contain the command, and so the token
+ */
+export function log(
+  level: LogLevel,
+  message: string,
+  fields: Readonly<Record<string, unknown>> = {},
+  cause?: unknown,
+): void {
+  config ??= readEnv().config;
+  if (LEVELS.indexOf(level) < LEVELS.indexOf(config.logLevel)) return;
+  const time = new Date().toISOString();
+  const error = cause === undefined ? {} : { error: textOf(cause) };
+  const line =
+    config.logFormat === "json"
+      ? JSON.stringify({ time, level, message, ...fields, ...error })
+      : prettyLine({ time, level, message }, { ...fields, ...error });
+  process.stderr.write(`${line.replace(UNPRINTABLE, escapeCharacter)}\n`);
+}
+
+function prettyLine(
+  { time, level, message }: { readonly time: string; readonly level: LogLevel; readonly message: string },
+  fields: Readonly<Record<string, unknown>>,
+): string {
+  const rest = Object.entries(fields).map(([name, value]) => ` ${name}=${formatField(name, value)}`);
+  return `${time.slice(11, 19)} ${level.toUpperCase().padEnd(5)} ${message}${rest.join("")}`;
+}
+
+/** Quotes or indents text, so that a client cannot forge a field or a line. */
+function formatField(name: string, value: unknown): string {
+  if (name === "error") return String(value).replaceAll("\n", "\n  ");
+  return typeof value === "string" && !/[\s"=]/.test(value) ? value : JSON.stringify(value);
+}
+
+function escapeCharacter(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+}
+
+function textOf(cause: unknown): string {
+  if (!(cause instanceof Error)) return String(cause);
+  const own = cause.stack ?? `${cause.name}: ${cause.message}`;
+  return cause.cause === undefined ? own : `${own}\ncaused by ${textOf(cause.cause)}`;
+}

@@ -1,0 +1,157 @@
+import { type Cluster, type ClusterNode, clusterSchema, nodeSchema, VERDICTS } from "@/lib/api/contract";
+import type { Inventory } from "@/lib/locks";
+import type { Runtime } from "../compose";
+import { expositionOf, type Family, type Series } from "./exposition";
+import type { Tally } from "./tally";
+
+const MS_PER_S = 1000;
+const US_PER_S = 1_000_000;
+/** A page without rows: only the counters of the list. */
+const COUNTERS_ONLY = { q: "", sort: "verdict", offset: 0, limit: 0, watch: [] };
+
+/** What the figures of a cluster are taken from. */
+type MetricsParts = Pick<Runtime, "cluster" | "inventory" | "tally" | "config" | "alerts">;
+
+/**
+ * The text of `GET /metrics`. It needs no request to any node, so a node that hangs cannot delay it. With `REDLOCK_CLUSTERS` each series of a
+ * cluster has the label `cluster`.
+ */
+export function metricsOf(clusters: readonly MetricsParts[]): string {
+  const [first = [], ...others] = clusters.map(familiesOf);
+  const families = first.map((family, index) => ({
+    ...family,
+    series: [first, ...others].flatMap((each) => [...(each[index]?.series ?? [])]),
+  }));
+  return expositionOf([...families, ...processFamilies()]);
+}
+
+function familiesOf({ cluster, inventory, tally, config, alerts }: MetricsParts): Family[] {
+  const now = cluster();
+  const families = [
+    ...quorumFamilies(now),
+    ...nodeFamilies(now.nodes),
+    ...readingFamilies(now.reading),
+    ...lockFamilies(inventory),
+    ...alertFamilies(alerts.counts()),
+    ...countedFamilies(tally),
+  ];
+  if (config.clusters === null) return families;
+  const named = ({ labels, value }: Series): Series => ({ labels: { cluster: config.id, ...labels }, value });
+  return families.map((family) => ({ ...family, series: Array.from(family.series, named) }));
+}
+
+function quorumFamilies({ n, quorum, voting, nodes }: Cluster): Family[] {
+  const { state, condition } = nodeSchema.shape;
+  const isReachable = voting >= quorum;
+  return [
+    gauge("redlock_quorum_reachable", "1 while enough nodes vote for a lock to be acquired.", Number(isReachable)),
+    gauge("redlock_quorum", "Nodes that must grant a lock.", quorum),
+    gauge("redlock_membership_size", "Masters configured.", n),
+    gauge("redlock_voting_nodes", "Nodes whose votes count now.", voting),
+    gauges("redlock_nodes", "Nodes by how they answer.", "state", countsOf(state.options, nodes, "state")),
+    gauges(
+      "redlock_node_conditions",
+      "Nodes by whether they may vote, or why not.",
+      "condition",
+      countsOf(condition.options, nodes, "condition"),
+    ),
+  ];
+}
+
+function nodeFamilies(nodes: readonly ClusterNode[]): Family[] {
+  const seconds = (name: string, help: string, field: "quarantinedForMs" | "roundTripMs" | "clockOffsetMs"): Family => {
+    const values = nodes.map((node) => [node.id, secondsOf(node[field])] as const);
+    return gauges(name, help, "node", values);
+  };
+  const voting = nodes.map(({ id, voting }) => [id, Number(voting)] as const);
+  return [
+    gauges("redlock_node_voting", "1 while the votes of the node count.", "node", voting),
+    seconds("redlock_node_quarantine_seconds", "Time until the node may vote again.", "quarantinedForMs"),
+    seconds("redlock_node_round_trip_seconds", "Last round trip; none while the node is down.", "roundTripMs"),
+    seconds("redlock_node_clock_offset_seconds", "Clock of the node less that of the console.", "clockOffsetMs"),
+  ];
+}
+
+function readingFamilies({ complete, problems }: Cluster["reading"]): Family[] {
+  const kinds = clusterSchema.shape.reading.shape.problems.element.shape.kind.options;
+  const counts = kinds.map((kind) => [kind, problems.filter((each) => each.kind === kind).length] as const);
+  return [
+    gauge("redlock_reading_complete", "0 while locks may be missing in every figure of locks here.", Number(complete)),
+    gauges("redlock_reading_problems", "Nodes with keys that are not read, by the reason.", "kind", counts),
+  ];
+}
+
+function lockFamilies(inventory: Inventory): Family[] {
+  const { page, scan } = inventory.follow(COUNTERS_ONLY).first();
+  const counts = VERDICTS.map((verdict) => [verdict, page?.counts[verdict] ?? null] as const);
+  return [
+    gauges("redlock_locks", "Locks seen on any node, by verdict.", "verdict", counts),
+    gauge("redlock_lock_problems", "Locks an operator should look at.", page?.problems ?? null),
+    gauge("redlock_locks_without_expiry", "Locks that never end by themselves.", page?.noExpiry ?? null),
+    gauge(
+      "redlock_nodes_read",
+      "Nodes whose keys were read to the end: with fewer than all, locks are missing here.",
+      scan.complete,
+    ),
+  ];
+}
+
+function alertFamilies({ byCause, failed }: ReturnType<Runtime["alerts"]["counts"]>): Family[] {
+  return [
+    gauges("redlock_alerts", "Problems of which people are told, by cause.", "cause", Object.entries(byCause)),
+    gauge("redlock_alert_messages_failed", "Of the last 20 messages to webhooks, those that were given up.", failed),
+  ];
+}
+
+function countedFamilies({ incidents, possibleOverlaps, actions, votes, extensions }: Tally): Family[] {
+  const counters = [
+    ["redlock_incidents_total", "Second holders before the first one's time was over, by cause.", incidents],
+    [
+      "redlock_possible_overlaps_total",
+      "Locks acquired after a force-expire, with no activity of the old holder.",
+      possibleOverlaps,
+    ],
+    ["redlock_actions_total", "What was asked of this console and what came of it.", actions],
+    ["redlock_votes_total", "What the nodes answered to acquires, extensions and releases.", votes],
+    ["redlock_extensions_total", "Extensions, also of locks that the console keeps alive.", extensions],
+  ] as const;
+  return counters.map(([name, help, counter]) => ({ name, type: "counter", help, series: counter.series() }));
+}
+
+function processFamilies(): Family[] {
+  const { user, system } = process.cpuUsage();
+  const cpu = { labels: {}, value: (user + system) / US_PER_S };
+  const startedAt = Date.now() / MS_PER_S - process.uptime();
+  return [
+    { name: "process_cpu_seconds_total", type: "counter", help: "Processor time of the console.", series: [cpu] },
+    gauge("process_resident_memory_bytes", "Memory of the console.", process.memoryUsage.rss()),
+    gauge("process_start_time_seconds", "When the console started, seconds since 1970.", Math.round(startedAt)),
+  ];
+}
+
+function gauge(name: string, help: string, value: number | null): Family {
+  return { name, type: "gauge", help, series: value === null ? [] : [{ labels: {}, value }] };
+}
+
+/** @param values null = not known, so there is no such series */
+function gauges(
+  name: string,
+  help: string,
+  label: string,
+  values: readonly (readonly [string, number | null])[],
+): Family {
+  const series = values.flatMap(([word, value]) => (value === null ? [] : [{ labels: { [label]: word }, value }]));
+  return { name, type: "gauge", help, series };
+}
+
+function countsOf<Field extends "state" | "condition">(
+  words: readonly ClusterNode[Field][],
+  nodes: readonly ClusterNode[],
+  field: Field,
+): (readonly [string, number])[] {
+  return words.map((word) => [word, nodes.filter((node) => node[field] === word).length]);
+}
+
+function secondsOf(milliseconds: number | null): number | null {
+  return milliseconds === null ? null : milliseconds / MS_PER_S;
+}

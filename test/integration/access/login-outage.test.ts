@@ -1,0 +1,43 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { SESSION_COOKIE } from "@/lib/access";
+import { loginWaysSchema, meSchema } from "@/lib/api/contract";
+import { Sessions } from "@/lib/history";
+import { singleSignOn } from "@/lib/server";
+import { callApi, dataOf } from "../../support/console/api";
+import { loginConsole, PASSWORD } from "../../support/console/login-console";
+import { freePort } from "../../support/servers/redis-server";
+
+// Nothing listens there.
+const issuer = `http://127.0.0.1:${await freePort()}`;
+loginConsole({
+  REDLOCK_OIDC_ISSUER: issuer,
+  REDLOCK_OIDC_CLIENT_ID: "console",
+  REDLOCK_OIDC_ROLES: '{ "*": "viewer" }',
+});
+afterEach(() => vi.restoreAllMocks());
+
+const operator = { name: "operator", password: PASSWORD };
+
+/** Logs in with the cookie of an earlier session, which the browser still sends. */
+async function logIn(): Promise<void> {
+  const old = { cookie: `${SESSION_COOKIE}=of-yesterday` };
+  expect((await callApi("me", { headers: old })).status).toBe(401);
+  const begun = await callApi("session", { method: "POST", headers: old, body: operator });
+  expect(begun.status).toBe(200);
+  const cookie = (begun.headers.get("set-cookie") ?? "").split(";")[0] ?? "";
+  expect(await dataOf(callApi("me", { headers: { cookie } }), meSchema)).toMatchObject({ name: "operator" });
+}
+
+test("people can log in with a password while the store can neither be read nor written", async () => {
+  for (const method of ["find", "add"] as const) {
+    vi.spyOn(Sessions.prototype, method).mockRejectedValue(new Error("the database does not answer"));
+  }
+  await logIn();
+});
+
+test("people can log in with a password while the provider of single sign-on is down", async () => {
+  const answer = await singleSignOn(new Request("http://127.0.0.1:3000/login/oidc?next=/locks"));
+  expect(answer.headers.get("location")).toBe("/login?problem=unreachable&next=%2Flocks");
+  expect(await dataOf(callApi("session"), loginWaysSchema)).toMatchObject({ password: true, singleSignOn: true });
+  await logIn();
+});

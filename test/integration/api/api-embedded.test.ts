@@ -1,0 +1,139 @@
+import { Redis } from "ioredis";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import {
+  type Cluster,
+  clusterSchema,
+  lockListSchema,
+  lockSchema,
+  type StreamEvents,
+  scanSchema,
+} from "@/lib/api/contract";
+import { getRuntime } from "@/lib/server";
+import { callApi, dataOf, errorOf } from "../../support/console/api";
+import { startConsoleForFile } from "../../support/console/api-console";
+import { until } from "../../support/until";
+
+startConsoleForFile();
+
+const cluster = () => dataOf(callApi("cluster"), clusterSchema);
+const list = () => dataOf(callApi("locks"), lockListSchema);
+const nodeOf = ({ nodes }: Cluster, name: string) => nodes.find(({ id }) => id === name);
+
+interface Received {
+  readonly name: string;
+  readonly data: unknown;
+}
+
+/** Reads events until `isEnough`; closes the stream. */
+async function eventsUntil(isEnough: (events: readonly Received[]) => boolean, act: () => Promise<unknown>) {
+  const leaving = new AbortController();
+  const response = await callApi("events", { signal: leaving.signal });
+  expect(response.headers.get("content-type")).toContain("text/event-stream");
+  const events: Received[] = [];
+  const reader = response.body?.getReader();
+  const decoder = new TextDecoder();
+  let text = "";
+  let hasActed = false;
+  while (reader !== undefined && !isEnough(events)) {
+    const { value, done } = await reader.read();
+    if (done) break;
+    text += decoder.decode(value, { stream: true });
+    const blocks = text.split("\n\n");
+    text = blocks.pop() ?? "";
+    for (const block of blocks) {
+      const name = /^event: (.+)$/m.exec(block)?.[1];
+      if (name === undefined) continue;
+      expect(block).toMatch(/^id: \d+$/m);
+      events.push({ name, data: JSON.parse(/^data: (.+)$/m.exec(block)?.[1] ?? "null") });
+    }
+    if (events.length > 0 && !hasActed) {
+      hasActed = true;
+      void act();
+    }
+  }
+  leaving.abort();
+  return events;
+}
+
+test("a node can be stopped and started, and is reported as it is", async () => {
+  const stopped = await dataOf(
+    callApi("cluster/nodes/e/faults", { method: "POST", body: { fault: "stop" } }),
+    clusterSchema,
+  );
+  expect(nodeOf(stopped, "e")?.process?.state).toBe("stopped");
+  await until(async () => (await cluster()).voting === 4, "the node to be missed");
+  await dataOf(callApi("cluster/nodes/e/faults?data=keep", { method: "DELETE" }), clusterSchema);
+  await until(async () => (await cluster()).voting === 5, "the node to be back");
+});
+
+test("a fault needs a node that exists and a fault that exists", async () => {
+  const body = { fault: "stop" };
+  expect(await errorOf(callApi("cluster/nodes/z/faults", { method: "POST", body }))).toMatchObject({ status: 404 });
+  const wrong = await errorOf(callApi("cluster/nodes/a/faults", { method: "POST", body: { fault: "explode" } }));
+  expect(wrong).toMatchObject({ status: 400, details: [{ field: "fault", value: "explode" }] });
+});
+
+test("the stream begins with a snapshot and tells of a lock and the action behind it", async () => {
+  const seen = (events: readonly Received[]) =>
+    z
+      .array(lockSchema)
+      .parse(events.flatMap(({ name, data }) => (name === "locks" ? (data as StreamEvents["locks"]).changed : [])))
+      // The nodes tell of it one after another.
+      .find(({ resource, verdict }) => resource === "streamed" && verdict === "held");
+  const actionOf = (events: readonly Received[]) => events.find(({ name }) => name === "action");
+  const events = await eventsUntil(
+    (received) => seen(received) !== undefined && actionOf(received) !== undefined,
+    // On a busy machine the first try may find too few nodes in time.
+    () => callApi("locks", { method: "POST", body: { resources: ["streamed"], ttlMs: 60_000, waitMs: 20_000 } }),
+  );
+  expect(events[0]?.name).toBe("snapshot");
+  const snapshot = events[0]?.data as StreamEvents["snapshot"];
+  clusterSchema.parse(snapshot.cluster);
+  scanSchema.parse(snapshot.scan);
+  expect(seen(events)?.votes).toBeGreaterThanOrEqual(3);
+  expect(actionOf(events)?.data).toMatchObject({ action: "lock.acquired", phase: "outcome" });
+});
+
+test("nodes that answer and would refuse a lock do not count as voting", async () => {
+  const { nodes } = await cluster();
+  const clients = nodes.slice(0, 3).map(({ address }) => new Redis(`redis://${address}`));
+  const limitTo = (bytes: string) => Promise.all(clients.map((client) => client.config("SET", "maxmemory", bytes)));
+  await limitTo("1");
+  await until(async () => (await cluster()).voting === 2, "three nodes to be out of memory");
+  expect(await cluster()).toMatchObject({ up: 5, canLose: -1 });
+  expect((await cluster()).nodes.map(({ voting }) => voting)).toEqual([false, false, false, true, true]);
+  await limitTo("0");
+  await until(async () => (await cluster()).voting === 5, "all to vote again");
+  for (const client of clients) client.disconnect();
+});
+
+test("the demonstration fills the page and cleans up after itself", async () => {
+  const body = { running: true };
+  const started = await callApi("demonstration", { method: "POST", body });
+  expect((await started.json()).data).toMatchObject({ running: true, available: true });
+  await until(async () => (await list()).total >= 4, "several locks to be seen");
+  await until(async () => (await list()).counts.leftover > 0, "what the crashed client left behind");
+  const theirs = (await list()).locks.filter(({ resource }) => resource !== "streamed");
+  for (const { layout } of theirs) {
+    expect(layout).toMatchObject({ label: expect.stringMatching(/^demonstration client \d$/), confidence: "certain" });
+  }
+  await callApi("demonstration", { method: "POST", body: { running: false } });
+  expect((await cluster()).demonstration.running).toBe(false);
+  await until(
+    async () => (await list()).locks.every(({ resource }) => resource === "streamed"),
+    "its locks to be given back",
+  );
+});
+
+test("shutting down ends open streams and gives back what is kept alive", async () => {
+  const runtime = await getRuntime();
+  await callApi("locks", { method: "POST", body: { resources: ["kept"], ttlMs: 60_000, keepAlive: true } });
+  const response = await callApi("events");
+  const reader = response.body?.getReader();
+  const ended = (async () => {
+    while (reader !== undefined && !(await reader.read()).done);
+  })();
+  await runtime.shutdown();
+  await ended;
+});

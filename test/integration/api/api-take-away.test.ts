@@ -1,0 +1,145 @@
+import { describe, expect, test } from "vitest";
+import { extendAnswerSchema, forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/api/actions";
+import { fingerprintOf } from "@/lib/engine/redis";
+import { callApi, dataOf, errorOf } from "../../support/console/api";
+import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-console";
+
+const { acquire, act, detail, holders, server, setByHand } = apiConsole(5);
+
+describe("force-expire", () => {
+  const body = { fingerprint: FINGERPRINT, reason: "stuck job" };
+
+  test("deletes a lock set by hand on every node, once", async () => {
+    await setByHand("stuck");
+    const plan = await dataOf(act("stuck", "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema);
+    expect(plan).toMatchObject({ outcome: "expired", dryRun: true, freeFromMs: 0 });
+    expect(plan.oldHolderMayActForMs).toBeGreaterThan(50_000);
+    expect(await holders("stuck")).toEqual(Array(5).fill(TOKEN));
+
+    const answer = await dataOf(act("stuck", "force-expire", body), forceExpireAnswerSchema);
+    expect(answer.outcome).toBe("expired");
+    expect(answer.nodes.map(({ result }) => result)).toEqual(Array(5).fill("deleted"));
+    expect(await holders("stuck")).toEqual(Array(5).fill(null));
+
+    expect(await errorOf(act("stuck", "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
+  });
+
+  test("says how long the holder may still act also when a flush took its majority", async () => {
+    await setByHand("stuck");
+    expect((await detail("stuck")).verdict).toBe("held");
+    for (const name of "bcde") await server(name).client.del("stuck");
+    const plan = async () =>
+      (await dataOf(act("stuck", "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema))
+        .oldHolderMayActForMs;
+    expect(await plan()).toBeGreaterThan(40_000);
+    expect((await detail("stuck")).votes).toBe(1);
+    expect(await plan()).toBeGreaterThan(40_000);
+  });
+
+  test("leaves a lock alone that changed hands", async () => {
+    await setByHand("stuck", "abcde", "f".repeat(40));
+    expect(await errorOf(act("stuck", "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
+    expect(await holders("stuck")).toEqual(Array(5).fill("f".repeat(40)));
+  });
+
+  test("deletes only the token that was seen, also where another shares the nodes", async () => {
+    await setByHand("stuck", "abc");
+    await setByHand("stuck", "d", "f".repeat(40));
+    const answer = await dataOf(act("stuck", "force-expire", body), forceExpireAnswerSchema);
+    expect(answer.nodes.map(({ result }) => result)).toEqual(["deleted", "deleted", "deleted", "changed", "gone"]);
+    expect(answer.nodes[3]?.remainingMs).toBeGreaterThan(0);
+    expect(await holders("stuck")).toEqual([null, null, null, "f".repeat(40), null]);
+  });
+
+  test("deletes a key that would never have expired, on the chosen nodes only", async () => {
+    await Promise.all([..."abcde"].map((name) => server(name).client.set("stuck", TOKEN)));
+    const some = await dataOf(act("stuck", "force-expire", { ...body, nodes: ["a", "b"] }), forceExpireAnswerSchema);
+    expect(some).toMatchObject({ outcome: "partial", oldHolderMayActForMs: null, freeFromMs: null });
+    expect(await holders("stuck")).toEqual([null, null, TOKEN, TOKEN, TOKEN]);
+    expect(await errorOf(act("stuck", "force-expire", { ...body, nodes: ["z"] }))).toMatchObject({ status: 404 });
+  });
+
+  test("refuses where deleting does harm", async () => {
+    const value = "123e4567-e89b-42d3-a456-426614174000:7";
+    await setByHand("bull:mail:17:lock", "abcde", value);
+    const refused = { fingerprint: fingerprintOf(value), reason: "stuck job" };
+    expect(await errorOf(act("bull:mail:17:lock", "force-expire", refused))).toMatchObject({ code: "layout_refused" });
+  });
+});
+
+test("revoke keeps the remaining time and locks the holder out", async () => {
+  const answer = await acquire("orders:7");
+  const { token = "", fingerprint = "" } = answer.lock ?? {};
+  const before = await server("c").client.pttl("orders:7");
+  const body = { fingerprint, reason: "operator takes over" };
+  const revoked = await dataOf(act("orders:7", "revoke", body), revokeAnswerSchema);
+  expect(revoked.outcome).toBe("revoked");
+  expect(await server("c").client.get("orders:7")).toMatch(/^revoked:[0-9a-f]{40}$/);
+  const after = await server("c").client.pttl("orders:7");
+  expect(after).toBeLessThanOrEqual(before);
+  expect(after).toBeGreaterThan(before - 5000);
+  expect(await detail("orders:7")).toMatchObject({ verdict: "held", revoked: true });
+  const extended = await dataOf(act("orders:7", "extend", { token, ttlMs: 30_000 }), extendAnswerSchema);
+  expect(extended.outcome).toBe("lost");
+});
+
+describe.each([
+  ["force-expire", forceExpireAnswerSchema],
+  ["revoke", revokeAnswerSchema],
+] as const)("%s without a unique token", (verb, schema) => {
+  const body = { fingerprint: fingerprintOf("1"), reason: "stuck job" };
+  const send = (key: string, more: object = {}) => dataOf(act(key, verb, { ...body, ...more }), schema);
+  const set = (key: string, seconds = 600) => server("a").client.set(key, "1", "EX", seconds);
+  const get = (key: string) => server("a").client.get(key);
+
+  test("a repeated request leaves the next holder alone", async () => {
+    const key = `${verb}:repeat:lock`;
+    await set(key);
+    await send(key);
+    expect(await get(key)).not.toBe("1");
+    await set(key);
+    expect(await errorOf(act(key, verb, body))).toMatchObject({ status: 409, code: "lock_changed" });
+    expect(await get(key)).toBe("1");
+    await send(key, { expiry: (await send(key, { dryRun: true })).expiry });
+    expect(await get(key)).not.toBe("1");
+  });
+
+  test("a repeated bulk request leaves the next holders alone", async () => {
+    const keys = [`${verb}:1:lock`, `${verb}:2:lock`];
+    const items = keys.map((resource) => ({ resource, fingerprint: body.fingerprint }));
+    const round = async () => {
+      for (const key of keys) await set(key);
+      await callApi(`locks/bulk/${verb}`, { method: "POST", body: { items, reason: body.reason } });
+      return Promise.all(keys.map(get));
+    };
+    expect(await round()).not.toContain("1");
+    expect(await round()).toEqual(["1", "1"]);
+  });
+
+  test.each([30, 601])("a holder that came after the dry run with a TTL of %is keeps its lock", async (seconds) => {
+    const key = `${verb}:${seconds}:lock`;
+    await set(key);
+    const { expiry } = await send(key, { dryRun: true });
+    await set(key, seconds);
+    expect(await errorOf(act(key, verb, { ...body, expiry }))).toMatchObject({ code: "lock_changed" });
+    expect(await get(key)).toBe("1");
+    await send(key, { expiry: "any" });
+    expect(await get(key)).not.toBe("1");
+  });
+
+  test.each([
+    ["job:lock", "1", ["may_not_be_lock", "holders_indistinguishable"]],
+    ["mutex:settings", "on", ["may_not_be_lock", "holders_indistinguishable"]],
+    ["sess:1", '{"user":7}', ["may_not_be_lock", "holders_indistinguishable"]],
+    ["refresh:bob", TOKEN, ["may_not_be_lock"]],
+    ["user:sherlock:apikey", TOKEN, ["may_not_be_lock"]],
+    ["account_locked:bob", TOKEN, ["may_not_be_lock"]],
+    ["reportLock", TOKEN, []],
+  ])("the dry run and the action have the warnings for %s", async (key, value, kinds) => {
+    await server("a").client.set(key, value);
+    for (const dryRun of [true, false]) {
+      const { warnings } = await send(key, { fingerprint: fingerprintOf(value), reason: verb, dryRun });
+      expect(warnings?.map(({ kind }) => kind)).toEqual(kinds);
+    }
+  });
+});

@@ -1,0 +1,281 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { userInfo } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { startEmbeddedCluster } from "@/lib/embedded";
+import { fingerprintOf } from "@/lib/engine/redis";
+import { Measurements, Store } from "@/lib/history";
+import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+import { recordIn } from "../../support/console/record";
+import { Authority, tlsArguments } from "../../support/servers/certificates";
+import { freePort, startRedisServers } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+
+let commands: CommandLine;
+let run: CommandLine["run"];
+beforeAll(async () => {
+  commands = await makeCommandLine();
+  run = commands.run;
+});
+afterAll(() => commands.remove());
+beforeEach(() => Promise.all(commands.servers.map(({ client }) => client.flushall())));
+
+const valuesOf = (key: string) => Promise.all(commands.servers.map(({ client }) => client.get(key)));
+
+/** As another client would lock it. */
+async function lockByOther(key: string, token: string): Promise<string> {
+  await Promise.all(commands.servers.map(({ client }) => client.set(key, token, "PX", 60_000)));
+  return fingerprintOf(token);
+}
+
+const TOKEN = "0123456789".repeat(4);
+
+describe("one reading is no all-clear", () => {
+  test.each(["is:problem", "IS:Stuck", "age>1m", "age<1m", "evidence:held", "--sort=-since", "--sort=attention"])(
+    "list %s exits 3 and says where to get the answer",
+    async (word) => {
+      await lockByOther("orders:1", TOKEN);
+      const { code, err } = await run(["list", word]);
+      expect(code).toBe(3);
+      expect(err).toMatch(/One reading cannot show.*GET \/api\/v1\/locks/s);
+      expect(err).not.toContain("0 locks");
+    },
+  );
+
+  test("searches that need no history exit 0", async () => {
+    expect(await run(["list", "evidence:no_expiry", "ttl>1s", '"is:problem"', "age>old"])).toMatchObject({ code: 0 });
+  });
+
+  test("watch warns, and prints a lock once it is old enough", async () => {
+    const watching = commands.start(["watch", "age>1s"]);
+    let count = 0;
+    await until(async () => {
+      await lockByOther(`orders:${count++}`, TOKEN);
+      return watching.output().includes("held  orders:");
+    }, "a lock to be printed").finally(() => watching.child.kill("SIGTERM"));
+    expect(await watching.finished).toMatchObject({ code: 3, err: expect.stringContaining("Incomplete for age>1s") });
+  });
+
+  test("a console's findings count while they are current and the holder is the same", async () => {
+    await Promise.all(["flagged:1", "flagged:2"].map((key) => lockByOther(key, TOKEN)));
+    const lock = JSON.parse((await run(["show", "flagged:1", "--json"])).out);
+    const { counts } = JSON.parse((await run(["list", "--json"])).out);
+    const store = await Store.open(
+      { kind: "file", path: join(commands.dataDir, "console.db") },
+      { cluster: "main", console: "test" },
+    );
+    const measurements = new Measurements(store);
+    const flag = (at: number, ...kinds: readonly string[]) => {
+      const problemLocks = kinds.length === 0 ? [] : [{ ...lock, evidence: kinds.map((kind) => ({ kind })) }];
+      return measurements.add({
+        at,
+        nodes: [],
+        voting: 3,
+        n: 3,
+        counts,
+        problems: problemLocks.length,
+        problemLocks,
+        doubleHolders: [],
+      });
+    };
+    const listStuck = async () => (await run(["list", "is:stuck", "node:a", "ttl>1s"])).out.match(/flagged:\d/g);
+    const why = async () => (await run(["why", "flagged:1"])).out;
+    try {
+      await flag(Date.now() - 60_000, "stopped_renewing");
+      expect(await why()).toContain("Advice: Unknown. No baseline");
+      await flag(Date.now(), "stopped_renewing");
+      expect(await listStuck()).toEqual(["flagged:1"]);
+      expect(await why()).toContain("Advice: Investigate. Renewals have stopped");
+      await flag(Date.now(), "held_long", "queue_stalled");
+      expect(JSON.parse((await run(["show", "flagged:1", "--json"])).out)).toMatchObject({ stuck: true, advice: null });
+      await lockByOther("flagged:1", "9876543210".repeat(4));
+      expect(await listStuck()).toBeNull();
+      await lockByOther("flagged:1", TOKEN);
+      await flag(Date.now());
+      expect(await listStuck()).toBeNull();
+    } finally {
+      await store.close();
+    }
+  });
+});
+
+describe("the command line", () => {
+  test("acquires, shows, extends and releases a lock by its token", async () => {
+    const acquired = await run(["acquire", "orders:1", "--ttl", "2m"]);
+    expect(acquired.code).toBe(0);
+    const token = acquired.out.trim();
+    expect(await valuesOf("orders:1")).toEqual([token, token, token]);
+
+    const refused = await run(["acquire", "orders:1"]);
+    expect(refused).toMatchObject({ code: 1, out: "" });
+    expect(refused.err).toContain(`Held by ${fingerprintOf(token)} on 3 of 3 nodes`);
+
+    expect(await run(["extend", "orders:1", "--token", token, "--ttl", "5m"])).toMatchObject({ code: 0 });
+    expect(await commands.servers[0]?.client.pttl("orders:1")).toBeGreaterThan(120_000);
+    const shown = await run(["show", "orders:1", "--json"]);
+    expect(JSON.parse(shown.out)).toMatchObject({ verdict: "held", holder: { fingerprint: fingerprintOf(token) } });
+
+    const releasing = commands.start(["release", "orders:1", "--token", "-"]);
+    releasing.child.stdin.end(`${token}\n`);
+    expect(await releasing.finished).toMatchObject({ code: 0, out: "released\n" });
+    expect(await valuesOf("orders:1")).toEqual([null, null, null]);
+    expect(await run(["show", "orders:1"])).toMatchObject({ code: 1 });
+  });
+
+  test("force-expire deletes only the holder that was seen, and records who did it and why", async () => {
+    const holder = await lockByOther("orders:2", TOKEN);
+    const words = ["force-expire", "orders:2", "--reason", "its worker is dead"];
+    expect(await run([...words, "--holder", "00000000", "--yes"])).toMatchObject({ code: 1 });
+    expect(await run([...words, "--holder", holder])).toMatchObject({ code: 2 }); // Nobody can answer the question.
+    expect(await run([...words, "--holder", holder, "--dry-run"])).toMatchObject({ code: 0 });
+    expect(await valuesOf("orders:2")).toEqual([TOKEN, TOKEN, TOKEN]);
+
+    expect(await run([...words, "--holder", holder, "--yes"])).toMatchObject({ code: 0 });
+    expect(await valuesOf("orders:2")).toEqual([null, null, null]);
+    const [last] = await recordIn(commands.dataDir);
+    expect(last).toMatchObject({
+      actor: userInfo().username,
+      action: "lock.force_expired",
+      target: "orders:2",
+      reason: "its worker is dead",
+      outcome: "expired",
+    });
+  });
+
+  test("why says whether a client could acquire the lock; a revoked one cannot be extended", async () => {
+    const free = { code: 1, out: expect.stringMatching(/^3 of 3 nodes would grant it/) };
+    expect(await run(["why", "orders:7"])).toMatchObject(free);
+    const token = (await run(["acquire", "orders:7", "--ttl", "10m"])).out.trim();
+    expect(await run(["why", "orders:7"])).toMatchObject({ code: 0, out: expect.stringContaining("  a: no, ") });
+    const words = ["revoke", "orders:7", "--holder", fingerprintOf(token), "--reason", "stuck", "--yes"];
+    expect((await run(["force-expire", "orders:7", "--dry-run"])).out).toMatch(/deleted +\d/);
+    expect(await run(words)).toMatchObject({ code: 0, out: expect.stringMatching(/revoked +\d/) });
+    expect(await run(["extend", "orders:7", "--token", token])).toMatchObject({ code: 1 });
+  });
+
+  test("a name with escapes is listed with its ID, and its copy is not reported as free", async () => {
+    await lockByOther("orders:\nx", TOKEN);
+    const [, name = "", id = ""] = /(\S+) \((~\S+)\)/.exec((await run(["list"])).out) ?? [];
+    expect(name).toBe("orders:\\x0ax");
+    expect(await run(["show", name])).toMatchObject({ code: 2, out: "" });
+    expect(await run(["show", id])).toMatchObject({ code: 0 });
+  });
+
+  test("connects as the settings say: with an own CA, a client certificate and a password from a file", async () => {
+    const authority = new Authority();
+    const [own, client, port] = [authority.issue("server"), authority.issue("client"), await freePort()];
+    const secure = await startRedisServers(1, [...tlsArguments(port, own, authority, "yes")]);
+    try {
+      const [server] = secure.servers;
+      await server?.client.config("SET", "requirepass", "s3cret");
+      await server?.client.set("orders:tls", TOKEN, "PX", 60_000);
+      const passwordFile = join(commands.folder, "password");
+      writeFileSync(passwordFile, "s3cret\n");
+      const files = { REDLOCK_TLS_CA: authority.cert, REDLOCK_TLS_CERT: client.cert, REDLOCK_TLS_KEY: client.key };
+      const env = { ...files, REDLOCK_NODES: `rediss://localhost:${port}#a`, REDLOCK_PASSWORD_FILE: passwordFile };
+      expect(await run(["list"], env)).toMatchObject({ code: 0, out: expect.stringContaining("orders:tls") });
+    } finally {
+      await secure.stop();
+      authority.remove();
+    }
+  });
+
+  test("a read-only console's settings also forbid changes here", async () => {
+    expect(await run(["acquire", "orders:3"], { REDLOCK_READ_ONLY: "1" })).toMatchObject({ code: 1 });
+    expect(await valuesOf("orders:3")).toEqual([null, null, null]);
+  });
+
+  test("list says that it is incomplete while a node is down", async () => {
+    await lockByOther("orders:4", TOKEN);
+    expect(await run(["list", "orders"])).toMatchObject({ code: 0, out: expect.stringContaining("orders:4") });
+    const [server] = commands.servers;
+    await server?.kill();
+    try {
+      const { code, out, err } = await run(["list"]);
+      expect(out).toContain("orders:4");
+      expect(err).toContain("a lock that is not in it may still be held");
+      expect(code).toBe(3);
+    } finally {
+      await server?.restart();
+    }
+  });
+
+  test("watch prints a lock that appears and goes", async () => {
+    const watching = commands.start(["watch", "orders:5"]);
+    await until(() => watching.output() !== "" || watching.child.exitCode === null, "the program to run");
+    await until(async () => {
+      await lockByOther("orders:5", TOKEN);
+      return watching.output().includes("held  orders:5");
+    }, "the lock to be printed");
+    await Promise.all(commands.servers.map(({ client }) => client.del("orders:5")));
+    await until(() => watching.output().includes("gone  orders:5"), "its end to be printed");
+    watching.child.kill("SIGTERM");
+    expect(await watching.finished).toMatchObject({ code: 0 });
+  });
+
+  test("run holds the lock while its program runs, and ends with its code", async () => {
+    // Works until its input ends.
+    const script = `cat; redis-cli -p ${commands.servers[0]?.port} exists job; exit 7`;
+    const first = commands.start(["run", "--lock", "job", "--ttl", "6s", "--", "sh", "-c", script]);
+    await until(async () => (await valuesOf("job")).every((value) => value !== null), "the lock to be held");
+    expect(await run(["run", "--lock", "job", "--", "touch", join(commands.folder, "started")])).toMatchObject({
+      code: 75,
+    });
+    expect(() => readFileSync(join(commands.folder, "started"))).toThrow("ENOENT");
+    const leftMs = () => commands.servers[0]?.client.pttl("job") ?? 0;
+    const before = await leftMs();
+    await until(async () => (await leftMs()) > before, "the lock to be extended");
+    first.child.stdin.end();
+    expect(await first.finished).toMatchObject({ code: 7, out: "1\n" });
+    expect(await valuesOf("job")).toEqual([null, null, null]);
+  });
+
+  test("run ends its program when the lock is lost", async () => {
+    const running = commands.start(["run", "--lock", "job", "--ttl", "2s", "--", "sleep", "100"]);
+    await until(async () => (await valuesOf("job")).every((value) => value !== null), "the lock to be held");
+    await Promise.all(commands.servers.map(({ client }) => client.set("job", "of another client")));
+    expect(await running.finished).toMatchObject({ code: 76 });
+    expect(await valuesOf("job")).toEqual(Array(3).fill("of another client"));
+  });
+
+  test("without masters it uses those of the console that runs here, and else says what to set", async () => {
+    expect((await run(["list"], { REDLOCK_NODES: "" })).err).toContain("Name them with --nodes or REDLOCK_NODES");
+    const embedded = await startEmbeddedCluster({
+      size: 3,
+      folder: join(commands.dataDir, "cluster"),
+      hasRandomPorts: true,
+    });
+    try {
+      const { out } = await run(["nodes"], { REDLOCK_NODES: "" });
+      for (const { address } of embedded.nodes) expect(out).toContain(address);
+    } finally {
+      await embedded.stop();
+    }
+  });
+
+  test("backup and restore carry the record to another data folder", async () => {
+    await run(["acquire", "orders:6", "--note", "before the move"]);
+    const file = join(commands.folder, "backup.db");
+    expect(await run(["backup", file])).toMatchObject({ code: 0 });
+    expect(await run(["backup", file])).toMatchObject({ code: 2 }); // It is there already.
+    const elsewhere = join(commands.folder, "elsewhere");
+    mkdirSync(elsewhere);
+    expect(await run(["restore", file], { REDLOCK_DATA_DIR: elsewhere })).toMatchObject({ code: 0 });
+    expect(await recordIn(elsewhere)).toEqual(await recordIn(commands.dataDir));
+    expect(await recordIn(elsewhere)).not.toEqual([]);
+  });
+
+  test("bash accepts the completion script, and completes commands and options", async () => {
+    const { out } = await run(["completion", "bash"]);
+    const ask = (line: string) => {
+      const words = line.split(" ");
+      const script = `${out}\nCOMP_WORDS=(${words.map((word) => `"${word}"`).join(" ")}); COMP_CWORD=${words.length - 1}; _redlock_console; echo "\${COMPREPLY[@]}"`;
+      return execFileSync("bash", ["-c", script], { encoding: "utf8" }).trim();
+    };
+    expect(ask("redlock-console force")).toBe("force-expire");
+    expect(ask("redlock-console run --w")).toBe("--wait");
+    // zsh runs the same script.
+    expect((await run(["completion", "zsh"])).out).toBe(`autoload -U +X bashcompinit && bashcompinit\n${out}`);
+  });
+});

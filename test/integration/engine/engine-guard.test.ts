@@ -1,0 +1,43 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { Redlock } from "@/lib/engine/redis";
+import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+
+// The restart guard as a program uses it that has no console.
+
+let servers: TestServers;
+beforeAll(async () => {
+  servers = await startRedisServers(3);
+});
+afterAll(() => servers.stop());
+
+const urls = () => servers.servers.map(({ url }) => url);
+
+test("a program sees that new masters are quarantined, and lets them vote", async () => {
+  const redlock = new Redlock(urls(), { guard: { mode: "full" }, retryCount: 0, nodeTimeoutMs: 5000 });
+  const errors: string[] = [];
+  redlock.on("error", ({ message }) => errors.push(message));
+  await expect(redlock.acquire(["r"], 5000)).rejects.toThrow("as before the first start, call bootstrap()");
+  // A node may report more than once while its connections are made.
+  const reported = () => new Set(errors.map((message) => message.split(": ")[0]));
+  await until(() => reported().size === 3, "each quarantine to be reported");
+  expect(errors[0]).toMatch(/^Node 127\.0\.0\.1:\d+: .*marker is missing/);
+  const quarantined = { isVoting: false, condition: "quarantined", faults: [expect.any(String)] };
+  expect(redlock.status()).toMatchObject([quarantined, quarantined, quarantined]);
+  expect(redlock.status()[0]?.quarantinedForMs).toBeGreaterThan(50_000);
+  expect(await redlock.bootstrap()).toEqual(redlock.nodes.map((node) => ({ node, kind: "done" })));
+  expect(redlock.status().map(({ isVoting, faults }) => [isVoting, faults])).toEqual(Array(3).fill([true, []]));
+  await (await redlock.acquire(["r"], 5000)).release();
+  await redlock.quit();
+});
+
+test("a refused lifetime and a misspelled setting name what to change", async () => {
+  const redlock = new Redlock(urls(), { guard: { mode: "full", maxTtlMs: 1000 } });
+  await expect(redlock.acquire(["r"], 5000)).rejects.toThrow("raise maxTtlMs, or guard.maxTtlMs of all clients");
+  await redlock.quit();
+  const made = (guard: object) => () => new Redlock(urls(), { guard: guard as { mode: "full" } });
+  expect(made({ mode: "full", maxTtl: 1000 })).toThrow(
+    "there is no setting guard.maxTtl: did you mean guard.maxTtlMs?",
+  );
+  expect(made({ mode: "on" })).toThrow("guard.mode must be full, connection, off, got on");
+});

@@ -1,0 +1,55 @@
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
+import { runFaultChecker } from "../../fault/run";
+import { runFault } from "../../support/engine/run-fault";
+
+// The fault checker in short. `test/soak` has all scenarios, and random faults for a minute.
+
+test("over the same fault this engine stays green, and a library that fails goes red", async () => {
+  const { output, lastLine } = await runFault("--scenario", "late third vote");
+  // Which of the libraries fails depends on how late a busy machine is.
+  expect(output).toMatch(/\| late third vote[^|]*\| ok, refused \| .*\*\*V\*\* .*while another holds it/);
+  expect(lastLine, output).toMatch(/^violations 0, grants \d+, faults 4, /);
+}, 60_000);
+
+let withoutCompiler: string;
+beforeAll(() => {
+  withoutCompiler = mkdtempSync(join(tmpdir(), "redlock-no-compiler-"));
+  const server = execFileSync("/bin/sh", ["-c", "command -v redis-server"], { encoding: "utf8" }).trim();
+  symlinkSync(server, join(withoutCompiler, "redis-server"));
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+afterAll(() => rmSync(withoutCompiler, { recursive: true, force: true }));
+
+test("without a C compiler the faults that need one are left out, and said to be", async () => {
+  vi.stubEnv("PATH", withoutCompiler);
+  const { output, lastLine } = await runFault("--seconds", "1", "--seed", "1");
+  const kept = /history is kept in (\S+)/.exec(output)?.[1];
+  if (kept !== undefined) rmSync(kept, { recursive: true, force: true });
+  expect(output).toMatch(/^Left out: slow-fsync, clock-step; .*no C compiler \(cc, gcc, clang\).*install one/m);
+  expect(output).toMatch(/kill-empty,flush, 1 s/);
+  expect(lastLine, output).toMatch(/^violations 0, /);
+}, 60_000);
+
+test("asked for by name, they are refused with the reason", async () => {
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  // Here, since it starts none of its programs.
+  const refuse = async (...words: readonly string[]) => {
+    printed.mockClear();
+    expect(await runFaultChecker(words, { root: "", worker: "", holder: "" })).toBe(2);
+    return printed.mock.calls.join("");
+  };
+  expect(await refuse("--nodes", "2", "--nemesis", "clock-step")).toMatch(
+    /^Impossible here: clock-step; with fewer than 3 nodes/m,
+  );
+  vi.stubEnv("PATH", withoutCompiler);
+  const output = await refuse("--nemesis", "hold,clock-step");
+  expect(output).toMatch(/^Impossible here: clock-step; .*no C compiler/m);
+  expect(output).not.toContain("violations");
+});

@@ -1,0 +1,198 @@
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import {
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { sql } from "kysely";
+import { expect, test } from "vitest";
+import type { DoubleHolder } from "@/lib/api/contract";
+import {
+  ActionRecord,
+  createBackup,
+  HoldTimes,
+  Measurements,
+  Notes,
+  readHolds,
+  restoreBackup,
+  Sessions,
+  Store,
+  type StorePlace,
+} from "@/lib/history";
+import { withConnection } from "@/lib/history/store/database";
+import { readSchemaVersion } from "@/lib/history/store/migrations";
+import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
+import { postgresPrograms } from "../../support/servers/postgres";
+
+/** The names in the released samples. Only SQLite accepted the last one. */
+const RELEASED = ["orders:42", "a\\x00%_☎", "looks\x01\x10\x10\x10\x10escaped", "lock:nul\0x"];
+const LONG = randomBytes(6000).toString("hex");
+const NAMES = [...RELEASED, "lock:nul\0y", "\0ff", "x\ud800", "x\udcff", "x\ufffd", "Ärger🔒", `${LONG}1`, `${LONG}2`];
+
+const readSample = (name: string): Buffer => gunzipSync(readFileSync(`test/released/data/d922d57-${name}.gz`));
+
+function unpack(name: string, path: string): void {
+  for (const suffix of ["", "-wal"]) writeFileSync(path + suffix, readSample(name + suffix));
+}
+
+async function withStore<Result>(
+  place: StorePlace,
+  work: (store: Store, audit: ActionRecord) => Promise<Result>,
+): Promise<Result> {
+  const store = await Store.open(place, OWNER);
+  return work(store, await ActionRecord.open(store, null)).finally(() => store.close());
+}
+
+async function fill(store: Store, audit: ActionRecord): Promise<void> {
+  const holds = new HoldTimes();
+  for (const [index, name] of NAMES.entries()) {
+    const id = String(index);
+    await audit.append({
+      ...entry(id),
+      target: name,
+      actor: name,
+      reason: name,
+      details: { resources: [`2:${name}`] },
+    });
+    await new Notes(store).add({ id, at: NOW, person: name, resource: name, text: name });
+    holds.note(name, 1.5);
+  }
+  await holds.write(store, NOW);
+  const problemLocks = NAMES.map((resource) => ({ ...stuck, resource }));
+  const doubleHolders = problemLocks.map((lock) => ({ id: lock.resource, at: NOW, lock }) as unknown as DoubleHolder);
+  const nodes = NAMES.map((node) => ({ node, state: "admitted" }));
+  await new Measurements(store).add(measurement(NOW, { problemLocks, doubleHolders, nodes }));
+  await audit.problem();
+}
+
+async function readTables({ database }: Store): Promise<Record<string, string[]>> {
+  const tables: Record<string, string[]> = {};
+  for (const { name } of await database.introspection.getTables()) {
+    const { rows } = await sql`SELECT * FROM ${sql.table(name)}`.execute(database);
+    if (rows.length > 0) tables[name] = rows.map((row) => JSON.stringify(row)).sort();
+  }
+  return tables;
+}
+
+function expectNames(place: StorePlace, names: readonly string[]): Promise<void> {
+  return withStore(place, async (store, audit) => {
+    for (const resource of names) {
+      expect(await audit.list({ resource, limit: 9 })).toMatchObject([{ target: resource, reason: resource }]);
+      expect(await new Notes(store).list(resource)).toMatchObject([{ resource, text: resource }]);
+    }
+    const problems = await store.database.selectFrom("problem_holds").select("resource").execute();
+    expect(problems.map(({ resource }) => resource).sort()).toEqual(names.toSorted());
+  });
+}
+
+describeStores("stored data", (newPlace) => {
+  test("any text survives in every table and filter, and in a backup that is moved alone", async () => {
+    const [backup, moved] = [filePlace().path, filePlace().path];
+    const source = await newPlace();
+    const expected = await withStore(source, async (store, audit) => {
+      await fill(store, audit);
+      const tables = await readTables(store);
+      await store.database.insertInto("sessions").values({ id: "s", until: NOW, basis: "", person: "{}" }).execute();
+      expect(await createBackup(source, backup)).toBe(NAMES.length);
+      return tables;
+    });
+    expect(Object.keys(expected)).toHaveLength(11);
+    expect(statSync(backup).mode & 0o777).toBe(0o600);
+    copyFileSync(backup, moved);
+    const target = await newPlace();
+    for (const _ of [1, 2])
+      expect(await restoreBackup(moved, target)).toEqual({ entries: NAMES.length, mayBeIncomplete: false });
+    await expectNames(target, NAMES);
+    await withStore(target, async (store, audit) => {
+      expect(await readTables(store)).toEqual(expected);
+      expect(await new Sessions(store).find("s")).toBeNull();
+      for (const name of NAMES) {
+        for (const filter of [{ q: name }, { actor: name }, { resource: `2:${name}` }]) {
+          expect(await audit.list({ ...filter, limit: 9 })).toMatchObject([{ target: name }]);
+        }
+        expect((await readHolds(store, name, NOW)).times).toMatchObject([{ holds: 1 }]);
+      }
+    });
+  });
+
+  test("a released database is backed up without being migrated, and opens whole", async () => {
+    const place = await newPlace();
+    if (place.kind === "file") unpack("console.db", place.path);
+    else
+      execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input: readSample("postgres.sql") });
+    const [backup, target] = [filePlace(), filePlace()];
+    await createBackup(place, backup.path);
+    for (const each of [place, backup])
+      expect(await withConnection(each, "raw", readSchemaVersion)).toBe("0003_history");
+    await restoreBackup(backup.path, target);
+    for (const each of [place, target]) await expectNames(each, RELEASED.slice(0, place.kind === "file" ? 4 : 3));
+  });
+
+  test("a released backup restores completely or not at all, stays unchanged, and needs its -wal file", async () => {
+    const { path } = filePlace();
+    unpack("backup.db", path);
+    const target = await newPlace();
+    await expect(restoreBackup(path, target, interrupt)).rejects.toThrow("interrupted");
+    if (target.kind === "file") expect(existsSync(target.path)).toBe(false);
+    await withStore(target, readTables);
+    await expect(restoreBackup(path, target, interrupt)).rejects.toThrow("interrupted");
+    expect(await withStore(target, readTables)).toEqual({});
+    await restoreBackup(path, target);
+    await expectNames(target, RELEASED.slice(0, 3));
+    for (const suffix of ["", "-wal"])
+      expect(readFileSync(path + suffix).equals(readSample(`backup.db${suffix}`))).toBe(true);
+    expect(existsSync(`${path}-shm`)).toBe(false);
+    rmSync(`${path}-wal`);
+    await expect(restoreBackup(path, target)).rejects.toThrow("-wal file may be missing");
+  });
+
+  test("an invalid entry fails alone, and an interrupted backup leaves no file", async () => {
+    const place = await newPlace();
+    await withStore(place, async (_, audit) => {
+      const entries = [entry("1"), { ...entry("2"), actor: null as unknown as string }, entry("3")];
+      const results = await Promise.allSettled(entries.map((each) => audit.append(each)));
+      expect(results.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
+      expect(await audit.list({ limit: 9 })).toEqual([entry("3"), entry("1")]);
+    });
+    const path = join(filePlace().path, "backup.db");
+    await expect(createBackup(place, path, interrupt)).rejects.toThrow("interrupted");
+    expect(readdirSync(dirname(path))).toEqual([]);
+  });
+});
+
+function interrupt(): never {
+  throw new Error("interrupted");
+}
+
+test("a closed database is complete without its -wal file; a damaged one is named, and the advice repairs it", async () => {
+  const [place, moved, backup] = [filePlace(), filePlace(), filePlace()];
+  await withStore(place, fill);
+  const bytes = readFileSync(place.path);
+  writeFileSync(moved.path, bytes);
+  await expectNames(moved, NAMES);
+  await createBackup(moved, backup.path);
+  const truncated = [0, 4096, 10 * 4096, -1000, -4096].map((end) => bytes.subarray(0, end));
+  const overwritten = [0, 20 * 4096].map((start) => Buffer.from(bytes).fill(7, start, start + 4096));
+  for (const damaged of [...truncated, ...overwritten]) {
+    const [broken, unused] = [filePlace(), filePlace()];
+    writeFileSync(broken.path, damaged);
+    utimesSync(broken.path, 0, 0);
+    await expect(restoreBackup(broken.path, unused)).rejects.toThrow("the backup is damaged");
+    await expect(Store.open(broken, OWNER)).rejects.toThrow(/is damaged.*redlock-console restore/);
+    await expect(createBackup(broken, unused.path)).rejects.toThrow("is damaged");
+    expect(existsSync(unused.path)).toBe(false);
+    expect(readFileSync(broken.path).equals(damaged)).toBe(true);
+    if (damaged !== overwritten.at(-1)) continue;
+    for (const suffix of ["", "-wal", "-shm"]) rmSync(broken.path + suffix, { force: true });
+    await restoreBackup(backup.path, broken);
+    await expectNames(broken, NAMES);
+  }
+});

@@ -1,0 +1,142 @@
+import { expect, test } from "vitest";
+import {
+  ActionRecord,
+  HoldTimes,
+  Measurements,
+  readHistory,
+  readHolds,
+  readMoment,
+  Store,
+  trimHistory,
+} from "@/lib/history";
+import { describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
+
+// What the pages read from the store about the past.
+
+describeStores("the past", (newPlace) => {
+  test("names revokes and force-expires separately in the summary", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const record = await ActionRecord.open(store, "");
+    for (const id of ["1", "2"]) {
+      await record.append({ ...entry(`f${id}`), at: NOW, action: "lock.force_expired", outcome: "expired" });
+      await record.append({ ...entry(`r${id}`), at: NOW, action: "lock.revoked", outcome: "revoked" });
+    }
+    const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" });
+    expect(summary).toContain("2 locks force-expired by ann");
+    expect(summary).toContain("2 locks revoked by ann");
+    await record.close();
+  });
+
+  test("tells a night: outages, times without a console, who freed locks", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const record = await ActionRecord.open(store, "");
+    const freed = { ...entry("1"), action: "lock.force_expired", outcome: "expired", reason: "INC-4711" };
+    await record.append({ ...freed, at: NOW + 100_000 });
+    const measurements = new Measurements(store);
+    const at = async (fromS: number, toS: number, voting: number) => {
+      for (let second = fromS; second < toS; second += 10) {
+        await measurements.add(measurement(NOW + 1000 * second, { voting }));
+      }
+    };
+    await at(0, 60, 3);
+    await at(60, 120, 1);
+    await at(120, 180, 3);
+    // No console for ten minutes.
+    await at(780, 800, 3);
+    const history = await readHistory(store, { from: NOW, to: NOW + 800_000, tz: "UTC" });
+    expect(history.quorum.map((each) => [(each.at - NOW) / 1000, each.voting])).toEqual([
+      [0, 3],
+      [60, 1],
+      [120, 3],
+      [170.001, null],
+      [780, 3],
+    ]);
+    expect(history.locks).toHaveLength(20);
+    expect(history.nodes[0]?.states.map(({ at, state }) => [(at - NOW) / 1000, state])).toEqual([
+      [0, "admitted"],
+      [170.001, "unknown"],
+      [780, "admitted"],
+    ]);
+    expect(history.events).toMatchObject([
+      { kind: "gap", at: NOW + 170_001, until: NOW + 780_000 },
+      { kind: "action", action: "lock.force_expired", reason: "INC-4711", resources: 2 },
+      { kind: "outage", at: NOW + 60_000, until: NOW + 120_000, voting: 1 },
+    ]);
+    expect(history.summary).toBe(
+      "15 Jan 2027, 08:00 to 08:13 UTC. 08:01 to 08:02 (1 m) no quorum. 1 lock force-expired by ann, reason INC-4711. " +
+        "Nothing is known of 08:02 to 08:13, since no console was running.",
+    );
+    await record.close();
+  });
+
+  test("shows the seconds between a crash and the next start, also right after it", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    await new Measurements(store).add(measurement(NOW, { voting: 1 }));
+    await new Measurements(store).add(measurement(NOW + 4000));
+    const { events } = await readHistory(store, { from: NOW, to: NOW + 10_000, tz: "UTC" });
+    expect(events).toMatchObject([
+      { kind: "gap", at: NOW + 1, until: NOW + 4000 },
+      // Measured once, just before the crash.
+      { kind: "outage", at: NOW, isEndKnown: false, voting: 1 },
+    ]);
+    await store.close();
+  });
+
+  test("finds events by word, resource, person and kind", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const record = await ActionRecord.open(store, "");
+    const more = { correlationId: "2", actor: "ben", target: "50%_off", reason: "Deploy", details: {} };
+    await record.append({ ...entry("1"), action: "lock.force_expired" });
+    await record.append({ ...entry("2"), ...more, phase: "intent", outcome: null });
+    const run = { problems: 1, problemLocks: [stuck] };
+    for (let second = 0; second <= 60; second += 10)
+      await new Measurements(store).add(measurement(NOW + 1000 * second, run));
+    const find = async (filter: object) => {
+      const { events } = await readHistory(store, { from: NOW - 1, to: NOW + 60_000, tz: "UTC", ...filter });
+      return events.map((event) => (event.kind === "action" ? event.target : event.kind));
+    };
+    expect(await find({ kind: "action" })).toEqual(["50%_off", "a"]);
+    expect(await find({ q: "force-expire ANN" })).toEqual(["a"]);
+    expect(await find({ q: "0%_o" })).toEqual(["50%_off"]);
+    expect(await find({ actor: "ben" })).toEqual(["50%_off"]);
+    expect(await find({ action: "node,lock.acquired" })).toEqual(["50%_off"]);
+    expect(await find({ resource: "b" })).toEqual(["a"]);
+    expect(await find({ resource: "job" })).toEqual(["ttl"]);
+    expect(await find({ q: "nothing has this" })).toEqual([]);
+    await record.close();
+  });
+
+  test("keeps how long locks of similar names were held", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const holdTimes = new HoldTimes();
+    for (let heldMs = 1; heldMs <= 100; heldMs += 1) holdTimes.note("orders:*", heldMs);
+    await holdTimes.write(store, NOW);
+    // What was written is not written again.
+    await holdTimes.write(store, NOW + 1);
+    holdTimes.note("orders:*", 5);
+    await holdTimes.write(store, NOW - 1000);
+    await trimHistory(store, NOW);
+    expect(await readHolds(store, "orders:*", NOW + 2)).toEqual({
+      name: "orders:*",
+      times: [{ at: NOW, holds: 100, p50: 50, p99: 99 }],
+    });
+    await store.close();
+  });
+
+  test("shows nodes and problem locks as they were", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const measurements = new Measurements(store);
+    const nodes = [{ node: "a", state: "unreachable" }];
+    await measurements.add(measurement(NOW, { problems: 1, problemLocks: [stuck] }));
+    await measurements.add(measurement(NOW + 10_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }));
+    await measurements.add(measurement(NOW + 20_000, { nodes, voting: 2 }));
+    const { voting, nodes: states, problems, locks } = await readMoment(store, NOW + 10_000);
+    expect([voting, problems, locks.map(({ resource }) => resource)]).toEqual([2, 1, ["job"]]);
+    expect(states.map(({ node, state }) => `${node} ${state}`)).toEqual(["a unreachable", "b admitted", "c admitted"]);
+    expect((await readMoment(store, NOW + 15_000)).locks).toEqual([]);
+    const { events } = await readHistory(store, { from: NOW, to: NOW + 22_000, tz: "UTC", kind: "ttl" });
+    expect(events).toMatchObject([{ at: NOW, until: NOW + 10_000, name: "job", evidence: ["no_expiry"] }]);
+    expect((await readMoment(store, NOW - 60_000)).voting).toBeNull();
+    await store.close();
+  });
+});

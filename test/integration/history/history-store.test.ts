@@ -1,0 +1,101 @@
+import { randomBytes } from "node:crypto";
+import { expect, test } from "vitest";
+import { ActionRecord, Measurements, Notes, Store, trimStore } from "@/lib/history";
+import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
+
+// Measurements and their limits, on a file of SQLite and on a PostgreSQL server.
+
+describeStores("the store", (newPlace) => {
+  test("keeps what changed of the nodes, counts per ten seconds, and locks with a problem", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const measurements = new Measurements(store);
+    await measurements.add(measurement(NOW));
+    await measurements.add(measurement(NOW + 4000, { problems: 1, problemLocks: [stuck] }));
+    const nodes = [{ node: "a", state: "unreachable" }];
+    await measurements.add(measurement(NOW + 12_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }));
+
+    const { database } = store;
+    expect(
+      await database.selectFrom("node_states").select(["at", "node", "state"]).orderBy("at").orderBy("node").execute(),
+    ).toEqual([
+      ...["a", "b", "c"].map((node) => ({ at: NOW, node, state: "admitted" })),
+      { at: NOW + 12_000, node: "a", state: "unreachable" },
+    ]);
+    expect(await database.selectFrom("quorum").select(["at", "voting"]).orderBy("at").execute()).toEqual([
+      { at: NOW, voting: 3 },
+      { at: NOW + 12_000, voting: 2 },
+    ]);
+    expect(await database.selectFrom("lock_counts").select(["at", "held"]).orderBy("at").execute()).toEqual([
+      { at: NOW, held: 5 },
+      { at: NOW + 10_000, held: 5 },
+    ]);
+    expect(
+      await database.selectFrom("problem_holds").select(["resource", "since", "until", "evidence"]).execute(),
+    ).toEqual([{ resource: "job", since: NOW + 4000, until: NOW + 12_000, evidence: '["no_expiry"]' }]);
+    await store.close();
+  });
+
+  test("keeps notes on a lock until they are taken back, once", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const notes = new Notes(store);
+    const note = { at: NOW, person: "ann", text: "Ask the ledger team at nine. ☎" };
+    for (const [id, resource] of ["job", "job", "other"].entries()) {
+      await notes.add({ ...note, at: NOW + id, id: String(id), resource });
+    }
+    expect((await notes.list("job")).map(({ id }) => id)).toEqual(["1", "0"]);
+    expect(await notes.end("1", "other", NOW)).toBe(false);
+    expect(await notes.end("1", "job", NOW)).toBe(true);
+    expect(await notes.end("1", "job", NOW)).toBe(false);
+    expect(await notes.list("job")).toEqual([{ ...note, id: "0", resource: "job" }]);
+    expect(await notes.list()).toHaveLength(2);
+    await store.close();
+  });
+
+  test("forgets old measurements but for the last state of each node, and no action", async () => {
+    const place = await newPlace();
+    const store = await Store.open(place, OWNER);
+    // Its last row is older, and says what it still sees.
+    const other = await Store.open(place, { ...OWNER, console: "another" });
+    await new Measurements(other).add(measurement(NOW - 25 * DAY_MS, { voting: 3 }));
+    await other.close();
+    const record = await ActionRecord.open(store, "");
+    await record.append({ ...entry("old"), at: 1 });
+    const measurements = new Measurements(store);
+    for (const days of [30, 20, 1]) await measurements.add(measurement(NOW - days * DAY_MS, { voting: days % 3 }));
+    expect(await trimStore(store, NOW, { retentionMs: 7 * DAY_MS, maxBytes: 1e9 })).toBe(0);
+    const { database } = store;
+    expect(await database.selectFrom("lock_counts").select("at").execute()).toEqual([{ at: NOW - DAY_MS }]);
+    expect(await database.selectFrom("quorum").select("at").orderBy("at").execute()).toEqual([
+      { at: NOW - 25 * DAY_MS },
+      { at: NOW - 20 * DAY_MS },
+      { at: NOW - DAY_MS },
+    ]);
+    const states = await database.selectFrom("node_states").select(["at", "node"]).orderBy("at").execute();
+    expect(states.map(({ at }) => (NOW - at) / DAY_MS)).toEqual([25, 25, 25, 20, 20, 20, 1, 1, 1]);
+    expect(await record.list({ limit: 9 })).toHaveLength(1);
+    await record.close();
+  });
+
+  test("loses its oldest actions when it is too large, and none of another cluster", async () => {
+    const place = await newPlace();
+    const store = await Store.open(place, OWNER);
+    const record = await ActionRecord.open(store, "");
+    const other = await ActionRecord.open(await Store.open(place, { ...OWNER, cluster: "other" }), "");
+    await other.append({ ...entry("other"), at: 0 });
+    // PostgreSQL compresses text that repeats itself.
+    const details = () => ({ long: randomBytes(1000).toString("hex") });
+    await Promise.all(
+      Array.from({ length: 300 }, (_, at) => record.append({ ...entry(String(at)), at, details: details() })),
+    );
+    const trim = (maxBytes: number | null) => trimStore(store, NOW, { retentionMs: 7 * DAY_MS, maxBytes });
+    expect([await trim(null), await trim(2_000_000), await trim(500_000)]).toEqual([0, 0, 30]);
+    const kept = async () => (await record.list({ limit: 500 })).map(({ id }) => id);
+    expect((await kept()).at(-1)).toBe("30");
+    // Deleted rows no longer count, although they still take room on the disk.
+    for (let times = 0; times < 20 && (await trim(500_000)) > 0; times += 1);
+    expect(await trim(500_000)).toBe(0);
+    expect((await kept()).length).toBeGreaterThan(50);
+    expect(await other.list({ limit: 9 })).toHaveLength(1);
+    await Promise.all([record.close(), other.close()]);
+  });
+});

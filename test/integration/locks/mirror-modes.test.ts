@@ -1,0 +1,110 @@
+// Where a node does not tell its changes, the mirror asks at intervals and says why.
+
+import { afterEach, describe, expect, test } from "vitest";
+import { commandCounts, MirrorWorld, type MirrorWorldOptions } from "../../support/locks/mirror-world";
+import { type MeddlingProxy, startMeddlingProxy } from "../../support/servers/meddling-proxy";
+import { until } from "../../support/until";
+
+let world: MirrorWorld;
+const proxies: MeddlingProxy[] = [];
+afterEach(async () => {
+  await world.stop();
+  await Promise.all(proxies.splice(0).map((proxy) => proxy.close()));
+});
+
+async function started(options: MirrorWorldOptions = {}): Promise<MirrorWorld> {
+  world = await MirrorWorld.start(options);
+  return world;
+}
+
+describe("a user without permission for CLIENT TRACKING", () => {
+  test("makes the mirror ask at intervals, with the reason and the next step", async () => {
+    const words = ["on", ">secret", "~*", "&*", "+@all", "-client|tracking"];
+    await started({
+      nodes: 2,
+      async urls(servers) {
+        await Promise.all(servers.map(({ client }) => client.call("ACL", "SETUSER", "watcher", ...words)));
+        return servers.map(({ port }) => `redis://watcher:secret@127.0.0.1:${port}`);
+      },
+    });
+    await world.lock("orders:1");
+    await world.inventory.start();
+    world.inventory.subscribe(() => undefined);
+    await until(() => world.inventory.scan().complete === 2, "the nodes to be read");
+    await until(
+      () => world.inventory.scan().nodes.every(({ modeReason }) => modeReason !== "connecting"),
+      "the refusals",
+    );
+    const { nodes } = world.inventory.scan();
+    expect(nodes.map(({ mode }) => mode)).toEqual(["polling", "polling"]);
+    expect(nodes[0]?.modeReason).toMatch(/^CLIENT TRACKING is refused: NOPERM .*Allow it with \+client\|id/);
+    await world.lock("orders:2");
+    await world.untilEqual("the lock to be seen all the same");
+    expect(world.modes()).toEqual(["polling", "polling"]);
+  });
+});
+
+test("patterns with a beginning of their own are followed by it, and other keys cost nothing", async () => {
+  await started({ patterns: ["orders:*", "jobs:[ab]?", "orders:eu:*"], nodes: 2 });
+  await world.inventory.start();
+  await world.untilTracking();
+  await world.lock("orders:eu:1");
+  await world.lock("jobs:a1");
+  await world.lock("jobs:c1");
+  await until(async () => (await world.locks()).length === 2, "the two locks");
+  expect((await world.locks()).map(({ resource }) => resource)).toEqual(["jobs:a1", "orders:eu:1"]);
+  const { client } = world.server(0);
+  await client.config("RESETSTAT");
+  await Promise.all(Array.from({ length: 200 }, (_, index) => client.set(`session:${index}`, "x")));
+  await world.lock("orders:2");
+  await until(async () => (await world.verdict("orders:2")) === "held", "the lock after them");
+  expect((await commandCounts(client)).get("evalsha")).toBeLessThan(10);
+});
+
+test("a busy server that others use is asked at intervals when no pattern has a beginning, and says what would help", async () => {
+  await started({ nodes: 1, isShared: true, listsEverything: false });
+  await world.inventory.start();
+  await world.untilTracking();
+  const { client } = world.server(0);
+  const sessions = Array.from({ length: 2000 }, (_, index) => [`session:${index}`, "some text"]).flat();
+  await until(async () => {
+    await client.mset(...sessions);
+    return world.modes()[0] === "polling";
+  }, "the mirror to stop following");
+  expect(world.inventory.scan().nodes[0]?.modeReason).toMatch(/^\d+ changes a second: .* REDLOCK_KEY_PATTERNS/);
+  await world.lock("orders:1");
+  await until(async () => (await world.verdict("orders:1")) !== undefined, "the lock to be seen all the same");
+});
+
+test("databases that were exchanged are read again", async () => {
+  await started({ nodes: 1 });
+  const { client } = world.server(0);
+  await world.lock("orders:1");
+  await world.inventory.start();
+  await world.untilTracking();
+  const startedAt = performance.now();
+  await until(() => performance.now() - startedAt > 1500, "the count of exchanges to be known");
+  await client.swapdb(0, 1);
+  await world.untilEqual("the other database to be seen");
+  expect(await world.locks()).toEqual([]);
+});
+
+test("a change that was not told of is found by the slow reading, and the node is not believed to tell any more", async () => {
+  await started({
+    nodes: 1,
+    verifyEveryMs: 1200,
+    async urls([server]) {
+      const proxy = await startMeddlingProxy(server?.port ?? 0);
+      proxies.push(proxy);
+      return [proxy.url];
+    },
+  });
+  await world.lock("orders:1");
+  await world.inventory.start();
+  await world.untilTracking();
+  proxies[0]?.swallow(/\*3\r\n\$7\r\nmessage\r\n\$20\r\n__redis__:invalidate\r\n\*1\r\n\$\d+\r\n[^\r]*\r\n/g);
+  await world.lock("orders:2");
+  await until(() => world.modes()[0] === "polling", "the mirror to notice");
+  expect(world.inventory.scan().nodes[0]?.modeReason).toMatch(/^1 changes? w.* not told of/);
+  await world.untilEqual("the change to be told");
+});

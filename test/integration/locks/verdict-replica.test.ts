@@ -1,0 +1,35 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
+import { until } from "../../support/until";
+
+// One of three nodes is a replica of another one.
+
+const { cluster, detail, list, server, setByHand } = apiConsole(3, {}, PATIENT_MS);
+const TOKEN = "0123456789abcdef0123456789abcdef01234567";
+
+beforeEach(async () => {
+  await server("b").client.replicaof("127.0.0.1", server("a").port);
+  await until(async () => (await cluster()).nodes[1]?.role === "slave", "the replica to be known as one");
+});
+afterEach(async () => {
+  await server("b").client.replicaof("NO", "ONE");
+});
+
+test("a copy on a replica is no vote, and a replica without the key is not free", async () => {
+  await setByHand("orders:1", "a", TOKEN);
+  await until(async () => (await server("b").client.exists("orders:1")) === 1, "the key to be copied");
+  await until(async () => (await list()).locks[0]?.nodes[1]?.reading === "token", "the copy to be read");
+  // A master changes its replication ID for its first replica: until that is read, the copy may be a vote of a master that is not listed.
+  await until(async () => (await detail("orders:1")).verdict !== "possibly_held", "the replica's master to be known");
+  const lock = await detail("orders:1");
+  expect(lock).toMatchObject({ verdict: "leftover", votes: 1, nodes: [{}, { notCounted: "a replica" }, {}] });
+  expect((await list()).locks).toMatchObject([{ verdict: "leftover", votes: 1 }]);
+  // Only c could grant it now.
+  expect(lock.freeFromMs).toBeGreaterThan(0);
+});
+
+test("a lock on both masters is held with two votes", async () => {
+  await setByHand("orders:2", "ac", TOKEN);
+  await until(async () => (await detail("orders:2")).nodes[1]?.reading === "token", "the copy to be read");
+  expect(await detail("orders:2")).toMatchObject({ verdict: "at_risk", votes: 2 });
+});

@@ -1,0 +1,94 @@
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, expect, test } from "vitest";
+import { MasterWorld, request, untilState } from "../../support/engine/test-master";
+import type { TestServer } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+
+const world = new MasterWorld();
+const folder = mkdtempSync(join(tmpdir(), "redlock-password-"));
+const file = join(folder, "password");
+afterEach(() => world.clear());
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+/** As a secret store does it: the file is never half written. */
+function write(password: string): void {
+  writeFileSync(`${file}.new`, `${password}\n`);
+  renameSync(`${file}.new`, file);
+}
+
+function allow(server: TestServer, ...passwords: readonly string[]) {
+  return server.client.call("ACL", "SETUSER", "locker", "on", "resetpass", "~*", "&*", "+@all", ...passwords);
+}
+
+/** Closes every connection of the user, as a restart of the server would. */
+const cut = (server: TestServer) => server.client.call("CLIENT", "KILL", "USER", "locker");
+
+const connections = async (server: TestServer) =>
+  String(await server.client.call("CLIENT", "LIST")).match(/^.* user=locker .*$/gm) ?? [];
+
+test("after a change of the password new connections use it, and no reading shows a refusal", async () => {
+  const server = await world.server();
+  write("first");
+  await allow(server, ">first");
+  const node = world.master(`redis://locker@127.0.0.1:${server.port}?password_file=${file}#a`);
+  await untilState(node, "up");
+  const faults = new Set<string>();
+  node.onChange(() => node.status().faults.map((fault) => faults.add(fault)));
+  await allow(server, ">first", ">second");
+  write("second");
+  await allow(server, ">second");
+  const ids = (await connections(server)).map((line) => /^id=\d+/.exec(line)?.[0]);
+  expect(await node.acquire(request())).toEqual({ kind: "granted" });
+  await cut(server);
+  await until(async () => (await connections(server)).length === 2, "new connections");
+  expect((await connections(server)).map((line) => /^id=\d+/.exec(line)?.[0])).not.toEqual(ids);
+  await until(() => node.status().isVoting, "the node to vote");
+  expect((await node.acquire(request({ resources: ["other"] }))).kind).toBe("granted");
+  expect([...faults].join()).not.toMatch(/WRONGPASS|NOAUTH|password/);
+});
+
+test("a refused password is shown with its file and when it was read, and a later one is used by itself", async () => {
+  const server = await world.server();
+  write("first");
+  await allow(server, ">second");
+  const node = world.master(`redis://locker@127.0.0.1:${server.port}?password_file=${file}#a`);
+  const fault = () => node.status().faults[0] ?? "";
+  await until(() => fault().includes("WRONGPASS"), "the refusal");
+  expect(fault()).toMatch(
+    /\(password of \/.*\/password, read at \d\d:\d\d:\d\d UTC\): write the valid password to this file/,
+  );
+  expect(JSON.stringify([node.status(), await node.acquire(request())])).not.toContain("first");
+  write("second");
+  await until(() => node.status().isVoting, "the node to vote");
+});
+
+test("a file that is missing is named, and while one is being replaced the last password counts", async () => {
+  const server = await world.server();
+  await allow(server, ">first");
+  rmSync(file, { force: true });
+  const node = world.master(`redis://locker@127.0.0.1:${server.port}?password_file=${file}#a`);
+  await until(() => /password cannot be read \(ENOENT\)/.test(node.status().faults[0] ?? ""), "the missing file");
+  write("first");
+  await untilState(node, "up");
+  rmSync(file);
+  await cut(server);
+  await until(async () => (await connections(server)).length === 2, "new connections");
+  await until(() => node.status().isVoting, "the node to vote");
+});
+
+test("the connection for changes of keys and a Unix socket have the password as well", async () => {
+  write("first");
+  const path = join(folder, "s.sock");
+  const server = await world.server("--unixsocket", path);
+  await allow(server, ">first");
+  const node = world.master(`redis+unix://locker@${path}?password_file=${file}`);
+  await untilState(node, "up");
+  const events: string[] = [];
+  const note = (name: string) => () => void events.push(name);
+  const feed = node.follow([], { armed: note("armed"), changed: note("changed"), lost: note("lost") });
+  await until(() => events.length > 0, "the feed to begin");
+  expect(events).toEqual(["armed"]);
+  await feed.close();
+});

@@ -1,0 +1,114 @@
+import { copyFileSync } from "node:fs";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { Redlock } from "@/lib/engine/redis";
+import { MasterWorld, RELEASE, request, untilState } from "../../support/engine/test-master";
+import { Authority, type Certificate, tlsArguments } from "../../support/servers/certificates";
+import { freePort } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+
+const world = new MasterWorld();
+const [ca, stranger] = [new Authority(), new Authority()];
+let client: Certificate;
+
+beforeAll(() => {
+  client = ca.issue("client");
+});
+afterEach(() => world.clear());
+afterAll(() => {
+  for (const authority of [ca, stranger]) authority.remove();
+});
+
+/** A server with a port for TLS beside the plain one of `server.port`. */
+async function tlsServer(certificate: Certificate, clients: "yes" | "no" = "no") {
+  const port = await freePort();
+  const server = await world.server(...tlsArguments(port, certificate, ca, clients));
+  return { server, port, host: `127.0.0.1:${port}` };
+}
+
+async function faultOf(url: string, words: RegExp): Promise<string> {
+  const node = world.master(url);
+  const fault = () => node.status().faults[0] ?? "";
+  await until(() => words.test(fault()), `a fault that matches ${words}`);
+  expect(node.status()).toMatchObject({ state: "down", isVoting: false });
+  return fault();
+}
+
+describe("a master with TLS", () => {
+  test("votes and is read with an own CA and a client certificate", async () => {
+    const { server, host } = await tlsServer(ca.issue("server"), "yes");
+    const url = `rediss://${host}?cacert=${ca.cert}&cert=${client.cert}&key=${client.key}#a`;
+    const node = world.master(url);
+    await untilState(node, "up");
+    expect(node).toMatchObject({ id: "a", address: host });
+    expect(await node.acquire(request())).toEqual({ kind: "granted" });
+    expect(await node.read(["r"])).toMatchObject({ kind: "readings", readings: [{ type: "string" }] });
+    expect(await node.release(RELEASE)).toEqual({ kind: "released" });
+    expect(await server.client.exists("r")).toBe(0);
+    const redlock = new Redlock([url]);
+    const lock = await redlock.acquire(["r"], 10_000);
+    expect(await server.client.get("r")).toBe(lock.value);
+    await redlock.quit();
+  });
+
+  test("is connected to with the renewed certificate, without a restart", async () => {
+    const { server, host } = await tlsServer(ca.issue("server"), "yes");
+    const own = ca.issue("renewed", { isExpired: true });
+    const node = world.master(`rediss://${host}?cacert=${ca.cert}&cert=${own.cert}&key=${own.key}`);
+    await until(() => /^The client certificate has expired/.test(node.status().faults[0] ?? ""), "the refusal");
+    copyFileSync(client.key, own.key);
+    copyFileSync(client.cert, own.cert);
+    await untilState(node, "up");
+    expect(await node.acquire(request())).toEqual({ kind: "granted" });
+    expect(await server.client.exists("r")).toBe(1);
+  });
+});
+
+describe("a connection that cannot be made says why, and what to do", () => {
+  const trusted = () => `?cacert=${ca.cert}`;
+
+  test("an expired certificate", async () => {
+    const { host } = await tlsServer(ca.issue("old", { isExpired: true }));
+    const fault = await faultOf(`rediss://${host}${trusted()}`, /certificate/);
+    expect(fault).toBe("Its certificate has expired (CERT_HAS_EXPIRED): renew the certificate of the server.");
+  });
+
+  test("an unknown CA, and no CA", async () => {
+    const { host } = await tlsServer(ca.issue("server"));
+    for (const options of ["", `?cacert=${stranger.cert}`]) {
+      const fault = await faultOf(`rediss://${host}${options}`, /certificate/);
+      expect(fault).toMatch(/^Its certificate is signed by an unknown CA \(.*\): name the file .* REDLOCK_TLS_CA/);
+    }
+  });
+
+  test("another name in the certificate", async () => {
+    const { host } = await tlsServer(ca.issue("elsewhere", { names: "DNS:redis.example" }));
+    const fault = await faultOf(`rediss://${host}${trusted()}`, /certificate/);
+    expect(fault).toMatch(/^Its certificate is for DNS:redis\.example, not for 127\.0\.0\.1 .*: write a name of the/);
+  });
+
+  test("no client certificate, and one of another CA", async () => {
+    const { host } = await tlsServer(ca.issue("server"), "yes");
+    expect(await faultOf(`rediss://${host}${trusted()}`, /certificate/)).toMatch(
+      /^It requires a client certificate .*: name a valid one in REDLOCK_TLS_CERT and REDLOCK_TLS_KEY/,
+    );
+    const own = stranger.issue("client");
+    const fault = await faultOf(`rediss://${host}${trusted()}&cert=${own.cert}&key=${own.key}`, /certificate/);
+    expect(fault).toMatch(/^It does not accept the CA of the client certificate/);
+  });
+
+  test("a port without TLS, and a TLS port without rediss://", async () => {
+    const { server, host } = await tlsServer(ca.issue("server"));
+    expect(await faultOf(`rediss://127.0.0.1:${server.port}${trusted()}`, /TLS/)).toMatch(
+      /^Its port does not use TLS .*: write redis:\/\/ in its URL/,
+    );
+    expect(await faultOf(`redis://${host}`, /TLS/)).toBe(
+      "Connection closed before any reply: if its port expects TLS, write rediss:// in its URL, else look at its log.",
+    );
+  });
+
+  test("a file that is gone", async () => {
+    const { host } = await tlsServer(ca.issue("server"));
+    const fault = await faultOf(`rediss://${host}?cacert=/missing/ca.pem`, /missing/);
+    expect(fault).toMatch(/^\/missing\/ca\.pem cannot be read \(ENOENT\)/);
+  });
+});

@@ -1,0 +1,53 @@
+// `npm run versions` in short: the installed server only.
+
+import { afterEach, beforeAll, describe, expect, test, vi } from "vitest";
+import { findServer } from "@/lib/embedded/find-server";
+import { userOnPage } from "../../versions/operators-page";
+import { tryRights } from "../../versions/rights";
+import { runVersions } from "../../versions/run";
+import { versionOf } from "../../versions/server-program";
+import { STEPS, tryProgram } from "../../versions/try-program";
+
+process.env.REDLOCK_LOG_LEVEL = "error";
+let program: string;
+beforeAll(async () => {
+  program = await findServer();
+});
+afterEach(() => vi.restoreAllMocks());
+
+describe("on the installed server", () => {
+  const troubles = new Map<string, string | null>();
+  beforeAll(async () => {
+    await tryProgram(program, await versionOf(program), (step, trouble) => troubles.set(step, trouble));
+  }, 120_000);
+
+  test.each(STEPS)("%s works", (step) => {
+    expect(troubles.get(step)).toBeNull();
+  });
+});
+
+test("a right that is missing on the operator's page is found, and so is one too many", async () => {
+  // A reader has fewer features to try than an operator.
+  const user = userOnPage("Reader", await versionOf(program));
+  const less = user.filter((word) => word !== "+dbsize");
+  await expect(tryRights(program, "Reader", less)).rejects.toThrow("command dbsize");
+  await expect(tryRights(program, "Reader", [...user, "+append"])).rejects.toThrow('never used: ["append"]');
+});
+
+test("a program that is no server is named, and the exit code says that something failed", async () => {
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  expect(await runVersions([process.execPath, "/nowhere/redis-server"])).toBe(1);
+  const text = printed.mock.calls.join("");
+  expect(text).toContain("it is no Redis or Valkey server");
+  expect(text).toMatch(/^\/nowhere\/redis-server: cannot be tried: .*ENOENT/m);
+  expect(await runVersions(["--fast"])).toBe(2);
+});
+
+test("the operator's page has a line for each server that it says was tried, and none for older ones", () => {
+  for (const role of ["Reader", "Operator"] as const) {
+    const lineFor = (name: "Redis" | "Valkey", version: string) => userOnPage(role, { name, version }).join(" ");
+    expect(lineFor("Redis", "6.0.16")).not.toContain("&");
+    expect(lineFor("Redis", "7.0.15")).toContain("&__redis__:invalidate");
+    expect(() => lineFor("Redis", "5.0.14")).toThrow("no line");
+  }
+});

@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { readSettings } from "@/lib/config/settings.mjs";
+import { readFlags } from "@/lib/setup/launcher/flags.mjs";
+import { readRecording, withFiles } from "../../support/released";
+
+interface Row {
+  env: Record<string, string>;
+  files: Record<string, string>;
+  config: object;
+}
+
+test.each(readRecording<Row[]>("settings"))("$env with files $files keeps its meaning", ({ env, files, config }) => {
+  const result = withFiles(files, (folder) => JSON.stringify(readSettings(folder, env)).replaceAll(folder, "$CWD"));
+  expect(JSON.parse(result)).toMatchObject({ errors: [], config });
+});
+
+test.each(readRecording<{ flag: string; takesValue: boolean; variable: string }[]>("serve-flags"))(
+  "$flag sets $variable",
+  ({ flag, takesValue, variable }) => {
+    expect(readFlags(takesValue ? [flag, "1"] : [flag])).toMatchObject({ settings: { [variable]: "1" } });
+  },
+);

@@ -1,0 +1,94 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { type AuditList, auditListSchema, clusterListSchema, clusterSchema, lockListSchema } from "@/lib/api/contract";
+import { getRuntimes, readEnv } from "@/lib/server";
+import { composeAll } from "@/lib/server/compose";
+import { metricsOf } from "@/lib/server/telemetry/metrics";
+import { callApi, dataOf, errorOf } from "../../support/console/api";
+import { startConsoleForFile } from "../../support/console/api-console";
+import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+
+// Two clusters of three real servers each. Those of `hung` are stopped with SIGSTOP: they accept connections and never reply.
+
+let good: TestServers;
+let hung: TestServers;
+const folder = mkdtempSync(join(tmpdir(), "redlock-clusters-"));
+
+beforeAll(async () => {
+  [good, hung] = await Promise.all([startRedisServers(3), startRedisServers(3)]);
+});
+afterAll(async () => {
+  await Promise.all([good.stop(), hung.stop()]);
+  rmSync(folder, { recursive: true });
+});
+startConsoleForFile((env) => {
+  const nodes = (servers: TestServers) => servers.servers.map(({ url }, index) => `${url}#${"abc"[index]}`);
+  const file = join(folder, "clusters.json");
+  writeFileSync(
+    file,
+    JSON.stringify([
+      { id: "hung", nodes: nodes(hung), environment: "production" },
+      { id: "good", label: "Good", nodes: nodes(good), maxTtlMs: 40_000 },
+    ]),
+  );
+  env.REDLOCK_CLUSTERS = file;
+});
+afterEach(() => Promise.all(good.servers.map(({ client }) => client.flushall())));
+
+const acquire = (cluster: string, resource: string, ttlMs = 30_000) =>
+  callApi(`locks?cluster=${cluster}`, { method: "POST", body: { resources: [resource], ttlMs } });
+const recordOf = async (cluster: string): Promise<AuditList["entries"]> =>
+  (await dataOf(callApi(`audit?cluster=${cluster}`), auditListSchema)).entries;
+
+test("a cluster that hangs delays no action of the other, and is shown as it is", async () => {
+  for (const server of hung.servers) server.pause();
+  const late = acquire("hung", "late:1").then(() => "late");
+  const quick = acquire("good", "orders:1").then(async (response) => (await response.json()).data.outcome);
+  expect(await Promise.race([late, quick])).toBe("acquired");
+  await late;
+  const clusters = async () => (await dataOf(callApi("clusters"), clusterListSchema)).clusters;
+  await until(async () => (await clusters())[0]?.voting === 0, "the cluster that hangs to have no votes");
+  expect(await clusters()).toEqual([
+    { id: "hung", label: "hung", environment: "production", n: 3, quorum: 2, voting: 0 },
+    { id: "good", label: "Good", environment: null, n: 3, quorum: 2, voting: 3 },
+  ]);
+});
+
+test("a cluster that hangs does not delay the start of the other", async () => {
+  const { config } = readEnv();
+  const runtimes = await composeAll({ ...config, dataDir: join(folder, "second") });
+  const ready = runtimes.map(async (runtime) => {
+    await runtime.ready;
+    return runtime.config.id;
+  });
+  expect(await Promise.race(ready)).toBe("good");
+  expect(await Promise.all(ready)).toEqual(["hung", "good"]);
+  await runtimes[0]?.shutdown();
+});
+
+test("each request sees the locks and the record of its own cluster", async () => {
+  expect((await acquire("good", "orders:2")).status).toBe(200);
+  await until(async () => {
+    const { locks } = await dataOf(callApi("locks?cluster=good"), lockListSchema);
+    return locks.some(({ resource }) => resource === "orders:2");
+  }, "the lock to be listed");
+  expect((await dataOf(callApi("locks?cluster=hung"), lockListSchema)).locks).toEqual([]);
+  expect(await good.servers[0]?.client.keys("orders:*")).toEqual(["orders:2"]);
+  expect((await recordOf("good")).map(({ target }) => target)).toContain("orders:2");
+  expect((await recordOf("hung")).map(({ target }) => target)).not.toContain("orders:2");
+});
+
+test("each has its own settings", async () => {
+  expect(await errorOf(acquire("good", "orders:3", 50_000))).toMatchObject({ status: 400 });
+  expect((await dataOf(callApi("cluster?cluster=hung"), clusterSchema)).environment).toBe("production");
+});
+
+test("the metrics name the cluster of each figure", async () => {
+  const text = metricsOf(await getRuntimes());
+  expect(text).toMatch(/^redlock_voting_nodes\{cluster="hung"\} 0$/m);
+  expect(text).toMatch(/^redlock_voting_nodes\{cluster="good"\} 3$/m);
+  expect(text.match(/^# TYPE redlock_voting_nodes /gm)).toHaveLength(1);
+});

@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { apiConsole, TOKEN } from "../../support/console/api-console";
+import { until } from "../../support/until";
+
+const console = apiConsole(3);
+
+const LOCKS = 2400;
+
+test("pages between which two nodes stop, and one comes back, bring every lock once", async () => {
+  await console.everywhere(async (client) => {
+    const writes = client.pipeline();
+    for (let index = 0; index < LOCKS; index += 1) writes.set(`lock:${index}`, TOKEN, "PX", 600_000);
+    await writes.exec();
+  });
+  await until(async () => (await console.list("?limit=1")).total === LOCKS, "every lock to be listed", 20_000);
+
+  const first = await console.list("?limit=1000");
+  await Promise.all([console.server("b").kill(), console.server("c").kill()]);
+  await until(async () => (await console.list("?limit=1")).counts.held === 0, "the locks to be in doubt", 20_000);
+  const second = await console.list(`?limit=1000&cursor=${first.nextCursor}`);
+  await console.server("b").restart();
+  await until(async () => (await console.cluster()).voting === 2, "a node to come back", 20_000);
+  const third = await console.list(`?limit=1000&cursor=${second.nextCursor}`);
+
+  const read = [first, second, third].flatMap(({ locks }) => locks.map(({ resource }) => resource));
+  expect(third.nextCursor).toBeNull();
+  expect(read).toHaveLength(LOCKS);
+  expect(new Set(read).size).toBe(LOCKS);
+});

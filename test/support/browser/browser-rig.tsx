@@ -1,0 +1,75 @@
+import { cleanup, configure, render } from "@testing-library/react";
+import { NuqsTestingAdapter } from "nuqs/adapters/testing";
+import type { ReactNode } from "react";
+import { SWRConfig, unload } from "swr";
+import { vi } from "vitest";
+import { navigation } from "../fakes/next-navigation";
+
+// The usual second is less than a busy machine may take to draw a page.
+configure({ asyncUtilTimeout: 10_000 });
+
+/** What a stubbed API answers to one request: `[data]`, or `[error body, status]`. */
+export type Answer = readonly [body: unknown, status?: number];
+
+/** Requests seen, newest last. */
+export interface SeenRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly query: URLSearchParams;
+  readonly body: Record<string, unknown>;
+}
+
+/**
+ * Answers `fetch` from a table of "METHOD /path below /api/v1, without query"; anything else is a 404 in the API's envelope.
+ *
+ * @returns the requests seen, filled as they come
+ */
+export function stubApi(
+  answers: Readonly<Record<string, (request: SeenRequest) => Answer | Promise<Answer>>>,
+): readonly SeenRequest[] {
+  const seen: SeenRequest[] = [];
+  vi.stubGlobal("fetch", async (input: string, init: RequestInit = {}) => {
+    const [path = "", query] = input.replace("/api/v1", "").split("?");
+    const method = init.method ?? "GET";
+    const request = {
+      method,
+      path,
+      query: new URLSearchParams(query),
+      body: typeof init.body === "string" ? JSON.parse(init.body) : {},
+    };
+    seen.push(request);
+    const missing: Answer = [{ code: "not_found", message: `no ${path}`, requestId: "r-0" }, 404];
+    const [body, status = 200] = (await answers[`${method} ${path}`]?.(request)) ?? missing;
+    return new Response(JSON.stringify(status < 400 ? { data: body } : { error: body }), { status });
+  });
+  return seen;
+}
+
+/**
+ * Renders below what the shell gives every page, with a cache of its own: the shared one remembers for two seconds what was asked.
+ *
+ * @param how `cache: "shared"`: the cache that the event stream feeds; `query`: of the page's address
+ */
+export function show(
+  children: ReactNode,
+  { cache = "own", query = "" }: { readonly cache?: "own" | "shared"; readonly query?: string } = {},
+) {
+  const page = (
+    <NuqsTestingAdapter hasMemory searchParams={query}>
+      {children}
+    </NuqsTestingAdapter>
+  );
+  if (cache === "shared") return render(page);
+  return render(<SWRConfig value={{ provider: () => new Map(), dedupingInterval: 0 }}>{page}</SWRConfig>);
+}
+
+/** Leaves nothing for the next test: no page, no cached answer, no request in flight, no stub. */
+export function clearBrowser(): void {
+  cleanup();
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+  navigation.path = "/";
+  navigation.push.mockReset();
+  // Emptying the cache alone would leave the requests of the last two seconds, whose answers the next page would wait for in vain.
+  unload({ revalidate: false });
+}

@@ -1,0 +1,15 @@
+import { join } from "node:path";
+import type { AuditEntry } from "@/lib/api/contract";
+import { ActionRecord, Store } from "@/lib/history";
+
+/** Every action that is recorded in a console's data folder, newest first. */
+export async function recordIn(dataDir: string): Promise<readonly AuditEntry[]> {
+  const place = { kind: "file", path: join(dataDir, "console.db") } as const;
+  const store = await Store.open(place, { cluster: "main", console: "test" });
+  const record = await ActionRecord.open(store, join(dataDir, "audit.jsonl"));
+  try {
+    return await record.list({ limit: 1_000_000 });
+  } finally {
+    await record.close();
+  }
+}

@@ -1,0 +1,56 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { build } from "vite";
+
+const root = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
+
+/** The programs of the engine's manual. */
+export interface ManualPrograms {
+  readonly names: readonly string[];
+  /** Runs one of them. Programs that import `./redlock` share it. @returns its exports */
+  load(name: string): Promise<Readonly<Record<string, unknown>>>;
+  remove(): void;
+}
+
+/**
+ * Compiles the programs of `lib/engine/README.md` as written: each block of TypeScript begins with the name of its file. Only the addresses of the masters are
+ * replaced.
+ *
+ * @param urls of three masters
+ */
+export async function compileManual(urls: readonly string[]): Promise<ManualPrograms> {
+  const manual = readFileSync(join(root, "lib/engine/README.md"), "utf8");
+  const programs = [...manual.matchAll(/^```ts\n\/\/ ([\w.-]+)\.ts\n(.*?)^```$/gms)];
+  const blocks = manual.match(/^```ts$/gm)?.length;
+  if (programs.length !== blocks) throw new Error(`${blocks} blocks, of which ${programs.length} name their file`);
+  // Below node_modules, where the compiled programs find their packages.
+  const cache = join(root, "node_modules/.cache");
+  mkdirSync(cache, { recursive: true });
+  const folder = mkdtempSync(join(cache, "manual-"));
+  const input: Record<string, string> = {};
+  for (const [, name = "", text = ""] of programs) {
+    input[name] = join(folder, `${name}.ts`);
+    const own = text.replace(/redis:\/\/10\.0\.0\.([123]):6379/g, (_, number) => urls[number - 1] ?? "");
+    writeFileSync(input[name], own);
+  }
+  const outDir = join(folder, "out");
+  await build({
+    root,
+    configFile: false,
+    logLevel: "error",
+    resolve: {
+      alias: [
+        { find: /^redlock-console\/testing$/, replacement: `${root}/lib/engine/testing/index.ts` },
+        { find: /^redlock-console$/, replacement: `${root}/lib/engine/package.ts` },
+        { find: /^@(?=\/)/, replacement: root },
+      ],
+    },
+    build: { ssr: true, outDir, minify: false, target: "node20", rollupOptions: { input } },
+  });
+  return {
+    names: Object.keys(input),
+    load: (name) => import(/* @vite-ignore */ pathToFileURL(join(outDir, `${name}.js`)).href),
+    remove: () => rmSync(folder, { recursive: true, force: true }),
+  };
+}

@@ -1,0 +1,55 @@
+import { type ActionContext, Holdings } from "@/lib/api/actions";
+import type { AuditEntry } from "@/lib/api/contract";
+import { type LockNode, RedlockEngine } from "@/lib/engine/core";
+import { systemClock, systemRandom } from "@/lib/engine/redis";
+import type { AuditLog } from "@/lib/history";
+import { Lab } from "@/lib/lab";
+import { Discovery, IncidentWatch } from "@/lib/locks";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
+import type { FakeMaster } from "../../../support/fakes/fake-master";
+import { inventoryOver } from "../../../support/locks/inventory-over";
+
+/** What actions work with, on masters that are maps. @param nodes vote on the locks; the masters themselves grant none */
+export function contextOver(masters: readonly FakeMaster[], nodes: readonly LockNode[] = masters): ActionContext {
+  const inventory = inventoryOver(masters);
+  const common = { masters, layouts: KNOWN_LAYOUTS, wallClock: Date.now, mayChange: () => true, actor: "ann" };
+  return {
+    ...common,
+    engine: new RedlockEngine(nodes, { clock: systemClock, random: systemRandom }),
+    inventory,
+    discovery: new Discovery({ ...common, clock: systemClock, patternsSet: null, patternsRead: ["*"] }),
+    incidents: new IncidentWatch({ nodes: () => [], since: 0 }),
+    audit: recordInMemory(),
+    store: undefined as never, // No test over this context reads it.
+    alerts: undefined as never,
+    notes: { list: async () => [], add: async () => undefined, end: async () => false },
+    holdings: new Holdings(),
+    stopping: new AbortController().signal,
+    isGuarded: false,
+    maxTtlMs: 86_400_000,
+    embedded: null,
+    demonstration: null,
+    lab: new Lab({ folder: "", clientProgram: "", isReadOnly: true, isAllowed: true, newId: () => "id" }),
+    cluster: () => {
+      throw new Error("This test has no cluster.");
+    },
+    clusters: () => [],
+    newId: () => "id",
+    newToken: () => "0a".repeat(20),
+    onAction: () => undefined,
+    onAuditFailure: (error) => {
+      throw error;
+    },
+  };
+}
+
+function recordInMemory(): AuditLog {
+  const entries: AuditEntry[] = [];
+  return {
+    append: async (entry) => void entries.push(entry),
+    list: async ({ limit }) => entries.slice(-limit).toReversed(),
+    unreadable: async () => null,
+    problem: async () => null,
+    close: async () => undefined,
+  };
+}

@@ -1,0 +1,233 @@
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { type ActionContext, bulkForceExpire, bulkRevoke, forceExpire, revoke, setFault } from "@/lib/api/actions";
+import type { AuditEntry } from "@/lib/api/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
+import type { AuditLog } from "@/lib/history";
+import type { Inventory } from "@/lib/locks";
+import { inputOf } from "../../../support/fakes/action-input";
+import { type FakeMaster, fakeMasters } from "../../../support/fakes/fake-master";
+import { contextOver } from "./context-over";
+
+const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
+const BODY = { fingerprint: fingerprintOf(TOKEN) as string, reason: "stuck job", dryRun: false };
+const TIMEOUT = { kind: "timeout" } as const;
+
+let masters: FakeMaster[];
+let inventory: Inventory;
+let audit: AuditLog;
+let actions: AuditEntry[];
+let context: ActionContext;
+
+beforeEach(async () => {
+  masters = fakeMasters(5);
+  actions = [];
+  context = { ...contextOver(masters), onAction: (entry) => actions.push(entry) };
+  ({ audit, inventory } = context);
+  for (const master of masters) master.put("stuck", TOKEN, 10_000);
+  await inventory.start();
+});
+afterEach(() => inventory.stop());
+
+const expire = (more: Partial<typeof BODY> = {}, resource = "stuck") =>
+  forceExpire.run(inputOf({ resource }, { ...BODY, ...more }), context);
+const revokeIt = () => revoke.run(inputOf({ resource: "stuck" }, BODY), context);
+
+const silence = (...names: string[]) => {
+  for (const master of masters) if (names.includes(master.id)) master.fault = TIMEOUT;
+};
+const valueOn = (index: number) => masters[index]?.keys.get("stuck")?.value;
+
+describe("force-expire", () => {
+  test("with two silent nodes is partial, and says when their keys die by themselves", async () => {
+    silence("d", "e");
+    const answer = await expire();
+    expect(answer).toMatchObject({ outcome: "partial", freeFromMs: 0 });
+    expect(answer.nodes.map(({ result }) => result)).toEqual([
+      "deleted",
+      "deleted",
+      "deleted",
+      "unreachable",
+      "unreachable",
+    ]);
+    expect(answer.nodes[4]?.remainingMs).toBeGreaterThan(9000);
+    expect(answer.oldHolderMayActForMs).toBeGreaterThan(9000);
+  });
+
+  test("with three silent nodes cannot say when the lock is free", async () => {
+    silence("c", "d", "e");
+    const answer = await expire();
+    expect(answer).toMatchObject({ outcome: "partial", freeFromMs: null });
+  });
+
+  test("with every answer missing says that it cannot know, and deletes nothing", async () => {
+    silence("a", "b", "c", "d", "e");
+    await expect(expire()).rejects.toMatchObject({ code: "quorum_unreachable" });
+    expect(valueOn(0)).toBe(TOKEN);
+  });
+
+  test("tells how long the holder may still act: the q-th longest of what the nodes hold", async () => {
+    [10_000, 8000, 6000, 4000, 2000].forEach((remainingMs, index) => {
+      masters[index]?.put("stuck", TOKEN, remainingMs);
+    });
+    const plan = await expire({ dryRun: true });
+    expect(plan.oldHolderMayActForMs).toBeGreaterThan(4000);
+    expect(plan.oldHolderMayActForMs).toBeLessThanOrEqual(6000);
+  });
+
+  const mayActMs = async (resource?: string) => (await expire({ dryRun: true }, resource)).oldHolderMayActForMs;
+
+  test("tells it also after a flush took the lock from a majority: its holder knows nothing of that", async () => {
+    for (const master of masters.slice(1)) master.keys.delete("stuck");
+    expect(await mayActMs()).toBeGreaterThan(9000);
+    await inventory.refresh(["stuck"]);
+    expect(await mayActMs()).toBeGreaterThan(9000);
+  });
+
+  test("promises nothing of a lock whose past nobody saw", async () => {
+    masters[0]?.put("found", TOKEN, 8000);
+    expect(await mayActMs("found")).toBeGreaterThan(7000);
+  });
+
+  test("says that nobody acts under what was seen to begin on too few nodes", async () => {
+    masters[0]?.put("won by nobody", TOKEN, 8000);
+    await inventory.refresh(["won by nobody"]);
+    expect(await mayActMs("won by nobody")).toBe(0);
+  });
+
+  test("writes nothing into the record for a dry run", async () => {
+    await expire({ dryRun: true });
+    expect(await audit.list({ limit: 9 })).toEqual([]);
+  });
+});
+
+describe("revoke", () => {
+  test("is done when so many nodes deny the old token that it cannot be extended", async () => {
+    silence("d", "e");
+    expect(await revokeIt()).toMatchObject({ outcome: "revoked" });
+    expect(valueOn(0)).toBe(`revoked:${"0a".repeat(20)}`);
+  });
+
+  test("is partial when the silent nodes could still extend it", async () => {
+    silence("c", "d", "e");
+    expect(await revokeIt()).toMatchObject({ outcome: "partial" });
+  });
+});
+
+describe("the record", () => {
+  test("has intent and outcome of a refused action too", async () => {
+    await expect(expire({ fingerprint: "00000000" })).rejects.toMatchObject({ code: "lock_changed" });
+    const [outcome, intent] = await audit.list({ limit: 9 });
+    expect(intent).toMatchObject({ phase: "intent", reason: "stuck job", details: { fingerprint: "00000000" } });
+    expect(outcome).toMatchObject({ phase: "outcome", outcome: "refused: lock_changed" });
+    expect(actions).toHaveLength(1);
+  });
+
+  test("that cannot be written keeps everything as it is", async () => {
+    audit.append = () => Promise.reject(new Error("disk full"));
+    await expect(expire()).rejects.toMatchObject({ code: "record_unavailable" });
+    await expect(revokeIt()).rejects.toMatchObject({ code: "record_unavailable" });
+    expect(masters.map((_, index) => valueOn(index))).toEqual(Array(5).fill(TOKEN));
+  });
+
+  test("that fails afterwards is no plain success, and says what was done", async () => {
+    const failures: unknown[] = [];
+    const append = audit.append.bind(audit);
+    audit.append = (entry) => (entry.phase === "intent" ? append(entry) : Promise.reject(new Error("disk full")));
+    context = { ...context, onAuditFailure: (error) => failures.push(error) };
+    await expect(expire()).rejects.toMatchObject({
+      code: "not_recorded",
+      message: expect.stringMatching(/done \(expired\).*disk full/),
+      details: { outcome: "expired" },
+    });
+    expect(failures).toHaveLength(1);
+  });
+});
+
+test("a console that stops begins no further lock of a selection, and says so of each", async () => {
+  context = { ...context, stopping: AbortSignal.abort() };
+  const items = [{ resource: "stuck", fingerprint: BODY.fingerprint }];
+  const input = inputOf({}, { items, reason: BODY.reason, dryRun: false });
+  expect(await bulkForceExpire.run(input, context)).toEqual({
+    items: [{ resource: "stuck", answer: null, error: { code: "stopping", message: expect.any(String) } }],
+  });
+  expect(valueOn(0)).toBe(TOKEN);
+});
+
+test.each([false, true])(
+  "`stop` ends a bulk action, which reports what was done (dry run in between: %s)",
+  async (hasDryRun) => {
+    const names = Array.from({ length: 20 }, (_, index) => `many:${index}`);
+    for (const master of masters) for (const name of names) master.put(name, TOKEN, 10_000);
+    const { fingerprint, reason } = BODY;
+    const body = { items: names.map((resource) => ({ resource, fingerprint })), reason, dryRun: false };
+    const [first] = masters;
+    const release = first?.releaseLock.bind(first);
+    if (first !== undefined && release !== undefined) {
+      first.releaseLock = async (recipe) => {
+        if (hasDryRun) await bulkForceExpire.run(inputOf({}, { ...body, dryRun: true }), context);
+        await bulkForceExpire.run(inputOf({}, { ...body, stop: true }), context);
+        return release(recipe);
+      };
+    }
+    const { items } = await bulkForceExpire.run(inputOf({}, body), context);
+    const done = items.filter(({ answer }) => answer?.outcome === "expired");
+    expect(done.length).toBeGreaterThan(0);
+    expect(items.slice(done.length).map(({ error }) => error?.code)).toEqual(Array(20 - done.length).fill("stopping"));
+    expect(names.filter((name) => masters[0]?.keys.has(name))).toEqual(names.slice(done.length));
+    expect(actions[0]).toMatchObject({ outcome: "partial" });
+  },
+);
+
+describe("an action on several locks", () => {
+  const other = { resource: "other", fingerprint: "00000000" };
+  const input = (dryRun = false) =>
+    inputOf({}, { items: [{ resource: "stuck", fingerprint: BODY.fingerprint }, other], reason: BODY.reason, dryRun });
+
+  test("has one intent and one outcome in the record, with every lock and what became of it", async () => {
+    const { items } = await bulkForceExpire.run(input(), context);
+    expect(items.map(({ answer, error }) => answer?.outcome ?? error?.code)).toEqual(["expired", "lock_changed"]);
+    const [outcome, intent, ...rest] = await audit.list({ limit: 9 });
+    expect(rest).toEqual([]);
+    expect(intent).toMatchObject({ phase: "intent", details: { resources: ["stuck", "other"] } });
+    expect(outcome).toMatchObject({ phase: "outcome", outcome: "partial", details: { resources: ["stuck", "other"] } });
+    expect(outcome?.details).toMatchObject({
+      items: [
+        { resource: "stuck", outcome: "expired", nodes: masters.map(({ id }) => ({ node: id, result: "deleted" })) },
+        { resource: "other", outcome: "refused: lock_changed" },
+      ],
+    });
+    expect(actions).toHaveLength(1);
+  });
+
+  test("answers for each lock, and touches none, while it cannot be recorded", async () => {
+    audit.append = () => Promise.reject(new Error("disk full"));
+    const { items } = await bulkRevoke.run(input(), context);
+    expect(items.map(({ error }) => error?.code)).toEqual(["record_unavailable", "record_unavailable"]);
+    expect(valueOn(0)).toBe(TOKEN);
+  });
+
+  test("that fails on one lock has in the record what became of the others", async () => {
+    for (const master of masters) {
+      master.put("broken", "bad", 10_000);
+      const release = master.releaseLock.bind(master);
+      master.releaseLock = (recipe) => (recipe.key === "broken" ? Promise.reject(new Error("a bug")) : release(recipe));
+    }
+    const broken = { resource: "broken", fingerprint: fingerprintOf("bad") as string };
+    const items = [broken, { resource: "stuck", fingerprint: BODY.fingerprint }];
+    await expect(
+      bulkForceExpire.run(inputOf({}, { items, reason: BODY.reason, dryRun: false }), context),
+    ).rejects.toThrow("a bug");
+    const [outcome] = await audit.list({ limit: 9 });
+    expect(outcome?.details).toMatchObject({ items: [{ outcome: "failed" }, { outcome: "expired" }] });
+  });
+
+  test("is not recorded as a dry run", async () => {
+    expect((await bulkRevoke.run(input(true), context)).items[0]?.answer).toMatchObject({ outcome: "revoked" });
+    expect(await audit.list({ limit: 9 })).toEqual([]);
+  });
+});
+
+test("masters of others get no faults", async () => {
+  const input = inputOf({ node: "a" }, { fault: "stop" } as const);
+  await expect(setFault.run(input, context)).rejects.toMatchObject({ code: "not_embedded" });
+});

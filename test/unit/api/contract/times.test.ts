@@ -1,0 +1,90 @@
+import { describe, expect, test } from "vitest";
+import { auditQuerySchema, readDuration, readMoment } from "@/lib/api/contract";
+
+const AT = Date.UTC(2026, 0, 31, 8, 0, 0);
+
+describe("a moment", () => {
+  test.each([
+    ["2026-01-31T08:00:00Z", AT],
+    ["2026-01-31T09:00:00+01:00", AT],
+    ["2026-01-31T09:00:00 01:00", AT],
+    ["2026-01-31T03:00:00-0500", AT],
+    ["2026-01-31 08:00z", AT],
+    ["2026-01-31T08:00:00.250Z", AT + 250],
+    ["2026-01-31", Date.UTC(2026, 0, 31)],
+    ["2026-01-31 9:00:00+01", AT],
+    ["2026-01-31 8:00 AM Z", AT],
+    ["Jan 31 2026 8:00:00 pm UTC", AT + 12 * 3_600_000],
+    ["2026/1/31", Date.UTC(2026, 0, 31)],
+    ["2026-01", Date.UTC(2026, 0, 1)],
+    ["Jan 31, 2026", Date.UTC(2026, 0, 31)],
+    ["31 January 2026", Date.UTC(2026, 0, 31)],
+    ["Sat, 31 Jan 2026 08:00:00 GMT", AT],
+    ["Sat Jan 31 2026 09:00:00 GMT+0100 (Central European Standard Time)", AT],
+    ["2026-01-31T08:00:00", new Date(2026, 0, 31, 8).getTime()],
+    ["1766102400", 1_766_102_400_000],
+    ["1766102400.5", 1_766_102_400_500],
+    ["1766102400000", 1_766_102_400_000],
+    ["99999999999", 99_999_999_999_000],
+    ["100000000000", 100_000_000_000],
+    ["0", 0],
+  ])("%s", (text, at) => expect(readMoment(text)).toEqual({ at }));
+
+  test.each([
+    ["01.02.2026", "countries read this date differently"],
+    ["1/2/2026", "countries read this date differently"],
+    ["01-02-26 08:00", "countries read this date differently"],
+    ["2026-02-30", "there is no such time"],
+    ["2026-01-31T25:00Z", "there is no such time"],
+    ["20260131", "it can be a date or a number"],
+    ["2026", "it can be a date or a number"],
+    ["1766102400000000", "after the year 9999"],
+    ["Feb 30 2026", "there is no such time"],
+    ["1 juin 2026", "this is not a time"],
+    ["2026-01-31 13:00 PM", "this is not a time"],
+    ["yesterday", "this is not a time"],
+    ["-5", "this is not a time"],
+  ])("%s is refused with the form to write", (text, problem) => {
+    expect(readMoment(text)).toEqual({ problem: expect.stringContaining(problem) });
+    expect(readMoment(text)).toEqual({ problem: expect.stringContaining("2026-01-31T08:00:00Z") });
+  });
+
+  test("of GET /audit is read by the same rules", () => {
+    expect(auditQuerySchema.parse({ from: "1766102400" }).from).toBe(1_766_102_400_000);
+    expect(auditQuerySchema.safeParse({ to: "01.02.2026" }).error?.issues[0]?.message).toContain("countries read this");
+  });
+});
+
+describe("a length of time", () => {
+  test.each([
+    ["1,5s", 1500],
+    ["1.5 s", 1500],
+    ["30 s", 30_000],
+    ["１０s", 10_000],
+    ["1h30m", 5_400_000],
+    ["1 h 30 min", 5_400_000],
+    ["1 hour 30 minutes", 5_400_000],
+    ["2 Days", 172_800_000],
+    ["90 secs", 90_000],
+    ["250 milliseconds", 250],
+    ["0.500s", 500],
+    ["30 000 ms", 30_000],
+    ["1.500.000ms", 1_500_000],
+    ["1.1h", 3_960_000],
+  ])("%s", (text, ms) => expect(readDuration(text)).toEqual({ ms }));
+
+  test.each([
+    ["30.000ms", "it can mean 30ms or 30000ms"],
+    ["1,500s", "it can mean 1.5s or 1500s"],
+    ["30", "a number with its unit"],
+    ["1e3", "a number with its unit"],
+    ["1e3s", "a number with its unit"],
+    ["30m1h", "a number with its unit"],
+    ["1h30", "a number with its unit"],
+    ["1.5ms", "whole milliseconds"],
+    ["-5s", "a number with its unit"],
+    ["", "a number with its unit"],
+  ])("%s is refused", (text, problem) => {
+    expect(readDuration(text)).toEqual({ problem: expect.stringContaining(problem) });
+  });
+});

@@ -1,0 +1,124 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { readSettings, removeForeignSettings, settingsLines } from "@/lib/config/settings.mjs";
+
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "redlock-settings-"));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const THREE = ["redis://a:1#eu", "redis://b:1#us", "redis://c:1#ap"];
+const write = (text: string | Buffer, name = ".env") => writeFileSync(join(folder, name), text);
+const read = (env: Record<string, string> = {}) => readSettings(folder, env);
+
+describe("`.env`", () => {
+  const list = THREE.join(",");
+  test.each([
+    ["without quotes", `REDLOCK_NODES=${list}`],
+    ["in quotes", `REDLOCK_NODES="${list}"`],
+    ["in single quotes, with a comma behind", `REDLOCK_NODES='${list}',`],
+    ["in quotes of a word processor", `REDLOCK_NODES=“${list}”`],
+    ["in German quotes", `REDLOCK_NODES=„${list}“`],
+    ["with a comment", `# the masters\nREDLOCK_NODES=${list} # three of them`],
+    ["exported, with spaces", `  export REDLOCK_NODES = ${list}  ;`],
+    ["with no-break spaces", `REDLOCK_NODES\u00a0=\u00a0${THREE.join("\u00a0")}\u200b`],
+    ["in small letters", `redlock_nodes=${list}`],
+    ["in capital letters", `REDLOCK_NODES=${THREE.join(",").replaceAll("redis", "Redis")}`],
+    ["as YAML", `REDLOCK_NODES: ${list}`],
+    ["on several lines", `REDLOCK_NODES="\n  ${THREE.join("\n  ")}\n"`],
+    ["as a JSON list", `REDLOCK_NODES=${JSON.stringify(THREE)}`],
+    ["each in quotes", `REDLOCK_NODES="${THREE.join('", "')}"`],
+    ["with semicolons", `REDLOCK_NODES=${THREE.join(";")}`],
+    ["with lines of Windows", `PORT=1\r\nREDLOCK_NODES=${list}\r\n`],
+    ["with a byte-order mark", `\ufeffREDLOCK_NODES=${list}`],
+    ["from another variable", `A=a:1\nREDLOCK_NODES=redis://$\{A}#eu,${THREE.slice(1)}`],
+    ["from a variable in quotes", `A="a:1" # eu\nREDLOCK_NODES=redis://$A#eu,${THREE.slice(1)}`],
+    ["from what stands for a variable that is not set", `REDLOCK_NODES=redis://$\{A:-a:1}#eu,${THREE.slice(1)}`],
+    ["with line ends written \\n", `REDLOCK_NODES="${THREE.join("\\n")}"`],
+    ["on several lines, each with a comment", `REDLOCK_NODES="\n${THREE.join(" # one\n")}\n # redis://d:1\n"`],
+  ])("has three masters %s", (_, text) => {
+    write(text);
+    const { config, errors } = read();
+    expect([errors, config.nodes?.map((url) => url.toLowerCase())]).toEqual([[], THREE]);
+  });
+
+  test("is also for other programs: what is odd in their lines refuses nothing", () => {
+    write(`[app]\n; old\nA=1\nA=2\nB=$\{C}\nD={\n  x\n}\n\nPORT=4000#ours\nREDLOCK_LAB=0#none`);
+    expect(read()).toMatchObject({ errors: [], config: { port: 4000, lab: false } });
+    write(`A=$\{B}\nREDLOCK_NODES=redis://:$\{A}@a`);
+    expect(read().errors).toEqual([expect.stringContaining(`line 1: $\{B} is not set`)]);
+  });
+
+  test("keeps a dollar sign in a password", () => {
+    write("REDLOCK_NODES=redis://:a$b@a");
+    expect(read()).toMatchObject({ errors: [], config: { nodes: ["redis://:a$b@a"] } });
+  });
+
+  test("may be UTF-16", () => {
+    write(Buffer.from(`\ufeffREDLOCK_NODES=${list}\r\n`, "utf16le"));
+    expect(read().config.nodes).toEqual(THREE);
+  });
+
+  test.each([
+    [
+      "labels behind a space, which would begin a comment",
+      "REDLOCK_NODES=redis://a #eu,redis://b #us",
+      "begins a comment",
+    ],
+    ["a list that goes on without quotes", "REDLOCK_NODES=redis://a,\n  redis://b", ".env, line 2: write NAME=value"],
+    ["a quote that is not closed", 'REDLOCK_ENVIRONMENT="production\nPORT="1"', "a quote at one end only"],
+    [
+      "the same name twice",
+      "REDLOCK_NODES=redis://a\nREDLOCK_NODES=redis://b",
+      "line 2: REDLOCK_NODES is set a second time",
+    ],
+    ["a variable that is not set", `REDLOCK_NODES=redis://:$\{PASSWORD}@a`, "{PASSWORD} is not set"],
+  ])("is refused with %s", (_, text, sentence) => {
+    write(text);
+    expect(read().errors.join("\n")).toContain(sentence);
+  });
+
+  test("counts for PORT and HOST too, and less than the environment and `.env.local`", () => {
+    write("PORT=4000\nHOST=localhost\nREDLOCK_LAB=0\nREDLOCK_NODES_FILE=/not/there");
+    write("PORT=4001\nREDLOCK_LAB=1", ".env.local");
+    const settings = read({ PORT: "4002", REDLOCK_NODES: "redis://a" });
+    expect(settings.config).toMatchObject({ port: 4002, host: "localhost", lab: true, nodes: ["redis://a"] });
+    expect(settings.errors).toEqual([]);
+    expect(settingsLines(settings).slice(-3)).toEqual([
+      "# set in the environment: PORT, REDLOCK_NODES",
+      "# set in .env.local: REDLOCK_LAB",
+      "# set in .env: HOST",
+    ]);
+  });
+
+  test("can be another file, which must exist", () => {
+    write("PORT=4000");
+    write("PORT=4001", "other");
+    expect(read({ REDLOCK_ENV_FILE: "other" }).config.port).toBe(4001);
+    expect(read({ REDLOCK_ENV_FILE: "missing" }).errors).toEqual(["missing cannot be read (ENOENT)."]);
+  });
+
+  test("files of one mode count in that mode, before .env and after .env.local", () => {
+    write("REDLOCK_READ_ONLY=1\nPORT=3001", ".env.production");
+    write("PORT=3002", ".env.development");
+    write("REDLOCK_READ_ONLY=0\nPORT=3000\nREDLOCK_LAB=0", ".env");
+    expect(read().config).toMatchObject({ readOnly: true, port: 3001, lab: false });
+    expect(read({ NODE_ENV: "development" }).config).toMatchObject({ readOnly: false, port: 3002, lab: false });
+    write("PORT=3003", ".env.local");
+    expect(read().config.port).toBe(3003);
+  });
+});
+
+test("a folder named .env, as Python makes it, is no file of settings", () => {
+  mkdirSync(join(folder, ".env"));
+  expect(read().errors).toEqual([]);
+});
+
+test("what Next reads from `.env` does not stay in the environment", () => {
+  const env = { REDLOCK_NODES: "redis://a:1", PORT: "1", TZ: "UTC", REDLOCK_LAB: "1" };
+  removeForeignSettings(env, { REDLOCK_LAB: "1" });
+  expect(env).toEqual({ TZ: "UTC", REDLOCK_LAB: "1" });
+});

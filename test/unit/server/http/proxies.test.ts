@@ -1,0 +1,57 @@
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { describe, expect, test } from "vitest";
+import { identifyClient, readProxies, trustIn } from "@/lib/server/http/proxies.mjs";
+
+const PROXIES = ["10.0.0.0/8", "192.0.2.7", "2001:db8::/32"];
+
+/** What is known of the client of a request from `remoteAddress`: address, protocol and host. */
+function clientOf(remoteAddress: string, headers: IncomingHttpHeaders) {
+  const known: IncomingHttpHeaders = { host: "127.0.0.1:3000", ...headers };
+  identifyClient({ headers: known, socket: { remoteAddress } } as IncomingMessage, trustIn(PROXIES));
+  const { host, ...others } = known;
+  const { "x-forwarded-for": address, "x-forwarded-proto": protocol, "x-forwarded-host": same, ...more } = others;
+  expect([same, more]).toEqual([host, {}]);
+  return [address, protocol, host];
+}
+
+const FORWARDED = { "x-forwarded-for": "8.8.8.8", "x-forwarded-proto": "https", "x-forwarded-host": "example.com" };
+
+describe("the client of a request", () => {
+  test("is what a trusted proxy says", () => {
+    for (const proxy of ["10.1.2.3", "::ffff:10.1.2.3", "192.0.2.7", "2001:db8::1"])
+      expect(clientOf(proxy, FORWARDED)).toEqual(["8.8.8.8", "https", "example.com"]);
+  });
+
+  test("is the sender when that is no trusted proxy", () => {
+    for (const sender of ["192.0.2.8", "127.0.0.1", "2001:db9::1"])
+      expect(clientOf(sender, FORWARDED)).toEqual([sender, "http", "127.0.0.1:3000"]);
+  });
+
+  test("cannot put words in front of what the proxies add", () => {
+    const headers = {
+      "x-forwarded-for": "1.1.1.1, 8.8.8.8, 10.0.0.1",
+      "x-forwarded-proto": "http, https, http",
+      "x-forwarded-host": "evil.example, example.com, inner",
+    };
+    expect(clientOf("10.0.0.2", headers)).toEqual(["8.8.8.8", "https", "example.com"]);
+  });
+
+  test("has an address without its port", () => {
+    expect(clientOf("10.0.0.2", { "x-forwarded-for": "8.8.8.8:1234" })[0]).toBe("8.8.8.8");
+    expect(clientOf("10.0.0.2", { "x-forwarded-for": "[2001:db9::1]:1234" })[0]).toBe("2001:db9::1");
+  });
+
+  test("is the proxy itself when that names no other", () => {
+    expect(clientOf("10.0.0.2", { forwarded: "for=8.8.8.8", "x-forwarded-port": "1" })).toEqual([
+      "10.0.0.2",
+      "http",
+      "127.0.0.1:3000",
+    ]);
+  });
+});
+
+test("REDLOCK_TRUSTED_PROXIES takes addresses and networks, and refuses names", () => {
+  const errors: string[] = [];
+  expect(readProxies("10.0.0.0/8, 192.0.2.7 2001:db8::/32 proxy.example 10.0.0.0/33 ::1/x", errors)).toEqual(PROXIES);
+  expect(errors).toHaveLength(3);
+});
