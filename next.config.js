@@ -1,12 +1,22 @@
 import { createRequire } from "node:module";
 import { PHASE_PRODUCTION_BUILD } from "next/constants.js";
-import { removeForeignSettings } from "./lib/config/settings.mjs";
-import { STATIC_HEADERS } from "./lib/server/http/security-headers.mjs";
 import { PLACEHOLDER } from "./lib/setup/build-path.mjs";
 
-// Next reads `.env` before this file. Our settings in it have a reader of their own: see lib/config/settings.mjs.
+// Next reads `.env` before this file. It ends a value at the first `#`, which would truncate a node list, so remove the
+// settings it added. lib/config reads the files itself.
 const nextRequire = createRequire(createRequire(import.meta.url).resolve("next/package.json"));
-removeForeignSettings(process.env, nextRequire("@next/env").initialEnv ?? process.env);
+const initialEnv = nextRequire("@next/env").initialEnv ?? process.env;
+for (const name of Object.keys(process.env)) {
+  const isSetting = /^REDLOCK_/i.test(name) || name === "HOST" || name === "PORT";
+  if (isSetting && initialEnv[name] === undefined) delete process.env[name];
+}
+
+/** The Content-Security-Policy differs per response: see lib/server/http/security-headers.ts. */
+const STATIC_HEADERS = [
+  { key: "x-frame-options", value: "DENY" },
+  { key: "x-content-type-options", value: "nosniff" },
+  { key: "referrer-policy", value: "no-referrer" },
+];
 
 /** The pages Audit and Incidents are a part of History now. Next adds the rest of the query. */
 const ACTIONS = { locks: "lock", nodes: "node,cluster", demonstration: "demonstration", lab: "lab" };

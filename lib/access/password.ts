@@ -1,6 +1,80 @@
-import { isPasswordOf, printPasswordHash } from "../setup/password.mjs";
+// Hashes of passwords, for `npm run password` and for the login.
 
-export { printPasswordHash };
+import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
+import { createInterface } from "node:readline/promises";
+import { Writable } from "node:stream";
+
+/** As OWASP recommends for 32 MB of memory. */
+const [LOG_N, R, P] = [15, 8, 3];
+const [SALT_BYTES, KEY_BYTES] = [16, 32];
+/** Without characters that a shell, a `.env` file or JSON would change. */
+const HASH = /^scrypt:(1[0-7]):(8):([1-9]):([\w-]{22}):([\w-]{43})$/;
+
+class EmptyPasswordError extends Error {
+  /** The command line reports errors with this name without a stack trace. */
+  override readonly name = "SetupError";
+}
+
+/** @returns `scrypt:log2(N):r:p:SALT:KEY` */
+export async function hashPassword(password: string): Promise<string> {
+  const salt = randomBytes(SALT_BYTES);
+  const key = await deriveKey(password, salt, [LOG_N, R, P]);
+  return ["scrypt", LOG_N, R, P, salt.toString("base64url"), key.toString("base64url")].join(":");
+}
+
+export function isPasswordHash(text: unknown): text is string {
+  return typeof text === "string" && HASH.test(text);
+}
+
+/** Takes the same time for a right and for a wrong password. */
+export async function isPasswordOf(password: string, hash: string): Promise<boolean> {
+  const [, logN, r, p, salt = "", key = ""] = HASH.exec(hash) ?? [];
+  const given = await deriveKey(password, Buffer.from(salt, "base64url"), [Number(logN), Number(r), Number(p)]);
+  return timingSafeEqual(given, Buffer.from(key, "base64url"));
+}
+
+function deriveKey(password: string, salt: Buffer, [logN, r, p]: readonly [number, number, number]): Promise<Buffer> {
+  const N = 2 ** logN;
+  // Keyboards write the same letter in several ways.
+  const text = password.normalize("NFKC");
+  return new Promise((resolve, reject) => {
+    scrypt(text, salt, KEY_BYTES, { N, r, p, maxmem: 2 * 128 * N * r }, (error, key) =>
+      error ? reject(error) : resolve(key),
+    );
+  });
+}
+
+/**
+ * Reads a password from standard input, and prints its hash.
+ *
+ * @throws EmptyPasswordError
+ */
+export async function printPasswordHash(): Promise<void> {
+  const password = process.stdin.isTTY ? await askPassword() : await pipedText();
+  if (password === "") throw new EmptyPasswordError("Write a password to standard input.");
+  console.log(await hashPassword(password));
+}
+
+async function askPassword(): Promise<string> {
+  process.stderr.write("Password: ");
+  // Typed characters are not shown.
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input: process.stdin, output, terminal: true });
+  try {
+    return await lines.question("");
+  } finally {
+    lines.close();
+    process.stderr.write("\n");
+  }
+}
+
+async function pipedText(): Promise<string> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of process.stdin) chunks.push(chunk);
+  return Buffer.concat(chunks)
+    .toString("utf8")
+    .replace(/\r?\n$/, "");
+}
 
 /** Passwords that are checked at the same time: each takes 32 MB and a quarter of a second. */
 const PARALLEL_MAX = 2;

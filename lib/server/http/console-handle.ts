@@ -1,0 +1,17 @@
+import type { IncomingHttpHeaders } from "node:http";
+
+/** What the HTTP server needs from the console, which runs in Next's bundle in the same process. */
+export interface ConsoleHandle {
+  /** Resolves when the console can answer; rejects with a BootError when it cannot start. */
+  readonly ready: Promise<void>;
+  shutdown(): Promise<void>;
+  /** Ids of the clusters that the sender of these headers may use; null without a login. */
+  clustersFor(headers: Pick<IncomingHttpHeaders, "cookie" | "authorization">): Promise<readonly string[] | null>;
+  /** Logs a request that was answered with 403 because of its host name. */
+  logForeignHost(host: string, address: string): void;
+}
+
+/** Undefined until Next has run instrumentation.ts. */
+export function getConsoleHandle(): ConsoleHandle | undefined {
+  return (globalThis as { __redlockConsole?: ConsoleHandle }).__redlockConsole;
+}

@@ -1,0 +1,14 @@
+/** The server cannot start, for a reason that the operator can fix. */
+export class ServeError extends Error {
+  override readonly name = "ServeError";
+}
+
+/** Matched by name, because `Host.prepare` and the Next build throw classes from outside this bundle. */
+const EXPECTED_ERRORS = ["ServeError", "SetupError", "BootError"];
+
+/** Prints an error, with a stack trace only if it is a bug. */
+export function printError(error: unknown): void {
+  const { name = "", message } = (error ?? {}) as Partial<Error>;
+  if (EXPECTED_ERRORS.includes(name)) console.error(`\n${message}`);
+  else console.error("\nThis should not happen; please report it:\n", error);
+}

@@ -1,0 +1,58 @@
+import { type AddressInfo, createServer, type Server } from "node:net";
+import { ServeError } from "./errors";
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The npm script that started the console, or "npx" for the installed command. */
+export type StartCommand = "start" | "dev" | "npx";
+
+/**
+ * Checks that the port can be used.
+ *
+ * @param place port 0: any free one
+ * @throws ServeError taken, forbidden, or no such address
+ */
+export async function requireFreePort(place: Address, verb: StartCommand): Promise<void> {
+  const probe = createServer();
+  await listen(probe, place, verb);
+  await new Promise((resolve) => probe.close(resolve));
+}
+
+/**
+ * Starts to listen, or rejects with a sentence.
+ *
+ * @returns the port, also when 0 was requested
+ */
+export function listen(server: Server, { host, port }: Address, verb: StartCommand): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const fail = (error: NodeJS.ErrnoException) =>
+      reject(new ServeError(portSentence(error.code, { host, port }, verb)));
+    server.once("error", fail);
+    server.listen({ host: host.replace(/^\[|\]$/g, ""), port }, () => {
+      server.off("error", fail);
+      resolve((server.address() as AddressInfo).port);
+    });
+  });
+}
+
+/** @param code of the failed listen */
+export function portSentence(code: string | undefined, { host, port }: Address, verb: StartCommand): string {
+  const free = port < 1024 || port > 65_000 ? 3001 : port + 1;
+  const command = verb === "start" ? "npm start" : `npm run ${verb}`;
+  const other = verb === "npx" ? `npx redlock-console --port ${free}` : `PORT=${free} ${command}`;
+  switch (code) {
+    case "EADDRINUSE":
+      return `Port ${port} is taken: another program listens there. Stop it, or use another port: ${other}`;
+    case "EACCES":
+      return `Port ${port} is not allowed for this user (ports below 1024 belong to root). Use another port: ${other}`;
+    case "EADDRNOTAVAIL":
+    case "ENOTFOUND":
+    case "EAI_AGAIN":
+      return `HOST is ${host}, which is no address of this machine. Leave it out for 127.0.0.1.`;
+    default:
+      return `Cannot listen on ${host}, port ${port} (${code}). Use another port: ${other}`;
+  }
+}

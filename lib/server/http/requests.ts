@@ -1,0 +1,127 @@
+// Handles requests before Next gets them.
+
+import { randomUUID } from "node:crypto";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { isIP } from "node:net";
+import { isLoopback } from "@/lib/config";
+import { getConsoleHandle } from "./console-handle";
+
+const REQUEST_ID_HEADER = "x-request-id";
+/** Long enough for every tracing system, and without characters that could forge a line of the log. */
+const REQUEST_ID = /^[A-Za-z0-9._-]{1,128}$/;
+/** The possible methods of a route. Next answers others with an empty page, or TRACE with an internal error. */
+const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
+/** A restart of the console takes some seconds. */
+const RETRY_AFTER_S = 5;
+/** These only report that the console is running, so a probe may use any host name. */
+const PROBES = /^\/(healthz|readyz)(\?|$)/;
+/** Everything that is no page of the console, or can be seen without a login. */
+const NO_PAGE = /^\/(_|(api|login|healthz|readyz|metrics|icon\.svg)([/?]|$))/;
+
+/**
+ * Sets the id of the request, and of its answer, including answers that Next makes itself, such as redirects. A valid id from the client is
+ * kept.
+ */
+export function setRequestId(request: IncomingMessage, response: ServerResponse): void {
+  const given = String(request.headers[REQUEST_ID_HEADER] ?? "");
+  const id = REQUEST_ID.test(given) ? given : randomUUID();
+  request.headers[REQUEST_ID_HEADER] = id;
+  response.setHeader(REQUEST_ID_HEADER, id);
+}
+
+/**
+ * Writes into a header which page is requested: a page of Next cannot read its own address.
+ *
+ * @param request without the path of a proxy
+ * @returns path and query, without the parameter that the router of Next adds
+ */
+export function notePage(request: IncomingMessage): string {
+  const page = (request.url ?? "/").replace(/([?&])_rsc=[^&]*&?/, "$1").replace(/[?&]$/, "");
+  request.headers["x-page"] = page;
+  return page;
+}
+
+/** Whether a request for a page needs a login first. The page itself checks this again, and the API checks each request. */
+export async function mustLogIn({ method = "", headers }: IncomingMessage, page: string): Promise<boolean> {
+  if (!["GET", "HEAD"].includes(method) || NO_PAGE.test(page)) return false;
+  return (await getConsoleHandle()?.clustersFor(headers)) === null;
+}
+
+/** @param page to open after the login */
+export function leadToLogin(response: ServerResponse, basePath: string, page: string): void {
+  const location = `${basePath}/login?next=${encodeURIComponent(page)}`;
+  response.writeHead(307, { location, "cache-control": "no-store" }).end();
+}
+
+/**
+ * Answers requests that Next would answer with an internal error (500): with unknown methods, and with paths that are invalid or cannot be decoded.
+ *
+ * @returns whether it was answered
+ */
+export function refuseMalformed(request: IncomingMessage, response: ServerResponse): boolean {
+  if (!METHODS.includes(request.method ?? "")) {
+    const message = `${request.method} is not possible here.`;
+    response.setHeader("allow", METHODS.join(", "));
+    refuse(request, response, 405, { code: "method_not_allowed", message });
+    return true;
+  }
+  if (request.url === "*") {
+    // `OPTIONS *` is about the whole server, not about a path.
+    response.writeHead(204, { allow: METHODS.join(", ") }).end();
+    return true;
+  }
+  try {
+    decodeURIComponent(new URL(request.url ?? "/", "http://localhost").pathname);
+    return false;
+  } catch {
+    const rule =
+      "must be percent-encoded UTF-8: write a percent sign as %25, and a key that is not text as ~ and its base64url";
+    const details = [{ field: "(the whole)", value: null, rule }];
+    refuse(request, response, 400, { code: "invalid_request", message: `The path was refused. It ${rule}.`, details });
+    return true;
+  }
+}
+
+/**
+ * Refuses requests with a foreign host name while only this machine can reach the console, against DNS rebinding: if evil.example now points to
+ * 127.0.0.1, the browser treats its page as the same origin as the console, so it could read and release every lock. IP addresses are safe.
+ *
+ * @returns whether it was answered
+ */
+export function refuseForeignName(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { host, allowedHosts }: { host: string; allowedHosts: readonly string[] },
+): boolean {
+  const name = (request.headers.host ?? "").replace(/:\d*$/, "").toLowerCase();
+  const isOurs =
+    name === "" || isLoopback(name) || isIP(name.replace(/^\[|\]$/g, "")) !== 0 || allowedHosts.includes(name);
+  if (isOurs || !isLoopback(host) || PROBES.test(request.url ?? "/")) return false;
+  const message =
+    `This console listens on this machine only, so it answers to localhost and to IP addresses, not to ${name}: ` +
+    `use http://127.0.0.1:${request.socket.localPort}, or name it in REDLOCK_ALLOWED_HOSTS if it is that of a proxy in front.`;
+  getConsoleHandle()?.logForeignHost(name, request.socket.remoteAddress ?? "unknown");
+  refuse(request, response, 403, { code: "cross_origin", message });
+  return true;
+}
+
+/** Refuses a request while the console stops, and closes its connection, so that no further request is sent on it. */
+export function refuseStopping(request: IncomingMessage, response: ServerResponse): void {
+  const message = "This console is stopping. Nothing was done; try again once it runs again.";
+  response.setHeader("connection", "close");
+  response.setHeader("retry-after", RETRY_AFTER_S);
+  if (!request.headers.accept?.includes("text/html")) refuse(request, response, 503, { code: "stopping", message });
+  else
+    response.writeHead(503, { "content-type": "text/plain; charset=utf-8", "cache-control": "no-store" }).end(message);
+}
+
+function refuse(
+  request: IncomingMessage,
+  response: ServerResponse,
+  status: number,
+  error: { code: string; message: string; details?: readonly object[] },
+): void {
+  const requestId = request.headers[REQUEST_ID_HEADER];
+  response.writeHead(status, { "content-type": "application/json", "cache-control": "no-store" });
+  response.end(JSON.stringify({ error: { ...error, requestId } }));
+}
