@@ -1,7 +1,7 @@
 import { connect, Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { AbstractConnector, type RedisOptions } from "ioredis";
-import { secureContextOf } from "../../../config/node-files.mjs";
+import { secureContextOf } from "../../node-files";
 import { serverName } from "./address";
 import type { PasswordFile } from "./password-file";
 import type { Sentinels } from "./sentinels";

@@ -1,5 +1,5 @@
 import { type NodeId, nodeId } from "@/lib/engine/core";
-import { maskUrl, type NodeFiles, readNodeUrl } from "../../../config/node-url.mjs";
+import { maskUrl, type NodeFiles, readNodeUrl } from "../../node-url";
 import { addressOf, serverName } from "./address";
 import { type FileOptions, fileConnector } from "./file-connector";
 import { PasswordFile } from "./password-file";

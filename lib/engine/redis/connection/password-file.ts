@@ -1,4 +1,4 @@
-import { passwordIn } from "../../../config/node-files.mjs";
+import { passwordIn } from "../../node-files";
 
 /** A file with the password of a node. It is read for each connection, since passwords are changed while a program runs. */
 export class PasswordFile {

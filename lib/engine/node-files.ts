@@ -1,0 +1,102 @@
+// Reads the files that a node's URL names. The settings do that to check them, and the engine for each connection, since they are replaced while a
+// program runs.
+
+import { readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { createSecureContext, type SecureContext } from "node:tls";
+
+/** The first three are for TLS, and named as the options of redis-cli. */
+export interface NodeFiles {
+  readonly cacert?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly password_file?: string;
+  readonly sentinel_password_file?: string;
+}
+
+/**
+ * Certificates and key as TLS needs them.
+ *
+ * @throws Error with a few words for the operator
+ */
+export function secureContextOf({ cacert, cert, key }: NodeFiles): SecureContext {
+  if ((cert === undefined) !== (key === undefined))
+    throw new Error("a certificate needs its key, and a key its certificate");
+  // Node accepts a file without a certificate, and would then trust no server.
+  const ca = readPem(cacert, "CERTIFICATE");
+  const own = { cert: readPem(cert, "CERTIFICATE"), key: readPem(key, "PRIVATE KEY") };
+  try {
+    return createSecureContext({ ca, ...own });
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === "ERR_OSSL_X509_KEY_VALUES_MISMATCH") throw new Error(`${key} is not the key of ${cert}`);
+    throw new Error(`the files for TLS cannot be used (${code ?? message})`);
+  }
+}
+
+/**
+ * The password in a file, without the line end.
+ *
+ * @throws Error with a few words for the operator
+ */
+export function passwordIn(path: string): string {
+  // Anything else may be the password itself, which must not be shown.
+  if (!/^([./~]|[a-z]:\\)/i.test(path))
+    throw new Error("a password file is named by a path such as /run/secrets/redis");
+  const password = readFile(path).replace(/[\r\n]+$/, "");
+  if (password === "") throw new Error(`${path} is empty`);
+  if (/[\r\n]/.test(password)) throw new Error(`${path} has several lines: write only the password`);
+  return password;
+}
+
+function readPem(path: string | undefined, label: string): string | undefined {
+  if (path === undefined) return undefined;
+  const text = readFile(path);
+  if (!new RegExp(`^-----BEGIN [A-Z ]*${label}-----`, "m").test(text))
+    throw new Error(`${path} has no ${label} in PEM format`);
+  if (/ENCRYPTED/.test(text)) throw new Error(`${path} has a passphrase: store the key without one`);
+  return text;
+}
+
+function readFile(path: string): string {
+  try {
+    return readTextFile(path);
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new Error(`${path} cannot be read (${code ?? message})`);
+  }
+}
+
+/** Byte-order marks, which editors on Windows and PowerShell write. */
+const MARKS = [
+  { bytes: [0xff, 0xfe], encoding: "utf-16le" },
+  { bytes: [0xfe, 0xff], encoding: "utf-16be" },
+];
+
+/**
+ * The text of a file in UTF-8, or in UTF-16 with a byte-order mark.
+ *
+ * @param path `~/` stands for the home folder
+ * @throws when it cannot be read, or is in another encoding
+ */
+export function readTextFile(path: string): string {
+  const content = readFileSync(inHome(path));
+  const mark = MARKS.find(({ bytes }) => bytes.every((byte, index) => content[index] === byte));
+  const text = decode(content, mark?.encoding ?? "utf-8");
+  // UTF-16 without a mark decodes as UTF-8, with a NUL beside each letter.
+  if (text === null || text.includes("\0")) throw new Error("save it as UTF-8");
+  return text;
+}
+
+function decode(content: Buffer, encoding: string): string | null {
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(content);
+  } catch {
+    return null; // Another encoding.
+  }
+}
+
+/** A path with `~` replaced by the home folder, as a shell does. Shells do not do that within quotes, in files or in compose lists. */
+export function inHome(path: string): string {
+  return path.replace(/^~(?=\/|$)/, () => homedir());
+}
