@@ -1,8 +1,13 @@
-import { maskUrl, parseNodeUrl } from "../engine/redis/connection/node-url";
-import { nodeOf } from "../engine/redis/connection/url-node";
-import { Clocks } from "../engine/redis/guard/clocks";
-import { checkGuard, type Guard, noGuard } from "../engine/redis/guard/guard";
-import { ServerIds } from "../engine/redis/guard/server-ids";
+import {
+  Clocks,
+  checkGuard,
+  type Guard,
+  maskUrl,
+  nodeOf,
+  noGuard,
+  parseNodeUrl,
+  ServerIds,
+} from "@/lib/engine/redis/node-api";
 import { MasterNode } from "./master-node";
 
 export interface MastersOptions {

@@ -1,5 +1,7 @@
 // lib/masters: the console's view of a node: reading keys, following changes and releasing other clients' locks.
 
+export { EXPIRY_TOLERANCE_MS } from "../engine/redis/scripts/expiry-script";
+export { createMasters, type MastersOptions } from "./create-masters";
 export {
   type ChangeAnswer,
   type ChangeFeed,
@@ -12,8 +14,6 @@ export {
   type ScanStep,
   VALUE_BYTES_MAX,
   type WaiterAnswer,
-} from "../engine/redis/master";
-export { EXPIRY_TOLERANCE_MS } from "../engine/redis/scripts/expiry-script";
-export { createMasters, type MastersOptions } from "./create-masters";
+} from "./master";
 export { MasterNode } from "./master-node";
 export { asSighting } from "./reading/reader";

@@ -1,29 +1,38 @@
 import { keyFromBytes } from "@/lib/engine/core";
+import {
+  type ClientFactory,
+  type DrainAnswer,
+  drain,
+  faultOf,
+  keyArgument,
+  type MasterNodeOptions,
+  type MasterStatus,
+  runScript,
+  type Script,
+  type ScriptInput,
+  UNEXPECTED,
+  undrain,
+  VotingNode,
+  whileAnswering,
+  withinLimit,
+} from "@/lib/engine/redis/node-api";
 import type { ReleaseRecipe, WaiterSource } from "@/lib/masters/layouts";
-import type { ClientFactory } from "../engine/redis/connection/connection-setup";
-import { keyArgument } from "../engine/redis/connection/key-bytes";
-import { whileAnswering, withinLimit } from "../engine/redis/connection/time-limit";
-import { drain, undrain } from "../engine/redis/guard/operator-changes";
+import { READ_EXPIRY } from "../engine/redis/scripts/expiry-script";
+import { RELEASE_BY_RECIPE, recipeInput } from "../engine/redis/scripts/recipe-script";
+import { COMPARE_AND_SWAP } from "../engine/redis/scripts/scripts";
 import type {
   ChangeAnswer,
   ChangeFeed,
   ChangeListener,
-  DrainAnswer,
   Master,
   ReadAnswer,
   ScanAnswer,
   ScanStep,
   WaiterAnswer,
-} from "../engine/redis/master";
-import type { MasterNodeOptions } from "../engine/redis/master-node-options";
-import { READ_EXPIRY } from "../engine/redis/scripts/expiry-script";
-import { RELEASE_BY_RECIPE, recipeInput } from "../engine/redis/scripts/recipe-script";
-import { runScript, type ScriptInput } from "../engine/redis/scripts/run-script";
-import type { Script } from "../engine/redis/scripts/script";
-import { COMPARE_AND_SWAP } from "../engine/redis/scripts/scripts";
-import { faultOf, UNEXPECTED } from "../engine/redis/scripts/votes";
-import { VotingNode } from "../engine/redis/voting-node";
+} from "./master";
+import { KeyLosses } from "./reading/key-losses";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
+import { RecentChanges } from "./reading/recent-changes";
 import { Tracking } from "./reading/tracking";
 import { readWaiters } from "./reading/waiter-reader";
 
@@ -31,24 +40,38 @@ import { readWaiters } from "./reading/waiter-reader";
 export class MasterNode extends VotingNode implements Master {
   readonly #createClient: ClientFactory;
   readonly #keys: KeyReader;
+  readonly #losses: KeyLosses;
+  readonly #changes = new RecentChanges();
 
   constructor(options: MasterNodeOptions) {
-    super(options);
+    const losses = new KeyLosses();
+    super(options, losses);
+    this.#losses = losses;
     this.#createClient = options.createClient;
     this.#keys = new KeyReader(this.reads, this.limits);
-    this.health.losses.readWith((resources) => this.#keys.read(resources));
+    this.#losses.readWith((resources) => this.#keys.read(resources));
+  }
+
+  override status(): MasterStatus {
+    return { ...super.status(), changesBeforeLoss: this.#changes.beforeLoss };
+  }
+
+  override async probe(): Promise<MasterStatus> {
+    await super.probe();
+    return this.status();
   }
 
   async read(resources: readonly string[]): Promise<ReadAnswer> {
-    return this.health.losses.noteKeys(await this.#keys.read(resources));
+    return this.#losses.noteKeys(await this.#keys.read(resources));
   }
 
   async scan(step: ScanStep): Promise<ScanAnswer> {
-    return this.health.losses.noteKeys(await this.#keys.scan(step));
+    return this.#losses.noteKeys(await this.#keys.scan(step));
   }
 
   follow(prefixes: readonly string[], listener: ChangeListener): ChangeFeed {
-    const { changes, losses } = this.health;
+    const changes = this.#changes;
+    const losses = this.#losses;
     const watched: ChangeListener = {
       armed: () => listener.armed(),
       changed(resources) {

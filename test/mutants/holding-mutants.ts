@@ -23,7 +23,7 @@ export const HOLDING_MUTANTS: readonly Mutant[] = [
       ["engine/core/extension.ts", ", holding?.remaining() ?? ttlMs)", ", ttlMs)"],
       ["engine/core/extension.ts", 'decision === "extended" && ownMs > 0 &&', 'decision === "extended" &&'],
       [
-        "engine/core/holding.ts",
+        "engine/core/lock.ts",
         "if (this.remaining() === 0) return;\n    this.#deadline",
         "this.#end = null;\n    this.#deadline",
       ],
@@ -69,13 +69,13 @@ export const HOLDING_MUTANTS: readonly Mutant[] = [
   {
     name: "no timer for the end of the validity",
     seenIn: "redlock 5, sesamecare",
-    edits: [["engine/core/holding.ts", "if (this.#cancelTimer !== null || this.remaining() === 0) return;", "return;"]],
+    edits: [["engine/core/lock.ts", "if (this.#cancelTimer !== null || this.remaining() === 0) return;", "return;"]],
     caughtBy: "aborts at the end of the validity by a timer of its own, whatever the nodes do",
   },
   {
     name: "check trusts what was last noticed",
     seenIn: "the AbortSignal of every library",
-    edits: [["engine/core/holding.ts", "check(): void {\n    this.#refresh();", "check(): void {"]],
+    edits: [["engine/core/lock.ts", "check(): void {\n    this.#refresh();", "check(): void {"]],
     caughtBy: "check passes while it holds and throws once it has ended",
   },
   {

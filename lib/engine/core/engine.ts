@@ -1,13 +1,13 @@
 import type { BreakerNode } from "./breaker";
 import type { WaiterNames } from "./fair-waiter";
 import type { FenceClock } from "./fence-clock";
-import type { Holding } from "./holding";
+import type { Holding } from "./lock";
 import type { Settings } from "./options";
 import type { AcquireOutcome, ExtendOutcome, ReleaseOutcome } from "./outcomes";
 import type { TimeLimit } from "./poll";
 import type { Clock, LockNode, Random } from "./ports";
-import type { RunningFunctions } from "./shutdown";
 import type { NodeId, Token } from "./units";
+import type { RunningFunctions } from "./using";
 import type { WaitingLines } from "./waiting-line";
 
 /**

@@ -2,7 +2,7 @@ import { marginMs } from "./arithmetic";
 import type { BreakerNode } from "./breaker";
 import type { Engine } from "./engine";
 import { extendError, LockLostError } from "./errors";
-import type { Holding } from "./holding";
+import type { Holding } from "./lock";
 import { answerMsMax, type Settings } from "./options";
 import type { ExtendOutcome, LockKey, Pending } from "./outcomes";
 import { Poll, type VoteSoFar } from "./poll";

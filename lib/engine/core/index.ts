@@ -23,7 +23,7 @@ export {
   ShutdownError,
 } from "./errors";
 export type { KeepAlive, KeepAliveOptions } from "./extension";
-export type { LockSignal } from "./holding";
+export type { LockSignal } from "./lock";
 export { Lock } from "./lock";
 export { nearestName } from "./near-names";
 export { type CallSettings, type Settings, TTL_MS_MAX, TTL_MS_MIN } from "./options";

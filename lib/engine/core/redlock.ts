@@ -1,21 +1,18 @@
-import type { AcquireCall, Attempt, LostAttempt, WonAttempt } from "./acquire";
+import { type AcquireCall, type Attempt, acquireWithRetries, type LostAttempt, type WonAttempt } from "./acquire";
 import { BreakerNode } from "./breaker";
 import { Cancellations, type Engine, type EngineOptions, notify } from "./engine";
 import { acquireError, extendError, ShutdownError, statsOf } from "./errors";
 import { extendOnce, extendWithRetries, type KeepAlive, type KeepAliveOptions, keepExtending } from "./extension";
 import { checkFair, WaiterNames } from "./fair-waiter";
 import { FenceClock } from "./fence-clock";
-import { Holding } from "./holding";
-import { checkKey, holdingOf, Lock, type LockOperations } from "./lock";
+import { checkKey, Holding, holdingOf, Lock, type LockOperations } from "./lock";
 import { type CallSettings, checkResources, checkTtl, type Settings, settingsFor, settingsOfCall } from "./options";
 import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome } from "./outcomes";
 import { TimeLimit } from "./poll";
 import type { LockNode } from "./ports";
 import { releaseEverywhere } from "./release";
-import { acquireWithRetries } from "./retry";
-import { endLocks, RunningFunctions } from "./shutdown";
 import type { NodeId } from "./units";
-import { type Routine, runUnderLock } from "./using";
+import { endLocks, type Routine, RunningFunctions, runUnderLock } from "./using";
 import { WaitingLines } from "./waiting-line";
 
 const NONE: CallSettings = {};

@@ -1,6 +1,6 @@
 import type { BreakerNode } from "./breaker";
 import type { Engine } from "./engine";
-import type { Holding } from "./holding";
+import type { Holding } from "./lock";
 import { TTL_MS_MAX } from "./options";
 import type { LockKey, ReleaseOutcome } from "./outcomes";
 import { Poll, type VoteSoFar } from "./poll";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { asFingerprint, type Fingerprint } from "@/lib/engine/core";
-import type { Bytes } from "@/lib/masters/layouts";
+import type { Bytes } from "./connection/key-bytes";
 
 const DIGITS = 8;
 

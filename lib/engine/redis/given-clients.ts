@@ -2,8 +2,7 @@ import { type Cluster, Redis, type RedisOptions } from "ioredis";
 import { type NodeId, nodeId } from "@/lib/engine/core";
 import { addressOf, serverName } from "./connection/address";
 import type { ClientFactory } from "./connection/connection-setup";
-import { maskUrl, type NodeEndpoint, parseNodeUrl } from "./connection/node-url";
-import { nodeOf } from "./connection/url-node";
+import { maskUrl, type NodeEndpoint, nodeOf, parseNodeUrl } from "./connection/node-url";
 
 /**
  * A client of ioredis 5 or 6, of one master or of a Redis Cluster. Has only members that are public in every version, so that TypeScript accepts a client of

@@ -1,7 +1,7 @@
-// lib/engine/redis: Redis and Valkey masters as lock nodes, and what a console reads from them. The only module that uses ioredis.
+// lib/engine/redis: Redis and Valkey masters as lock nodes. The only module that uses ioredis.
 // A command is sent at once or never, and at most once. One node executes commands in the order sent. An unconfirmed release is repeated until its
 // keys have expired. A node that is down or hung is reported at once. Nothing rejects.
-// Folders, lowest first: connection, scripts, guard, health, voting, reading. voting-node.ts and master-node.ts put them together.
+// Folders, lowest first: connection, scripts, guard, health, voting. voting-node.ts puts them together.
 
 export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, type NodeEndpoint, parseNodeUrl } from "./connection/node-url";
@@ -14,6 +14,6 @@ export type {
   DrainAnswer,
   MasterStatus,
 } from "./master";
-export { type MasterNodeOptions, NODE_TIMEOUT_MS } from "./master-node-options";
 export { Redlock, type RedlockSettings, type ScriptSettings } from "./redlock";
 export { systemClock, systemRandom } from "./system";
+export { type MasterNodeOptions, NODE_TIMEOUT_MS } from "./voting-node";

@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { uptime } from "node:os";
 import { asToken, type Clock, monotonicMs, type Random } from "@/lib/engine/core";
-import { awakeClock } from "./awake-clock";
 
 /** 160 bits, as the Redis documentation recommends. */
 const TOKEN_BYTES = 20;
@@ -11,6 +10,58 @@ const POOL_TOKENS = 200;
 
 /** A longer `setTimeout` fires at once, milliseconds. Every caller checks the time and sets its timer again. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
+
+/** Three clocks, in milliseconds each. */
+export interface TimeSources {
+  /** Never jumps, but stops while the machine sleeps or its virtual machine is suspended. */
+  monotonic(): number;
+  /** Fast to read, but it can be set. */
+  wall(): number;
+  /** Time since boot, including sleep. Too slow to be read every time. */
+  sinceBoot(): number;
+}
+
+/** Differences between the clocks up to this are rounding and the corrections of NTP, milliseconds. */
+const SUSPICIOUS_MS = 50;
+
+/** Two clocks read within this time count as read at once, milliseconds. Otherwise they are read again, at most `READINGS_MAX` times. */
+const AT_ONCE_MS = 5;
+const READINGS_MAX = 10;
+
+/**
+ * A monotonic clock that also counts the time for which the machine sleeps.
+ *
+ * If a virtual machine is suspended for a minute its locks must have expired when it continues, since the keys on the nodes have. The wall clock
+ * shows that something happened. The time since boot shows what: after a sleep both have advanced, and after the wall clock was set only that one
+ * has. Setting the clock must not cost a lock.
+ *
+ * @returns milliseconds; never goes back
+ */
+export function awakeClock({ monotonic, wall, sinceBoot }: TimeSources): () => number {
+  /** How far a clock is ahead of the monotonic one. On a busy machine this process may be paused between the two readings, which is not a sleep. */
+  const leadOf = (clock: () => number): number => {
+    let lead = 0;
+    for (let reading = 0; reading < READINGS_MAX; reading += 1) {
+      const before = monotonic();
+      lead = clock() - before;
+      if (monotonic() - before <= AT_ONCE_MS) break;
+    }
+    return lead;
+  };
+  let slept = 0;
+  let wallLead = leadOf(wall);
+  let bootLead = leadOf(sinceBoot);
+  return () => {
+    const now = monotonic();
+    if (Math.abs(wall() - now - wallLead) > SUSPICIOUS_MS) {
+      const lead = leadOf(sinceBoot);
+      slept += Math.max(0, lead - bootLead > SUSPICIOUS_MS ? lead - bootLead : 0);
+      bootLead = lead;
+      wallLead = leadOf(wall);
+    }
+    return now + slept;
+  };
+}
 
 const awakeNow = awakeClock({ monotonic: () => performance.now(), wall: Date.now, sinceBoot: () => uptime() * 1000 });
 

@@ -17,20 +17,48 @@ import type {
   VoteSink,
 } from "@/lib/engine/core";
 import { Connection } from "./connection/connection";
+import type { ClientFactory } from "./connection/connection-setup";
 import { NodeLimits } from "./connection/node-limits";
 import type { Sentinels } from "./connection/sentinels";
 import { withinLimit } from "./connection/time-limit";
 import { Clocks } from "./guard/clocks";
-import { noGuard } from "./guard/guard";
+import { type Guard, noGuard } from "./guard/guard";
 import { bootstrap } from "./guard/operator-changes";
 import { ServerIds } from "./guard/server-ids";
 import { Health } from "./health/health";
+import { Losses } from "./health/losses";
 import type { BootstrapAnswer, MasterStatus } from "./master";
-import { type MasterNodeOptions, PROBE_EVERY_MS } from "./master-node-options";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
 import { HandOverListener } from "./voting/hand-over-listener";
 import { LockVerbs } from "./voting/lock-verbs";
 import { ScriptVerbs } from "./voting/script-verbs";
+
+/** Time limit of a vote before the first measurement, milliseconds. */
+export const NODE_TIMEOUT_MS = 50;
+
+/** Default of `probeEveryMs`. */
+const PROBE_EVERY_MS = 1000;
+
+export interface MasterNodeOptions {
+  readonly id: NodeId;
+  readonly address: string;
+  readonly database: number;
+  readonly createClient: ClientFactory;
+  /** They know the address, which can change. */
+  readonly sentinels?: Sentinels | undefined;
+  /** Time limit of a vote, milliseconds; left out, it follows the node's round trips, see `NodeLimits`. */
+  readonly nodeTimeoutMs?: number;
+  /** Time between two probes, milliseconds; 0 = only when `probe` is called. Default 1000. */
+  readonly probeEveryMs?: number;
+  /** Shared by all masters that vote together, to find those that are the same server. */
+  readonly serverIds?: ServerIds;
+  /** Shared by all masters that vote together, to find clocks that disagree. */
+  readonly clocks?: Clocks;
+  /** Shared by all masters that vote together. Default off. */
+  readonly guard?: Guard;
+  /** Whether requests of one turn of the event loop are sent together, see `Batcher`. Default true. */
+  readonly coalesce?: boolean;
+}
 
 /**
  * One Redis or Valkey master through ioredis, as far as locks need it.
@@ -58,7 +86,7 @@ export class VotingNode implements LockNode {
     this.#onFirstContact = resolve;
   });
 
-  constructor(options: MasterNodeOptions) {
+  constructor(options: MasterNodeOptions, losses: Losses = new Losses()) {
     const { id, address, database, createClient, sentinels, coalesce = true, probeEveryMs = PROBE_EVERY_MS } = options;
     const { serverIds = new ServerIds(), clocks = new Clocks(), guard = noGuard() } = options;
     this.id = id;
@@ -67,7 +95,7 @@ export class VotingNode implements LockNode {
     this.database = database;
     const limits = new NodeLimits(options.nodeTimeoutMs);
     this.limits = limits;
-    this.health = new Health({ id, serverIds, clocks, guard, limits, sentinels });
+    this.health = new Health({ id, serverIds, clocks, guard, limits, losses, sentinels });
     sentinels?.start(() => this.health.review());
     this.locks = new Connection({
       createClient,

@@ -1,14 +1,6 @@
+import { type Argument, type Connection, keyArgument, type Reply, resourceOf } from "@/lib/engine/redis/node-api";
 import type { Bytes } from "@/lib/masters/layouts";
-import type { Connection, Reply } from "../../engine/redis/connection/connection";
-import { keyArgument, resourceOf } from "../../engine/redis/connection/key-bytes";
-import type { Argument } from "../../engine/redis/connection/wire";
-import {
-  ELEMENT_BYTES_MAX,
-  ELEMENTS_MAX,
-  type KeyReading,
-  type ScanStep,
-  VALUE_BYTES_MAX,
-} from "../../engine/redis/master";
+import { ELEMENT_BYTES_MAX, ELEMENTS_MAX, type KeyReading, type ScanStep, VALUE_BYTES_MAX } from "../master";
 
 /** Most round trips that one reading takes. */
 export const PLAIN_TRIPS = 7;

@@ -1,16 +1,21 @@
 import type { Fault } from "@/lib/engine/core";
+import {
+  type Argument,
+  type Connection,
+  faultOf,
+  keyArgument,
+  resourceOf,
+  runScript,
+  type Script,
+  swapsFromInfo,
+  type TimeLimits,
+  UNEXPECTED,
+  wholeMicroseconds,
+  withinLimit,
+} from "@/lib/engine/redis/node-api";
 import type { Bytes, Sighting } from "@/lib/masters/layouts";
-import type { Connection } from "../../engine/redis/connection/connection";
-import { keyArgument, resourceOf } from "../../engine/redis/connection/key-bytes";
-import type { TimeLimits } from "../../engine/redis/connection/node-limits";
-import { wholeMicroseconds, withinLimit } from "../../engine/redis/connection/time-limit";
-import type { Argument } from "../../engine/redis/connection/wire";
-import { swapsFromInfo } from "../../engine/redis/health/facts";
-import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../../engine/redis/master";
-import { runScript } from "../../engine/redis/scripts/run-script";
-import type { Script } from "../../engine/redis/scripts/script";
 import { READ, SCAN } from "../../engine/redis/scripts/scripts";
-import { faultOf, UNEXPECTED } from "../../engine/redis/scripts/votes";
+import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
 import { NoAnswer, PLAIN_TRIPS, PlainReader } from "./plain-reader";
 
 /** After a refusal, scripts are tried again after this time, since an operator may have granted the right, milliseconds. */

@@ -1,8 +1,12 @@
-import { Connection, type Reply, type Send } from "../../engine/redis/connection/connection";
-import type { ClientFactory } from "../../engine/redis/connection/connection-setup";
-import { resourceOf } from "../../engine/redis/connection/key-bytes";
-import type { TimeLimits } from "../../engine/redis/connection/node-limits";
-import type { ChangeFeed, ChangeListener } from "../../engine/redis/master";
+import {
+  type ClientFactory,
+  Connection,
+  type Reply,
+  resourceOf,
+  type Send,
+  type TimeLimits,
+} from "@/lib/engine/redis/node-api";
+import type { ChangeFeed, ChangeListener } from "../master";
 
 export interface TrackingSetup {
   readonly createClient: ClientFactory;

@@ -1,7 +1,6 @@
+import { type Connection, faultOf, type Reply, UNEXPECTED } from "@/lib/engine/redis/node-api";
 import type { WaiterSource } from "@/lib/masters/layouts";
-import type { Connection, Reply } from "../../engine/redis/connection/connection";
-import { WAITERS_MAX, type WaiterAnswer } from "../../engine/redis/master";
-import { faultOf, UNEXPECTED } from "../../engine/redis/scripts/votes";
+import { WAITERS_MAX, type WaiterAnswer } from "../master";
 
 /** Reads one key in which waiters can be found. */
 export async function readWaiters({ send, isUsable, reason }: Connection, source: WaiterSource): Promise<WaiterAnswer> {

@@ -1,6 +1,8 @@
 import { bytesOfKey, keyFromBytes } from "@/lib/engine/core";
-import type { Bytes } from "@/lib/masters/layouts";
 import type { Argument } from "./wire";
+
+/** Bytes, one character per byte (latin-1). */
+export type Bytes = string;
 
 /** The key of a resource, to be sent to Redis. */
 export function keyArgument(resource: string): string | Buffer {

@@ -1,8 +1,10 @@
+import { Redis } from "ioredis";
 import { type NodeId, nodeId } from "@/lib/engine/core";
 import { maskUrl, type NodeFiles, readNodeUrl } from "../../node-url";
+import type { MasterNodeOptions } from "../voting-node";
 import { addressOf, serverName } from "./address";
-import { type FileOptions, fileConnector } from "./file-connector";
-import { PasswordFile } from "./password-file";
+import { type FileOptions, fileConnector, PasswordFile } from "./file-connector";
+import { Sentinels } from "./sentinels";
 
 export { maskUrl };
 
@@ -75,4 +77,16 @@ function loginOf(
 
 function tlsOf(isTls: boolean, host: string, files: NodeFiles): FileOptions {
   return isTls ? { tls: serverName(host), Connector: fileConnector(files) } : {};
+}
+
+/** What a node needs of its URL. Connects to nothing yet. */
+export function nodeOf({
+  connect,
+  sentinels: endpoints,
+  ...rest
+}: NodeEndpoint): Pick<MasterNodeOptions, "id" | "address" | "database" | "createClient" | "sentinels"> {
+  if (endpoints === undefined) return { ...rest, createClient: (safe) => new Redis({ ...connect, ...safe }) };
+  const sentinels = new Sentinels(rest.address, endpoints);
+  const options: FileOptions = { ...connect, masterOf: sentinels };
+  return { ...rest, sentinels, createClient: (safe) => new Redis({ ...options, ...safe }) };
 }

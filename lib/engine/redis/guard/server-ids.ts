@@ -1,5 +1,5 @@
 import type { NodeId } from "@/lib/engine/core";
-import type { Master, MasterStatus } from "../master";
+import type { MasterStatus } from "../master";
 
 /**
  * Finds nodes that are the same server, by its run_id.
@@ -50,7 +50,7 @@ export interface Duplicate {
 
 /** Nodes that are the same server as one named before them, as far as their run_id is known. */
 export function duplicatesOf(
-  masters: Iterable<Pick<Master, "id"> & { status(): Pick<MasterStatus, "runId"> }>,
+  masters: Iterable<{ readonly id: NodeId; status(): Pick<MasterStatus, "runId"> }>,
 ): readonly Duplicate[] {
   const first = new Map<string, NodeId>();
   const duplicates: Duplicate[] = [];

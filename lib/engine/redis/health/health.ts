@@ -1,8 +1,8 @@
 import type { Socket } from "node:net";
 import type { NodeId } from "@/lib/engine/core";
+import { isDirect } from "../connection/address";
 import type { Connection, Reply, Send } from "../connection/connection";
 import { Denial } from "../connection/denial";
-import { isDirect } from "../connection/direct";
 import type { NodeLimits } from "../connection/node-limits";
 import type { Sentinels } from "../connection/sentinels";
 import { withinLimit } from "../connection/time-limit";
@@ -20,14 +20,14 @@ import { systemClock } from "../system";
 import { clockReason, faultsOf, grantRefusal, type Outlook, unsafeReason, votingStatus } from "./condition";
 import { type Facts, factsFromHello, factsFromInfo, NO_FACTS } from "./facts";
 import { KnownFigures, readFigures, readInfoAndSettings, sendHeartbeat } from "./figures";
-import { Losses } from "./losses";
-import { RecentChanges } from "./recent-changes";
+import type { Losses } from "./losses";
 import { UnsafePeriods } from "./unsafe-periods";
 import { unknownsOf } from "./writes";
 
 export interface HealthOptions {
   readonly id: NodeId;
   readonly limits: NodeLimits;
+  readonly losses: Losses;
   /** This and the next two are shared by the nodes that vote together. */
   readonly serverIds: ServerIds;
   readonly clocks: Clocks;
@@ -43,8 +43,6 @@ export class Health {
   readonly clock: ClockWatch;
   readonly guard: NodeGuard;
   readonly denial = new Denial();
-  readonly losses = new Losses();
-  readonly changes = new RecentChanges();
   readonly #unsafePeriods: UnsafePeriods;
   readonly #options: HealthOptions;
   readonly #listeners = new Set<() => void>();
@@ -136,11 +134,10 @@ export class Health {
       persistence: this.#figures.persistence,
       evictionPolicy: this.#facts.evictionPolicy,
       keys: this.#figures.keys,
-      flushes: this.losses.flushes,
-      completeUntil: this.losses.completeUntil,
-      changesBeforeLoss: this.changes.beforeLoss,
+      flushes: this.#options.losses.flushes,
+      completeUntil: this.#options.losses.completeUntil,
       refusesGrants: grantRefusal(outlook) ?? this.#unsafePeriods.reason,
-      faults: [...faultsOf(outlook), ...(this.guard.isOn ? [] : this.losses.faults)],
+      faults: [...faultsOf(outlook), ...(this.guard.isOn ? [] : this.#options.losses.faults)],
       ...unknownsOf(this.#facts, this.#figures.configRefusal),
       isCluster: this.#facts.isCluster,
       replicationId: this.#facts.replicationId,
@@ -219,7 +216,7 @@ export class Health {
     else if (info.kind === "error") this.#facts = { ...this.#facts, ...factsFromHello(hello), refusal: info.reason };
     else return;
     this.#unsafePeriods.learn(this.#facts);
-    this.losses.learn(this.#facts, this.#figures.keys, sentAt);
+    this.#options.losses.learn(this.#facts, this.#figures.keys, sentAt);
     this.#options.serverIds.report(this.#options.id, this.#facts.runId);
   }
 

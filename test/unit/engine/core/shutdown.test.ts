@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asToken, ShutdownError } from "@/lib/engine/core";
 import { Cancellations } from "@/lib/engine/core/engine";
-import type { Holding } from "@/lib/engine/core/holding";
+import type { Holding } from "@/lib/engine/core/lock";
 import { createTestRedlock, type TestRedlock } from "@/lib/engine/testing";
 
 const TTL_MS = 60_000;

@@ -1,6 +1,6 @@
 import { uptime } from "node:os";
 import { describe, expect, it } from "vitest";
-import { awakeClock } from "@/lib/engine/redis/awake-clock";
+import { awakeClock } from "@/lib/engine/redis/system";
 
 /** Three clocks of one machine, moved by hand. */
 function machine() {

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { type Facts, NO_FACTS } from "@/lib/engine/redis/health/facts";
-import { Losses } from "@/lib/engine/redis/health/losses";
 import type { KeyReading, ReadAnswer } from "@/lib/masters";
+import { KeyLosses } from "@/lib/masters/reading/key-losses";
 
 test("what is known of flushes is no more complete than before a flush that is still looked into", async () => {
-  const losses = new Losses();
+  const losses = new KeyLosses();
   const key: KeyReading = { resource: "r", type: "string", value: "token", elements: null, remainingMs: 60_000 };
   const gone: ReadAnswer = { kind: "readings", readings: [{ ...key, type: "none", value: null }], roundTripMs: 1 };
   let answer: (reading: ReadAnswer) => void = () => {};
@@ -26,7 +26,7 @@ test("what is known of flushes is no more complete than before a flush that is s
 });
 
 test("a flush is found though the node tells of it twice before the keys can be read, and one is taken anew meanwhile", async () => {
-  const losses = new Losses();
+  const losses = new KeyLosses();
   const key: KeyReading = { resource: "r", type: "string", value: "token", elements: null, remainingMs: 60_000 };
   const taken: ReadAnswer = { kind: "readings", readings: [{ ...key, value: "another" }], roundTripMs: 1 };
   let answer: ReadAnswer = { kind: "timeout" };

@@ -1,5 +1,5 @@
-import type { ChangesBeforeLoss } from "../master";
-import { systemClock } from "../system";
+import { systemClock } from "@/lib/engine/redis";
+import type { ChangesBeforeLoss } from "@/lib/engine/redis/node-api";
 
 /** How long each change of a key is remembered at least, milliseconds. Even a busy console has read the key by then. */
 const KEPT_MS = 3000;

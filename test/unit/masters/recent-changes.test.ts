@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { RecentChanges } from "@/lib/engine/redis/health/recent-changes";
+import { RecentChanges } from "@/lib/masters/reading/recent-changes";
 
 test("a flush leaves behind which keys changed in the seconds before it, and when", () => {
   let now = 0;

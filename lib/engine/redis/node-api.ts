@@ -1,0 +1,28 @@
+// The entry point for code that extends `VotingNode` with commands of its own. Not part of the published API.
+
+export { Connection, type Reply, type Send } from "./connection/connection";
+export type { ClientFactory } from "./connection/connection-setup";
+export { keyArgument, resourceOf } from "./connection/key-bytes";
+export type { TimeLimits } from "./connection/node-limits";
+export { maskUrl, nodeOf, parseNodeUrl } from "./connection/node-url";
+export { whileAnswering, wholeMicroseconds, withinLimit } from "./connection/time-limit";
+export type { Argument } from "./connection/wire";
+export { Clocks } from "./guard/clocks";
+export { checkGuard, type Guard, noGuard } from "./guard/guard";
+export { drain, undrain } from "./guard/operator-changes";
+export { ServerIds } from "./guard/server-ids";
+export { swapsFromInfo } from "./health/facts";
+export { type LossCause, Losses } from "./health/losses";
+export {
+  type ChangesBeforeLoss,
+  type DrainAnswer,
+  ELEMENT_BYTES_MAX,
+  ELEMENTS_MAX,
+  type MasterStatus,
+  VALUE_BYTES_MAX,
+} from "./master";
+export { runScript, type ScriptInput } from "./scripts/run-script";
+export type { Script } from "./scripts/script";
+export { faultOf, UNEXPECTED } from "./scripts/votes";
+export type { MasterNodeOptions } from "./voting-node";
+export { VotingNode } from "./voting-node";

@@ -1,0 +1,151 @@
+import type { Fault, LockNode, NodeId } from "@/lib/engine/core";
+import type { BootstrapAnswer, DrainAnswer, MasterStatus, TimeLimits } from "@/lib/engine/redis";
+import type { Bytes, ReleaseRecipe, WaiterSource } from "./layouts";
+
+export { ELEMENT_BYTES_MAX, ELEMENTS_MAX, VALUE_BYTES_MAX } from "@/lib/engine/redis/node-api";
+
+/** One key on one node. */
+export interface KeyReading {
+  readonly resource: string;
+  /** Redis type name; `none` when there is no key, `unknown` when the key is there and may not be read. */
+  readonly type: string;
+  /** The value of a string of at most `VALUE_BYTES_MAX` bytes, else null. Secret: it is enough to release the lock. */
+  readonly value: Bytes | null;
+  /** The content of a hash, sorted set, list or set; null for every other type, and when it may not be read. */
+  readonly elements: Elements | null;
+  /** Milliseconds until the key expires; null when it never does, or when there is no key. */
+  readonly remainingMs: number | null;
+}
+
+/** Part of the content of a key that is not a string: enough to recognise a lock. Secret like a value. */
+export interface Elements {
+  /** Number of fields, members or items. */
+  readonly size: number;
+  /**
+   * Up to `ELEMENTS_MAX` elements: field, value, … of a hash; member, score, … of a sorted set, lowest score first; the items of a list from its
+   * head; the members of a set. Of a larger hash only the field `mode`, or one of the locks that Redisson keeps there; of a larger set nothing.
+   */
+  readonly words: readonly Bytes[];
+}
+
+export type ReadAnswer =
+  | { readonly kind: "readings"; readonly readings: readonly KeyReading[]; readonly roundTripMs: number }
+  | Fault;
+
+/** The arguments of one SCAN command. */
+export interface ScanStep {
+  /** "0" for the first step. */
+  readonly cursor: string;
+  readonly match: string;
+  readonly count: number;
+  /** When given, only keys with one of these prefixes are read. */
+  readonly prefixes?: readonly string[];
+}
+
+/** The keys of one scan step, already read. After the last step `cursor` is "0". */
+export type ScanAnswer =
+  | { readonly kind: "page"; readonly cursor: string; readonly readings: readonly KeyReading[] }
+  | Fault;
+
+export type ChangeAnswer =
+  | { readonly kind: "done" }
+  /** The key has another value than the one that was read before. */
+  | { readonly kind: "changed" }
+  | { readonly kind: "gone" }
+  | Fault;
+
+/** The waiters for a lock on one node. */
+export type WaiterAnswer =
+  | {
+      readonly kind: "waiters";
+      readonly count: number;
+      /** The first `WAITERS_MAX` entries of the queue; null where the client keeps none. Secret like a token. */
+      readonly entries: readonly Buffer[] | null;
+      /** One per entry, where the queue is a sorted set. */
+      readonly scores: readonly number[] | null;
+    }
+  | Fault;
+
+/** Waiters whose entries are read. The others are only counted. */
+export const WAITERS_MAX = 50;
+
+/** Receives the changes of keys on one master. */
+export interface ChangeListener {
+  /** From now on every change is reported. Keys that were read before may have changed, and should be read again. */
+  armed(): void;
+  /** These keys changed, in any database; null: all keys may have changed (FLUSHALL, FLUSHDB). */
+  changed(resources: readonly string[] | null): void;
+  /**
+   * Changes are no longer reported.
+   * @param isRefused the server does not support or permit it, so the feed has ended. Otherwise it reconnects by itself.
+   */
+  lost(reason: string, isRefused: boolean): void;
+}
+
+export interface ChangeFeed {
+  /** Resolves to true when every change before this call was reported; to false when that cannot be confirmed in time. */
+  fence(): Promise<boolean>;
+  close(): Promise<void>;
+}
+
+/**
+ * One Redis master: a `LockNode`, and what an operator's console needs.
+ *
+ * The methods of `LockNode` have no time limit, since the engine has one. All others return `timeout` after theirs, and `unreachable` at once when
+ * there is no connection. Nothing rejects.
+ */
+export interface Master extends LockNode {
+  readonly id: NodeId;
+  /** host:port, to be shown and passed to redis-cli; without credentials. */
+  readonly address: string;
+  /** What its Sentinels call it; null when the address is fixed. */
+  readonly sentinelName?: string | null;
+  /** Logical database. */
+  readonly database: number;
+  readonly limits: TimeLimits;
+  status(): MasterStatus;
+  /** Reads the state of the node and updates `status()`. */
+  probe(): Promise<MasterStatus>;
+  /** Calls back when the state or condition changes, or whether the node votes. @returns unsubscribes */
+  onChange(listener: () => void): () => void;
+  read(resources: readonly string[]): Promise<ReadAnswer>;
+  scan(step: ScanStep): Promise<ScanAnswer>;
+  /**
+   * Reports changes of keys, over a connection of its own.
+   * @param prefixes only of keys with one of these; none = every key. No prefix may begin with another one.
+   */
+  follow(prefixes: readonly string[], listener: ChangeListener): ChangeFeed;
+  /** How often databases were exchanged (SWAPDB), which `follow` does not report before Redis 8; null when the server does not tell. */
+  swaps(): Promise<number | null>;
+  /** Number of keys by logical database, without empty ones; null when the server does not tell. */
+  keyspace(): Promise<ReadonlyMap<number, number> | null>;
+  /** Releases a lock as its own client would, if it still is exactly what the recipe expects, in one atomic step. Then calls `grantNextWaiter`. */
+  releaseLock(recipe: ReleaseRecipe): Promise<ChangeAnswer>;
+  /** Hands a free key to the first waiter for a fair lock, if there is one. To be called after a release that ignored the queue. */
+  grantNextWaiter(resource: string): Promise<void>;
+  /** The released name of `releaseLock`. */
+  carryOut(recipe: ReleaseRecipe): Promise<ChangeAnswer>;
+  /** The released name of `grantNextWaiter`. */
+  handOn(resource: string): Promise<void>;
+  /** Replaces the value if it still is exactly `seen`, in one atomic step. The remaining time stays. */
+  compareAndSwap(
+    resource: string,
+    seen: Buffer,
+    replacement: Buffer,
+    expiresAt?: readonly number[],
+  ): Promise<ChangeAnswer>;
+  /**
+   * When a key expires, as Unix time in milliseconds on the node's clock; -1 without a TTL, null without a key or a reply. Given such times as
+   * `expiresAt`, `releaseLock` and `compareAndSwap` only change a key that expires at one of them.
+   */
+  readExpiry?(resource: string): Promise<number | null>;
+  /** Reads who waits for a lock, where its client stores that. */
+  waiters(source: WaiterSource): Promise<WaiterAnswer>;
+  /** Ends a quarantine at once, after an operator has confirmed that no lock can be held now. Only with a restart guard. */
+  bootstrap(): Promise<BootstrapAnswer>;
+  /** Excludes the node from votes for a planned restart. Only with a restart guard, and only while it votes. */
+  drain(): Promise<DrainAnswer>;
+  /** Lets a drained node vote again: at once if this process drained it, else after a quarantine. */
+  undrain(): Promise<DrainAnswer>;
+  close(): Promise<void>;
+}

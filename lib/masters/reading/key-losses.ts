@@ -1,0 +1,122 @@
+import { fingerprintOf } from "@/lib/engine/redis";
+import { type LossCause, Losses } from "@/lib/engine/redis/node-api";
+import type { KeyReading, ReadAnswer, ScanAnswer } from "../master";
+
+/** Number of keys that are remembered, and how many are taken from one reply. */
+const KEYS_MAX = 64;
+const KEYS_PER_ANSWER_MAX = 16;
+/** A key that would expire this soon may already be gone, milliseconds. */
+const NEAR_END_MS = 1000;
+
+interface KnownKey {
+  /** A fingerprint, since the content of a lock's key is secret. */
+  readonly content: string;
+  /** When this content was first read, and last; monotonic. */
+  readonly since: number;
+  readonly readAt: number;
+  /** Monotonic; infinite without an expiry. */
+  readonly endAt: number;
+}
+
+interface Suspicion {
+  readonly cause: LossCause;
+  readonly keys: ReadonlyMap<string, KnownKey>;
+  /** The new `completeUntil` after the keys were checked, monotonic. */
+  readonly completeUntil: number;
+}
+
+/** Finds out whether the database in use lost keys by a flush or a restart, by reading keys again that were read before it. */
+export class KeyLosses extends Losses {
+  readonly #keys = new Map<string, KnownKey>();
+  #read: ((resources: readonly string[]) => Promise<ReadAnswer>) | null = null;
+  /** When the last two complete scans of the database ended, newest first; monotonic. */
+  #readingsEndedAt = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY] as const;
+  #suspicion: Suspicion | null = null;
+
+  /** Sets how keys are read. Every reply to the client is passed to `noteKeys`. */
+  readWith(read: (resources: readonly string[]) => Promise<ReadAnswer>): void {
+    this.#read = read;
+  }
+
+  noteKeys<Answer extends ReadAnswer | ScanAnswer>(answer: Answer): Answer {
+    if (answer.kind !== "readings" && answer.kind !== "page") return answer;
+    const now = performance.now();
+    for (const { resource, type } of answer.readings) if (type === "none") this.#keys.delete(resource);
+    for (const reading of answer.readings.slice(-KEYS_PER_ANSWER_MAX)) this.#note(reading, now);
+    if (answer.kind === "page" && answer.cursor === "0") this.#endReading(now);
+    return answer;
+  }
+
+  /** The server has reported that a database was emptied. */
+  noteFlush(): void {
+    this.#suspect("perhaps", performance.now(), this.completeUntil);
+  }
+
+  protected override get isBlind(): boolean {
+    return this.#readingsEndedAt[0] === Number.NEGATIVE_INFINITY;
+  }
+
+  protected override verify(cause: LossCause | null, sentAt: number, lastProbeAt: number): void {
+    if (cause !== null) this.#suspect(cause, lastProbeAt, sentAt);
+    else if (this.#suspicion === null) this.completeUntil = sentAt;
+    else void this.#check();
+  }
+
+  #note(reading: KeyReading, now: number): void {
+    const { resource, type, value, elements, remainingMs } = reading;
+    if (type === "none" || type === "unknown") return;
+    const content = fingerprintOf(JSON.stringify([type, value, elements]));
+    const before = this.#keys.get(resource);
+    // Deleted first, so that the map stays in the order of the last reading.
+    this.#keys.delete(resource);
+    const since = before?.content === content ? before.since : now;
+    this.#keys.set(resource, { content, since, readAt: now, endAt: now + (remainingMs ?? Number.POSITIVE_INFINITY) });
+    const [oldest] = this.#keys.keys();
+    if (this.#keys.size > KEYS_MAX && oldest !== undefined) this.#keys.delete(oldest);
+  }
+
+  /** A key that two complete scans did not find is gone. Without notifications of changes there is no other way to know. */
+  #endReading(now: number): void {
+    const [last, oneBefore] = this.#readingsEndedAt;
+    for (const [resource, { readAt }] of this.#keys) if (readAt < oneBefore) this.#keys.delete(resource);
+    this.#readingsEndedAt = [now, last];
+  }
+
+  /** @param before keys first read after this time prove nothing, monotonic */
+  #suspect(cause: LossCause, before: number, completeUntil: number): void {
+    const keys = [...this.#keys].filter(([, { since }]) => cause === "emptied" || since < before);
+    // What an earlier suspicion rests on may have been replaced among the known keys since.
+    const earlier = this.#suspicion?.keys ?? [];
+    this.#suspicion = { cause, keys: new Map([...keys, ...earlier]), completeUntil };
+    void this.#check();
+  }
+
+  /** Reads the remembered keys again. Without a reply the next probe repeats it. */
+  async #check(): Promise<void> {
+    const suspicion = this.#suspicion;
+    if (suspicion === null || this.#read === null) return;
+    const answer = await this.#read([...suspicion.keys.keys()]);
+    if (answer.kind !== "readings" || this.#suspicion !== suspicion) return;
+    this.#suspicion = null;
+    const now = performance.now();
+    const kept: KnownKey[] = [];
+    const gone: KnownKey[] = [];
+    for (const { resource, type, value, elements } of answer.readings) {
+      const known = suspicion.keys.get(resource);
+      if (known === undefined || type === "unknown") continue;
+      if (known.content === fingerprintOf(JSON.stringify([type, value, elements]))) kept.push(known);
+      else if (known.endAt > now + NEAR_END_MS) gone.push(known);
+      if (type === "none") this.#keys.delete(resource);
+    }
+    if (hasLost(suspicion.cause, kept, gone)) this.lost(suspicion.cause);
+    this.completeUntil = suspicion.completeUntil;
+  }
+}
+
+function hasLost(cause: LossCause, kept: readonly KnownKey[], gone: readonly KnownKey[]): boolean {
+  if (cause === "emptied") return gone.length > 0;
+  if (cause === "perhaps") return gone.length > 0 && kept.length === 0;
+  // A server restores its data up to one moment. So if a later key is there, an earlier one that is missing was deleted before the restart.
+  const latestKept = Math.max(...kept.map(({ since }) => since));
+  return gone.some(({ since }) => since >= latestKept);
+}
