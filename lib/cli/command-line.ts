@@ -1,55 +1,73 @@
-import { type ParseArgsConfig, parseArgs } from "node:util";
+import { readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
 import { AppError } from "@/lib/api/contract";
-import { BootError, readEnv, setSettings } from "@/lib/server";
-import { type Command, EXIT, type LocalCommand, type Output, UsageError, type Values } from "./command";
-import { COMMANDS, COMMON_OPTIONS } from "./commands";
-import { completionFor } from "./completion";
-import { helpOf } from "./help";
+import { type Config, readSettings, setFlags, setLauncherDefaults } from "@/lib/config";
+import type { Host } from "@/lib/server/http";
+import { EXIT, type Output, UsageError, type Values } from "./command";
+import { systemDataFolder } from "./data-folder";
+import { type CommandRequest, parseArguments } from "./parser";
 import { plain } from "./text";
 
 /** Refusals after which the state of the lock is not known. */
 const OPEN = ["quorum_unreachable", "not_recorded", "internal", "starting", "stopping"];
-/** Options that select the masters, the database or the identity. An unset shell variable must not select the default. */
-const TARGET_OPTIONS = ["nodes", "cluster", "data-dir", "token"];
+/** They run despite invalid settings. As npm scripts of a checkout, they fail with the same code as `npm start`. */
+const SETUP_COMMANDS = ["config", "password"];
 
 /**
- * Runs one command.
+ * Serves the console or runs one command. The server and the session are imported on demand, to keep the help fast.
  *
- * @param argv the words after `redlock-console`
- * @returns the exit code
+ * @param args the arguments after `redlock-console`
+ * @returns the exit code, once the output is flushed
  */
-export async function runCommandLine(argv: readonly string[]): Promise<number> {
-  const [name = "help", ...given] = argv;
-  if (name === "completion") return completion(given[0]);
-  const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
-  if (command === undefined) {
-    const isHelp = name === "help" || name === "--help";
-    for (const line of helpOf(null)) (isHelp ? console.log : console.error)(line);
-    return isHelp ? EXIT.done : EXIT.usage;
+export async function main(args: readonly string[], host: Host): Promise<number> {
+  const exitCode = await dispatch(args, host);
+  for (const stream of [process.stdout, process.stderr])
+    if (stream.writableLength > 0) await new Promise((resolve) => stream.write("", resolve));
+  return exitCode;
+}
+
+async function dispatch(args: readonly string[], host: Host): Promise<number> {
+  const request = parseArguments(args);
+  if (host.installed) {
+    const { platform, env } = process;
+    setLauncherDefaults({ dataDir: systemDataFolder({ platform, home: homedir(), env }) });
   }
-  try {
-    return await runCommand(name, command, given);
-  } catch (error) {
-    return report(error, name);
+  switch (request.kind) {
+    case "invalid":
+      console.error(request.message);
+      return request.exitCode;
+    case "print":
+      console.log(request.text);
+      return EXIT.done;
+    case "version":
+      console.log(JSON.parse(readFileSync(join(host.root, "package.json"), "utf8")).version);
+      return EXIT.done;
+    case "serve": {
+      setFlags(request.settings);
+      const config = checkSettings({});
+      if (config === null) return EXIT.startFailed;
+      const { serve } = await import("@/lib/server/http");
+      return serve(config, host);
+    }
+    case "command": {
+      const exitCode = await runCommand(request).catch((error) => report(error, request.name));
+      const isNpmScript = !host.installed && SETUP_COMMANDS.includes(request.name);
+      return isNpmScript && exitCode === EXIT.usage ? EXIT.startFailed : exitCode;
+    }
   }
 }
 
-async function runCommand(name: string, command: Command | LocalCommand, given: readonly string[]): Promise<number> {
-  const { words, values, rest } = read(command, given);
-  if (values.help === true) {
-    for (const line of helpOf(name)) console.log(line);
-    return EXIT.done;
-  }
-  if (!isTaken(words.length, command) || (rest.length > 0 && name !== "run"))
-    throw new UsageError(`Write it as: ${name} ${command.takes ?? ""}`);
-  // `extend` and `release` have a `--token` of their own: that of the lock.
-  applySettings(command.options?.token ? { ...values, token: undefined } : values);
-  if (name !== "password") checkSettings(values);
+async function runCommand({ name, command, words, values, rest, settings }: CommandRequest): Promise<number> {
+  // The configured log level is meant for the server; a command prints its own messages.
+  setFlags(name === "config" ? settings : { REDLOCK_LOG_LEVEL: "error", ...settings });
   const stop = new AbortController();
-  for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
+  if (!SETUP_COMMANDS.includes(name)) {
+    if (checkSettings(values) === null) return EXIT.usage;
+    for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
+  }
   const found = { words, values, rest, output: outputOf(values.json === true), signal: stop.signal };
   if ("runLocally" in command) return command.runLocally(found);
-  // Everything that talks to the masters is loaded only now, so that the help is there at once.
   const { openSession } = await import("./session");
   const session = await openSession(command, found);
   try {
@@ -59,56 +77,24 @@ async function runCommand(name: string, command: Command | LocalCommand, given: 
   }
 }
 
-/** Whether a command takes so many words. Those that begin with dashes are options. */
-function isTaken(count: number, { takes = "--" }: Pick<Command, "takes">): boolean {
-  if (takes.startsWith("--")) return count === 0;
-  return count === 0 ? takes.startsWith("[") : count === 1 || takes.includes("…");
-}
-
-/** @throws UsageError */
-function read(command: Pick<Command, "options">, given: readonly string[]) {
-  const end = given.indexOf("--");
-  const [args, rest] = end === -1 ? [given, []] : [given.slice(0, end), given.slice(end + 1)];
-  const options: ParseArgsConfig["options"] = { ...COMMON_OPTIONS, ...command.options };
-  try {
-    const { positionals, values, tokens } = parseArgs({
-      args: [...args],
-      options,
-      allowPositionals: true,
-      tokens: true,
-    });
-    for (const name of TARGET_OPTIONS) {
-      const all = tokens.flatMap((token) => (token.kind === "option" && token.name === name ? [token.value] : []));
-      if (all.some((value) => !value?.trim())) throw new UsageError(`--${name} is empty. Give it a value, or omit it.`);
-      if (new Set(all).size > 1) throw new UsageError(`--${name} is given twice, with different values.`);
-    }
-    return { words: positionals, values: values as Values, rest };
-  } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
+/** Prints warnings and errors about the settings. @returns null if they are invalid */
+function checkSettings(values: Values): Config | null {
+  const { cluster } = values;
+  const nodesFlag = ["nodes", "nodes-file"].find((flag) => flag in values);
+  const { config, errors, warnings } = readSettings(process.cwd(), process.env);
+  const warn = (warning: string): void => console.error(`Warning: ${plain(warning)}`);
+  warnings.forEach(warn);
+  if (nodesFlag !== undefined && cluster !== undefined) warn(`--${nodesFlag} overrides --cluster.`);
+  if ("data-dir" in values && config.databaseUrl !== null)
+    warn("REDLOCK_DATABASE_URL is set, so --data-dir does not select the database.");
+  if (errors.length > 0) {
+    console.error(errors.join("\n"));
+    return null;
   }
-}
-
-/** Messages of the log are for a server; a command prints its own. */
-function applySettings({ nodes, "data-dir": dataDir, token }: Values): void {
-  setSettings({
-    REDLOCK_LOG_LEVEL: "error",
-    ...(typeof nodes === "string" ? { REDLOCK_NODES: nodes } : {}),
-    ...(typeof dataDir === "string" ? { REDLOCK_DATA_DIR: dataDir } : {}),
-    ...(typeof token === "string" ? { REDLOCK_TOKEN: token } : {}),
-  });
-}
-
-/** Prints warnings about the settings. @throws BootError for invalid settings, before anything is opened */
-function checkSettings({ nodes, cluster, "data-dir": dataDir }: Values): void {
-  const { config, errors, warnings } = readEnv();
-  if (nodes !== undefined && cluster !== undefined) warnings.push("--nodes overrides --cluster.");
-  if (dataDir !== undefined && config.databaseUrl !== null)
-    warnings.push("REDLOCK_DATABASE_URL is set, so --data-dir does not select the database.");
-  for (const warning of warnings) console.error(`Warning: ${plain(warning)}`);
-  if (errors.length > 0) throw new BootError(errors.join("\n"));
   // Without REDLOCK_CLUSTERS the only cluster is called main, as in the HTTP API.
-  if (config.clusters === null && nodes === undefined && cluster !== undefined && cluster !== "main")
-    throw new UsageError(`Unknown --cluster ${plain(String(cluster))}: REDLOCK_CLUSTERS is not set.`);
+  if (config.clusters === null && nodesFlag === undefined && cluster !== undefined && cluster !== "main")
+    throw new UsageError("Unknown --cluster: REDLOCK_CLUSTERS is not set, so the only cluster is main.");
+  return config;
 }
 
 function outputOf(isJson: boolean): Output {
@@ -124,7 +110,7 @@ function outputOf(isJson: boolean): Output {
 /** Prints what went wrong. @returns the exit code */
 function report(error: unknown, name: string): number {
   if (error instanceof UsageError) {
-    console.error(`${error.message}\nredlock-console ${name} --help shows the options.`);
+    console.error(`${error.message}\nSee redlock-console ${name} --help.`);
     return EXIT.usage;
   }
   if (AppError.is(error)) {
@@ -132,17 +118,10 @@ function report(error: unknown, name: string): number {
     if (error.code === "invalid_request") return EXIT.usage;
     return OPEN.includes(error.code) ? EXIT.unknown : EXIT.refused;
   }
-  if (error instanceof BootError) {
+  if (error instanceof Error && ["BootError", "SetupError"].includes(error.name)) {
     console.error(error.message);
     return EXIT.usage;
   }
   if (error instanceof Error && error.name === "AbortError") return EXIT.refused;
   throw error;
-}
-
-function completion(shell: string | undefined): number {
-  const script = completionFor(shell);
-  if (script === null) console.error("Write it as: completion bash, or: completion zsh");
-  else console.log(script);
-  return script === null ? EXIT.usage : EXIT.done;
 }

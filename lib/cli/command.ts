@@ -5,6 +5,8 @@ export const EXIT = {
   done: 0,
   /** The answer is no: not acquired, not held, changed hands. */
   refused: 1,
+  /** Without a command: the console did not start. */
+  startFailed: 1,
   /** The words on the command line are wrong. Nothing was done. */
   usage: 2,
   /** Nodes that do not answer, or keys that could not be read, leave the answer open. */
@@ -26,7 +28,7 @@ export interface Output {
   note(line: string): void;
 }
 
-/** Values of the options, as `parseArgs` returns them. */
+/** Values of the options, by flag name without dashes. */
 export type Values = Readonly<Record<string, string | boolean | undefined>>;
 
 export interface Arguments {
@@ -40,7 +42,7 @@ export interface Arguments {
   readonly signal: AbortSignal;
 }
 
-/** An option as `parseArgs` takes it, with its line in the help. */
+/** An option with its line in the help. */
 interface CommandOption {
   readonly type: "string" | "boolean";
   /** Name of its value, in the help. */

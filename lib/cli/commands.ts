@@ -1,5 +1,6 @@
 import type { Command, LocalCommand } from "./command";
 import { acquire, extend, release } from "./commands/acquire";
+import { config } from "./commands/config";
 import { list } from "./commands/list";
 import { bootstrap, drain, nodes, undrain } from "./commands/nodes";
 import { password } from "./commands/password";
@@ -27,27 +28,6 @@ export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   bootstrap,
   backup,
   restore,
+  config,
   password,
 };
-
-/** Options of every command. */
-export const COMMON_OPTIONS = {
-  nodes: {
-    type: "string",
-    takes: "URLS",
-    help: "the masters, comma-separated (default: REDLOCK_NODES, or the running console's)",
-  },
-  cluster: {
-    type: "string",
-    takes: "ID",
-    help: "which cluster of REDLOCK_CLUSTERS; needed for a change if there are several",
-  },
-  "data-dir": { type: "string", takes: "FOLDER", help: "where actions are recorded (default: REDLOCK_DATA_DIR)" },
-  token: {
-    type: "string",
-    takes: "TOKEN",
-    help: "who you are, if the console has a login (default: REDLOCK_TOKEN)",
-  },
-  json: { type: "boolean", help: "print JSON, in the form of the HTTP API" },
-  help: { type: "boolean", help: "print this" },
-} as const satisfies Command["options"];

@@ -1,27 +1,31 @@
-import { COMMANDS, COMMON_OPTIONS } from "./commands";
+import type { Command } from "commander";
+import { UsageError } from "./command";
 
-/** A completion script for commands and options. @returns null for an unknown shell */
-export function completionFor(shell: string | undefined): string | null {
-  if (shell === "bash") return BASH;
-  return shell === "zsh" ? `autoload -U +X bashcompinit && bashcompinit\n${BASH}` : null;
-}
-
-const options = Object.entries(COMMANDS).map(([name, command]) => {
-  const names = Object.keys({ ...command.options, ...COMMON_OPTIONS }).map((option) => `--${option}`);
-  return `    ${name}) options="${names.join(" ")}" ;;`;
-});
-
-const BASH = `# Use it with: eval "$(redlock-console completion bash)"
+/** Generates a shell script that completes the program's commands and flags. @throws UsageError */
+export function completionScript(program: Command, shell: string | undefined): string {
+  if (shell !== "bash" && shell !== "zsh") throw new UsageError("Write it as: completion bash, or: completion zsh");
+  const listFlags = ({ options }: Command): string[] => options.map((option) => `--${option.name()}`);
+  const common = listFlags(program).filter((flag) => flag !== "--version");
+  const names = program.commands.map((command) => command.name());
+  const operands: Record<string, string[]> = { completion: ["bash", "zsh"], help: names };
+  const cases = program.commands.map((command) => {
+    const words = operands[command.name()] ?? [
+      ...listFlags(command).filter((flag) => !common.includes(flag)),
+      "$common",
+    ];
+    return `      ${command.name()}) candidates="${words.join(" ")}"; break ;;`;
+  });
+  const bash = `# Use it with: eval "$(redlock-console completion bash)"
 _redlock_console() {
-  local word="\${COMP_WORDS[COMP_CWORD]}" options=""
-  if [ "$COMP_CWORD" -eq 1 ]; then
-    COMPREPLY=($(compgen -W "${Object.keys(COMMANDS).join(" ")} completion --help --version" -- "$word"))
-    return
-  fi
-  case "\${COMP_WORDS[1]}" in
-${options.join("\n")}
-    completion) options="bash zsh" ;;
-  esac
-  COMPREPLY=($(compgen -W "$options" -- "$word"))
+  local common="${common.join(" ")}"
+  local index candidates="${names.join(" ")} --version $common"
+  for ((index = 1; index < COMP_CWORD; index++)); do
+    case "\${COMP_WORDS[index]}" in
+${cases.join("\n")}
+    esac
+  done
+  COMPREPLY=($(compgen -W "$candidates" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
 complete -F _redlock_console redlock-console`;
+  return shell === "zsh" ? `autoload -U +X bashcompinit && bashcompinit\n${bash}` : bash;
+}

@@ -13,8 +13,7 @@ import {
   searchWords,
   spelledValues,
 } from "@/lib/api/contract";
-import { readCurrentProblems, type StoredProblem } from "@/lib/history";
-import { advise } from "@/lib/server";
+import type { StoredProblem } from "@/lib/history";
 import type { Output } from "./command";
 import type { Session } from "./session";
 import { plain } from "./text";
@@ -49,6 +48,7 @@ export type Findings = ReadonlyMap<string, StoredProblem>;
 
 /** A database failure is only a warning: the reading of the masters is still valid. */
 export async function loadFindings({ store }: Pick<Session, "store">, output: Output): Promise<Findings> {
+  const { readCurrentProblems } = await import("@/lib/history");
   const findings = new Map<string, StoredProblem>();
   try {
     for (const problem of await readCurrentProblems(store, Date.now())) {
@@ -86,7 +86,8 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
 export type CommandDetail = Omit<LockDetail, "advice"> & { readonly advice: Advice | null };
 
 /** Applies the server's advice rules to the reading and the console's findings together. */
-export function completeDetail(reading: LockDetail, findings: Findings): CommandDetail {
+export async function completeDetail(reading: LockDetail, findings: Findings): Promise<CommandDetail> {
+  const { advise } = await import("@/lib/server");
   const lock = addFindings(reading, findings);
   const advice = advise(lock);
   const dependsOnRenewals = advise({ ...lock, lastRenewedAt: lock.readAt }).action !== advice.action;

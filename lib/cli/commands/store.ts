@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
-import { BackupError, createBackup, describeDatabase, restoreBackup, type StorePlace } from "@/lib/history";
-import { readEnv, storePlaceOf } from "@/lib/server";
+import type { StorePlace } from "@/lib/history";
 import { type Arguments, EXIT, type LocalCommand, UsageError } from "../command";
 
 const PROGRESS_INTERVAL_MS = 2000;
@@ -12,6 +11,7 @@ export const backup: LocalCommand = {
     const [path = ""] = given.words;
     if (existsSync(path)) throw new UsageError(`${path} already exists. Name a new file.`);
     return runCopy(given, async (place, onRows) => {
+      const { createBackup, describeDatabase } = await import("@/lib/history");
       const entries = await createBackup(place, path, onRows);
       given.output.note(
         `Backed up ${describeDatabase(place)} to ${path}: ${entries} entries in the audit log, verified.`,
@@ -27,6 +27,7 @@ export const restore: LocalCommand = {
     const [path = ""] = given.words;
     if (!existsSync(path)) throw new UsageError(`There is no file ${path}.`);
     return runCopy(given, async (place, onRows) => {
+      const { describeDatabase, restoreBackup } = await import("@/lib/history");
       const { entries, mayBeIncomplete } = await restoreBackup(path, place, onRows);
       given.output.note(`Restored ${path} into ${describeDatabase(place)}: ${entries} entries in its audit log.`);
       if (!mayBeIncomplete) return;
@@ -42,6 +43,8 @@ async function runCopy(
   { output, signal }: Arguments,
   copy: (place: StorePlace, onRows: (rows: number) => void) => Promise<void>,
 ): Promise<number> {
+  const { BackupError } = await import("@/lib/history");
+  const { readEnv, storePlaceOf } = await import("@/lib/server");
   let copied = 0;
   const progress = setInterval(
     () => output.note(copied === 0 ? "Working…" : `${copied} rows copied…`),

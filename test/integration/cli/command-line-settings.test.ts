@@ -68,6 +68,23 @@ describe("a settings error never selects other masters or another database", () 
     expect(await countKeys()).toEqual([1, 0, 0]);
   });
 
+  test("config shows flags over the environment and files, and masks secrets", async () => {
+    const flags = ["--guard", "off", "config", "--database-url", "postgres://user:SECRET@127.0.0.1/locks"];
+    const text = await commands.run(flags, { REDLOCK_GUARD: "connection" });
+    expect(text).toMatchObject({ code: 0, out: expect.stringContaining("REDLOCK_GUARD=off") });
+    const json = await commands.run([...flags, "--json"]);
+    expect(JSON.parse(json.out).settings).toContainEqual(expect.objectContaining({ name: "REDLOCK_DATABASE_URL" }));
+    expect(JSON.stringify([text, json])).not.toContain("SECRET");
+  });
+
+  test("run keeps flags out of its program's environment", async () => {
+    const { finished } = commands.start(["--environment", "from-flag", "run", "--lock", "job", "--", "env"]);
+    const { code, out } = await finished;
+    expect(code).toBe(0);
+    expect(out).toContain("PATH=");
+    expect(out).not.toContain("from-flag");
+  });
+
   test("misspelled and empty settings get a warning", async () => {
     const { err } = await commands.run(["nodes"], { REDLOCK_DATABASE_URI: "x", REDLOCK_DATABASE_URL_FILE: "" });
     expect(err).toContain("REDLOCK_DATABASE_URI is not a setting");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { parseArguments } from "@/lib/cli/parser";
 import { readSettings } from "@/lib/config/settings.mjs";
-import { readFlags } from "@/lib/setup/launcher/flags.mjs";
 import { readRecording, withFiles } from "../../support/released";
 
 interface Row {
@@ -17,6 +17,6 @@ test.each(readRecording<Row[]>("settings"))("$env with files $files keeps its me
 test.each(readRecording<{ flag: string; takesValue: boolean; variable: string }[]>("serve-flags"))(
   "$flag sets $variable",
   ({ flag, takesValue, variable }) => {
-    expect(readFlags(takesValue ? [flag, "1"] : [flag])).toMatchObject({ settings: { [variable]: "1" } });
+    expect(parseArguments(takesValue ? [flag, "1"] : [flag])).toMatchObject({ settings: { [variable]: "1" } });
   },
 );

@@ -1,6 +1,6 @@
 // Runs commands one after another, each with its own environment.
 
-import { runCommandLine } from "@/lib/cli";
+import { runCommandLine } from "./run-command-line";
 
 interface Asked {
   readonly words: readonly string[];

@@ -41,7 +41,11 @@ export async function makeCommandLine(): Promise<CommandLine> {
   const folder = mkdtempSync(join(tmpdir(), "redlock-command-line-"));
   const dataDir = join(folder, "data");
   const program = makeBundleFolder();
-  await bundle(process.cwd(), { cli: "lib/cli/main.ts", host: "test/support/console/command-host.ts" }, program);
+  await bundle(
+    process.cwd(),
+    { cli: "test/support/console/command-main.ts", host: "test/support/console/command-host.ts" },
+    program,
+  );
   const { servers, stop } = await startRedisServers(3);
   const nodes = servers.map(({ url }, index) => `${url}#${"abc"[index]}`);
   const settings = (env: Settings = {}): NodeJS.ProcessEnv => ({

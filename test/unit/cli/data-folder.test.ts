@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { systemDataFolder } from "@/lib/setup/launcher/data-folder.mjs";
+import { systemDataFolder } from "@/lib/cli/data-folder";
 
 const WINDOWS_HOME = "C:\\Users\\ann";
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { runCommandLine } from "@/lib/cli";
+import { runCommandLine } from "../../support/console/run-command-line";
 
 afterEach(() => vi.restoreAllMocks());
 

@@ -1,6 +1,4 @@
-// The program behind `redlock-console list` and the other subcommands.
-
-import { runCommandLine } from "./command-line";
+import { runCommandLine } from "./run-command-line";
 
 // Ends the process although connections may still be closing.
 process.exit(await runCommandLine(process.argv.slice(2)));

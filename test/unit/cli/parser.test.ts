@@ -1,0 +1,62 @@
+import { expect, test } from "vitest";
+import { parseArguments } from "@/lib/cli/parser";
+import { FLAGS } from "@/lib/config";
+
+const parse = (line: string) => parseArguments(line.split(" "));
+
+test("every setting is a flag without a command, before it and after it", () => {
+  const flags = FLAGS.map(({ name, value }) => (value ? `--${name} 1` : `--${name}`)).join(" ");
+  const settings = Object.fromEntries(FLAGS.map(({ variable }) => [variable, "1"]));
+  expect(parse(flags)).toEqual({ kind: "serve", settings });
+  for (const line of [`${flags} backup file`, `backup ${flags} file`])
+    expect(parse(line)).toMatchObject({ name: "backup", words: ["file"], settings });
+});
+
+test.each([
+  ["--read-only list", { name: "list", settings: { REDLOCK_READ_ONLY: "1" } }],
+  ["--read-only=0 --no-lab", { kind: "serve", settings: { REDLOCK_READ_ONLY: "0", REDLOCK_LAB: "0" } }],
+  ["--environment list", { kind: "serve", settings: { REDLOCK_ENVIRONMENT: "list" } }],
+  ["--json show help", { name: "show", words: ["help"], values: { json: true } }],
+  ["bootstrap --no-lock-is-held", { values: { "no-lock-is-held": true } }],
+  ["run --lock a -- job --no-lab --help --", { rest: ["job", "--no-lab", "--help", "--"] }],
+  ["--port 1 -h", { kind: "print" }],
+  ["help run", { text: expect.stringContaining("--grace") }],
+  ["-v", { kind: "version" }],
+])("parses %s", (line, request) => expect(parse(line)).toMatchObject(request));
+
+test("bootstrap is not confirmed by default", () => expect(parse("bootstrap")).toHaveProperty("values", {}));
+
+test.each(["release a --token -", "--token - extend a"])("%s passes the lock's token, not the API token", (line) => {
+  expect(parse(line)).toHaveProperty("settings", {});
+  expect(parse(line)).toHaveProperty("values", { token: "-" });
+});
+
+test.each([
+  ["--prot=SECRET", 1, "the nearest is --port."],
+  ["--no-nodes", 1, "--no-nodes is not an option"],
+  ["--constructor", 1, "--constructor is not an option"],
+  ["--nodes", 1, "--nodes needs a value"],
+  ["--nodes=", 1, "--nodes is empty"],
+  ["--nodes --read-only", 1, "--nodes needs a value"],
+  ["--port 1 --port 2", 1, "given twice"],
+  ["--read-only no", 1, "value after ="],
+  ["--port 4000 redis://:SECRET@a", 1, "Unknown command"],
+  ["--cluster a", 1, "needs a command"],
+  ["-- x", 1, "Only run"],
+  ["lst", 2, "the nearest is list"],
+  ["--nodes= show a", 2, "--nodes is empty"],
+  ["--token SECRET list --token other", 2, "given twice"],
+  ["list -pSECRET", 2, "-p is not an option"],
+  ["--ttl 1s acquire a", 2, "must follow"],
+  ["revoke a --yes=no", 2, "Write --yes as"],
+  ["revoke a --yes --reason --dry-run", 2, "--reason needs a value"],
+])("refuses %s with exit code %i, without repeating values", (line, exitCode, message) => {
+  const result = parse(line);
+  expect(result).toEqual({ kind: "invalid", exitCode, message: expect.stringContaining(message) });
+  expect(JSON.stringify(result)).not.toContain("SECRET");
+});
+
+test("the help names the variable of every setting", () => {
+  const help = JSON.stringify(parse("--help"));
+  expect(FLAGS.filter(({ variable }) => !help.includes(`(${variable})`))).toEqual([]);
+});
