@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { isPasswordOf } from "@/lib/setup/password.mjs";
+import { isPasswordOf } from "@/lib/access/password";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { recordIn } from "../../support/console/record";
 import { freePort } from "../../support/servers/redis-server";
