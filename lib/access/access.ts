@@ -23,7 +23,7 @@ type Grant = Rights & { readonly name: string };
 
 /** Who may use the console. */
 export interface AccessSettings {
-  /** `password`: its hash, see lib/setup/password.mjs. */
+  /** `password`: its hash, see password.ts. */
   readonly users: readonly (Grant & { readonly password: string })[];
   /** `sha256`: digest of the token, in lower-case hexadecimal digits. */
   readonly tokens: readonly (Grant & { readonly sha256: string })[];

@@ -9,7 +9,7 @@ import { SetupError } from "./sentences.mjs";
 export const PLACEHOLDER = "/__redlock_base_path__";
 /** Next's packed server is a copy. */
 const BUILDS = [".next", ".next/standalone/.next"];
-/** The server sets the variable, see lib/server/http/serve.mjs. In the browser it follows from the address of the script that needs it. */
+/** The server sets the variable, see lib/server/http/serve.ts. In the browser it follows from the address of the script that needs it. */
 const SET_IN_BROWSER = 'globalThis.redlockBasePath??=new URL(document.currentScript.src).pathname.split("/_next/")[0];';
 
 /**

@@ -49,11 +49,12 @@ export async function ensureBuild(root, { force = false, build = runBuild } = {}
  * A hash of the names and contents of the sources. File times would miss a removed file, and change with every `git checkout`.
  *
  * @param {string} root
+ * @param {readonly string[]} [sources] files and folders below it
  * @returns {string}
  */
-export function fingerprintOf(root) {
+export function fingerprintOf(root, sources = SOURCES) {
   const hash = createHash("sha256");
-  for (const source of SOURCES) {
+  for (const source of sources) {
     for (const path of filesOf(root, source)) {
       const content = readFileSync(join(root, path));
       hash.update(`${path}\n${content.length}\n`).update(content);

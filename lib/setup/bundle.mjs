@@ -3,8 +3,8 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
-/** Packages with compiled parts. A bundle finds them in the `node_modules` of a folder above it. */
-const NATIVE = ["libsql"];
+/** Packages that load native code or their own files. A bundle finds them in the `node_modules` of a folder above it. */
+const EXTERNAL = ["libsql", "next"];
 
 /**
  * Bundles programs together with their packages.
@@ -23,7 +23,7 @@ export async function bundle(root, programs, outDir) {
     logLevel: "error",
     // Outside Next the package server-only would throw.
     resolve: { alias: { "@": root, "server-only": join(root, "node_modules", "server-only", "empty.js") } },
-    ssr: { noExternal: true, external: NATIVE },
+    ssr: { noExternal: true, external: EXTERNAL },
     build: {
       ssr: true,
       outDir,
@@ -33,6 +33,17 @@ export async function bundle(root, programs, outDir) {
       rollupOptions: { input, output: { entryFileNames: "[name].mjs" } },
     },
   });
+}
+
+/**
+ * Bundles the command line and the HTTP server to `main.mjs`.
+ *
+ * @param {string} root the project's folder, its packages installed
+ * @param {string} outDir
+ * @returns {Promise<void>}
+ */
+export function bundleCli(root, outDir) {
+  return bundle(root, { main: "lib/cli/index.ts" }, outDir);
 }
 
 /**

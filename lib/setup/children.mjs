@@ -8,7 +8,7 @@ import { delimiter, join } from "node:path";
 /** How long a program may take to end after SIGTERM before it is killed, milliseconds. */
 const GRACE_MS = 5000;
 /** A signal that arrives sooner is the same one, milliseconds: npm forwards the terminal's Ctrl-C, so it arrives twice. */
-export const SAME_SIGNAL_MS = 500;
+const SAME_SIGNAL_MS = 500;
 /** Longest output that is kept of a program, characters. Only its end is shown. */
 const OUTPUT_MAX = 1_000_000;
 const EXIT_CODES = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };

@@ -53,7 +53,7 @@ async function take(path, waitMs) {
       );
     } else {
       if (!isWaiting)
-        console.log(`Process ${Number.parseInt(owner, 10)} is already preparing this folder; waiting for it…`);
+        console.error(`Process ${Number.parseInt(owner, 10)} is already preparing this folder; waiting for it…`);
       isWaiting = true;
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }

@@ -9,8 +9,7 @@ export class SetupError extends Error {
  * @param {unknown} error
  */
 export function printError(error) {
-  // A BootError comes from lib/server, which cannot use the class of this module.
-  if (error instanceof SetupError || error?.name === "BootError") console.error(`\n${error.message}`);
+  if (error instanceof SetupError) console.error(`\n${error.message}`);
   else console.error("\nThis should not happen; please report it:\n", error);
 }
 
@@ -23,7 +22,7 @@ export function surviveClosedOutput() {
 }
 
 /**
- * Runs a long step, and prints its start, its progress every half minute, and its duration.
+ * Runs a long step, and prints its start, its progress every half minute, and its duration to standard error.
  *
  * @template T
  * @param {string} what as in "Building the pages"
@@ -33,11 +32,11 @@ export function surviveClosedOutput() {
 export async function withProgress(what, step) {
   const startedAt = performance.now();
   const seconds = () => Math.round((performance.now() - startedAt) / 1000);
-  console.log(`${what}…`);
-  const timer = setInterval(() => console.log(`${what}… (${seconds()} s)`), 30_000);
+  console.error(`${what}…`);
+  const timer = setInterval(() => console.error(`${what}… (${seconds()} s)`), 30_000);
   try {
     const result = await step();
-    console.log(`${what}: ${seconds()} s.`);
+    console.error(`${what}: ${seconds()} s.`);
     return result;
   } finally {
     clearInterval(timer);

@@ -1,18 +1,15 @@
 import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
-import { readSettings, requireSettings, settingsLines } from "../config/settings.mjs";
-import { serve } from "../server/http/serve.mjs";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { ensureBuild } from "./build.mjs";
 import { bundleLabClient } from "./bundle.mjs";
 import { runCheck, runSoak, runTests } from "./check.mjs";
 import { endWithSignals, runProgram } from "./children.mjs";
 import { ensureChromium } from "./chromium.mjs";
+import { ensureCliBundle } from "./cli-bundle.mjs";
 import { ensureDependencies } from "./dependencies.mjs";
 import { withLock } from "./lock.mjs";
 import { ensureNginx } from "./nginx.mjs";
 import { makeDist, pack } from "./package/make.mjs";
-import { printPasswordHash } from "./password.mjs";
-import { requireFreePort } from "./port.mjs";
 import { ensurePostgres } from "./postgres.mjs";
 import { ensureRedis } from "./redis.mjs";
 import { printError, SetupError, surviveClosedOutput } from "./sentences.mjs";
@@ -21,13 +18,13 @@ const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /** What each npm script does. @type {Record<string, () => Promise<number | undefined>>} a number is the exit code */
 const VERBS = {
-  start: () => start({ dev: false }),
-  dev: () => start({ dev: true }),
+  start: () => runCli([]),
+  dev: () => runCli([], { dev: true }),
   test: () => testWith(runTests),
   soak: () => testWith(runSoak),
   check,
-  config,
-  password: printPasswordHash,
+  config: () => runCli(["config"]),
+  password: () => runCli(["password"]),
   build,
   package: makePackages,
   prepare,
@@ -52,14 +49,6 @@ export async function run(verb) {
     if (!Object.hasOwn(VERBS, verb ?? "")) {
       throw new SetupError(`Say what to do: ${Object.keys(VERBS).join(", ")}. For instance: npm start`);
     }
-    // Ignoring one of these would silently select other masters or another database.
-    const option = process.argv
-      .slice(3)
-      .find((word) => /^--(nodes|clusters?|data-dir|database-url|env-file)\b/.test(word));
-    if (option !== undefined && ["start", "dev", "config"].includes(verb))
-      throw new SetupError(
-        `npm run ${verb} does not take ${option.split("=")[0]}. Use the environment variable or .env.`,
-      );
     process.exitCode = (await VERBS[verb]()) ?? 0;
   } catch (error) {
     printError(error);
@@ -69,24 +58,35 @@ export async function run(verb) {
   }
 }
 
-async function start({ dev }) {
-  const settings = requireSettings(ROOT, environmentOf(dev));
-  await requireFreePort(settings, dev ? "dev" : "start");
+/**
+ * Runs lib/cli in this process, as the installed command does.
+ *
+ * @param {readonly string[]} command precedes the user's arguments
+ * @returns {Promise<never>}
+ */
+async function runCli(command, { dev = false } = {}) {
+  const leaveSignals = endWithSignals();
+  const file = await ensureCliBundle(ROOT);
+  leaveSignals();
+  // The mode depends on the command only, not on NODE_ENV of the shell.
+  process.env.NODE_ENV = dev ? "development" : "production";
+  const { main } = await import(pathToFileURL(file).href);
+  const host = { root: ROOT, installed: false, dev, prepare: (config) => prepareServer(config, dev) };
+  process.exit(await main([...command, ...process.argv.slice(3)], host));
+}
+
+/**
+ * @param {import("../config").Config} config
+ * @param {boolean} dev
+ */
+async function prepareServer(config, dev) {
   const leaveSignals = endWithSignals();
   await withLock(ROOT, async () => {
-    await ensureDependencies(ROOT);
-    if (settings.nodes === null && settings.clusters === null) await ensureRedis();
+    if (config.nodes === null && config.clusters === null) await ensureRedis();
     if (dev) await bundleLabClient(ROOT);
     else await ensureBuild(ROOT);
   });
   leaveSignals();
-  await serve(ROOT, settings, { dev });
-  return undefined; // The server is still running, and its end sets the exit code.
-}
-
-/** The mode depends on the command only, not on NODE_ENV of the shell. */
-function environmentOf(dev) {
-  return { ...process.env, NODE_ENV: dev ? "development" : "production" };
 }
 
 /** Always builds, even if nothing has changed. */
@@ -96,6 +96,8 @@ async function build() {
     await ensureDependencies(ROOT);
     await ensureBuild(ROOT, { force: true });
   });
+  // A built checkout must start without writing to its folder.
+  await ensureCliBundle(ROOT);
   return 0;
 }
 
@@ -128,6 +130,7 @@ async function testWith(runner) {
     await ensureRedis();
     await ensurePostgres();
   });
+  await ensureCliBundle(ROOT);
   const prepareBrowser = () =>
     withLock(ROOT, async () => {
       const browser = await ensureChromium(ROOT);
@@ -142,14 +145,6 @@ async function check() {
   endWithSignals();
   await withLock(ROOT, () => ensureDependencies(ROOT));
   return runCheck(ROOT);
-}
-
-async function config() {
-  const result = readSettings(ROOT, environmentOf(false));
-  for (const line of settingsLines(result)) console.log(line);
-  for (const warning of result.warnings) console.error(`Warning: ${warning}`);
-  for (const error of result.errors) console.error(`Error: ${error}`);
-  return result.errors.length === 0 ? 0 : 1;
 }
 
 /**

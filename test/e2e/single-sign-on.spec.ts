@@ -1,7 +1,7 @@
 // Single sign-on with a real provider, below the path of a proxy and under the Content-Security-Policy.
 
 import { expect, type Page } from "@playwright/test";
-import { hashPassword } from "@/lib/setup/password.mjs";
+import { hashPassword } from "@/lib/access/password";
 import { reportsOf } from "../support/browser/content-policy";
 import { test } from "../support/browser/one-page";
 import { type RunningConsole, startConsole } from "../support/console/console";

@@ -8,7 +8,7 @@ if (problem !== null) {
   console.error(problem);
   process.exitCode = 1;
 } else {
-  import("./launch.mjs").then(function launch(launcher) {
+  import("./installed.mjs").then(function launch(launcher) {
     return launcher.launch(process.argv.slice(2));
   });
 }

@@ -36,7 +36,6 @@ export function copyConsole(root, target) {
   copy(".next/static", ".next/static");
   for (const program of PROGRAMS) copy(program, program);
   copy("lib/setup", "lib/setup", (path) => path !== "/lib/setup/package");
-  for (const folder of ["lib/config", "lib/server/http"]) copy(folder, folder);
   hideFolder(join(target, ".next/required-server-files.json"), root);
 }
 

@@ -2,7 +2,7 @@
 
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { bundle } from "../bundle.mjs";
+import { bundleCli } from "../bundle.mjs";
 import { runNpm } from "../dependencies.mjs";
 import { SetupError, withProgress } from "../sentences.mjs";
 import { copyConsole } from "./console.mjs";
@@ -24,7 +24,7 @@ export function makeDist(root) {
     rmSync(dist, { recursive: true, force: true });
     mkdirSync(join(dist, "engine"), { recursive: true });
     copyConsole(root, join(dist, "console"));
-    await bundle(root, { main: "lib/cli/main.ts" }, join(dist, "console/commands"));
+    await bundleCli(root, join(dist, "console/commands"));
     await bundleEngine(root, join(dist, "engine"));
     writeJson(join(dist, "console/package.json"), { private: true, type: "module", version: project.version });
     writeJson(join(dist, "package.json"), consoleManifest(project));

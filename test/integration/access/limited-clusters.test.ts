@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { clusterSchema } from "@/lib/api/contract";
 import { metrics, readEnv } from "@/lib/server";
-import { redirectToCluster } from "@/lib/server/http/cluster-pages.mjs";
+import { redirectToCluster } from "@/lib/server/http/cluster-pages";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { cookieOf, PASSWORD } from "../../support/console/login-console";

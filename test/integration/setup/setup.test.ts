@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { isPasswordOf } from "@/lib/access/password";
 import { until } from "../../support/until";
 
 const MAIN = "lib/setup/main.mjs";
@@ -37,7 +38,7 @@ async function inFolder<Result>(work: (folder: string) => Result | Promise<Resul
 const STACK_TRACE = /^\s+at /m;
 
 describe("npm start on a machine where it cannot work", () => {
-  it("says that the port is taken and how to use another, before it installs or builds anything", async () => {
+  it("says that the port is taken and how to use another, before it builds the pages", async () => {
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(0, "127.0.0.1", resolve));
     const { port } = other.address() as AddressInfo;
@@ -65,6 +66,13 @@ describe("npm start on a machine where it cannot work", () => {
     expect(status).toBe(1);
     expect(stderr).toMatch(/^HOST is 192\.0\.2\.1, which is no address of this machine/m);
     expect(stderr).not.toMatch(STACK_TRACE);
+  });
+
+  it("reads flags as the installed command does", () => {
+    const { status, stderr } = run([MAIN, "start", "--port", "ninety"], { PORT: "eighty" });
+    expect(status).toBe(1);
+    expect(stderr).toContain("ninety");
+    expect(stderr).not.toContain("eighty");
   });
 
   it("says what is wrong with the configuration", () => {
@@ -98,6 +106,11 @@ describe("npm run config", () => {
     expect(status).toBe(1);
     expect(stderr).toMatch(/^Error: REDLOCK_NODE_TIMEOUT_MS/m);
   });
+});
+
+it("npm run password prints only the hash", async () => {
+  const { stdout } = spawnSync(process.execPath, [MAIN, "password"], { input: "correct horse\n", encoding: "utf8" });
+  expect(await isPasswordOf("correct horse", stdout.trimEnd())).toBe(true);
 });
 
 describe("what setup starts", () => {

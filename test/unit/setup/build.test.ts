@@ -19,7 +19,7 @@ const build = vi.fn(async () => {
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "redlock-console-build-"));
-  vi.spyOn(console, "log").mockImplementation(() => undefined);
+  vi.spyOn(console, "error").mockImplementation(() => undefined);
   build.mockClear();
   write("package.json", "{}");
   write("app/page.tsx", "one");

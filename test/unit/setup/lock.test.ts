@@ -10,7 +10,7 @@ const root = process.cwd();
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "redlock-console-lock-"));
-  vi.spyOn(console, "log").mockImplementation(() => undefined);
+  vi.spyOn(console, "error").mockImplementation(() => undefined);
 });
 
 afterEach(() => {
@@ -42,7 +42,7 @@ describe("one preparation of a folder at a time", () => {
       async () => {
         second = withLock(root, async () => order.push("second"), { folder });
         // The second has met our lock as soon as it says so.
-        await vi.waitFor(() => expect(console.log).toHaveBeenCalledWith(expect.stringContaining("waiting for it")));
+        await vi.waitFor(() => expect(console.error).toHaveBeenCalledWith(expect.stringContaining("waiting for it")));
         order.push("first");
       },
       { folder },

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { addBasePath, readBasePath, refuseOwnPath, removeBasePath } from "@/lib/server/http/base-path.mjs";
+import { readEnvironment } from "@/lib/config";
+import { addBasePath, refuseOwnPath, removeBasePath } from "@/lib/server/http/base-path";
 import { freeBasePath, freeCode, PLACEHOLDER } from "@/lib/setup/build-path.mjs";
 
 describe("REDLOCK_BASE_PATH", () => {
@@ -14,13 +15,13 @@ describe("REDLOCK_BASE_PATH", () => {
     ["/", ""],
     [null, ""],
   ])("%j is the path %j", (text, expected) => {
-    const errors: string[] = [];
-    expect([readBasePath(text, errors), errors]).toEqual([expected, []]);
+    const { config, errors } = readEnvironment({ REDLOCK_BASE_PATH: text ?? undefined });
+    expect([config.basePath, errors]).toEqual([expected, []]);
   });
 
   test.each(["https://example.com/locks", "/a b", "/../etc", '/"', "/a//b", "/ä"])("%j is refused", (text) => {
-    const errors: string[] = [];
-    expect([readBasePath(text, errors), errors]).toEqual(["", [expect.stringContaining("such as /locks-console")]]);
+    const { config, errors } = readEnvironment({ REDLOCK_BASE_PATH: text ?? undefined });
+    expect([config.basePath, errors]).toEqual(["", [expect.stringContaining("such as /locks-console")]]);
   });
 });
 

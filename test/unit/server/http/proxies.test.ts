@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { describe, expect, test } from "vitest";
-import { identifyClient, readProxies, trustIn } from "@/lib/server/http/proxies.mjs";
+import { readEnvironment } from "@/lib/config";
+import { identifyClient, trustIn } from "@/lib/server/http/proxies";
 
 const PROXIES = ["10.0.0.0/8", "192.0.2.7", "2001:db8::/32"];
 
@@ -51,7 +52,9 @@ describe("the client of a request", () => {
 });
 
 test("REDLOCK_TRUSTED_PROXIES takes addresses and networks, and refuses names", () => {
-  const errors: string[] = [];
-  expect(readProxies("10.0.0.0/8, 192.0.2.7 2001:db8::/32 proxy.example 10.0.0.0/33 ::1/x", errors)).toEqual(PROXIES);
+  const { config, errors } = readEnvironment({
+    REDLOCK_TRUSTED_PROXIES: "10.0.0.0/8, 192.0.2.7 2001:db8::/32 proxy.example 10.0.0.0/33 ::1/x",
+  });
   expect(errors).toHaveLength(3);
+  expect(config.trustedProxies).toEqual(PROXIES);
 });

@@ -1,12 +1,7 @@
 import { request as ask, createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import {
-  refuseForeignName,
-  refuseMalformed,
-  refuseStopping,
-  setRequestId,
-} from "../../../../lib/server/http/requests.mjs";
+import { refuseForeignName, refuseMalformed, refuseStopping, setRequestId } from "../../../../lib/server/http/requests";
 
 let server: Server;
 let url: string;

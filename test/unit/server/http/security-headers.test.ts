@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { setContentPolicy } from "@/lib/server/http/security-headers.mjs";
+import { setContentPolicy } from "@/lib/server/http/security-headers";
 
 /** @returns the policy of an answer by directive, and the nonce for the page's own inline scripts */
 function policyOf(dev: boolean) {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { consoleUrl, portSentence } from "@/lib/setup/port.mjs";
+import { portSentence } from "@/lib/server/http/listen";
+import { consoleUrl } from "@/lib/setup/port.mjs";
 
 describe("the address that is printed", () => {
   it.each([
@@ -23,7 +24,7 @@ describe("a port nobody can listen on", () => {
     ["EACCES", "start", /^Port 3000 is not allowed.*PORT=3001 npm start$/],
     ["EADDRNOTAVAIL", "start", /^HOST is 127\.0\.0\.1, which is no address of this machine/],
     ["EMFILE", "start", /EMFILE/],
-  ])("is explained: %s", (code, verb, expected) => {
+  ] as const)("is explained: %s", (code, verb, expected) => {
     expect(portSentence(code, place, verb)).toMatch(expected);
   });
 
