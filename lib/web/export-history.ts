@@ -1,7 +1,6 @@
-import type { AuditEntry, AuditList, History, HistoryEvent } from "@/lib/api/contract";
+import type { AuditEntry, AuditList, HistoryEvent } from "@/lib/api/contract";
 import { csvFile, type ExportedFile, type ExportFormat } from "./export-locks";
-import { keys } from "./keys";
-import { request } from "./request";
+import { call } from "./request";
 import { actionsOf } from "./use-audit";
 import { type EventFilter, historyQuery } from "./use-history";
 
@@ -20,7 +19,7 @@ export async function exportHistory(
   filter: EventFilter,
   format: ExportFormat,
 ): Promise<ExportedFile> {
-  const history = await request<History>(keys.historyOf(historyQuery(range, filter, "UTC")));
+  const history = await call("GET /history", { query: { ...historyQuery(range, filter), tz: "UTC" } });
   const isAction = filter.kind === null || filter.kind === "action";
   const { entries, isWhole } = isAction ? await readActions(range, filter) : { entries: [], isWhole: true };
   const others = history.events.filter(({ kind }) => kind !== "action" && kind !== "more");
@@ -41,11 +40,11 @@ export async function exportHistory(
 }
 
 async function readActions(range: { readonly from: number; readonly to: number }, filter: EventFilter) {
-  const query = `${historyQuery(range, { ...filter, kind: null }, "").replace("&tz=", "")}&limit=${PAGE_ENTRIES}`;
+  const { kind: _, ...query } = historyQuery(range, filter);
   const entries: AuditEntry[] = [];
   let cursor: string | null = "";
   for (let pages = 0; cursor !== null && pages < PAGES_MAX; pages += 1) {
-    const page: AuditList = await request<AuditList>(keys.auditPage(`${query}&cursor=${encodeURIComponent(cursor)}`));
+    const page: AuditList = await call("GET /audit", { query: { ...query, limit: PAGE_ENTRIES, cursor } });
     entries.push(...page.entries);
     cursor = page.nextCursor;
   }

@@ -1,10 +1,10 @@
 import { useEffect, useState } from "react";
 import { mutate } from "swr";
-import type { Lab, LabAudience, LabRun, LabStreamEvents } from "@/lib/api/contract";
+import type { LabAudience, LabRun, LabStreamEvents } from "@/lib/api/contract";
 import { keys } from "./keys";
 import { labViewer } from "./lab-viewer";
 import { LiveStream } from "./live-stream";
-import { request } from "./request";
+import { call } from "./request";
 import { isRunOn } from "./use-lab";
 
 const EVENT_NAMES = ["run", "more", "audience", "ping"] as const satisfies readonly (keyof LabStreamEvents)[];
@@ -36,8 +36,8 @@ export function useLabRun(): LabSeen {
       },
       onState: () => undefined, // the page's own stream says how the connection is
       async poll() {
-        const { run, audience } = await request<Lab>(keys.lab);
-        const whole = run === null ? null : await request<LabRun>(keys.labRun(run.id));
+        const { run, audience } = await call("GET /lab", {});
+        const whole = run === null ? null : await call("GET /lab/runs/{run}", { params: { run: run.id } });
         setSeen({ run: whole, heardAtMs: performance.now(), audience, isDriver: audience.driver === viewer });
       },
     });

@@ -1,10 +1,10 @@
 import { type ReactNode, useEffect } from "react";
 import { mutate, SWRConfig } from "swr";
-import type { AuditList, Cluster, IncidentList, StreamEventName, StreamEvents } from "@/lib/api/contract";
+import type { AuditList, IncidentList, StreamEventName, StreamEvents } from "@/lib/api/contract";
 import { connectionStore } from "./connection";
 import { keys } from "./keys";
 import { LiveStream } from "./live-stream";
-import { request } from "./request";
+import { call } from "./request";
 import { streamQuery } from "./stream-query";
 import { timed } from "./ticker";
 import { type LockPage, mergeDifference, pageOfSnapshot, readShownPage } from "./use-locks";
@@ -132,7 +132,7 @@ type NamedEvent = {
 }[StreamEventName];
 
 async function poll(): Promise<void> {
-  const [cluster, page] = await Promise.all([request<Cluster>(keys.cluster), readShownPage()]);
+  const [cluster, page] = await Promise.all([call("GET /cluster", {}), readShownPage()]);
   put(keys.cluster, timed(cluster));
   put(keys.locks, page);
 }

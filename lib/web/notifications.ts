@@ -1,8 +1,7 @@
 import { useSyncExternalStore } from "react";
-import type { Alert, AlertList } from "@/lib/api/contract";
+import type { Alert } from "@/lib/api/contract";
 import { addressOf, clusterOfPage } from "./address";
-import { keys } from "./keys";
-import { request } from "./request";
+import { call } from "./request";
 
 const CHOICE_KEY = "redlock-console:notifications";
 const EVERY_MS = 10_000;
@@ -54,7 +53,7 @@ export function followAlerts(): () => void {
   const show = async (): Promise<void> => {
     while (!end.signal.aborted) {
       // A console that does not answer is shown on the page.
-      const list = await request<AlertList>(keys.alerts, { signal: end.signal }).catch(() => null);
+      const list = await call("GET /alerts", { signal: end.signal }).catch(() => null);
       if (list !== null && !end.signal.aborted) showNew(list.alerts, name);
       await pause(EVERY_MS, end.signal);
     }

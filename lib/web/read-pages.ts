@@ -1,12 +1,16 @@
-import { type ListFilter, type LockList, type LockState, listQuery } from "@/lib/api/contract";
-import { keys } from "./keys";
-import { request } from "./request";
+import { type ListFilter, type LockList, type LockState, type LocksQuery, listQuery } from "@/lib/api/contract";
+import { call } from "./request";
 
 interface ReadPages {
   readonly locks: readonly LockState[];
   /** False if `pagesMax` was reached. */
   readonly isWhole: boolean;
   readonly last: LockList;
+}
+
+/** @param list filter and order, as `listQuery` encodes them @throws ApiError */
+export function readPage(list: string, range: Pick<LocksQuery, "limit" | "offset" | "cursor">): Promise<LockList> {
+  return call("GET /locks", { query: { ...Object.fromEntries(new URLSearchParams(list)), ...range } });
 }
 
 /**
@@ -19,7 +23,7 @@ export async function readFirstLocks(
   asked: ListFilter,
   max: number,
 ): Promise<{ readonly locks: readonly LockState[]; readonly total: number }> {
-  const { locks, total, nextCursor } = await request<LockList>(keys.lockPage(`${listQuery(asked)}&limit=${max}`));
+  const { locks, total, nextCursor } = await readPage(listQuery(asked), { limit: max });
   // A released lock stays in the list for a moment.
   const present = locks.filter(({ verdict }) => verdict !== "free");
   return { locks: present, total: nextCursor === null ? present.length : total };
@@ -32,15 +36,15 @@ export async function readFirstLocks(
  * @throws ApiError
  */
 export async function readPages(asked: ListFilter, pageLocks: number, pagesMax: number): Promise<ReadPages> {
-  const query = `${listQuery(asked)}&limit=${pageLocks}`;
+  const list = listQuery(asked);
   const locks = new Map<string, LockState>();
-  let page = await request<LockList>(keys.lockPage(query));
+  let page = await readPage(list, { limit: pageLocks });
   for (let pages = 1; ; pages += 1) {
     for (const lock of page.locks) locks.set(lock.id, lock);
     const { nextCursor } = page;
     if (nextCursor === null || pages >= pagesMax) {
       return { locks: [...locks.values()], isWhole: nextCursor === null, last: page };
     }
-    page = await request<LockList>(keys.lockPage(`${query}&cursor=${encodeURIComponent(nextCursor)}`));
+    page = await readPage(list, { limit: pageLocks, cursor: nextCursor });
   }
 }

@@ -1,6 +1,6 @@
-import type { Calls } from "@/lib/api/actions";
-import type { ErrorBody } from "@/lib/api/contract";
-import { addressOf } from "./address";
+import type { Calls as ClusterCalls } from "@/lib/api/actions";
+import type { Credentials, ErrorBody, LoginWays, Me } from "@/lib/api/contract";
+import { addressOf, withCluster } from "./address";
 import { ApiError, knownCode } from "./api-error";
 import { keys } from "./keys";
 import { noteSession } from "./session-end";
@@ -8,11 +8,28 @@ import { noteSession } from "./session-end";
 /** Longer than any response takes: the server waits for a node at most as long as its timeout. */
 const TIMEOUT_MS = 10_000;
 
+interface SessionCall<Answer, Body = unknown> {
+  readonly params: unknown;
+  readonly query: never;
+  readonly body: Body;
+  readonly answer: Answer;
+}
+
+/** The session endpoints are defined in lib/server, which the browser cannot import. */
+type Calls = ClusterCalls & {
+  readonly "GET /me": SessionCall<Me>;
+  readonly "GET /session": SessionCall<LoginWays>;
+  readonly "POST /session": SessionCall<Me, Credentials>;
+  readonly "DELETE /session": SessionCall<string | null>;
+};
+
 interface Options {
   /** Added to the usual timeout, for requests that wait, milliseconds. */
   readonly extraTimeoutMs?: number;
   /** Aborts the request. The server then stops waiting for the lock. */
   readonly signal?: AbortSignal;
+  /** For the page that shows all clusters. Other pages address their own cluster. */
+  readonly cluster?: string;
 }
 
 /** A part of a request. Required if the endpoint has a schema for it. */
@@ -31,11 +48,23 @@ export type Sent<Name extends keyof Calls> = Part<"params", Calls[Name]["params"
  * @throws only ApiError
  */
 export function call<Name extends keyof Calls>(name: Name, sent: Sent<Name>): Promise<Calls[Name]["answer"]> {
-  const { params, query, ...options } = sent as Options & { readonly params?: object; readonly query?: object };
+  const {
+    params,
+    query,
+    cluster = null,
+    ...options
+  } = sent as Options & { readonly params?: object; readonly query?: object };
   const [method, path = ""] = name.split(" ");
-  const filled = Object.entries(params ?? {}).reduce((url, [key, value]) => url.replace(`{${key}}`, value), path);
-  const search = new URLSearchParams(Object.entries(query ?? {})).toString();
-  return request(`/api/v1${filled}${search === "" ? "" : `?${search}`}`, { method, ...options });
+  const filled = Object.entries(params ?? {}).reduce((url, [key, value]) => url.replace(`{${key}}`, () => value), path);
+  const fields = Object.entries(query ?? {}).filter(([, value]) => value !== undefined);
+  const search = new URLSearchParams(fields).toString();
+  const url = withCluster(`/api/v1${filled}${search === "" ? "" : `?${search}`}`, cluster);
+  return request(url, { method, ...options }) as Promise<Calls[Name]["answer"]>;
+}
+
+/** The readiness probe, which is outside the API. @throws ApiError when the console is not ready */
+export async function checkReadiness(): Promise<void> {
+  await request("/readyz");
 }
 
 /**
@@ -45,7 +74,7 @@ export function call<Name extends keyof Calls>(name: Name, sent: Sent<Name>): Pr
  * @returns the `data` of the answer
  * @throws only ApiError
  */
-export async function request<Data>(
+async function request(
   path: string,
   {
     method = "GET",
@@ -53,7 +82,7 @@ export async function request<Data>(
     extraTimeoutMs = 0,
     signal,
   }: Options & { readonly method?: string; readonly body?: unknown } = {},
-): Promise<Data> {
+): Promise<unknown> {
   const timeout = AbortSignal.timeout(TIMEOUT_MS + extraTimeoutMs);
   const response = await send(path, {
     method,
@@ -64,7 +93,7 @@ export async function request<Data>(
   const answer = await parse(response, timeout);
   // A refused login says nothing about the session of the page.
   if (path !== keys.session) noteSession(response.status === 401);
-  if (response.ok && "data" in answer) return answer.data as Data;
+  if (response.ok && "data" in answer) return answer.data;
   if ("error" in answer) throw fromBody(answer as ErrorBody);
   throw unreadable(response.status);
 }

@@ -3,13 +3,13 @@ import { type Credentials, hasRole, type LoginWays, type Me, mayChange, ownPath,
 import { belowProxy } from "./address";
 import { ApiError } from "./api-error";
 import { keys } from "./keys";
-import { request } from "./request";
+import { call } from "./request";
 import { noteSession } from "./session-end";
 
 /** @returns why it was refused; null when the session has begun @throws ApiError */
 export async function logIn(credentials: Credentials): Promise<string | null> {
   try {
-    await request<Me>(keys.session, { method: "POST", body: credentials });
+    await call("POST /session", { body: credentials });
   } catch (error) {
     if (error instanceof ApiError && error.code === "unauthenticated") return error.message;
     throw error;
@@ -22,7 +22,7 @@ export async function logIn(credentials: Credentials): Promise<string | null> {
 
 /** Ends the session, also at the provider of single sign-on, and leads to the login page. @throws ApiError */
 export async function logOut(): Promise<void> {
-  const page = await request<string | null>(keys.session, { method: "DELETE" });
+  const page = await call("DELETE /session", {});
   // Both also forget what this person has seen.
   if (page === null) window.location.reload();
   else window.location.assign(page);
@@ -30,7 +30,7 @@ export async function logOut(): Promise<void> {
 
 /** How people can log in; undefined while that is not known. */
 export function useLoginWays(): LoginWays | undefined {
-  return useSWR(keys.session, (path) => request<LoginWays>(path), { revalidateIfStale: false }).data;
+  return useSWR(keys.session, () => call("GET /session", {}), { revalidateIfStale: false }).data;
 }
 
 /**
@@ -44,7 +44,7 @@ export function openAfterLogin(next: string): void {
 
 /** Who is logged in; undefined while that is not known. */
 export function useMe(): Me | undefined {
-  return useSWR(keys.me, (path) => request<Me>(path), { revalidateIfStale: false }).data;
+  return useSWR(keys.me, () => call("GET /me", {}), { revalidateIfStale: false }).data;
 }
 
 /**

@@ -62,7 +62,7 @@ class StreamQuery extends Store<ListPlace> {
 export const streamQuery = new StreamQuery(() => FIRST_ROWS);
 
 /** Query parameters for `GET /locks` and `GET /events`. */
-export function queryOf({ list, offset, limit }: ListPlace): string {
+function queryOf({ list, offset, limit }: ListPlace): string {
   return `${list}&offset=${offset}&limit=${limit}`;
 }
 

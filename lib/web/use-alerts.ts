@@ -8,7 +8,7 @@ const REFRESH_MS = 3000;
 
 /** Problems of which people are told, mutes, and the last messages. */
 export function useAlerts(): Loadable<AlertList> {
-  return useData(keys.alerts, { refreshInterval: REFRESH_MS });
+  return useData(keys.alerts, () => call("GET /alerts", {}), { refreshInterval: REFRESH_MS });
 }
 
 /** What a mute is about: everything when both are left out. */

@@ -2,10 +2,11 @@ import useSWR from "swr";
 import type { AuditEntry, AuditList } from "@/lib/api/contract";
 import { asApiError } from "./api-error";
 import { keys } from "./keys";
-import { request } from "./request";
+import { call, checkReadiness } from "./request";
 import { type Loadable, useData } from "./use-data";
 
-const READINESS = "/readyz";
+/** Entries that the overview requests. */
+const AUDIT_LIMIT = 20;
 const READINESS_MS = 5000;
 
 export interface AuditAction {
@@ -17,23 +18,23 @@ export interface AuditAction {
 
 /** The latest actions, newest first: outcomes, and intents without an outcome. */
 export function useAudit(): Loadable<AuditList> {
-  const state = useData<AuditList>(keys.audit);
+  const state = useData(keys.audit, () => call("GET /audit", { query: { limit: AUDIT_LIMIT } }));
   if (state.kind !== "ready") return state;
   return { ...state, data: { ...state.data, entries: actionsOf(state.data.entries).map(({ entry }) => entry) } };
 }
 
 /** One action with everything that was recorded of it. @param id its `correlationId` */
 export function useAction(id: string): Loadable<AuditAction | null> {
-  return useData(keys.action(id), { read: readAction });
+  return useData(keys.action(id), () => readAction(id));
 }
 
-async function readAction(path: string): Promise<AuditAction | null> {
-  return actionsOf((await request<AuditList>(path)).entries)[0] ?? null;
+async function readAction(correlation: string): Promise<AuditAction | null> {
+  return actionsOf((await call("GET /audit", { query: { correlation } })).entries)[0] ?? null;
 }
 
 /** Why actions cannot be recorded, and are refused for that reason; null if they can, or if it is unknown. */
 export function useRecordProblem(): string | null {
-  const { error } = useSWR(READINESS, request, { refreshInterval: READINESS_MS });
+  const { error } = useSWR(keys.readiness, checkReadiness, { refreshInterval: READINESS_MS });
   const failure = error === undefined ? null : asApiError(error);
   return failure?.code === "record_unavailable" ? failure.message : null;
 }

@@ -1,11 +1,10 @@
 import useSWR from "swr";
 import type { Cause, CauseList, Cluster, IncidentList } from "@/lib/api/contract";
-import { withCluster } from "./address";
 import { connectionStore } from "./connection";
 import { keys } from "./keys";
-import { request } from "./request";
-import { ageOf, type Timed, useTicking } from "./ticker";
-import { type Loadable, loadable, readTimed, useData } from "./use-data";
+import { call } from "./request";
+import { ageOf, type Timed, timed, useTicking } from "./ticker";
+import { type Loadable, loadable, useData } from "./use-data";
 
 const CAUSES_EVERY_MS = 2000;
 /** The stream does not tell when an outage begins or ends. */
@@ -14,28 +13,28 @@ const CLUSTERS_EVERY_MS = 3000;
 
 /** Nodes and quorum health. */
 export function useCluster(): Loadable<Timed<Cluster>> {
-  return useData(keys.cluster, { read: readCluster, revalidateIfStale: false });
+  return useData(keys.cluster, readCluster, { revalidateIfStale: false });
 }
 
-async function readCluster(path: string): Promise<Timed<Cluster>> {
-  const cluster = await readTimed<Cluster>(path);
+async function readCluster(): Promise<Timed<Cluster>> {
+  const cluster = timed(await call("GET /cluster", {}));
   connectionStore.noteAnswer();
   return cluster;
 }
 
 /** What needs attention, by its cause, and what followed the last actions. */
 export function useCauses(): Loadable<Timed<CauseList>> {
-  return useData(keys.causes, { read: readTimed<CauseList>, refreshInterval: CAUSES_EVERY_MS });
+  return useData(keys.causes, async () => timed(await call("GET /causes", {})), { refreshInterval: CAUSES_EVERY_MS });
 }
 
 /** One cause with all of its locks that one action can take. @throws ApiError */
 export function readCause(id: string): Promise<Cause> {
-  return request<Cause>(keys.cause(id));
+  return call("GET /causes/{cause}", { params: { cause: encodeURIComponent(id) } });
 }
 
 /** Incidents, newest first. */
 export function useIncidents(): Loadable<IncidentList> {
-  return useData(keys.incidents, { refreshInterval: INCIDENTS_EVERY_MS });
+  return useData(keys.incidents, () => call("GET /incidents", {}), { refreshInterval: INCIDENTS_EVERY_MS });
 }
 
 /**
@@ -45,8 +44,8 @@ export function useIncidents(): Loadable<IncidentList> {
 export function useClusterState(id: string): Loadable<{ readonly cluster: Cluster; readonly causes: CauseList }> {
   const read = async () => {
     const [cluster, causes] = await Promise.all([
-      request<Cluster>(withCluster(keys.cluster, id)),
-      request<CauseList>(withCluster(keys.causes, id)),
+      call("GET /cluster", { cluster: id }),
+      call("GET /causes", { cluster: id }),
     ]);
     return { cluster, causes };
   };

@@ -1,8 +1,6 @@
 import useSWR, { type SWRConfiguration } from "swr";
 import { type ApiError, asApiError } from "./api-error";
 import { useConnection } from "./connection";
-import { request } from "./request";
-import { type Timed, timed } from "./ticker";
 
 /** State of a request. `staleBecause`: why the data is out of date; null if it is not. */
 export type Loadable<Data> =
@@ -10,13 +8,12 @@ export type Loadable<Data> =
   | { readonly kind: "failed"; readonly data?: undefined; readonly error: ApiError }
   | { readonly kind: "ready"; readonly data: Data; readonly staleBecause: string | null };
 
-interface Options<Data> extends SWRConfiguration<Data> {
-  /** Reads the data in another way than with a GET of `key`. */
-  readonly read?: (key: string) => Promise<Data>;
-}
-
 /** What the API answers. Earlier data stays while a newer request runs or fails. @param key null = nothing to read yet */
-export function useData<Data>(key: string | null, { read = request, ...options }: Options<Data> = {}): Loadable<Data> {
+export function useData<Data>(
+  key: string | null,
+  read: () => Promise<Data>,
+  options?: SWRConfiguration<Data>,
+): Loadable<Data> {
   const answer = useSWR<Data>(key, read, options);
   return loadable(answer, useConnection().staleBecause);
 }
@@ -27,8 +24,4 @@ export function loadable<Data>(
 ): Loadable<Data> {
   if (data !== undefined) return { kind: "ready", data, staleBecause };
   return error === undefined ? { kind: "loading" } : { kind: "failed", error: asApiError(error) };
-}
-
-export async function readTimed<Answer extends object>(path: string): Promise<Timed<Answer>> {
-  return timed(await request<Answer>(path));
 }

@@ -2,7 +2,7 @@ import useSWR from "swr";
 import type { DiscoveryAnswer } from "@/lib/api/contract";
 import { type ApiError, asApiError } from "./api-error";
 import { keys } from "./keys";
-import { request } from "./request";
+import { call } from "./request";
 
 /** Sampling takes several seconds, and up to ten seconds more if a node does not answer. */
 const EXTRA_TIMEOUT_MS = 30_000;
@@ -30,7 +30,7 @@ export function useDiscovery(): DiscoveryState {
   const sample = async () => {
     update({ isRunning: true, error: null });
     try {
-      const answer = await request<DiscoveryAnswer>(keys.discovery, { extraTimeoutMs: EXTRA_TIMEOUT_MS });
+      const answer = await call("GET /discovery", { extraTimeoutMs: EXTRA_TIMEOUT_MS });
       update({ answer, isRunning: false });
     } catch (cause) {
       update({ isRunning: false, error: asApiError(cause) });

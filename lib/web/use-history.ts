@@ -4,7 +4,7 @@ import type { History, HistoryKind, HistoryMoment, HoldTrend } from "@/lib/api/c
 import { useZone } from "./choices";
 import { useConnection } from "./connection";
 import { keys } from "./keys";
-import { request } from "./request";
+import { call } from "./request";
 import { useAudit } from "./use-audit";
 import { type Loadable, loadable, useData } from "./use-data";
 
@@ -27,14 +27,15 @@ interface TimeRange {
 
 /** The measurements of the last 24 hours, read once a minute. */
 export function useLastDay(): Loadable<History> {
-  return useData(keys.history, { refreshInterval: EVERY_MS });
+  return useData(keys.history, () => call("GET /history", {}), { refreshInterval: EVERY_MS });
 }
 
 /** What happened between two times, and is read again after each action. @param range null = not known yet */
 export function useHistory(range: TimeRange | null, filter: Partial<EventFilter> = {}): Loadable<History> {
-  const query = historyQuery(range ?? { from: 0, to: 0 }, filter, useZone() === "utc" ? "UTC" : browserZone());
-  const key = range === null ? null : keys.historyOf(query);
-  const answer = useSWR<History>(key, request<History>, { keepPreviousData: true });
+  const tz = useZone() === "utc" ? "UTC" : browserZone();
+  const query = { ...historyQuery(range ?? { from: 0, to: 0 }, filter), tz };
+  const key = range === null ? null : [keys.history, query];
+  const answer = useSWR(key, () => call("GET /history", { query }), { keepPreviousData: true });
   const { mutate: read } = answer;
   const latest = useAudit().data?.entries[0]?.id;
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new action is the reason to read again
@@ -44,23 +45,26 @@ export function useHistory(range: TimeRange | null, filter: Partial<EventFilter>
 
 /** How long locks with names like this one were held in the last days. @param id percent-encoded, as in `LockState` */
 export function useHoldTimes(id: string): HoldTrend | null {
-  return useData<HoldTrend>(keys.holdTimes(id)).data ?? null;
+  return useData(keys.holdTimes(id), () => call("GET /locks/{id}/hold-times", { params: { id } })).data ?? null;
 }
 
 /** Nodes and problem locks as they were. @param at epoch milliseconds; null = no moment is chosen */
 export function useMoment(at: number | null): Loadable<HistoryMoment> {
-  return useData(at === null ? null : keys.moment(at), { keepPreviousData: true });
+  const read = () => call("GET /history/moment", { query: { at: String(at) } });
+  return useData(at === null ? null : keys.moment(at), read, { keepPreviousData: true });
 }
 
-/** The query of `GET /history`, without the question mark. */
-export function historyQuery({ from, to }: TimeRange, filter: Partial<EventFilter>, tz: string): string {
-  const chosen = Object.entries(filter).filter(([, value]) => value !== null && value !== "");
-  return new URLSearchParams([
-    ["from", String(from)],
-    ["to", String(to)],
-    ["tz", tz],
-    ...(chosen as [string, string][]),
-  ]).toString();
+/** The query fields that select events. Empty filters are left out. */
+export function historyQuery({ from, to }: TimeRange, filter: Partial<EventFilter>) {
+  return {
+    from: String(from),
+    to: String(to),
+    kind: filter.kind || undefined,
+    q: filter.q || undefined,
+    resource: filter.resource || undefined,
+    actor: filter.actor || undefined,
+    action: filter.action || undefined,
+  };
 }
 
 function browserZone(): string {

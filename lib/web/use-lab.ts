@@ -3,7 +3,7 @@ import type { Lab, LabCommandBody, LabRun, LabRunBody } from "@/lib/api/contract
 import { useConnection } from "./connection";
 import { keys } from "./keys";
 import { labViewer } from "./lab-viewer";
-import { call, request } from "./request";
+import { call } from "./request";
 import { type Loadable, loadable, useData } from "./use-data";
 
 /** The lab becomes available after an install or a build, which takes minutes. */
@@ -13,7 +13,7 @@ const LAB_EVERY_MS = 10_000;
 const STILL_ON_EVERY_MS = 1000;
 
 export function useLab(): Loadable<Lab> {
-  return useData(keys.lab, { refreshInterval: LAB_EVERY_MS });
+  return useData(keys.lab, () => call("GET /lab", {}), { refreshInterval: LAB_EVERY_MS });
 }
 
 /**
@@ -24,8 +24,9 @@ export function useLab(): Loadable<Lab> {
  */
 export function useKeptRun(id: string | null, live: LabRun | null): Loadable<LabRun | null> {
   const isLive = id === null || id === live?.id;
+  const read = isLive ? null : () => call("GET /lab/runs/{run}", { params: { run: id } });
   // A finished run does not change.
-  const { data, error } = useSWR<LabRun>(isLive ? null : keys.labRun(id), request<LabRun>, {
+  const { data, error } = useSWR<LabRun>(isLive ? null : keys.labRun(id), read, {
     revalidateOnFocus: false,
     refreshInterval: (latest) => (latest !== undefined && isRunOn(latest) ? STILL_ON_EVERY_MS : 0),
   });

@@ -3,9 +3,10 @@ import type { LockDetail } from "@/lib/api/contract";
 import { asApiError } from "./api-error";
 import { useConnection } from "./connection";
 import { keys } from "./keys";
+import { call } from "./request";
 import { useWatchedLock } from "./stream-query";
-import type { Timed } from "./ticker";
-import { type Loadable, loadable, readTimed } from "./use-data";
+import { type Timed, timed } from "./ticker";
+import { type Loadable, loadable } from "./use-data";
 
 /** The stream reports changes of the lock, but not the round trips and the state of the nodes. */
 const REFRESH_MS = 5000;
@@ -19,7 +20,7 @@ const REFRESH_WHILE_POLLING_MS = 2000;
 export function useLock(id: string): Loadable<Timed<LockDetail>> {
   useWatchedLock(id);
   const { state, staleBecause } = useConnection();
-  const answer = useSWR(keys.lock(id), readTimed<LockDetail>, {
+  const answer = useSWR(keys.lock(id), async () => timed(await call("GET /locks/{id}", { params: { id } })), {
     refreshInterval: state === "live" ? REFRESH_MS : REFRESH_WHILE_POLLING_MS,
   });
   const failure = answer.error === undefined ? null : asApiError(answer.error).message;

@@ -12,9 +12,8 @@ import {
 } from "@/lib/api/contract";
 import { connectionStore, useConnection } from "./connection";
 import { keys } from "./keys";
-import { readFirstLocks } from "./read-pages";
-import { request } from "./request";
-import { askedBy, type ListPlace, type ListWindow, queryOf, streamQuery, useShownPlace } from "./stream-query";
+import { readFirstLocks, readPage } from "./read-pages";
+import { askedBy, type ListPlace, type ListWindow, streamQuery, useShownPlace } from "./stream-query";
 import { type Timed, timed } from "./ticker";
 import { type Loadable, loadable } from "./use-data";
 
@@ -142,7 +141,7 @@ export function useLocks(filter: ListFilter, shown: ListWindow): Loadable<LockPa
 /** Requests the rows that the stream would send. @throws ApiError */
 export async function readShownPage(): Promise<LockPage> {
   const { place } = streamQuery;
-  const page = pageOfList(await request<LockList>(keys.lockPage(queryOf(place))), place);
+  const page = pageOfList(await readPage(place.list, { offset: place.offset, limit: place.limit }), place);
   connectionStore.noteAnswer();
   return page;
 }

@@ -8,7 +8,7 @@ const NONE: readonly LockNote[] = [];
 
 /** Notes on a lock, newest first; none before they are loaded. @param id percent-encoded, as in `LockState` */
 export function useNotes(id: string): readonly LockNote[] {
-  return useData<NoteList>(keys.notes(id)).data?.notes ?? NONE;
+  return useData(keys.notes(id), () => call("GET /locks/{id}/notes", { params: { id } })).data?.notes ?? NONE;
 }
 
 /** @throws ApiError */
