@@ -130,7 +130,7 @@ export class Actor {
   }
 
   #fault(text: string, act: LabFault): void {
-    this.#record.note({ kind: "fault", target: `client ${this.name}`, text, act, links: [] });
+    this.#record.note({ kind: "fault", target: `client ${this.name}`, client: this.name, text, act, links: [] });
   }
 }
 

@@ -75,7 +75,14 @@ export class ClientCommands {
     const common = { atMs: this.#now(), client: this.#task.name, id, resource };
     if (outcome.kind === "not_acquired") {
       const votes = (await outcome.settled()).map(labVoteOf);
-      return this.#reported({ kind: "refused", ...common, askedMs, votes, text: describeRefusal(outcome.refusal) });
+      return this.#reported({
+        kind: "refused",
+        ...common,
+        askedMs,
+        votes,
+        refusal: outcome.refusal,
+        text: describeRefusal(outcome.refusal),
+      });
     }
     const { lock } = outcome;
     const untilMs = endOf(lock, common.atMs);

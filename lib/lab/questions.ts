@@ -5,6 +5,7 @@ import type { Question } from "./scenario";
 /** For scenarios in which the first client can only reach a bare majority of the masters. */
 export const BARE_MAJORITY: Question = {
   id: "bare-majority",
+  cue: { kind: "fault", act: "cut" },
   before: "cut: bytes are held both ways",
   ask: "A is cut off from some masters, and reaches a bare majority. Is it granted the lock?",
   options: ["No: it must hear from all of them", "Yes"],

@@ -1,4 +1,4 @@
-import { AppError, type LabCommandBody, type LabCrowd, type LabEvent } from "@/lib/api/contract";
+import { AppError, type LabCommandBody, type LabCrowd, type LabEvent, type LabStep } from "@/lib/api/contract";
 import { type EmbeddedCluster, openLinks, startEmbeddedCluster } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import { SeededRandom } from "@/lib/engine/testing";
@@ -104,8 +104,8 @@ export class Stage {
   }
 
   /** Shows a sentence to the viewers. To be called after it was observed. */
-  show(text: string): void {
-    this.record.note({ kind: "told", text });
+  show(text: string, step?: LabStep): void {
+    this.record.note({ kind: "told", text, step });
   }
 
   /** The crowd chosen by the viewer; null where the scenario has none. */

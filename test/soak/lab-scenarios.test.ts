@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { wordsOf } from "@/components/lab/lab-words";
-import { isLabelled, type LabEvent, type LabRun } from "@/lib/api/contract";
+import { type LabEvent, type LabRun, matchesCue } from "@/lib/api/contract";
 import { SCENARIOS, type Scenario } from "@/lib/lab";
 import { present } from "../support/engine/redlock-rig";
 import { blindSpots } from "../support/fakes/forged-record";
@@ -51,8 +51,8 @@ beforeAll(async () => {
  */
 function openQuestions({ events, answers, n }: LabRun, { questions = [] }: Scenario): readonly string[] {
   return questions
-    .filter(({ id, before, options, answer }) => {
-      const at = events.findIndex((event) => isLabelled(event, before));
+    .filter(({ id, cue, options, answer }) => {
+      const at = events.findIndex((event) => matchesCue(event, cue));
       const option = answers.find(({ question }) => question === id)?.option;
       return at < 0 || answer(events.slice(0, at), n) !== null || options[option ?? -1] === undefined;
     })
@@ -61,9 +61,9 @@ function openQuestions({ events, answers, n }: LabRun, { questions = [] }: Scena
 
 /** Faults that come while no question is open: whoever foresees things is not asked what they will do. */
 function unaskedFaults({ events, n }: LabRun, { questions = [] }: Scenario): readonly string[] {
-  const asked = questions.map(({ before, answer }) => ({
+  const asked = questions.map(({ cue, answer }) => ({
     answer,
-    at: events.findIndex((event) => isLabelled(event, before)),
+    at: events.findIndex((event) => matchesCue(event, cue)),
   }));
   const isForeseen = (_: LabEvent, index: number): boolean =>
     asked.some(({ at, answer }) => at >= 0 && at <= index && answer(events.slice(0, index), n) === null);

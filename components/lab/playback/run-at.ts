@@ -1,4 +1,4 @@
-import { isLabelled, type LabEvent, type LabQuestion, type LabRun } from "@/lib/api/contract";
+import { type LabEvent, type LabQuestion, type LabRun, matchesCue } from "@/lib/api/contract";
 import { isRunOn } from "@/lib/web";
 
 /** Distance to an event, to stop just before it. */
@@ -78,7 +78,7 @@ export function gateOf(
 ): Gate | null {
   for (const question of questions) {
     if (isAnswered(question.id)) continue;
-    const event = events.find((each) => isLabelled(each, question.before));
+    const event = events.find((each) => matchesCue(each, question.cue));
     if (event !== undefined) return { question, atMs: event.atMs - BEFORE_MS };
   }
   return null;

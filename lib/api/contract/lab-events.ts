@@ -1,4 +1,4 @@
-import type { LabAudience, LabEvent, LabRun } from "./lab";
+import type { LabAudience, LabEvent, LabQuestion, LabRun } from "./lab";
 
 /** A run without its record. */
 type LabRunStatus = Omit<LabRun, "events">;
@@ -15,25 +15,19 @@ export interface LabStreamEvents {
   readonly ping: { readonly readAt: number };
 }
 
-/** The text by which a question is placed before an event; null for events without one. */
-function labelOf(event: LabEvent): string | null {
-  switch (event.kind) {
+/** Whether the event is one that a question's cue selects. */
+export function matchesCue(event: LabEvent, cue: LabQuestion["cue"]): boolean {
+  switch (cue.kind) {
     case "told":
-      return event.text;
+      return event.kind === "told" && event.step === cue.step;
     case "fault":
-      return `${event.target} ${event.text}`;
+      if (event.kind !== "fault" || event.act !== cue.act) return false;
+      return cue.client === undefined || [event, ...event.links].some(({ client }) => client === cue.client);
     case "operator":
-      return event.action;
+      return event.kind === "operator" && event.action === cue.action;
     case "raw":
-      return event.command;
+      return event.kind === "raw" && event.command.startsWith(cue.command);
     case "ending":
-      return `release of ${event.id}`;
-    default:
-      return null;
+      return event.kind === "ending" && event.client === cue.client;
   }
-}
-
-/** Whether `before` is a part of the event's label. */
-export function isLabelled(event: LabEvent, before: string): boolean {
-  return labelOf(event)?.includes(before) ?? false;
 }

@@ -20,6 +20,8 @@ export const labFaultSchema = z.strictObject({
   atMs: z.number(),
   kind: z.literal("fault"),
   target: z.string(),
+  /** For a fault of a client's process: its name. */
+  client: z.string().optional(),
   text: z.string(),
   act: z.enum(LAB_FAULTS),
   /** The changed connections between clients and nodes; empty for other faults. */

@@ -55,9 +55,12 @@ export const labScenarioRunBodySchema = labRunBodySchema.omit({ scenario: true }
 const common = { atMs: z.number() };
 const asked = { client: z.string(), id: z.string(), resource: z.string(), askedMs: z.number() };
 
+/** Identifies a narrated step that a question or a check refers to. */
+const stepSchema = z.enum(["guard_enabled", "clocks_restored", "key_restored", "node_lists_differ"]);
+
 /** One line of the record of a run. What clients assume (granted, ending) and what nodes show (node) are separate events. */
 const labEventSchema = z.discriminatedUnion("kind", [
-  z.strictObject({ ...common, kind: z.literal("told"), text: z.string() }),
+  z.strictObject({ ...common, kind: z.literal("told"), text: z.string(), step: stepSchema.optional() }),
   z.strictObject({
     ...common,
     kind: z.literal("client"),
@@ -94,7 +97,14 @@ const labEventSchema = z.discriminatedUnion("kind", [
     /** For a client of a crowd: the name of the contest. */
     contest: z.string().optional(),
   }),
-  z.strictObject({ ...common, ...asked, kind: z.literal("refused"), text: z.string(), votes: z.array(voteSchema) }),
+  z.strictObject({
+    ...common,
+    ...asked,
+    kind: z.literal("refused"),
+    refusal: z.string().optional(),
+    text: z.string(),
+    votes: z.array(voteSchema),
+  }),
   /** The client no longer relies on the lock, and is about to release it. */
   z.strictObject({
     ...common,
@@ -146,10 +156,22 @@ const claimSchema = z.strictObject({
 /** A claim of the scenario, and whether the record confirms it. */
 const checkSchema = z.strictObject({ says: z.string(), isMet: z.boolean() });
 
+/** Selects events of a run. Every field that is given must match. */
+const cueSchema = z.discriminatedUnion("kind", [
+  z.strictObject({ kind: z.literal("told"), step: stepSchema }),
+  z.strictObject({ kind: z.literal("fault"), act: labFaultSchema.shape.act, client: z.string().optional() }),
+  z.strictObject({ kind: z.literal("operator"), action: z.enum(["force-expire", "revoke"]) }),
+  /** `command` is the start of a Redis command. */
+  z.strictObject({ kind: z.literal("raw"), command: z.string() }),
+  z.strictObject({ kind: z.literal("ending"), client: z.string() }),
+]);
+
 /** A question to the viewer. The drawing pauses for it, the run does not. */
 const questionSchema = z.strictObject({
   id: z.string(),
-  /** Label of the event before which it is asked, see `isLabelled`; of several the first. */
+  /** It is asked before the first event that matches. */
+  cue: cueSchema,
+  /** Describes that event. */
   before: z.string(),
   ask: z.string(),
   options: z.array(z.string()),
@@ -218,6 +240,7 @@ export type LabScenarioId = (typeof LAB_SCENARIOS)[number];
 export type LabRunBody = z.infer<typeof labRunBodySchema>;
 export type LabVote = z.infer<typeof voteSchema>;
 export type LabEvent = z.infer<typeof labEventSchema>;
+export type LabStep = z.infer<typeof stepSchema>;
 export type LabClaim = z.infer<typeof claimSchema>;
 export type LabCheck = z.infer<typeof checkSchema>;
 export type LabScenario = z.infer<typeof scenarioSchema>;

@@ -35,6 +35,7 @@ export const clocks: Scenario = {
     BARE_MAJORITY,
     {
       id: "minority",
+      cue: { kind: "fault", act: "clock" },
       before: "has its clock set",
       ask: "The clock of one of A's voters (two of an even number) jumps ahead, and A's key is gone there. B compares clocks, X looks at nothing but keys. Who is granted the lock beside A?",
       options: ["Nobody", "Only X", "Only B", "Both"],
@@ -48,6 +49,7 @@ export const clocks: Scenario = {
     },
     {
       id: "majority",
+      cue: { kind: "told", step: "clocks_restored" },
       before: NEXT_ACT,
       ask: "This time the clocks of a majority jump ahead together while C holds. What is D told, which compares clocks?",
       options: ["Refused: it sees who is wrong", "Granted: two holders"],
@@ -168,7 +170,7 @@ async function minority(stage: Stage): Promise<void> {
   stage.show(`X was granted ${votes} of ${nodes.length} votes${isMost ? ", so it would hold the lock beside A" : ""}.`);
   await setClocks(stage, wrong, 0);
   await holder.network.mend(others);
-  stage.show(`${NEXT_ACT}. C takes another lock.`);
+  stage.show(`${NEXT_ACT}. C takes another lock.`, "clocks_restored");
 }
 
 async function majority(stage: Stage): Promise<void> {

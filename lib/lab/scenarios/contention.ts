@@ -51,6 +51,7 @@ export const contention: Scenario = {
   questions: [
     {
       id: "waste",
+      cue: { kind: "fault", act: "delay" },
       before: "is long: requests are late",
       ask: "Clients want one lock at the same moment, and some are nearer to one master, some to another. For each win, do 50 of them waste more votes than 2?",
       options: ["No: somebody is always first", "Yes: the votes split among more of them"],

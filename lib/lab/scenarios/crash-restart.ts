@@ -26,6 +26,7 @@ export const crashRestart: Scenario = {
     BARE_MAJORITY,
     {
       id: "forgotten",
+      cue: { kind: "fault", act: "kill" },
       before: "killed (SIGKILL)",
       ask: "A voter of A is killed and comes back empty. Is B granted the lock while A believes to hold it?",
       options: ["No", "Yes: two holders"],
@@ -33,6 +34,7 @@ export const crashRestart: Scenario = {
     },
     {
       id: "guarded",
+      cue: { kind: "told", step: "guard_enabled" },
       before: "The same again with the restart guard",
       ask: "The same with the restart guard. When is D granted the lock?",
       options: ["At once", "When C's has ended", "Never"],

@@ -13,7 +13,6 @@ const STEP_MS = 20;
 /** How long a busy machine may pause a process between two readings of the clock, milliseconds. */
 const SLACK_MS = 50;
 /** Shown when the restarted node has the key again. The check searches for these words. */
-const HEALED = "has the key again";
 
 type Extended = EventOf<"extended">;
 
@@ -33,6 +32,7 @@ export const extension: Scenario = {
   questions: [
     {
       id: "minority",
+      cue: { kind: "fault", act: "kill" },
       before: "killed (SIGKILL)",
       ask: "As many masters as may be missing are killed while A works. What becomes of A's lock?",
       options: ["It is extended by the others", "A loses it"],
@@ -48,6 +48,7 @@ export const extension: Scenario = {
     },
     {
       id: "majority",
+      cue: { kind: "fault", act: "cut" },
       before: "cut: bytes are held both ways",
       ask: "A is cut off from a majority while its job goes on. When does the job stop?",
       options: ["By itself, before its lock ends", "When B holds the lock", "Never: it notices nothing"],
@@ -83,7 +84,10 @@ export const extension: Scenario = {
       (events) => of(events, "extended").find(metWithout),
       `A to tell that ${healed} had lost the key`,
     );
-    stage.show(`${healed} came back empty and ${HEALED}: A's extension met it without, and gave it back.`);
+    stage.show(
+      `${healed} came back empty and has the key again: A's extension met it without, and gave it back.`,
+      "key_restored",
+    );
     const lost = nodes.filter((node) => node !== healed).slice(0, quorum);
     worker.network.cut(lost);
     const ended = await stage.untilEvent(
@@ -105,8 +109,8 @@ export const extension: Scenario = {
     const { claims, overlaps } = judge(events);
     const own = claims.find(({ client }) => client === "A");
     const next = grantTo(events, "B");
-    const told = of(events, "told").find(({ text }) => text.includes(HEALED));
-    const cutAt = of(events, "fault").find(({ text }) => text.startsWith("cut"))?.atMs ?? Number.POSITIVE_INFINITY;
+    const told = of(events, "told").find(({ step }) => step === "key_restored");
+    const cutAt = of(events, "fault").find(({ act }) => act === "cut")?.atMs ?? Number.POSITIVE_INFINITY;
     return {
       "Every master extended the lock while all were there": extensions.some(
         (event) => countOf("extended", event) === n,

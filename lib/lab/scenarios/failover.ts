@@ -24,6 +24,7 @@ export const failover: Scenario = {
   questions: [
     {
       id: "unheard",
+      cue: { kind: "fault", act: "cut" },
       before: "cut: replication is held",
       ask: "b hears nothing of its master any more. A asks a, the master. What is A told?",
       options: ["Refused: the replica must have it too", "Granted"],
@@ -34,6 +35,7 @@ export const failover: Scenario = {
     },
     {
       id: "promoted",
+      cue: { kind: "fault", act: "kill" },
       before: "killed (SIGKILL)",
       ask: "The master dies and its replica takes its place. B asks while A believes to hold the lock. What is B told?",
       options: ["Refused: A holds it", "Granted: two holders"],
@@ -41,6 +43,7 @@ export const failover: Scenario = {
     },
     {
       id: "guarded",
+      cue: { kind: "told", step: "guard_enabled" },
       before: "The same with the restart guard",
       ask: "The same with the restart guard. When is D granted the lock?",
       options: ["At once", "When C's time is over", "Never"],
@@ -55,7 +58,7 @@ export const failover: Scenario = {
     await act(stage, { names: ["A", "B"], primary: first, replica: second, resource: DOOR, guardTtlMs: null });
     await stage.machines.restart(first);
     await stage.untilNodes("up", [first]);
-    stage.show("The same with the restart guard, and with the roles exchanged.");
+    stage.show("The same with the restart guard, and with the roles exchanged.", "guard_enabled");
     await act(stage, { names: ["C", "D"], primary: second, replica: first, resource: SECOND_DOOR, guardTtlMs: TTL_MS });
   },
 

@@ -23,6 +23,7 @@ export const fiveMasters: Scenario = {
   questions: [
     {
       id: "one-fewer",
+      cue: { kind: "told", step: "node_lists_differ" },
       before: "B counts on",
       ask: "Masters are killed one by one. A counts on all of them, B on one master fewer. Does A bear one more failure than B?",
       options: ["No: the last master buys nothing", "Yes"],
@@ -33,6 +34,7 @@ export const fiveMasters: Scenario = {
     },
     {
       id: "how-many",
+      cue: { kind: "fault", act: "kill" },
       before: "killed (SIGKILL)",
       ask: "With how many masters down is A refused for the first time?",
       options: ["1", "2", "3", "4"],
@@ -53,7 +55,8 @@ export const fiveMasters: Scenario = {
       stage.enter("A", `counts on all ${nodes.length} masters`),
       nodes.length === 1 ? null : stage.enter("B", `counts on ${fewer.join(", ")} only`, { nodes: fewer }),
     ]);
-    if (rival !== null) stage.show(`A counts on all ${nodes.length} masters. B counts on ${fewer.length} of them.`);
+    if (rival !== null)
+      stage.show(`A counts on all ${nodes.length} masters. B counts on ${fewer.length} of them.`, "node_lists_differ");
     for (let down = 0; down <= victims.length; down += 1) {
       await Promise.all([
         tries(stage, all, { resource: DOOR, down }),

@@ -28,6 +28,7 @@ export const hungNode: Scenario = {
   questions: [
     {
       id: "minority",
+      cue: { kind: "fault", act: "pause" },
       before: "paused (SIGSTOP)",
       ask: "A minority of the masters stands still: it takes requests and answers none. Is A granted the lock?",
       options: ["No: it must hear from all of them", "Yes, by the others"],
@@ -40,6 +41,7 @@ export const hungNode: Scenario = {
     },
     {
       id: "majority",
+      cue: { kind: "ending", client: "A" },
       before: "release of A:",
       ask: "A gives the lock back, and a majority of the masters is made to stand still. A asks again. For how long does it wait?",
       options: ["Until its time limit for a node", "Until the masters go on"],
@@ -52,6 +54,7 @@ export const hungNode: Scenario = {
     },
     {
       id: "late-set",
+      cue: { kind: "fault", act: "heal" },
       before: "resumed (SIGCONT)",
       ask: "The masters go on. What becomes of the SET that X gave up on?",
       options: ["It is carried out late: a lock without a holder", "It is gone with the connection"],

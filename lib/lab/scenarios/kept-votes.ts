@@ -40,6 +40,7 @@ export const restartAlways: Scenario = {
     BARE_MAJORITY,
     {
       id: "always",
+      cue: { kind: "fault", act: "kill" },
       before: "killed (SIGKILL)",
       ask: "Voters of A, which write each vote to disk before they answer, are killed and started again. What is B told while A holds?",
       options: REFUSED_OR_NOT,
@@ -75,6 +76,7 @@ export const restartEverysec: Scenario = {
     BARE_MAJORITY,
     {
       id: "everysec",
+      cue: { kind: "fault", act: "kill" },
       before: "killed (SIGKILL)",
       ask: "Their logs are synced every second. Voters of A are killed right after they voted, and started again. What is B told while A holds?",
       options: REFUSED_OR_NOT,
@@ -82,6 +84,7 @@ export const restartEverysec: Scenario = {
     },
     {
       id: "slow-disk",
+      cue: { kind: "fault", act: "disk" },
       before: "has a disk that takes",
       ask: "Now their disks are so slow that the servers wait for them. C takes a lock, the voters are killed and started again. What is D told while C holds?",
       options: REFUSED_OR_NOT,
@@ -129,7 +132,7 @@ function keptChecks(events: readonly LabEvent[], resource: string): ReturnType<S
     (event) => event.client === "B" && event.resource === resource && countOf("refused", event) > 0,
   );
   const heldUntilMs = judge(events).claims.find(({ id }) => id === held?.id)?.untilMs ?? 0;
-  const restarted = of(events, "fault").filter(({ text }) => text === RESTART);
+  const restarted = of(events, "fault").filter(({ act, fsyncMs }) => act === "heal" && fsyncMs === undefined);
   const isBack = restarted.some(({ atMs, target }) =>
     of(events, "node").some(
       (event) =>

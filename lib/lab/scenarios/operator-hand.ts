@@ -25,6 +25,7 @@ export const operatorHand: Scenario = {
   questions: [
     {
       id: "force-expire",
+      cue: { kind: "operator", action: "force-expire" },
       before: "force-expire",
       ask: "The operator force-expires the lock: A's token is deleted, and A is not told. Does B have to wait?",
       options: WAITS,
@@ -32,6 +33,7 @@ export const operatorHand: Scenario = {
     },
     {
       id: "revoke",
+      cue: { kind: "operator", action: "revoke" },
       before: "revoke",
       ask: "This time the operator revokes it: the token is swapped, the remaining time stays. Does B have to wait?",
       options: WAITS,

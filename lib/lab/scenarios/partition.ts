@@ -24,6 +24,7 @@ export const partition: Scenario = {
   questions: [
     {
       id: "majority",
+      cue: { kind: "fault", act: "cut" },
       before: "cut: bytes are held both ways",
       ask: "A reaches a bare majority of the masters, B the others. Both ask for one lock. Who wins?",
       options: WINNERS,
@@ -31,6 +32,7 @@ export const partition: Scenario = {
     },
     {
       id: "dead-zone",
+      cue: { kind: "fault", act: "heal" },
       before: "mended: held bytes arrive",
       ask: "Now neither of them reaches a majority. Both ask for another lock. Who wins?",
       options: WINNERS,

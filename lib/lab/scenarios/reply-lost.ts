@@ -25,6 +25,7 @@ export const replyLost: Scenario = {
   questions: [
     {
       id: "left-behind",
+      cue: { kind: "fault", act: "deafen" },
       before: "loses replies",
       ask: "A majority will vote for A, and A will not hear it. What does A leave on the masters when it is refused?",
       options: ["Its lock, until that expires", "Nothing: it releases also where it heard nothing"],
@@ -35,6 +36,7 @@ export const replyLost: Scenario = {
     },
     {
       id: "careless",
+      cue: { kind: "raw", command: `SET ${SECOND_DOOR}` },
       before: `SET ${SECOND_DOOR}`,
       ask: "X sends SET NX PX to one master by itself, hears nothing and goes away. What does that master tell B?",
       options: ["That the lock is free", "That somebody holds it"],

@@ -43,7 +43,7 @@ export async function restartVoters(stage: Stage, act: RestartAct): Promise<void
   ]);
   if (guardTtlMs !== null) {
     await holder.bootstrap();
-    stage.show("The same again with the restart guard. No lock is held, and an operator has said so.");
+    stage.show("The same again with the restart guard. No lock is held, and an operator has said so.", "guard_enabled");
   }
   const voters = stage.pick(quorum);
   const others = nodes.filter((node) => !voters.includes(node));

@@ -22,6 +22,7 @@ export const singleInstance: Scenario = {
   questions: [
     {
       id: "late-release",
+      cue: { kind: "ending", client: "A" },
       before: "release of A:",
       ask: "A comes back and releases by its token, while B holds the lock. Whose lock goes?",
       options: ["B's", "Nobody's"],
@@ -33,6 +34,7 @@ export const singleInstance: Scenario = {
     },
     {
       id: "plain-del",
+      cue: { kind: "raw", command: `DEL ${DOOR}` },
       before: `DEL ${DOOR}`,
       ask: "A sends a plain DEL. What is C told when it asks, while B believes to hold the lock?",
       options: ["Refused: B holds it", "Granted"],

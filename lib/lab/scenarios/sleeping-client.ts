@@ -26,6 +26,7 @@ export const sleepingClient: Scenario = {
   questions: [
     {
       id: "late-write",
+      cue: { kind: "fault", act: "pause", client: "A" },
       before: "client A paused (SIGSTOP)",
       ask: "A has looked at its lock, and stands still before it writes. The lock expires, B takes it and writes. Then A goes on. Who stops its late write?",
       options: ["Its lock, which has expired", "A ledger that checks fencing tokens", "Nobody"],
@@ -36,6 +37,7 @@ export const sleepingClient: Scenario = {
     },
     {
       id: "second-look",
+      cue: { kind: "fault", act: "pause", client: "C" },
       before: "client C paused (SIGSTOP)",
       ask: "C stands still like A, but looks at its lock once more just before it writes. What does it write?",
       options: ["Both ledgers", "The plain one", "Nothing"],

@@ -33,6 +33,7 @@ export const validity: Scenario = {
   questions: [
     {
       id: "slow-answer",
+      cue: { kind: "fault", act: "deafen" },
       before: "loses replies",
       ask: `A asks for ${TTL_MS} ms, and the answers take ${REPLIES_LATE_MS} ms. For how long does it believe when it hears them?`,
       options: [`For ${TTL_MS} ms`, `For less than ${TTL_MS - REPLIES_LATE_MS} ms`],
@@ -43,6 +44,7 @@ export const validity: Scenario = {
     },
     {
       id: "too-late",
+      cue: { kind: "fault", act: "deafen", client: "C" },
       before: "link of C to",
       ask: `C asks the same way, and needs ${NEEDED_MS} ms to be left. Every master votes for it. What is it told?`,
       options: ["Refused: it has won too late", "Granted: it has every vote"],
@@ -50,6 +52,7 @@ export const validity: Scenario = {
     },
     {
       id: "asleep",
+      cue: { kind: "fault", act: "deafen", client: "D" },
       before: "link of D to",
       ask: "The masters vote for D, and D sleeps until its lock has expired. What does it claim when it wakes?",
       options: ["Nothing", "The lock: it has won"],
@@ -82,7 +85,7 @@ export const validity: Scenario = {
       "B was granted the lock when A's time was over, and while a client that counts from the answer would still believe":
         own !== undefined && next !== undefined && next.atMs > own.untilMs && next.atMs < own.atMs + TTL_MS,
       "C had its majority, too late, and was refused":
-        late !== undefined && countOf("granted", late) > late.votes.length / 2 && late.text.includes("too late"),
+        late !== undefined && countOf("granted", late) > late.votes.length / 2 && late.refusal === "too_late",
       "D woke after its lock had expired and claimed nothing":
         asleep !== undefined && asleep.atMs - asleep.askedMs > SHORT_TTL_MS && grantTo(events, "D") === undefined,
       "No two held the lock": own !== undefined && !hadTwoHolders(events),

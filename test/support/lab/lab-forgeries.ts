@@ -107,7 +107,7 @@ export const FORGERIES: Readonly<Partial<Record<LabScenarioId, Forgeries>>> = {
       ],
     "C had its majority, too late, and was refused": [
       voted("C", silent),
-      changed("refused", (event) => ({ ...event, text: "others hold it on too many nodes" })),
+      changed("refused", (event) => ({ ...event, refusal: "held_by_other" })),
     ],
     "D woke after its lock had expired and claimed nothing": [
       changed("refused", (event) => (event.client === "D" ? { ...event, atMs: event.askedMs + 1 } : event)),

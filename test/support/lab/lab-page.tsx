@@ -64,7 +64,15 @@ export const LAB: Lab = labSchema.parse({
     {
       ...{ id: "crash-restart", title: "Crash and restart", question: "Can B be granted it?", steps: ["A takes it."] },
       ...{ expected: "Only without the guard.", n: { least: 3, most: 7, usual: 5 }, crowd: null },
-      questions: [{ id: "forgot", before: "killed", ask: "Will B be granted it?", options: ["No", "Yes"] }],
+      questions: [
+        {
+          id: "forgot",
+          cue: { kind: "fault", act: "kill" },
+          before: "killed",
+          ask: "Will B be granted it?",
+          options: ["No", "Yes"],
+        },
+      ],
     },
     {
       ...{ id: "sandbox", title: "Sandbox", question: "Can you make two clients hold?", steps: ["Do what you like."] },
