@@ -117,6 +117,13 @@ export class LockRow implements Searched<Moment> {
     return fingerprint === null ? null : { fingerprint, label: recognition?.holderLabel ?? null };
   }
 
+  /** The part of the holder's name that its locks have in common. */
+  get holderProcess(): string | null {
+    if (this.fingerprint === null || this.recognition === null) return null;
+    const { holderLabel, holderProcess = holderLabel } = this.recognition;
+    return holderProcess || null;
+  }
+
   get revoked(): boolean {
     return this.recognition?.id === REVOKED_LAYOUT_ID;
   }

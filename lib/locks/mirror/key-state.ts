@@ -173,6 +173,7 @@ const RECOGNITION_FIELDS = Object.keys({
   label: 0,
   confidence: 0,
   holderLabel: 0,
+  holderProcess: 0,
   group: 0,
   counts: 0,
   locksOn: 0,

@@ -122,7 +122,8 @@ export function adviseGroup(
   const advice = adviseLock(locks[0].resource);
   if (advice.action === "investigate") return advice;
   if (locks.length > BULK_ITEMS_MAX) return EACH_LOCK;
-  return locks.slice(1).every(({ resource }) => adviseLock(resource).reason === advice.reason) ? advice : EACH_LOCK;
+  // `advise` returns one object per rule.
+  return locks.slice(1).every(({ resource }) => adviseLock(resource) === advice) ? advice : EACH_LOCK;
 }
 
 function has({ evidence }: LockState, kind: Evidence["kind"]): boolean {

@@ -18,7 +18,7 @@ import { adviseGroup } from "./advice";
 /** What is read of a lock with a problem. */
 export type ProblemLock = Pick<
   LockRow,
-  "resource" | "verdict" | "noExpiry" | "evidence" | "freeFromMs" | "fingerprint" | "holder" | "at"
+  "resource" | "verdict" | "noExpiry" | "evidence" | "freeFromMs" | "fingerprint" | "holderProcess" | "at"
 > & { readonly states: readonly { readonly node: string; readonly silent: string | null }[] };
 
 type Kind = Cause["kind"];
@@ -123,7 +123,7 @@ function consequenceOf(lock: ProblemLock, absent: ReadonlyMap<string, Group>, ha
 function groupFor(lock: ProblemLock, groups: Map<string, Group>): Group {
   const kind = kindOf(lock);
   const pattern = namePatternOf(lock.resource) ?? lock.resource;
-  const holder = processOf(lock.holder?.label ?? null);
+  const holder = lock.holderProcess;
   const key = `${kind}\0${pattern}\0${holder ?? ""}`;
   const known = groups.get(key);
   if (known !== undefined) return known;
@@ -142,19 +142,20 @@ function kindOf({ verdict, noExpiry, evidence, freeFromMs }: ProblemLock): Kind 
   return verdict === "at_risk" ? "at_risk" : "expiry";
 }
 
-/** Host and process in the name of a holder: what follows is different for each lock. */
-function processOf(label: string | null): string | null {
-  const name = label?.replace(/(^|, )(since|thread|entered) .*$/, "") ?? "";
-  return name === "" ? null : name;
-}
-
 function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
   const { key, kind, pattern, holder, nodes, trouble, locks, counts, signs, freeAt } = group;
   const first = locks.slice(0, itemsMax);
   const names = pattern !== null && locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
   return {
-    ...{ id: `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`, kind, locks: locks.length, counts },
-    ...{ names, holder, nodes: [...nodes], trouble, search: searchOf(kind, pattern) },
+    id: `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`,
+    kind,
+    locks: locks.length,
+    counts,
+    names,
+    holder,
+    nodes: [...nodes],
+    trouble,
+    search: searchOf(kind, pattern),
     advice: trouble === null ? adviseGroup(locks, adviseLock) : null,
     evidence: EVIDENCE_KINDS.filter((each) => signs.has(each)),
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,

@@ -34,6 +34,8 @@ export interface Recognition {
   readonly confidence: Confidence;
   /** The holder, if the content shows it: host, process, thread or time. Never the token itself. */
   readonly holderLabel: string | null;
+  /** The holder's host and process, without what differs between its locks; null = unknown. Defaults to `holderLabel`. */
+  readonly holderProcess?: string | null;
   /** Where the owner is different on each node for one lock: what is the same on all nodes. */
   readonly group?: string;
   /** if_agreed: a lock only if several masters have the same value. never: not a lock. Left out, one such key is a lock. */
@@ -111,6 +113,8 @@ export interface StringLayout
   /** The holder's name from the match of `value`; null when this is not such a lock after all. */
   readonly holder?: (match: RegExpExecArray) => string | null;
   /** See `Recognition`, from the match of `value`. */
+  readonly holderProcess?: (match: RegExpExecArray) => string | null;
+  /** See `Recognition`, from the match of `value`. */
   readonly heldUntil?: (match: RegExpExecArray) => number;
   /** A further condition that the patterns cannot express. */
   readonly isLikely?: (sighting: Sighting & { readonly value: Bytes }) => boolean;
@@ -141,6 +145,7 @@ export function stringLayout(layout: StringLayout): Layout {
       return {
         confidence,
         holderLabel,
+        holderProcess: match === "key" ? undefined : layout.holderProcess?.(match),
         counts: isTelling ? undefined : layout.counts,
         mayRepeat: layout.mayRepeat,
         heldUntil: match === "key" ? undefined : layout.heldUntil?.(match),

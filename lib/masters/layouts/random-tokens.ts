@@ -26,6 +26,7 @@ export const hexTokens: readonly Layout[] = [
     value: /^[0-9a-f]{12}1[0-9a-f]{3}[89ab][0-9a-f]{15}$/,
     isLikely: ({ value }) => uuid1Ms(value) > UUID1_FROM_MS && uuid1Ms(value) < UUID1_TO_MS,
     holder: ([value]) => describeUuid1(value),
+    holderProcess: ([value]) => describeUuid1Host(value),
   }),
   randomToken({
     id: "redlock4j",
@@ -142,8 +143,13 @@ function ownWaiter(entry: Bytes, since: number | null): string | null {
 
 function describeUuid1(value: string): string {
   const since = `since ${isoTime(uuid1Ms(value))}`;
+  const host = describeUuid1Host(value);
+  return host === null ? since : `${host}, ${since}`;
+}
+
+function describeUuid1Host(value: string): string | null {
   const octets = value.slice(20).match(/../g) ?? [];
   // The multicast bit marks a random node ID, which Python generates per process when it finds no MAC address.
   const isRandom = (Number.parseInt(octets[0] ?? "", 16) & 1) === 1;
-  return isRandom ? since : `host with address ${octets.join(":")}, ${since}`;
+  return isRandom ? null : `host with address ${octets.join(":")}`;
 }

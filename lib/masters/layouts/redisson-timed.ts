@@ -1,6 +1,6 @@
 import { type Bytes, bytesOf, isText } from "./bytes";
 import { countOf, isComplete, type Layout, ownerOfMembers, pairsOf } from "./layout";
-import { beside, HOLDER, nameOf, PROBE, UNLOCK_MESSAGE } from "./redisson";
+import { beside, describeClient, HOLDER, nameOf, PROBE, UNLOCK_MESSAGE } from "./redisson";
 import { NOBODY_HOLDS, recipe, refused, SEMAPHORE_REASON } from "./release";
 import { livesUntil, livingAt } from "./times";
 
@@ -38,6 +38,7 @@ const multiLock: Layout = {
     return {
       confidence: "certain",
       holderLabel: isWhole ? holdersOf(holders) : `${Math.floor((elements?.size ?? 0) / 3)} locks in one hash`,
+      holderProcess: isWhole ? findSoleClient(holders) : undefined,
       heldUntil,
       owner: ownerOfMembers(
         sighting,
@@ -76,6 +77,11 @@ function holdersOf(locked: readonly Locked[]): string {
   const match = HOLDER.exec(only);
   const who = owners.length > 1 ? `${owners.length} holders` : match === null ? only : nameOf(match);
   return locked.length === 1 ? who : `${who}, ${locked.length} locks in one hash`;
+}
+
+function findSoleClient(locked: readonly Locked[]): string | undefined {
+  const match = HOLDER.exec(locked[0]?.owner ?? "");
+  return match !== null && locked.every(({ owner }) => owner === match.input) ? describeClient(match) : undefined;
 }
 
 /** PermitExpirableSemaphore: the permits in use, in a sorted set. Another key has the number of free ones. */

@@ -29,6 +29,7 @@ const lock: Layout = {
     return {
       confidence: "certain",
       holderLabel: Number(count) > 1 ? `${nameOf(match)}, entered ${count} times` : nameOf(match),
+      holderProcess: describeClient(match),
       group: `lock ${match[2]}`,
       owner: field,
       release: () =>
@@ -78,6 +79,7 @@ const readLock: Layout = {
     return {
       confidence: "certain",
       holderLabel: one === undefined ? `${size} readers` : nameOf(one.match),
+      holderProcess: one && describeClient(one.match),
       ...(areAll ? { group: jointOwner(readers.map(({ match }) => `read ${match[2]}`)) } : {}),
       owner: areAll ? jointOwner(readers.map(({ field }) => field)) || null : own,
       release() {
@@ -120,6 +122,7 @@ const writeLock: Layout = {
     return {
       confidence: "certain",
       holderLabel: nameOf(match),
+      holderProcess: describeClient(match),
       group: `write ${match[2]}`,
       owner: field,
       release: () =>
@@ -155,7 +158,12 @@ function readWriteWaiters(key: string): WaiterProbe {
 
 /** @param match of `HOLDER` */
 export function nameOf(match: RegExpExecArray): string {
-  return `client ${match[1]}, thread ${match[2]}`;
+  return `${describeClient(match)}, thread ${match[2]}`;
+}
+
+/** @param match of `HOLDER` */
+export function describeClient(match: RegExpExecArray): string {
+  return `client ${match[1]}`;
 }
 
 function hasMode(sighting: Parameters<typeof pairsOf>[0], mode: "read" | "write"): boolean {

@@ -25,6 +25,7 @@ export const syncguard: Layout = {
     return {
       confidence: content === null ? "possible" : "certain",
       holderLabel: content === null ? null : labelOf(content),
+      holderProcess: null,
       heldUntil: livesUntil(String(content?.expiresAtMs)),
       // An extension changes the value, but not the id.
       owner: content?.lockId ?? value,

@@ -13,6 +13,7 @@ export const tellingTokens: readonly Layout[] = [
     confidence: "certain",
     value: /^ADDED:([0-9T:.Z+-]+)@([^:]+):[0-9a-f-]{36}$/,
     holder: (match) => `${match[2]}, since ${match[1]}`,
+    holderProcess: (match) => match[2] ?? null,
   }),
   stringLayout({
     id: "distributed-lock-net-writer-waiting",
@@ -36,6 +37,7 @@ export const tellingTokens: readonly Layout[] = [
     // The middle number is Math.random(), in version 0.8 in base 36.
     value: /^(\d{13})-(?:0?\.\d+(?:e-\d+)?|[0-9a-z]{1,14})-(\d+)$/,
     holder: (match) => `pid ${match[2]}, since ${isoTime(Number(match[1]))}`,
+    holderProcess: (match) => `pid ${match[2]}`,
   }),
   stringLayout({
     id: "redlock-universal-metadata",
@@ -43,5 +45,6 @@ export const tellingTokens: readonly Layout[] = [
     confidence: "possible",
     value: /^([^:\s]+):(\d{13}):[0-9a-f]{16}$/,
     holder: (match) => `${match[1]}, since ${isoTime(Number(match[2]))}`,
+    holderProcess: (match) => match[1] ?? null,
   }),
 ];

@@ -13,7 +13,15 @@ const adviseLock = () => ({ action: "investigate", reason: "Check the holder.", 
 
 function lock(resource: string, { signs = [], silent = [], ...more }: Made = {}): ProblemLock {
   return {
-    ...{ resource, verdict: "held", noExpiry: false, freeFromMs: 60_000, fingerprint: "8f3a91c2", holder: null, at: 0 },
+    ...{
+      resource,
+      verdict: "held",
+      noExpiry: false,
+      freeFromMs: 60_000,
+      fingerprint: "8f3a91c2",
+      holderProcess: null,
+      at: 0,
+    },
     evidence: signs.map((kind) => ({ kind })),
     states: NODE_IDS.map((node) => ({ node, silent: silent.includes(node) ? "no answer" : null })),
     ...more,
@@ -21,7 +29,7 @@ function lock(resource: string, { signs = [], silent = [], ...more }: Made = {})
 }
 
 const stuck = (resource: string, more: Made = {}) => lock(resource, { signs: ["never_renewed"], ...more });
-const heldBy = (label: string) => ({ holder: { fingerprint: "8f3a91c2", label } });
+const heldBy = (holderProcess: string | null) => ({ holderProcess });
 
 /** A cluster in which these nodes are down. */
 function without(...down: readonly string[]): Cluster {
@@ -37,9 +45,7 @@ const brief = (locks: readonly ProblemLock[], cluster?: Cluster) =>
   grouped(locks, cluster).map(({ kind, names, holder, locks: count }) => [kind, names, holder, count]);
 
 test("locks of one pattern, problem and process are one cause, whatever their tokens and times", () => {
-  const shipments = Array.from({ length: 40 }, (_, index) =>
-    stuck(`shipment:${index}`, heldBy(`worker-07, pid 3, since 2027-01-01T00:00:0${index % 10}Z`)),
-  );
+  const shipments = Array.from({ length: 40 }, (_, index) => stuck(`shipment:${index}`, heldBy("worker-07, pid 3")));
   const others = [stuck("shipment:99", heldBy("worker-08, pid 9")), stuck("order:1")];
   expect(brief([...shipments, ...others])).toEqual(
     expect.arrayContaining([

@@ -210,3 +210,8 @@ test.each(["03", "ff", "a1"])(
     });
   },
 );
+
+test("the holder's process leaves out the time at which each lock was acquired", () => {
+  const token = "ADDED:2025-12-01T00:46:40Z@web-01:0b9c1f0e-5a52-4c1b-9d0e-3f6a7b8c9d0e";
+  expect(seen("job-lock:default:report", token)?.recognition.holderProcess).toBe("web-01");
+});
