@@ -11,14 +11,12 @@ import {
 } from "@/lib/api/contract";
 import type { NodeId } from "@/lib/engine/core";
 import { mayNotBeLock } from "@/lib/masters/layouts";
-import type { ViewContext } from "./context";
-import { contextOf } from "./context";
 import { detailOf } from "./detail/detail";
 import { createQueueReader } from "./detail/waiters";
 import type { InventoryOptions } from "./inventory-options";
-import { pageOf } from "./list/page";
-import { PageFeed, type PageView } from "./list/page-feed";
+import { PageFeed, type PageView, pageOf } from "./list/page";
 import { LockStore } from "./lock-store";
+import type { ColumnListener } from "./mirror/column";
 import { earliestEnd } from "./mirror/key-state";
 import { KeyTable } from "./mirror/key-table";
 import { Patterns } from "./mirror/patterns";
@@ -61,27 +59,23 @@ export class Inventory {
     this.#store = new LockStore(options);
     this.#queueReader = createQueueReader(masters, layouts);
     this.#causes = new Causes(this.#store);
-    this.#publisher = new Publisher({
-      clock,
-      columns: () => this.#watches.map(({ column }) => column),
-      store: this.#store,
-      everything: () => this.#everything(),
-      count: () => Math.max(this.#table.size, this.#store.size),
-      isComing: (resource) => this.#watches.some((watch) => watch.isReading(resource)),
-      context: () => this.#context(),
-      scan: () => this.scan(),
-      confirm: (changed, isDisputed) => this.#scheduler.confirm(changed, isDisputed),
-    });
+    const listener: ColumnListener = {
+      keyChanged: (resource) => this.#publisher.keyChanged(resource),
+      scanChanged: () => this.#publisher.scanChanged(),
+      reachabilityChanged: () => this.#publisher.reachabilityChanged(),
+    };
     let wasAnyListed = false;
     const hasListed = () => {
       wasAnyListed ||= this.#store.size > 0;
       return wasAnyListed;
     };
     const isActive = () => this.#scheduler.isActive();
-    const own = { table: this.#table, patterns: this.#patterns, listener: this.#publisher, isActive, hasListed };
+    const own = { table: this.#table, patterns: this.#patterns, listener, isActive, hasListed };
     const common = { clock, layouts, isShared, verifyEveryMs, ...own };
     this.#watches = masters.map((master, nodeIndex) => new NodeWatch({ ...common, master, nodeIndex }));
     this.#scheduler = new PollScheduler(clock, this.#watches, () => this.#sweep());
+    const mirror = { table: this.#table, watches: this.#watches, scheduler: this.#scheduler };
+    this.#publisher = new Publisher(mirror, this.#store, options);
   }
 
   /**
@@ -116,7 +110,7 @@ export class Inventory {
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery): Promise<LockList> {
     await this.#freshen();
-    const context = this.#context();
+    const context = this.#publisher.context();
     const page = pageOf(this.#store, query, context);
     return { readAt: context.readAt, ...page, scan: this.scan() };
   }
@@ -124,7 +118,7 @@ export class Inventory {
   /** What needs attention now, by its cause. @param isFresh false = as it was last read, without a request to any node */
   async causes(cluster: Cluster, isFresh = true): Promise<CausesNow> {
     if (isFresh) await this.#freshen();
-    const context = this.#context();
+    const context = this.#publisher.context();
     return this.#causes.at(cluster, context, (resource) =>
       advise(this.#addAdviceFacts(this.#store.published(resource, context))),
     );
@@ -133,14 +127,14 @@ export class Inventory {
   /** The first event of the stream. */
   async snapshot(): Promise<Omit<StreamEvents["snapshot"], "cluster">> {
     await this.#freshen();
-    const context = this.#context();
+    const context = this.#publisher.context();
     const { locks, total } = pageOf(this.#store, { q: "", sort: "verdict", limit: SNAPSHOT_LOCKS_MAX }, context);
     return { readAt: context.readAt, locks, total, scan: this.scan() };
   }
 
   /** The rows of one page; call `next` after each difference. */
   follow(view: PageView): PageFeed {
-    return new PageFeed(this.#store, view, { context: () => this.#context(), scan: () => this.scan() });
+    return new PageFeed(this.#store, view, { context: () => this.#publisher.context(), scan: () => this.scan() });
   }
 
   /** One lock, read from every node now; also when it is free. */
@@ -148,7 +142,7 @@ export class Inventory {
     this.#scheduler.noteRequest();
     const states = (await this.#scheduler.readNow([resource], this.#watches)).get(resource) ?? [];
     if (this.#publisher.isOpen && this.#patterns.keeps(resource, false)) this.#publisher.publish([resource], false);
-    const lock = this.#store.viewOf(resource, states, this.#context());
+    const lock = this.#store.viewOf(resource, states, this.#publisher.context());
     return detailOf(this.#addAdviceFacts(lock), this.#store.history, this.#options);
   }
 
@@ -200,32 +194,12 @@ export class Inventory {
 
   /** How complete the list is. */
   scan(): Scan {
-    const nodes = this.#watches.map(({ scan }) => scan);
-    const complete = nodes.filter(({ state }) => state === "complete").length;
-    const unjudged = this.#unjudged;
-    return { complete, n: nodes.length, nodes, ...(unjudged > 0 ? { unjudged } : {}) };
-  }
-
-  /** Changed locks that a list does not show as they are now; 0 when they are few. */
-  get #unjudged(): number {
-    return Math.max(this.#publisher.backlog, this.#scheduler.unread);
+    return this.#publisher.scan();
   }
 
   async #begin(): Promise<void> {
     await this.#scheduler.start();
     if (!this.#isStopped) this.#publisher.open();
-  }
-
-  *#everything(): Iterable<string> {
-    yield* this.#table.resources();
-    for (const resource of this.#store.resources()) if (this.#table.row(resource).length === 0) yield resource;
-  }
-
-  #context(): ViewContext {
-    const { masters, clock, wallClock, ownerOf } = this.#options;
-    const asOf = new Map<string, number | null>(this.#watches.map(({ column }) => [column.master.id, column.asOf]));
-    const readUntil = (node: string) => asOf.get(node) ?? Number.NEGATIVE_INFINITY;
-    return { ...contextOf(masters, { now: clock.now(), readAt: Math.round(wallClock()) }), ownerOf, readUntil };
   }
 
   async #freshen(): Promise<void> {
@@ -235,7 +209,11 @@ export class Inventory {
       isSettled = true;
     });
     // A list does not wait for a hundred thousand locks to be judged: `scan.unjudged` says how many it lacks.
-    for (let waitedMs = 0; waitedMs < SETTLE_MS_MAX && !isSettled && this.#unjudged === 0; waitedMs += STEP_MS) {
+    for (
+      let waitedMs = 0;
+      waitedMs < SETTLE_MS_MAX && !isSettled && this.#publisher.unjudged === 0;
+      waitedMs += STEP_MS
+    ) {
       await this.#scheduler.soon(settled, STEP_MS);
     }
   }

@@ -1,11 +1,12 @@
 import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/api/contract";
-import type { Clock } from "@/lib/engine/core";
-import { membershipOf, type ViewContext } from "./context";
-import type { LockStore } from "./lock-store";
+import { contextOf, membershipOf, type ViewContext } from "./context";
+import type { InventoryOptions } from "./inventory-options";
+import { CONFIRM_AFTER_MS, type LockStore } from "./lock-store";
 import type { ColumnListener, NodeColumn } from "./mirror/column";
+import type { KeyTable } from "./mirror/key-table";
+import type { PollScheduler } from "./mirror/poll-scheduler";
 import { scanSignature, withoutFigures } from "./mirror/scan-reasons";
-import { Backlog, type BacklogSetup } from "./verdict/backlog";
-import { CONFIRM_AFTER_MS } from "./verdict/unconfirmed";
+import type { NodeWatch } from "./mirror/watch";
 
 /** Changes within this time are published together, milliseconds: about as long as an acquire takes on all nodes. */
 const SETTLE_MS = 3;
@@ -14,22 +15,21 @@ const CHUNK = 500;
 
 export type LockDifference = StreamEvents["locks"];
 
-export interface PublisherOptions extends Omit<BacklogSetup, "now"> {
-  readonly clock: Clock;
-  columns(): readonly NodeColumn[];
-  readonly store: LockStore;
-  context(): ViewContext;
-  scan(): Scan;
-  /**
-   * Reads changed resources again on the nodes that are not current. Never rejects.
-   * @param isDisputed also wait for changes under way on the other nodes @returns up to when all reachable nodes are known, monotonic ms
-   */
-  confirm(changed: readonly string[], isDisputed: boolean): Promise<number>;
+type PublisherOptions = Pick<InventoryOptions, "masters" | "clock" | "wallClock" | "ownerOf">;
+
+/** The local copy of the nodes' keys, and the readers that keep it current. */
+interface Mirror {
+  readonly table: KeyTable;
+  readonly watches: readonly NodeWatch[];
+  readonly scheduler: PollScheduler;
 }
 
 /** Collects the changes that the nodes report, has the changed locks judged together, and notifies the listeners. */
 export class Publisher implements ColumnListener {
   readonly #options: PublisherOptions;
+  readonly #mirror: Mirror;
+  readonly #columns: readonly NodeColumn[];
+  readonly #store: LockStore;
   readonly #listeners = new Set<(difference: LockDifference) => void>();
   /** To be judged. */
   readonly #backlog: Backlog;
@@ -46,10 +46,21 @@ export class Publisher implements ColumnListener {
   /** What the states of the nodes add to every lock, as text. */
   #nodeStates = "";
 
-  constructor(options: PublisherOptions) {
+  constructor(mirror: Mirror, store: LockStore, options: PublisherOptions) {
+    const { table, watches } = mirror;
     this.#options = options;
-    const { clock } = options;
-    this.#backlog = new Backlog({ ...options, now: () => clock.now() });
+    this.#mirror = mirror;
+    this.#columns = watches.map(({ column }) => column);
+    this.#store = store;
+    this.#backlog = new Backlog({
+      now: () => options.clock.now(),
+      *everything() {
+        yield* table.resources();
+        for (const resource of store.resources()) if (table.row(resource).length === 0) yield resource;
+      },
+      count: () => Math.max(table.size, store.size),
+      isComing: (resource) => watches.some((watch) => watch.isReading(resource)),
+    });
   }
 
   /** Before that nothing is judged: during the first scans every lock seems to be on a minority. */
@@ -61,17 +72,34 @@ export class Publisher implements ColumnListener {
     return this.#listeners.size > 0;
   }
 
-  /** How many locks wait to be judged; 0 when they are few. */
-  get backlog(): number {
+  /** How many locks wait to be read or judged; 0 when they are few. */
+  get unjudged(): number {
     const { changed, affected } = this.#backlog;
-    return this.#isBehind || affected > CHUNK ? changed + affected : 0;
+    const waiting = this.#isBehind || affected > CHUNK ? changed + affected : 0;
+    return Math.max(waiting, this.#mirror.scheduler.unread);
+  }
+
+  /** How complete the list is. */
+  scan(): Scan {
+    const nodes = this.#mirror.watches.map(({ scan }) => scan);
+    const complete = nodes.filter(({ state }) => state === "complete").length;
+    const unjudged = this.unjudged;
+    return { complete, n: nodes.length, nodes, ...(unjudged > 0 ? { unjudged } : {}) };
+  }
+
+  /** The current time and node states, which every verdict depends on. */
+  context(): ViewContext {
+    const { masters, clock, wallClock, ownerOf } = this.#options;
+    const asOf = new Map<string, number | null>(this.#columns.map((column) => [column.master.id, column.asOf]));
+    const readUntil = (node: string) => asOf.get(node) ?? Number.NEGATIVE_INFINITY;
+    return { ...contextOf(masters, { now: clock.now(), readAt: Math.round(wallClock()) }), ownerOf, readUntil };
   }
 
   open(): void {
     this.#isOpen = true;
     this.#nodeStates = this.#nodeStatesNow();
     // No node has been read yet.
-    if (this.#options.columns().some(({ isSilent }) => !isSilent)) this.reachabilityChanged();
+    if (this.#columns.some(({ isSilent }) => !isSilent)) this.reachabilityChanged();
   }
 
   stop(): void {
@@ -137,11 +165,9 @@ export class Publisher implements ColumnListener {
 
   /** Judges resources by the stored keys. @param isCertain without a second reading: the console itself just acted */
   publish(resources: readonly string[], isCertain: boolean): void {
-    const { store } = this.#options;
-    const context = this.#options.context();
-    const heard = this.#options
-      .columns()
-      .map((column) => ({ column, roundTripMs: column.master.status().roundTripMs }));
+    const store = this.#store;
+    const context = this.context();
+    const heard = this.#columns.map((column) => ({ column, roundTripMs: column.master.status().roundTripMs }));
     const changed: string[] = [];
     const removed: string[] = [];
     for (const resource of resources) {
@@ -158,11 +184,11 @@ export class Publisher implements ColumnListener {
   }
 
   #notify(context: ViewContext, changed: readonly string[], removed: string[]): void {
-    const scan = this.#options.scan();
+    const scan = this.scan();
     const scanText = scanSignature(scan);
     if (changed.length === 0 && removed.length === 0 && scanText === this.#publishedScan) return;
     this.#publishedScan = scanText;
-    const { store } = this.#options;
+    const store = this.#store;
     let locks: LockDifference["changed"] | null = null;
     const difference: LockDifference = {
       readAt: context.readAt,
@@ -217,17 +243,141 @@ export class Publisher implements ColumnListener {
     if (changed.length === 0) return changed;
     const neededOf = (resource: string) => this.#unconfirmed.get(resource) ?? Number.NEGATIVE_INFINITY;
     const isDisputed = changed.some((resource) => Number.isFinite(neededOf(resource)));
-    const changesReadUntil = await this.#options.confirm(changed, isDisputed);
+    const changesReadUntil = await this.#mirror.scheduler.confirm(changed, isDisputed);
     const sure = changed.filter((resource) => neededOf(resource) <= changesReadUntil);
     if (sure.length < changed.length) this.#checkAgainSoon();
     return sure;
   }
 
   #nodeStatesNow(): string {
-    const columns = this.#options.columns();
+    const columns = this.#columns;
     const nodes = columns.map(({ master }) => ({ node: master.id }));
     // How long a node has been unreachable changes no lock.
     const silences = columns.map(({ isSilent, scan }) => (isSilent ? withoutFigures(scan.reason) : null));
-    return JSON.stringify([membershipOf(nodes, this.#options.context()), silences]);
+    return JSON.stringify([membershipOf(nodes, this.context()), silences]);
+  }
+}
+
+/** When a node becomes unreachable or reachable, all locks are judged after this time, milliseconds: other nodes often follow. */
+const AFFECTED_MS = 150;
+/** When there are more locks than this, judging all of them is followed by a pause as long as it took, at most so long. */
+const AFFECTED_FEW = 1000;
+const AFFECTED_REST_MS_MAX = 500;
+
+interface BacklogSetup {
+  /** Monotonic milliseconds. */
+  now(): number;
+  /** Every resource that a node has or that is published. May change while it is iterated. */
+  everything(): Iterable<string>;
+  /** How many those are, about. */
+  count(): number;
+  /** Whether a key changed and is not read yet on some node. */
+  isComing(resource: string): boolean;
+}
+
+/** A lock that is still being read on some node waits for it so long at most, milliseconds; longer while very many locks wait. */
+const COMING_MS_MAX = 25;
+const COMING_MANY_MS_MAX = 500;
+const MANY = 1000;
+/** So many of them are skipped in one search. */
+const COMING_MAX = 1000;
+
+/**
+ * Resources that wait to be judged: those that changed, and all of them when a node became unreachable or reachable.
+ *
+ * All resources are iterated, not copied: copying a hundred thousand would take a tenth of a second.
+ */
+export class Backlog {
+  readonly #setup: BacklogSetup;
+  /** Since when each waits. */
+  readonly #changed = new Map<string, number>();
+  #lap: Iterator<string> | null = null;
+  #lapDone = 0;
+  /** All resources are wanted again. The lap under way is finished first, or the last ones would never be judged. */
+  #isLapWanted = false;
+  #lapSince = 0;
+  #notBefore = Number.NEGATIVE_INFINITY;
+
+  constructor(setup: BacklogSetup) {
+    this.#setup = setup;
+  }
+
+  /** How many wait because they changed. */
+  get changed(): number {
+    return this.#changed.size;
+  }
+
+  /** About how many wait because of a node. */
+  get affected(): number {
+    if (this.#lap !== null) return Math.max(1, this.#setup.count() - this.#lapDone);
+    return this.#isLapWanted ? this.#setup.count() : 0;
+  }
+
+  /** How long those should wait now, milliseconds. */
+  get affectedDelayMs(): number {
+    if (this.affected <= AFFECTED_FEW) return AFFECTED_MS;
+    return Math.max(AFFECTED_MS, this.#notBefore - this.#setup.now());
+  }
+
+  add(resource: string): void {
+    if (!this.#changed.has(resource)) this.#changed.set(resource, this.#setup.now());
+  }
+
+  addEverything(): void {
+    this.#isLapWanted = true;
+  }
+
+  /** It was judged already. */
+  drop(resource: string): void {
+    this.#changed.delete(resource);
+  }
+
+  /** Takes resources that changed. */
+  takeChanged(max: number): readonly string[] {
+    const batch: string[] = [];
+    const now = this.#setup.now();
+    const comingMsMax = this.#changed.size > MANY ? COMING_MANY_MS_MAX : COMING_MS_MAX;
+    let coming = 0;
+    for (const [resource, since] of this.#changed) {
+      if (batch.length >= max || coming >= COMING_MAX) return batch;
+      if (now - since < comingMsMax && this.#setup.isComing(resource)) {
+        coming += 1;
+        continue;
+      }
+      batch.push(resource);
+      this.#changed.delete(resource);
+    }
+    return batch;
+  }
+
+  /** Takes resources that wait because of a node. */
+  takeAffected(max: number): readonly string[] {
+    const batch: string[] = [];
+    if (this.affected > AFFECTED_FEW && this.#setup.now() < this.#notBefore) return batch;
+    while (batch.length < max) {
+      const next = this.#nextAffected();
+      if (next === null) break;
+      batch.push(next);
+    }
+    return batch;
+  }
+
+  #nextAffected(): string | null {
+    if (this.#lap === null) {
+      if (!this.#isLapWanted) return null;
+      this.#isLapWanted = false;
+      this.#lap = this.#setup.everything()[Symbol.iterator]();
+      this.#lapDone = 0;
+      this.#lapSince = this.#setup.now();
+    }
+    const { value, done } = this.#lap.next();
+    if (done !== true) {
+      this.#lapDone += 1;
+      return value;
+    }
+    this.#lap = null;
+    const now = this.#setup.now();
+    this.#notBefore = now + Math.min(AFFECTED_REST_MS_MAX, now - this.#lapSince);
+    return null;
   }
 }

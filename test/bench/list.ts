@@ -3,8 +3,7 @@
 import { locksQuerySchema } from "@/lib/api/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import type { ViewContext } from "@/lib/locks/context";
-import { pageOf } from "@/lib/locks/list/page";
-import { PageFeed } from "@/lib/locks/list/page-feed";
+import { PageFeed, pageOf } from "@/lib/locks/list/page";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
 

@@ -1,10 +1,16 @@
-import { dependsOnTime, type LocksQuery, type PageNow, searchedTest, VERDICTS } from "@/lib/api/contract";
+import { randomUUID } from "node:crypto";
+import {
+  dependsOnTime,
+  type LOCK_SORTS,
+  type LocksQuery,
+  type PageNow,
+  searchedTest,
+  VERDICTS,
+} from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
 import { DueHeap } from "../due-heap";
-import { KeptOrders } from "./kept-orders";
 import type { LockRow, Moment } from "./row";
-import { type Order, orderOf, SortedRows } from "./sorted-rows";
 
 /** Lists that are kept up to date; the least recently used is removed first. Each costs one pointer for each lock in it. */
 const LISTS_MAX = 24;
@@ -186,4 +192,209 @@ function filterOf({ q, verdict, layout, node }: Listing): (row: LockRow, at: Mom
     (layout === undefined || row.recognition?.id === layout) &&
     (node === undefined || row.hasKeyOn(node)) &&
     fits(row, at);
+}
+
+type SortKey = string | number;
+
+type Column = (typeof LOCK_SORTS)[number];
+
+/** An order of the list: by a column, equal rows by their resource. */
+export interface Order {
+  /** As in the query: the column, with `-` in front for descending. */
+  readonly name: string;
+  /** No lock ever changes its place. */
+  readonly isSteady: boolean;
+  compare(a: LockRow, b: LockRow): number;
+  /** Compares a row with a place, given by sort key and resource: negative = before it, positive = after it. */
+  compareTo(row: LockRow, key: SortKey, resource: string): number;
+}
+
+const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
+  verdict: ({ severity }) => severity,
+  resource: ({ resource }) => resource,
+  holder: ({ fingerprint, recognition }) => (fingerprint === null ? "" : (recognition?.holderLabel ?? fingerprint)),
+  remaining: ({ endAt }) => endAt,
+  since: ({ firstSeenAt }) => firstSeenAt ?? 0,
+  client: ({ recognition }) => recognition?.label ?? "",
+  // Problems by severity, then the others by the time at which they were seen first, which is far above every severity.
+  attention: ({ isProblem, severity, firstSeenAt }) =>
+    isProblem ? severity : (firstSeenAt ?? Number.MAX_SAFE_INTEGER),
+};
+
+/** @param sort checked by the schema of the query */
+export function orderOf(sort: string): Order {
+  const isDescending = sort.startsWith("-");
+  const column = (isDescending ? sort.slice(1) : sort) as Column;
+  const keyOf = KEYS[column];
+  const direction = isDescending ? -1 : 1;
+  const compareTo = (row: LockRow, key: SortKey, resource: string) =>
+    direction * ascending(keyOf(row), key) || ascending(row.resource, resource);
+  return {
+    name: sort,
+    isSteady: column === "resource",
+    compareTo,
+    compare: (a, b) => compareTo(a, keyOf(b), b.resource),
+  };
+}
+
+/** The first place in sorted rows at which `isBehind` holds; it must hold for all that follow. */
+export function firstPlace(rows: readonly LockRow[], isBehind: (row: LockRow) => boolean): number {
+  let [low, high] = [0, rows.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const row = rows[middle];
+    if (row !== undefined && isBehind(row)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+function ascending(a: SortKey, b: SortKey): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+/** With fewer changes a list is always updated, never built again. */
+const CHANGES_MIN = 1000;
+/** More arguments than this do not fit on the stack; joining that many pieces takes several times as long. */
+const ARGUMENTS_MAX = 20_000;
+
+/** The rows that fit a filter, sorted. Changes are merged when the rows are read. */
+class SortedRows {
+  readonly #order: Order;
+  readonly #fits: (row: LockRow) => boolean;
+  #rows: readonly LockRow[];
+  #added: LockRow[] = [];
+  #gone: LockRow[] = [];
+
+  /** @param rows in order, and fitting */
+  constructor(order: Order, fits: (row: LockRow) => boolean, rows: readonly LockRow[]) {
+    this.#order = order;
+    this.#fits = fits;
+    this.#rows = rows;
+  }
+
+  /** So many rows changed that building the list again is cheaper. */
+  get isWornOut(): boolean {
+    return this.#added.length + this.#gone.length > CHANGES_MIN + this.#rows.length / 2;
+  }
+
+  noteNew(row: LockRow): void {
+    if (this.#fits(row)) this.#added.push(row);
+  }
+
+  noteGone(row: LockRow): void {
+    if (this.#fits(row)) this.#gone.push(row);
+  }
+
+  /** The rows as of now. */
+  get rows(): readonly LockRow[] {
+    if (this.#added.length > 0 || this.#gone.length > 0) this.#update();
+    return this.#rows;
+  }
+
+  /**
+   * Copies the rows between two changes as one piece: a loop over a hundred thousand rows would take most of the time.
+   */
+  #update(): void {
+    const { compare } = this.#order;
+    const placeOf = (row: LockRow) => firstPlace(this.#rows, (other) => compare(other, row) >= 0);
+    const cuts = this.#gone.flatMap((row) => {
+      const at = placeOf(row);
+      // A row that was added and removed between two reads was never in here.
+      return this.#rows[at] === row ? [{ at, row: null }] : [];
+    });
+    const added = this.#added.filter(({ isCurrent }) => isCurrent).sort(compare);
+    const joins = added.map((row) => ({ at: placeOf(row), row }));
+    const pieces: (readonly LockRow[])[] = [];
+    let from = 0;
+    // Sorting is stable: at one place the new rows stay in order, and come before the old one is cut out.
+    for (const { at, row } of [...joins, ...cuts].sort((a, b) => a.at - b.at)) {
+      if (at > from) pieces.push(this.#rows.slice(from, at));
+      if (row !== null) pieces.push([row]);
+      from = row === null ? at + 1 : at;
+    }
+    pieces.push(this.#rows.slice(from));
+    this.#rows = pieces.length > ARGUMENTS_MAX ? pieces.flat() : ([] as LockRow[]).concat(...pieces);
+    this.#added = [];
+    this.#gone = [];
+  }
+}
+
+/** Resources that all kept orders have together at most, some eight bytes each: forty lists of a hundred thousand locks. */
+const RESOURCES_MAX = 4_000_000;
+/** What an order takes beside its resources, counted in resources. */
+const OWN_SIZE = 100;
+/** An order from which no page was read for this time is removed, milliseconds. */
+export const IDLE_MS_MAX = 10 * 60_000;
+
+/** The resources of a list in the order in which its pages bring them. */
+interface KeptOrder {
+  /** Filter and sort. */
+  readonly listing: string;
+  resources: readonly string[];
+  /** Locks that came to fit after the first page were added. */
+  isCompleted: boolean;
+  /** A second page was read from it. */
+  isFollowed: boolean;
+  usedAt: number;
+}
+
+/**
+ * The orders of lists whose first page was read and which have more.
+ *
+ * Verdicts, holders and remaining times change between two pages, and with them the place of a lock: one that moves to the front would be
+ * on no page. So the first page fixes the order of all that follow.
+ */
+class KeptOrders {
+  readonly #orders = new Map<string, KeptOrder>();
+  #size = 0;
+
+  /** @param now monotonic milliseconds @returns the name of the order */
+  add(listing: string, rows: readonly LockRow[], now: number): string {
+    const id = randomUUID();
+    const resources = rows.map(({ resource }) => resource);
+    this.#orders.set(id, { listing, resources, isCompleted: false, isFollowed: false, usedAt: now });
+    this.#size += resources.length + OWN_SIZE;
+    this.#makeRoom(id, now);
+    return id;
+  }
+
+  /** An order for one more page; undefined when it was removed, or belongs to another list. */
+  follow(id: string, listing: string, now: number): KeptOrder | undefined {
+    const order = this.#orders.get(id);
+    if (order === undefined || order.listing !== listing || now - order.usedAt > IDLE_MS_MAX) return undefined;
+    order.isFollowed = true;
+    order.usedAt = now;
+    // Moved to the end: the least recently used is removed first.
+    this.#orders.delete(id);
+    this.#orders.set(id, order);
+    return order;
+  }
+
+  /**
+   * Adds the locks that fit now and did not when the first page was read. Once: where locks come all the time the pages would never end.
+   *
+   * @returns whether there are any
+   */
+  complete(order: KeptOrder, rows: readonly LockRow[]): boolean {
+    if (order.isCompleted) return false;
+    order.isCompleted = true;
+    const known = new Set(order.resources);
+    const added = rows.flatMap(({ resource }) => (known.has(resource) ? [] : [resource]));
+    order.resources = [...order.resources, ...added];
+    this.#size += added.length;
+    return added.length > 0;
+  }
+
+  /** Programs that read nothing but first pages, again and again, must not take the order from one that reads on. */
+  #makeRoom(newest: string, now: number): void {
+    for (const isFollowed of [false, true]) {
+      for (const [id, order] of this.#orders) {
+        const isOld = now - order.usedAt > IDLE_MS_MAX;
+        if (id === newest || !(isOld || (this.#size > RESOURCES_MAX && order.isFollowed === isFollowed))) continue;
+        this.#orders.delete(id);
+        this.#size -= order.resources.length + OWN_SIZE;
+      }
+    }
+  }
 }

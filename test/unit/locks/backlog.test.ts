@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Backlog } from "@/lib/locks/verdict/backlog";
+import { Backlog } from "@/lib/locks/publisher";
 
 /** A backlog over resources that come and go. */
 function backlogOver(names: readonly string[]) {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ChangeRate } from "@/lib/locks/mirror/change-rate";
+import { ChangeRate } from "@/lib/locks/mirror/changes";
 
 test.each([100, 1000, 5000])("%i changes a second are counted as about so many", (perSecond) => {
   const rate = new ChangeRate();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { VirtualClock } from "@/lib/engine/testing";
 import { NodeColumn } from "@/lib/locks/mirror/column";
-import { Follower } from "@/lib/locks/mirror/follower";
+import { Follower } from "@/lib/locks/mirror/watch";
 import { ToldMaster } from "../../support/fakes/told-master";
 import { columnSetup } from "./column-rig";
 

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { PageFeed, type PageView } from "@/lib/locks/list/page-feed";
+import { PageFeed, type PageView } from "@/lib/locks/list/page";
 import type { LockStore } from "@/lib/locks/lock-store";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asFingerprint, type Verdict } from "@/lib/engine/core";
+import { UnconfirmedVerdicts } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
-import { UnconfirmedVerdicts } from "@/lib/locks/verdict/unconfirmed";
 
 /** @param tokens one per node */
 function states(tokens: string): readonly NodeKeyState[] {
