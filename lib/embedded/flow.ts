@@ -6,6 +6,8 @@ export interface Valve {
   isHeld(): boolean;
   /** Delay of each piece, milliseconds. */
   delayMs(): number;
+  /** Asked for each piece, and for the end of the stream: true discards it. */
+  drops?(): boolean;
   /** Replaces a piece; left out, it is unchanged. */
   rewrite?(bytes: Buffer): Buffer;
 }
@@ -14,9 +16,9 @@ export interface Valve {
 const WAITING_BYTES_MAX = 1024 * 1024;
 
 /**
- * Forwards the bytes of one direction from one socket to another, possibly delayed or held, but all of them and in order.
+ * Forwards the bytes of one direction from one socket to another, possibly delayed or held, and in order.
  *
- * It never drops any, like TCP. A client that missed the middle of a stream would take later replies for earlier ones.
+ * A valve that drops bytes must not pass later ones: a client that missed the middle of a stream would take later replies for earlier ones.
  */
 export class Flow {
   readonly #from: Socket;
@@ -26,6 +28,7 @@ export class Flow {
   #waiting: { readonly dueAt: number; readonly bytes: Buffer | null }[] = [];
   #waitingBytes = 0;
   #isChoked = false;
+  #hasEnded = false;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(from: Socket, to: Socket, valve: Valve) {
@@ -33,18 +36,24 @@ export class Flow {
     this.#to = to;
     this.#valve = valve;
     from.on("data", (bytes: Buffer) => this.#take(bytes));
-    from.on("end", () => this.#take(null));
-    to.on("drain", () => {
-      this.#isChoked = false;
-      this.review();
-    });
+    for (const event of ["end", "close"]) from.on(event, () => this.#take(null));
+    for (const event of ["drain", "close"]) {
+      to.on(event, () => {
+        this.#isChoked = false;
+        this.review();
+      });
+    }
+  }
+
+  get waitingBytes(): number {
+    return this.#waitingBytes;
   }
 
   /** To be called when the valve has changed. */
   review(): void {
     this.#deliver();
     const isFull = this.#waitingBytes > WAITING_BYTES_MAX;
-    if (this.#valve.isHeld() || isFull || this.#isChoked) this.#from.pause();
+    if (isFull || this.#isChoked) this.#from.pause();
     else this.#from.resume();
   }
 
@@ -52,9 +61,13 @@ export class Flow {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     this.#waiting = [];
+    this.#hasEnded = true;
   }
 
   #take(bytes: Buffer | null): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = bytes === null;
+    if (this.#valve.drops?.()) return;
     const arriving = bytes === null ? null : (this.#valve.rewrite?.(bytes) ?? bytes);
     this.#waiting.push({ dueAt: performance.now() + this.#valve.delayMs(), bytes: arriving });
     this.#waitingBytes += arriving?.length ?? 0;

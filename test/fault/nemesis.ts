@@ -1,9 +1,8 @@
 import type { ChildProcess } from "node:child_process";
 import { setTimeout as pauseMs } from "node:timers/promises";
-import type { ServerShim } from "@/lib/embedded";
+import type { Link, ServerShim } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
 import type { InflictedFault } from "./checker";
-import type { FaultLink } from "./fault-link";
 import type { FaultNode } from "./fault-nodes";
 import { describeFault, mustTakeTurns, type PlannedFault } from "./plan";
 
@@ -12,7 +11,7 @@ export interface FaultWorker {
   readonly name: string;
   readonly process: ChildProcess;
   /** In node order. */
-  readonly links: readonly FaultLink[];
+  readonly links: readonly Link[];
 }
 
 /** Applies the faults of a plan to real processes and connections, and records when. */
@@ -118,7 +117,7 @@ export class Nemesis {
     }
   }
 
-  #linksOf({ worker, node }: PlannedFault): readonly FaultLink[] {
+  #linksOf({ worker, node }: PlannedFault): readonly Link[] {
     return this.#workers.flatMap(({ links }, index) => {
       const link = links[node];
       return link !== undefined && (worker === null || worker === index) ? [link] : [];

@@ -2,10 +2,10 @@ import { fork } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ShimBuild } from "@/lib/embedded";
+import { Link } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
 import type { FaultArguments } from "./arguments";
 import { checkHistory, type InflictedFault, type Violation } from "./checker";
-import { FaultLink } from "./fault-link";
 import { type FaultNode, startFaultNodes } from "./fault-nodes";
 import { readHistory } from "./history";
 import { type FaultWorker, Nemesis } from "./nemesis";
@@ -47,7 +47,7 @@ export async function runRandom(asked: FaultArguments, places: RunPlaces, signal
   try {
     const tasks: WorkerTask[] = [];
     for (let index = 0; index < asked.workers; index += 1) {
-      const links = await Promise.all(nodes.map(({ server }) => FaultLink.start(server.port)));
+      const links = await Promise.all(nodes.map(({ server }) => Link.start(server.port)));
       const members = asked.hasGuard ? nodes.map(({ server }) => `127.0.0.1:${server.port}`) : null;
       const task = taskOf(index, links, members, { asked, places });
       tasks.push(task);
@@ -103,7 +103,7 @@ async function inflict(
 
 function taskOf(
   index: number,
-  links: readonly FaultLink[],
+  links: readonly Link[],
   guardMembers: readonly string[] | null,
   { asked, places }: { readonly asked: FaultArguments; readonly places: RunPlaces },
 ): WorkerTask {

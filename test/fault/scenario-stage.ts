@@ -1,11 +1,11 @@
 import { basename, join } from "node:path";
 import type { ShimBuild } from "@/lib/embedded";
+import { Link } from "@/lib/embedded";
 import { Guard, membersOf } from "@/lib/engine/redis";
 import { nowMs } from "@/lib/lab";
 import { createMasters } from "@/lib/masters";
 import { until } from "../support/until";
 import { type ClientKind, type ClientOptions, createClient, type LockClient } from "./clients";
-import { FaultLink } from "./fault-link";
 import { startFaultNodes } from "./fault-nodes";
 import { type Holder, startHolder } from "./holder-process";
 import { ONE_TRY, type Scenario, type ScenarioOutcome, type Stage } from "./scenario";
@@ -83,7 +83,7 @@ async function setTheStage(
     return counted(client, onGrant);
   };
   if (kind === "engine") await bootstrap(addresses, scenario.ttlMs);
-  const urlsOf = (of: readonly FaultLink[]): readonly string[] => of.map(({ url }) => url);
+  const urlsOf = (of: readonly Link[]): readonly string[] => of.map(({ url }) => url);
   const a = open({ ...optionsFor(urlsOf(links), addresses), ...scenario.a });
   const b = open(optionsFor(urlsOf(rivalLinks), addresses));
   // Connected, and its scripts known to every node: a scenario is about its fault and nothing else.
@@ -128,8 +128,8 @@ function shimOf({ forServer }: BuiltShim, playName: string): BuiltShim {
   return { kind: "built", forServer: (name) => forServer(`${playName}-${name}`) };
 }
 
-async function linksTo(nodes: Stage["nodes"], ends: (() => void | Promise<void>)[]): Promise<readonly FaultLink[]> {
-  const links = await Promise.all(nodes.map(({ server }) => FaultLink.start(server.port)));
+async function linksTo(nodes: Stage["nodes"], ends: (() => void | Promise<void>)[]): Promise<readonly Link[]> {
+  const links = await Promise.all(nodes.map(({ server }) => Link.start(server.port)));
   ends.push(() => {
     for (const link of links) link.close();
   });

@@ -1,5 +1,5 @@
+import type { Link } from "@/lib/embedded";
 import type { ClientKind, ClientOptions, HeldLock, LockClient } from "./clients";
-import type { FaultLink } from "./fault-link";
 import type { FaultNode } from "./fault-nodes";
 import type { Holder, HolderTask } from "./holder-process";
 
@@ -24,9 +24,9 @@ export interface Stage {
   readonly a: LockClient;
   readonly b: LockClient;
   /** A's, in node order. */
-  readonly links: readonly FaultLink[];
+  readonly links: readonly Link[];
   /** B's. */
-  readonly rivalLinks: readonly FaultLink[];
+  readonly rivalLinks: readonly Link[];
   readonly nodes: readonly FaultNode[];
   readonly ttlMs: number;
   /**
@@ -41,8 +41,6 @@ export interface Stage {
 /** One scripted fault. The steps are the same for every client, and the outcome is measured. */
 export interface Scenario {
   readonly name: string;
-  /** Number of the trap that this shows, see test/unit/traps.test.ts. */
-  readonly trap?: number;
   readonly says: string;
   readonly ttlMs: number;
   /** 5 unless said. */

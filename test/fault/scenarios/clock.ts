@@ -10,7 +10,6 @@ const HOUR_MS = 3_600_000;
 export const CLOCK_SCENARIOS: readonly Scenario[] = [
   {
     name: "a voter's clock jumps ahead by 10 s",
-    trap: 5,
     says: "three of five nodes hold the lock; by the clock of one of them it has expired",
     ttlMs: 3000,
     needsShim: true,
@@ -18,7 +17,6 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "a voter's clock goes back by 1 h, two other nodes die",
-    trap: 6,
     says: "two nodes are free again after the ttl, and the third of those that are left keeps its key for an hour",
     ttlMs: 1000,
     needsShim: true,
@@ -33,7 +31,6 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "the client's own clock goes back",
-    trap: 7,
     says: "the wall clock of the holder's machine is set back by 10 s while it holds",
     ttlMs: 1000,
     async play({ a, b, ttlMs }) {

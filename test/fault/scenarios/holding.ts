@@ -13,7 +13,6 @@ const SEEN_WITHIN_MS = 500;
 export const HOLDING_SCENARIOS: readonly Scenario[] = [
   {
     name: "the holder falls into a black hole",
-    trap: 14,
     says: "inside using() every connection of the holder goes silent; it must stop in time",
     ttlMs: 1000,
     a: { retryCount: 20 },
@@ -52,7 +51,6 @@ export const HOLDING_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "the holder's process is stopped, it checks the signal",
-    trap: 15,
     says: "SIGSTOP until another holds; the holder looks only at the signal of using() before each write",
     ttlMs: 1000,
     async play(stage) {
@@ -75,7 +73,6 @@ export const HOLDING_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "extension after the validity has ended",
-    trap: 13,
     says: "the keys are still there, since a clock was slow, but the holder's time is over",
     ttlMs: 1000,
     async play({ a, nodes, ttlMs }) {
@@ -91,7 +88,6 @@ export const HOLDING_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "extension while three nodes stall",
-    trap: 11,
     says: "three nodes stand still for a moment during an extension; the lock must not be lost by that",
     ttlMs: 3000,
     a: { retryCount: 3, retryDelayMs: 50, commandTimeoutMs: 150 },

@@ -30,7 +30,6 @@ export const HUNG_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "votes of a refused try",
-    trap: 21,
     says: "between two tries a client must give back the nodes it did win, or it blocks itself and everybody else",
     ttlMs: 4000,
     a: { retryCount: 60, retryDelayMs: 100 },

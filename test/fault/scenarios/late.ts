@@ -9,7 +9,6 @@ import { acquireSoon, block, keysOn, nodeAt, settledWithin } from "../scenario-s
 export const LATE_SCENARIOS: readonly Scenario[] = [
   {
     name: "late third vote",
-    trap: 9,
     says: "the network holds the deciding reply until the keys have expired and another holds the lock",
     ttlMs: 1000,
     async play({ a, b, links, ttlMs }) {
@@ -29,7 +28,6 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "retries longer than the ttl",
-    trap: 10,
     says: "the lock becomes free only after the client has tried for longer than its ttl",
     ttlMs: 500,
     a: { retryCount: 60, retryDelayMs: 40 },
@@ -43,7 +41,6 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "one of five nodes is frozen",
-    trap: 8,
     says: "whether the validity that is claimed fits into the ttl when one node does not answer",
     ttlMs: 2000,
     a: { commandTimeoutMs: 1500 },
@@ -65,7 +62,6 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "late release of an earlier try",
-    trap: 12,
     says: "the release of a failed try, sent over a connection that broke since, arrives after the next try has won",
     ttlMs: 3000,
     a: { retryCount: 12, retryDelayMs: 120 },
@@ -88,7 +84,6 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "a frozen node wakes after the release, scripts forgotten",
-    trap: 16,
     says: "acquire and release while one node is frozen that must be sent the scripts first; nothing may be left on it",
     ttlMs: 4000,
     async play(stage) {
@@ -104,7 +99,6 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "three nodes freeze, the client gives up",
-    trap: 17,
     says: "a client asks frozen nodes, gives up after 1 s and goes away; when they wake its requests must leave nothing behind",
     ttlMs: 4000,
     async play({ a, b, nodes, ttlMs }) {
@@ -120,7 +114,6 @@ export const LATE_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "three nodes are dead, the client gives up",
-    trap: 18,
     says: "a client asks dead nodes and forgets about it after 1 s; when they are back its requests must not be sent any more",
     ttlMs: 4000,
     async play({ a, b, nodes, ttlMs }) {

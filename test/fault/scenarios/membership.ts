@@ -9,7 +9,6 @@ import { acquireSoon, block, keysOn, nodeAt, settledWithin, tryUntilGranted, unb
 export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
   {
     name: "two clients with different lists",
-    trap: 22,
     says: "A names three masters and holds two of them, B names five",
     ttlMs: 3000,
     async play({ b, nodes, ttlMs, open }) {
@@ -48,7 +47,6 @@ export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "one master named by three databases",
-    trap: 23,
     says: "three of the five are databases of one server, which grants all three votes and then restarts empty",
     ttlMs: 3000,
     async play({ nodes, ttlMs, open }) {

@@ -1,10 +1,10 @@
 // Nodes that forget votes: outside of the model of Redlock, and what happens in practice.
 
 import { setTimeout as pauseMs } from "node:timers/promises";
+import { Link } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
-import { FaultLink } from "../fault-link";
 import type { FaultNode } from "../fault-nodes";
 import {
   exclusion,
@@ -26,7 +26,6 @@ const LOST_ATTEMPTS = 4;
 export const RESTART_SCENARIOS: readonly Scenario[] = [
   {
     name: "a voter is killed and restarts empty",
-    trap: 1,
     says: "three of five nodes hold the lock; one of them is killed and comes back without its data",
     ttlMs: 3000,
     play: (stage) =>
@@ -48,7 +47,6 @@ export const RESTART_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "a voter on a slow disk is killed and restarts",
-    trap: 4,
     says: "the append-only file is synced every second, and a sync takes long: the server holds back what it has acknowledged",
     ttlMs: 3000,
     serverArgs: ["--appendfsync", "everysec"],
@@ -64,19 +62,17 @@ export const RESTART_SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "a voter is flushed",
-    trap: 2,
     says: "FLUSHALL on one of the three nodes that hold the lock",
     ttlMs: 3000,
     play: (stage) => afterThreeVotes(stage, ({ server }) => server.client.flushall()),
   },
   {
     name: "a lagging replica takes a voter's place",
-    trap: 3,
     says: "a replica has everything but the last vote when its master dies and it is promoted at the same address",
     ttlMs: 4000,
     async play(stage) {
       const voter = nodeAt(stage.nodes, 2);
-      const lane = await FaultLink.start(voter.server.port);
+      const lane = await Link.start(voter.server.port);
       const { servers, stop } = await startRedisServers(1, ["--replicaof", "127.0.0.1", String(lane.port)]);
       try {
         const [replica] = servers;

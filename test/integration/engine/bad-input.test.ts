@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { Link } from "@/lib/embedded";
 import { type CallSettings, type LockKey, nodeId } from "@/lib/engine/core";
 import { Redlock, type RedlockSettings } from "@/lib/engine/redis";
 import { CommandLog } from "../../support/servers/command-log";
-import { startMeddlingProxy } from "../../support/servers/meddling-proxy";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -100,7 +100,7 @@ describe("the same server twice", () => {
   test("through another port or name is found when both are connected, and has one vote", async () => {
     const [a, b] = servers.servers;
     if (a === undefined || b === undefined) throw new Error("no servers");
-    const proxy = await startMeddlingProxy(a.port);
+    const proxy = await Link.start(a.port);
     try {
       const errors: string[] = [];
       const another = `redis://127.0.0.1:${proxy.port}/3#proxied`;
@@ -118,7 +118,7 @@ describe("the same server twice", () => {
       expect(reasonOf("proxied")).toEqual({ kind: "error", reason });
       expect(await b.client.exists("r")).toBe(0);
     } finally {
-      await proxy.close();
+      proxy.close();
     }
   });
 });

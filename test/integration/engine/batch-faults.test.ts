@@ -51,7 +51,7 @@ describe("a server that forgets its scripts", () => {
     await makeCrowded(node);
     await server.client.script("FLUSH");
     await server.client.config("RESETSTAT");
-    proxy.hold("replies");
+    proxy.holdExisting("replies");
     let isCancelled = false;
     const asked = [
       node.acquire(acquireOf("a", 1)),
@@ -61,7 +61,7 @@ describe("a server that forgets its scripts", () => {
     await until(async () => (await scriptCalls(server)) > 0 && proxy.heldBytes() > 0, "the batch to be answered");
     isCancelled = true;
     const released = node.release(releaseOf("c", 3));
-    proxy.deliver();
+    proxy.heal();
     expect((await Promise.all(asked)).map(({ kind }) => kind)).toEqual(["granted", "unreachable", "unreachable"]);
     expect(await released).toEqual({ kind: "gone" });
     expect(await server.client.keys("*")).toEqual(["a"]);
@@ -73,7 +73,7 @@ describe("a connection that is lost in the middle of a batch", () => {
     const proxy = await world.proxy(server);
     const node = await world.connected(proxy.url);
     await makeCrowded(node);
-    proxy.hold(direction);
+    proxy.holdExisting(direction);
     const asked = acquireMany(node, 200);
     await until(
       async () => (direction === "requests" ? proxy.heldBytes() > 0 : (await server.client.dbsize()) === 200),
@@ -85,7 +85,7 @@ describe("a connection that is lost in the middle of a batch", () => {
     expect(node.outstandingReleases).toBe(200);
     await until(() => node.status().state === "up", "the node to be connected again");
     await server.client.config("RESETSTAT");
-    proxy.deliver();
+    proxy.heal();
     // What was held back is executed behind the releases, so these are repeated.
     if (direction === "requests") await until(async () => (await scriptCalls(server)) > 0, "the late batch");
     await until(async () => (await server.client.dbsize()) === 0, "the keys to be gone");
@@ -96,7 +96,7 @@ describe("a connection that is lost in the middle of a batch", () => {
     const node = await world.connected(proxy.url);
     await makeCrowded(node);
     await Promise.all(acquireMany(node, 50));
-    proxy.hold("requests");
+    proxy.holdExisting("requests");
     const released = releaseMany(node, 50);
     await until(() => proxy.heldBytes() > 0, "the releases to be on their way");
     proxy.cutClients();

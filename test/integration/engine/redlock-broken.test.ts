@@ -32,7 +32,7 @@ test.each([
   const failures: (readonly [number, string])[] = [];
   for (const count of bytes) {
     link?.resetAfter(way, count);
-    while (link?.isDoomed) for (const failure of await failuresOfLocking()) failures.push([count, failure]);
+    while (link?.isResetPending) for (const failure of await failuresOfLocking()) failures.push([count, failure]);
     await until(() => master?.status().state === "up", "the node to be connected again");
   }
   expect(failures).toEqual([]);

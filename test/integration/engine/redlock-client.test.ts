@@ -1,8 +1,8 @@
 import { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { Link } from "@/lib/embedded";
 import { ResourceLockedError } from "@/lib/engine/core";
 import { Redlock } from "@/lib/engine/redis";
-import { startMeddlingProxy } from "../../support/servers/meddling-proxy";
 import { freePort, startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -99,11 +99,11 @@ test("a majority is enough from the first call on; the node that is away is repo
   await lock.release();
   const errors: string[] = [];
   redlock.on("error", (error) => errors.push(error.message));
-  const proxy = await startMeddlingProxy(a?.port ?? 0);
+  const proxy = await Link.start(a?.port ?? 0);
   const other = redlockOn([proxy.url, b?.url ?? "", away]);
   other.on("error", (error) => errors.push(error.message));
   await other.acquire(["s"], 5000);
-  await proxy.close();
+  proxy.close();
   await until(() => errors.length > 0, "the loss to be reported");
   expect(errors[0]).toMatch(/^Node 127\.0\.0\.1:\d+: Connection closed|refused/);
 });

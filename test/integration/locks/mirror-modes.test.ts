@@ -1,15 +1,15 @@
 // Where a node does not tell its changes, the mirror asks at intervals and says why.
 
 import { afterEach, describe, expect, test } from "vitest";
+import { Link } from "@/lib/embedded";
 import { commandCounts, MirrorWorld, type MirrorWorldOptions } from "../../support/locks/mirror-world";
-import { type MeddlingProxy, startMeddlingProxy } from "../../support/servers/meddling-proxy";
 import { until } from "../../support/until";
 
 let world: MirrorWorld;
-const proxies: MeddlingProxy[] = [];
+const proxies: Link[] = [];
 afterEach(async () => {
   await world.stop();
-  await Promise.all(proxies.splice(0).map((proxy) => proxy.close()));
+  for (const proxy of proxies.splice(0)) proxy.close();
 });
 
 async function started(options: MirrorWorldOptions = {}): Promise<MirrorWorld> {
@@ -94,7 +94,7 @@ test("a change that was not told of is found by the slow reading, and the node i
     nodes: 1,
     verifyEveryMs: 1200,
     async urls([server]) {
-      const proxy = await startMeddlingProxy(server?.port ?? 0);
+      const proxy = await Link.start(server?.port ?? 0);
       proxies.push(proxy);
       return [proxy.url];
     },
@@ -102,7 +102,7 @@ test("a change that was not told of is found by the slow reading, and the node i
   await world.lock("orders:1");
   await world.inventory.start();
   await world.untilTracking();
-  proxies[0]?.swallow(/\*3\r\n\$7\r\nmessage\r\n\$20\r\n__redis__:invalidate\r\n\*1\r\n\$\d+\r\n[^\r]*\r\n/g);
+  proxies[0]?.replace(/\*3\r\n\$7\r\nmessage\r\n\$20\r\n__redis__:invalidate\r\n\*1\r\n\$\d+\r\n[^\r]*\r\n/g, "");
   await world.lock("orders:2");
   await until(() => world.modes()[0] === "polling", "the mirror to notice");
   expect(world.inventory.scan().nodes[0]?.modeReason).toMatch(/^1 changes? w.* not told of/);

@@ -88,7 +88,7 @@ describe("a hung node", () => {
   test("leaves no key when the acquire of the lost connection is executed after the release", async () => {
     const proxy = await world.proxy(server);
     const node = await world.connected(proxy.url);
-    proxy.hold("requests");
+    proxy.holdExisting("requests");
     const acquired = node.acquire(request());
     await until(() => proxy.heldBytes() > 0, "the acquire to be on its way");
     proxy.cutClients();
@@ -98,7 +98,7 @@ describe("a hung node", () => {
     expect(node.outstandingReleases).toBe(1);
 
     await server.client.config("RESETSTAT");
-    proxy.deliver();
+    proxy.heal();
     // The late acquire is executed now, behind a release that was confirmed.
     await until(async () => (await server.client.info("commandstats")).includes("cmdstat_set"), "the late acquire");
     await until(async () => (await server.client.exists("r")) === 0, "the key to be gone");
@@ -109,7 +109,7 @@ test("a connection whose other side vanished is given up and made again", async 
   const proxy = await world.proxy(server);
   const node = await world.connected(proxy.url, 50);
   const before = proxy.connections;
-  proxy.hold("requests");
+  proxy.holdExisting("requests");
   await until(() => node.status().state === "down", "the silence to be noticed");
   await until(() => node.status().state === "up", "new connections", 15_000);
   expect(proxy.connections).toBeGreaterThanOrEqual(before + 2);
@@ -123,11 +123,11 @@ test("a server that was slow to report its clock is not sent an acquire until a 
   const connectedAt = performance.now();
   await until(() => performance.now() - connectedAt > 700, "the first replies to be slow");
   // Later requests do not arrive, so the clock is known from the slow replies only.
-  proxy.hold("requests");
+  proxy.holdExisting("requests");
   server.resume();
   await until(() => node.status().state !== "down", "the node to be open");
   const vote = await node.acquire(request());
   expect(vote).toMatchObject({ kind: "error", reason: expect.stringContaining("slow to tell its clock") });
-  proxy.deliver();
+  proxy.heal();
   await until(async () => (await node.acquire(request({ token: OTHER }))).kind === "granted", "a vote");
 });

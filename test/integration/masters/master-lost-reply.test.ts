@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { Link } from "@/lib/embedded";
 import { asToken } from "@/lib/engine/core";
-import { FaultLink } from "../../fault/fault-link";
 import { MasterWorld, OTHER, RELEASE, request, untilVoting } from "../../support/engine/test-master";
 import { freePort, type TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -16,7 +16,7 @@ describe("a lost reply", () => {
   test("trap 19: of an acquire that landed leaves no key: the release is repeated when the connection is back", async () => {
     const proxy = await world.proxy(server);
     const node = await world.connected(proxy.url);
-    proxy.hold("replies");
+    proxy.holdExisting("replies");
     const acquired = node.acquire(request());
     await until(async () => (await server.client.exists("r")) === 1, "the acquire to land");
     proxy.cutClients();
@@ -30,7 +30,7 @@ describe("a lost reply", () => {
     const proxy = await world.proxy(server);
     const node = await world.connected(proxy.url);
     await node.acquire(request());
-    proxy.hold("requests");
+    proxy.holdExisting("requests");
     const released = node.release(RELEASE);
     await until(() => proxy.heldBytes() > 0, "the release to be on its way");
     proxy.cutClients();
@@ -44,7 +44,7 @@ describe("a lost reply", () => {
   test("is not repeated once the key has died by itself", async () => {
     const proxy = await world.proxy(server);
     const node = await world.connected(proxy.url);
-    proxy.hold("replies");
+    proxy.holdExisting("replies");
     proxy.cutClients();
     await until(() => node.status().state === "down", "the connection to be lost");
     await node.release({ ...RELEASE, keepTryingForMs: 1 });
@@ -72,7 +72,7 @@ describe("a lost reply", () => {
 });
 
 test("trap 20: an acquire requested before the connection is open is not sent once it is open", async () => {
-  const link = await FaultLink.start(server.port);
+  const link = await Link.start(server.port);
   link.hold("replies");
   const node = world.master(link.url);
   const acquired = node.acquire(request());

@@ -8,7 +8,7 @@ import {
   revokeAnswerSchema,
 } from "@/lib/api/actions";
 import { clusterSchema, lockDetailSchema, lockListSchema } from "@/lib/api/contract";
-import { FaultLink } from "../../fault/fault-link";
+import { Link } from "@/lib/embedded";
 import { startRedisServers, type TestServers } from "../servers/redis-server";
 import { until } from "../until";
 import { callApi, dataOf } from "./api";
@@ -23,7 +23,7 @@ export interface Distance {
 
 /** A console with the default settings whose nodes a, b, c, … are that far away. */
 export function farConsole(distances: readonly Distance[]) {
-  const links: FaultLink[] = [];
+  const links: Link[] = [];
   let started: TestServers;
   const cluster = () => dataOf(callApi("cluster"), clusterSchema);
 
@@ -34,7 +34,7 @@ export function farConsole(distances: readonly Distance[]) {
   startConsoleForFile(async (env) => {
     started = await startRedisServers(distances.length);
     for (const [index, { ms, jitterMs }] of distances.entries()) {
-      const link = await FaultLink.start(started.servers[index]?.port ?? 0);
+      const link = await Link.start(started.servers[index]?.port ?? 0);
       link.delay(ms, jitterMs);
       links.push(link);
     }

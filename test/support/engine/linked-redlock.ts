@@ -1,7 +1,7 @@
+import { Link } from "@/lib/embedded";
 import { RedlockEngine } from "@/lib/engine/core";
 import { systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters, type MasterNode } from "@/lib/masters";
-import { FaultLink } from "../../fault/fault-link";
 import { until } from "../until";
 import { type RealRedlock, startRealRedlock } from "./real-redlock";
 
@@ -10,7 +10,7 @@ export interface LinkedRedlock {
   readonly world: RealRedlock;
   readonly redlock: RedlockEngine;
   readonly masters: readonly MasterNode[];
-  readonly links: readonly FaultLink[];
+  readonly links: readonly Link[];
   stop(): Promise<void>;
 }
 
@@ -34,7 +34,7 @@ export async function linkTo({
   servers,
   redlock: { settings },
 }: RealRedlock): Promise<Omit<LinkedRedlock, "world" | "stop"> & { close(): Promise<void> }> {
-  const links = await Promise.all(servers.map((server) => FaultLink.start(server.port)));
+  const links = await Promise.all(servers.map((server) => Link.start(server.port)));
   const urls = links.map((link, index) => `${link.url}#${"abcdefgh"[index]}`);
   const masters = createMasters(urls, { nodeTimeoutMs: settings.nodeTimeoutMs, probeEveryMs: 100 });
   return {

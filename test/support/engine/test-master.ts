@@ -1,7 +1,7 @@
+import { Link } from "@/lib/embedded";
 import { type AcquireRequest, asToken } from "@/lib/engine/core";
 import { Guard, type GuardOptions, type MasterStatus, membersOf } from "@/lib/engine/redis";
 import { createMasters, type MasterNode } from "@/lib/masters";
-import { type MeddlingProxy, startMeddlingProxy } from "../servers/meddling-proxy";
 import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";
 import { until } from "../until";
 
@@ -21,7 +21,7 @@ export const RELEASE = { resources: ["r"], token: TOKEN, keepTryingForMs: 60_000
 export class MasterWorld {
   #started: TestServers[] = [];
   #open: Pick<MasterNode, "close">[] = [];
-  #proxies: MeddlingProxy[] = [];
+  #proxies: Link[] = [];
 
   async server(...args: string[]): Promise<TestServer> {
     const servers = await startRedisServers(1, args);
@@ -31,8 +31,8 @@ export class MasterWorld {
     return server;
   }
 
-  async proxy(server: TestServer): Promise<MeddlingProxy> {
-    const proxy = await startMeddlingProxy(server.port);
+  async proxy(server: TestServer): Promise<Link> {
+    const proxy = await Link.start(server.port);
     this.#proxies.push(proxy);
     return proxy;
   }
@@ -76,7 +76,7 @@ export class MasterWorld {
 
   async clear(): Promise<void> {
     await Promise.all(this.#open.splice(0).map((master) => master.close()));
-    await Promise.all(this.#proxies.splice(0).map((proxy) => proxy.close()));
+    for (const proxy of this.#proxies.splice(0)) proxy.close();
     await Promise.all(this.#started.splice(0).map((servers) => servers.stop()));
   }
 }
