@@ -1,6 +1,5 @@
 // lib/masters: the console's view of a node: reading keys, following changes and releasing other clients' locks.
 
-export { EXPIRY_TOLERANCE_MS } from "../engine/redis/scripts/expiry-script";
 export { createMasters, type MastersOptions } from "./create-masters";
 export {
   type ChangeAnswer,
@@ -17,3 +16,4 @@ export {
 } from "./master";
 export { MasterNode } from "./master-node";
 export { asSighting } from "./reading/reader";
+export { EXPIRY_TOLERANCE_MS } from "./scripts";

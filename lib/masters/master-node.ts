@@ -17,9 +17,7 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { ReleaseRecipe, WaiterSource } from "@/lib/masters/layouts";
-import { READ_EXPIRY } from "../engine/redis/scripts/expiry-script";
-import { RELEASE_BY_RECIPE, recipeInput } from "../engine/redis/scripts/recipe-script";
-import { COMPARE_AND_SWAP } from "../engine/redis/scripts/scripts";
+import { COMPARE_AND_SWAP, READ_EXPIRY, RELEASE_BY_RECIPE } from "./lua/scripts.generated";
 import type {
   ChangeAnswer,
   ChangeFeed,
@@ -35,6 +33,7 @@ import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
 import { RecentChanges } from "./reading/recent-changes";
 import { Tracking } from "./reading/tracking";
 import { readWaiters } from "./reading/waiter-reader";
+import { recipeInput } from "./scripts";
 
 /** One Redis or Valkey master with everything that a console reads and changes on it. */
 export class MasterNode extends VotingNode implements Master {

@@ -1,5 +1,7 @@
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { createRunnableDevEnvironment, type Plugin, type RunnableDevEnvironment, resolveConfig } from "vite";
+import { generateLuaModules } from "@/lib/setup/generate-lua.mjs";
 
 type Stage = typeof import("./stage");
 type RealStage = typeof import("./real-stage");
@@ -28,21 +30,27 @@ const COLLECTOR = `${root}/test/mutants/collected-tests.ts`;
 /** The edits of the module that is being loaded, and those that were found in the source. */
 let wanted: readonly Edit[] = [];
 let made = new Set<Edit>();
+/** Generated from the edited Lua; empty when no edit concerns Lua. */
+let luaModules = new Map<string, string>();
 
 const mutate: Plugin = {
   name: "mutate",
   enforce: "pre",
   transform(source, id) {
     const collected = id === COLLECTOR ? source : source.replace('from "vitest"', `from "${COLLECTOR}"`);
-    const own = wanted.filter(([file]) => id === pathOf(file));
-    return own.reduce((text, edit) => {
-      const [file, old, replacement] = edit;
-      if (text.split(old).length !== 2) throw new Error(`not exactly once in ${file}: ${old}`);
-      made.add(edit);
-      return text.replace(old, () => replacement);
-    }, collected);
+    return luaModules.get(id) ?? applyEdits(id, collected);
   },
 };
+
+function applyEdits(path: string, source: string): string {
+  const own = wanted.filter(([file]) => path === pathOf(file));
+  return own.reduce((text, edit) => {
+    const [file, old, replacement] = edit;
+    if (text.split(old).length !== 2) throw new Error(`not exactly once in ${file}: ${old}`);
+    made.add(edit);
+    return text.replace(old, () => replacement);
+  }, source);
+}
 
 const pathOf = (file: string) => `${root}/lib/${file}`;
 
@@ -79,12 +87,20 @@ function load<Module>(entry: string, edits: readonly Edit[]): Promise<Module> {
 async function loadNow<Module>(entry: string, edits: readonly Edit[]): Promise<Module> {
   compiler ??= startCompiler();
   const { moduleGraph, runner } = await compiler;
-  for (const [file] of [...wanted, ...edits]) {
-    for (const module of moduleGraph.getModulesByFile(pathOf(file)) ?? []) moduleGraph.invalidateModule(module);
-  }
-  runner.clearCache();
+  const invalidate = (paths: readonly string[]): void => {
+    for (const path of paths) {
+      for (const module of moduleGraph.getModulesByFile(path) ?? []) moduleGraph.invalidateModule(module);
+    }
+  };
+  const previous = [...wanted.map(([file]) => pathOf(file)), ...luaModules.keys()];
   wanted = edits;
   made = new Set();
+  invalidate(previous);
+  luaModules = edits.some(([file]) => file.endsWith(".lua"))
+    ? generateLuaModules((path) => applyEdits(path, readFileSync(path, "utf8")))
+    : new Map();
+  invalidate([...edits.map(([file]) => pathOf(file)), ...luaModules.keys()]);
+  runner.clearCache();
   const module: Module = await runner.import(`${root}/test/mutants/${entry}`);
   const missed = edits.find((edit) => !made.has(edit));
   if (missed !== undefined) throw new Error(`${missed[0]} was never loaded`);

@@ -2,7 +2,7 @@
 
 import { asToken } from "@/lib/engine/core";
 import { Guard, membersOf } from "@/lib/engine/redis";
-import { FENCE_KEY, MARKER_KEY } from "@/lib/engine/redis/scripts/admission";
+import { FENCE_KEY, MARKER_KEY } from "@/lib/engine/redis/scripts/keys";
 import { createMasters, type MasterNode } from "@/lib/masters";
 import { OTHER, RELEASE, request, TOKEN, untilVoting } from "../support/engine/test-master";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";

@@ -8,14 +8,14 @@ export interface ScriptMutant {
   readonly caughtBy: keyof typeof REAL_CHECKS;
 }
 
-const QUARANTINE = "untilAt = at + pauseFor(high)\n    forgetFences()\n    marked(redis.call)\n  elseif";
+const QUARANTINE = "'missing'\n    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)";
 
 export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   {
     name: "a waiter takes over whatever is there",
     edit: [
-      "engine/redis/scripts/queue-scripts.ts",
-      "local isOwn = own and kind == 'string' and holds(KEYS[1], own)",
+      "engine/redis/lua/acquire-queued.lua",
+      "local isOwn = own and kind == 'string' and holds(resource, own)",
       "local isOwn = kind == 'string'",
     ],
     caughtBy: "those who queue leave keys of others alone",
@@ -23,15 +23,15 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   {
     name: "a hand-over without a look",
     edit: [
-      "engine/redis/scripts/queue-scripts.ts",
-      "local isOwn = kind == 'string' and (holds(KEYS[1], ARGV[1]) or own and holds(KEYS[1], own))",
+      "engine/redis/lua/release-queued.lua",
+      "local isOwn = kind == 'string' and (holds(resource, ARGV[1]) or own and holds(resource, own))",
       "local isOwn = kind == 'string'",
     ],
     caughtBy: "those who queue leave keys of others alone",
   },
   {
     name: "a key is handed on without a look",
-    edit: ["engine/redis/scripts/queue-scripts.ts", "if kindOf(KEYS[1]) ~= 'none' then return 1 end\n", ""],
+    edit: ["engine/redis/lua/grant-next-waiter.lua", "if keyType(resource) ~= 'none' then return 1 end\n", ""],
     caughtBy: "those who queue leave keys of others alone",
   },
   {
@@ -41,32 +41,28 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   },
   {
     name: "the dead are served",
-    edit: ["engine/redis/scripts/queue-scripts.ts", "if token and tonumber(aliveUntil) >= now then", "if token then"],
+    edit: ["engine/redis/lua/includes/queue.lua", "if token and tonumber(aliveUntil) >= now then", "if token then"],
     caughtBy: "a key goes past the dead",
   },
   {
     name: "a late acquire of a waiter counts",
-    edit: [
-      "engine/redis/scripts/queue-scripts.ts",
-      "if last and tonumber(last) > tonumber(round) then",
-      "if false then",
-    ],
+    edit: ["engine/redis/lua/acquire-queued.lua", "if last and tonumber(last) > tonumber(round) then", "if false then"],
     caughtBy: "late requests of a waiter change nothing",
   },
   {
     name: "a late release of a waiter counts",
     edit: [
-      "engine/redis/scripts/queue-scripts.ts",
-      "if last and tonumber(last) > tonumber(ARGV[3]) then own = nil else forget(ARGV[2]) end",
-      "forget(ARGV[2])",
+      "engine/redis/lua/release-queued.lua",
+      "if last and tonumber(last) > tonumber(ARGV[3]) then own = nil else removeWaiter(queue, waiters, ARGV[2]) end",
+      "removeWaiter(queue, waiters, ARGV[2])",
     ],
     caughtBy: "late requests of a waiter change nothing",
   },
   {
     name: "no latest time of execution",
     edit: [
-      "engine/redis/scripts/admission.ts",
-      "if tonumber(ARGV[3]) > 0 and at > tonumber(ARGV[3]) then return",
+      "engine/redis/lua/includes/guard.lua",
+      "if guard.deadline > 0 and guard.now > guard.deadline then return",
       "if false then return",
     ],
     caughtBy: "a vote asked too late is not given",
@@ -82,12 +78,16 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   },
   {
     name: "a node without a marker is admitted",
-    edit: ["engine/redis/scripts/admission.ts", QUARANTINE, QUARANTINE.replace("at + pauseFor(high)", "0")],
+    edit: [
+      "engine/redis/lua/includes/guard.lua",
+      QUARANTINE,
+      QUARANTINE.replace("guard.now + quarantineMs(guard.longestTtl)", "0"),
+    ],
     caughtBy: "an empty node is kept out",
   },
   {
     name: "the marker alone is believed",
-    edit: ["engine/redis/scripts/admission.ts", "elseif run ~= runId then", "elseif false then"],
+    edit: ["engine/redis/lua/includes/guard.lua", "elseif guard.runId ~= runId then", "elseif false then"],
     caughtBy: "a node that restarts with its old marker is kept out",
   },
   {
@@ -97,28 +97,36 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   },
   {
     name: "memberships are not compared",
-    edit: ["engine/redis/scripts/admission.ts", "if config ~= ARGV[6] then", "if false then"],
+    edit: [
+      "engine/redis/lua/includes/guard.lua",
+      "if guard.membership ~= guard.clientMembership then",
+      "if false then",
+    ],
     caughtBy: "clients with other lists of masters do not both win",
   },
   {
     name: "a quarantine is never cut",
-    edit: ["engine/redis/scripts/admission.ts", "if untilAt > at + pauseFor(high) then", "if false then"],
+    edit: [
+      "engine/redis/lua/includes/guard.lua",
+      "if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then",
+      "if false then",
+    ],
     caughtBy: "a quarantine ends in spite of a clock that went back",
   },
   {
     name: "blind DEL in the script",
     edit: [
-      "engine/redis/scripts/verb-scripts.ts",
-      "if holds(KEYS[index], token) then",
-      "if kindOf(KEYS[index]) == 'string' then",
+      "engine/redis/lua/includes/release-keys.lua",
+      "if holds(keys[index], token) then",
+      "if keyType(keys[index]) == 'string' then",
     ],
     caughtBy: "keys of others are left alone",
   },
   {
     name: "blind PEXPIRE in the script",
     edit: [
-      "engine/redis/scripts/verb-scripts.ts",
-      "elseif kind ~= 'string' or not holds(KEYS[index], token) then",
+      "engine/redis/lua/includes/extend-keys.lua",
+      "elseif kind ~= 'string' or not holds(keys[index], token) then",
       "elseif kind ~= 'string' then",
     ],
     caughtBy: "keys of others are left alone",
@@ -126,16 +134,16 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   {
     name: "extension by SET",
     edit: [
-      "engine/redis/scripts/verb-scripts.ts",
-      "redis.call('PEXPIRE', KEYS[index], ttl)",
-      "redis.call('SET', KEYS[index], token, 'PX', ttl)",
+      "engine/redis/lua/includes/extend-keys.lua",
+      "redis.call('PEXPIRE', keys[index], ttl)",
+      "redis.call('SET', keys[index], token, 'PX', ttl)",
     ],
     caughtBy: "a node out of memory extends what it has",
   },
   {
     name: "fence written back whoever holds the lock",
     edit: [
-      "engine/redis/scripts/fence-scripts.ts",
+      "engine/redis/lua/raise-fence.lua",
       "elseif kind ~= 'string' or not holds(KEYS[index], ARGV[1]) then",
       "elseif kind ~= 'string' then",
     ],
@@ -144,9 +152,9 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
   {
     name: "a node without counters begins at 0",
     edit: [
-      "engine/redis/scripts/fence-scripts.ts",
-      "  return nil\nend\nlocal function above(",
-      "  return 0, 0\nend\nlocal function above(",
+      "engine/redis/lua/includes/fences.lua",
+      "if not high then return nil end",
+      "if not high then return 0, 0 end",
     ],
     caughtBy: "a node without counters issues no fence",
   },

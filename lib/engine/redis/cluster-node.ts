@@ -19,9 +19,8 @@ import { keyArgument } from "./connection/key-bytes";
 import { NodeLimits } from "./connection/node-limits";
 import { fingerprintOf } from "./fingerprint";
 import type { BootstrapAnswer, MasterStatus } from "./master";
-import { runScript } from "./scripts/run-script";
-import type { Script } from "./scripts/script";
-import { VERB } from "./scripts/verb-scripts";
+import { runScript, type Script } from "./scripts/script";
+import { VERB } from "./scripts/verbs";
 import { type Judgement, UNEXPECTED, verdictOf } from "./scripts/votes";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
 

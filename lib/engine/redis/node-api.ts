@@ -21,8 +21,7 @@ export {
   type MasterStatus,
   VALUE_BYTES_MAX,
 } from "./master";
-export { runScript, type ScriptInput } from "./scripts/run-script";
-export type { Script } from "./scripts/script";
+export { runScript, type Script, type ScriptInput, script } from "./scripts/script";
 export { faultOf, UNEXPECTED } from "./scripts/votes";
 export type { MasterNodeOptions } from "./voting-node";
 export { VotingNode } from "./voting-node";

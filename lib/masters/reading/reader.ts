@@ -14,7 +14,7 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { Bytes, Sighting } from "@/lib/masters/layouts";
-import { READ, SCAN } from "../../engine/redis/scripts/scripts";
+import { READ, SCAN } from "../lua/scripts.generated";
 import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
 import { NoAnswer, PLAIN_TRIPS, PlainReader } from "./plain-reader";
 

@@ -4,7 +4,7 @@ import { acquireMany, kinds, makeCrowded, releaseOf, upTo } from "../../support/
 import { MasterWorld } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
 
-// Locks within their validity that are given back in the same turn: compared and deleted together, see `batch-script.ts`.
+// Locks within their validity that are given back in the same turn: compared and deleted together, see `batch.lua`.
 
 const world = new MasterWorld();
 let server: TestServer;

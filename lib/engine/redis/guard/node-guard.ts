@@ -1,7 +1,7 @@
 import type { Fault } from "@/lib/engine/core";
 import { isDenied } from "../connection/denial";
-import { MARKER_KEY } from "../scripts/admission";
-import type { ScriptInput } from "../scripts/run-script";
+import { MARKER_KEY } from "../scripts/keys";
+import type { ScriptInput } from "../scripts/script";
 import type { Admission } from "../scripts/votes";
 import type { Guard } from "./guard";
 import type { ServerTime } from "./server-time";

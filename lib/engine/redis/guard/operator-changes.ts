@@ -3,76 +3,13 @@ import type { Fault } from "@/lib/engine/core";
 import type { Connection } from "../connection/connection";
 import type { TimeLimits } from "../connection/node-limits";
 import { whileAnswering } from "../connection/time-limit";
+import { BOOTSTRAP, DRAIN, UNDRAIN } from "../lua/scripts.generated";
 import type { BootstrapAnswer, DrainAnswer } from "../master";
-import { ADMISSION } from "../scripts/admission";
-import { runScript } from "../scripts/run-script";
-import { type Script, script } from "../scripts/script";
+import { runScript, type Script } from "../scripts/script";
 import { admissionOf, faultOf, UNEXPECTED } from "../scripts/votes";
 import type { NodeGuard } from "./node-guard";
 
 // What an operator can change about the restart guard of one node.
-
-/**
- * Admits the node at once, after an operator has confirmed that no lock can be held now.
- *
- * Input:  as a vote without resources; ARGV[1] empty, ARGV[2] 0
- * Output: { 0, admitted, … }
- */
-const BOOTSTRAP = script(`
-${ADMISSION.trim()}
-local before = string.match(redis.call('GET', marker) or '', '^(%x+)|')
-run, untilAt, config, high, cause = serverRun(), 0, ARGV[6], tonumber(ARGV[7]), 'bootstrap'
-if before ~= run and durable ~= '1' then forgetFences() end
-flag = durable == '1' and '1' or '0'
-marked(redis.call)
-return answer('admitted', 0, '')
-`);
-
-// A planned restart without a quarantine.
-//
-// A drained node does not vote. A server writes its data to disk, or to a replica, in order: a copy that contains the drain also contains every vote
-// before it. But the same copy can be restored a second time, after the node was undrained and has voted again, if those votes were not on disk yet.
-// So the drain alone proves nothing. It therefore stores a random receipt on the node, which the process that drained it knows, and uses only once.
-
-/**
- * Excludes an admitted node from votes.
- *
- * Input:  as a vote without resources; ARGV[1] receipt, ARGV[2] 0
- * Output: { 0, drained, … } | why it already has no vote
- */
-const DRAIN = script(`
-${ADMISSION.trim()}
-local barring = barred()
-if barring then return barring end
-cause = 'drain'
-redis.call('SET', beside('drain'), ARGV[1])
-marked(redis.call)
-return answer('drained', 0, '')
-`);
-
-/**
- * Lets a drained node vote again: at once with the receipt, else after a quarantine.
- *
- * Input:  as a vote without resources; ARGV[1] receipt or empty, ARGV[2] 0
- * Output: { 0, admitted | quarantined, … } | another reason why it has no vote
- */
-const UNDRAIN = script(`
-${ADMISSION.trim()}
-local barring = barred()
-if not barring then return answer('admitted', 0, '') end
-local isDrained = barring[2] == 'drained'
-if not isDrained and not (barring[2] == 'quarantined' and cause == 'drained') then return barring end
-local isOwn = ARGV[1] ~= '' and redis.call('GET', beside('drain')) == ARGV[1]
-redis.call('DEL', beside('drain'))
-if isOwn then
-  untilAt, cause = 0, 'undrained'
-elseif isDrained then
-  untilAt, cause = at + pauseFor(high), 'drained'
-end
-marked(redis.call)
-if at < untilAt then return answer('quarantined', untilAt - at, cause) end
-return answer('admitted', 0, '')
-`);
 
 const RECEIPT_BYTES = 16;
 

@@ -1,55 +1,6 @@
 import type { Reply, Send } from "../connection/connection";
-import { HANDED_CHANNEL, QUEUE_KEY, WAITERS_KEY } from "../scripts/queue-keys";
-import { runScript } from "../scripts/run-script";
-import { script } from "../scripts/script";
-
-/**
- * Runs the commands of the lock scripts once, on a key of its own that expires at once. Trying is better than reading: `ACL DRYRUN` needs permissions
- * of its own and Redis 7, and no list shows what a proxy allows. The key is not in KEYS, since a user may have rights to other keys only. Errors for
- * other reasons (memory, disk, replica) are ignored. The commands that only fair locks need are tried on keys and a channel like theirs.
- *
- * Output: { commands that the user may not run in a script, what has to be granted for fair locks, commands that the server does not know }
- */
-const DRY_RUN = script(`
-local key, denied, missing = 'redlock:{guard}:dry', {}, {}
-local function try(name, ...)
-  local reply = redis.pcall(name, ...)
-  local words = type(reply) == 'table' and reply.err or ''
-  if string.find(words, 'run th') then denied[#denied + 1] = name end
-  if string.find(words, 'Unknown Redis command') then missing[#missing + 1] = name end
-end
-try('get', key)
-try('getrange', key, 0, 1)
-try('strlen', key)
-try('type', key)
-try('pttl', key)
-try('set', key, 'x', 'PX', 1, 'NX')
-try('pexpire', key, 1)
-try('del', key)
-local queue, waiters, grants = '${QUEUE_KEY}:dry', '${WAITERS_KEY}:dry', {}
-local function need(name, ...)
-  local reply = redis.pcall(name, ...)
-  local words = type(reply) == 'table' and reply.err or ''
-  if string.find(words, 'run th') then
-    grants[#grants + 1] = '+' .. name
-  elseif string.find(words, 'channel') then
-    grants[#grants + 1] = '&${HANDED_CHANNEL}:*'
-  elseif string.find(words, 'access') then
-    grants[#grants + 1] = '~redlock:{guard}:*'
-  end
-end
-need('time')
-need('zadd', queue, 1, 'x')
-for _, name in ipairs({ 'zscore', 'zrank', 'zrem' }) do need(name, queue, 'x') end
-need('zcard', queue)
-need('zrange', queue, 0, 0)
-need('hset', waiters, 'x', 'x')
-for _, name in ipairs({ 'hget', 'hdel' }) do need(name, waiters, 'x') end
-for _, name in ipairs({ 'hlen', 'hkeys' }) do need(name, waiters) end
-redis.pcall('del', queue, waiters)
-need('publish', '${HANDED_CHANNEL}:dry', '')
-return { denied, grants, missing }
-`);
+import { DRY_RUN } from "../lua/scripts.generated";
+import { runScript } from "../scripts/script";
 
 /** The rights are tried again with every 20th probe, since they can change while a connection is open. */
 const PROBES_PER_CHECK = 20;

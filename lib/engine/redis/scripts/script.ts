@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
-import { bulk } from "../connection/wire";
-import { VALUE_BYTES_MAX } from "../master";
-import { ADMISSION } from "./admission";
+import type { Reply, Send } from "../connection/connection";
+import { type Argument, bulk } from "../connection/wire";
 
 /** A Lua script, and the hash by which the server knows it. */
 export interface Script {
@@ -12,34 +11,32 @@ export interface Script {
   readonly callText: string;
 }
 
-/**
- * Functions for all scripts.
- *
- * holds(key, token): whether the key is a string equal to token. Copies only the beginning of a longer value, which may have 500 MB. The bounds are
- *   strings, since formatting a number takes Redis as long as finding the key.
- * sight(key, kind): { type, value or false, PTTL }, with the value only of a string of at most VALUE_BYTES_MAX bytes.
- */
-const PRELUDE = `
-local function kindOf(key) return redis.call('TYPE', key)['ok'] end
-local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
-end
-local function sight(key, kind)
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', '${VALUE_BYTES_MAX}')
-  if value and #value > ${VALUE_BYTES_MAX} then value = false end
-  return kind, value, redis.call('PTTL', key)
-end
-`;
-
-/** @param fastPath Lua that runs before the shared functions are defined, which takes a server longer than calling them */
-export function script(body: string, fastPath = ""): Script {
-  const source = `${fastPath.trim()}\n${PRELUDE.trim()}\n${body.trim()}`;
+export function script(source: string): Script {
   const sha = createHash("sha1").update(source).digest("hex");
   return { source, sha, callText: bulk("evalsha") + bulk(sha) };
 }
 
-/** A script that runs only if the restart guard admits the node. See `admission.ts` for the rest of its input and output. */
-export function voting(body: string): Script {
-  const admitted = `local barring = barred()\nif barring then return barring end\n${body.trim()}`;
-  return script(`${ADMISSION.trim()}\n${admitted}`);
+/** Keys and arguments of a script. */
+export interface ScriptInput {
+  readonly keys: readonly Argument[];
+  readonly args: readonly Argument[];
+}
+
+/**
+ * Runs a script by its hash, and sends its source when the server does not know it (a new server, or SCRIPT FLUSH).
+ *
+ * @param mayContinue checked before the source is sent: after the caller gave up, that second command would leave a key without an owner
+ * @returns `not_sent` when `mayContinue` returned false: the server has executed nothing
+ */
+export async function runScript(
+  send: Send,
+  script: Script,
+  input: ScriptInput,
+  mayContinue: () => boolean = () => true,
+): Promise<Reply> {
+  const rest = [input.keys.length, ...input.keys, ...input.args];
+  const reply = await send("EVALSHA", script.sha, ...rest);
+  if (reply.kind !== "error" || !reply.reason.startsWith("NOSCRIPT")) return reply;
+  if (!mayContinue()) return { kind: "not_sent", reason: "given up before the server knew the script" };
+  return send("EVAL", script.source, ...rest);
 }

@@ -92,3 +92,22 @@ export function voteOf(
 ): Extract<Verdict, { kind: "refused" }> | Fault {
   return verdict.kind === "missing" || verdict.kind === "barred" ? UNEXPECTED : verdict;
 }
+
+/** The fault for a script that could not issue a fence. */
+export function fenceFault({ number, text }: Admission): Fault {
+  const minutes = Math.round(number / 60_000);
+  switch (text) {
+    case "client":
+      return {
+        kind: "error",
+        reason: `its fence counters are ${minutes} min ahead of this client's clock: set the client's clock right (NTP)`,
+      };
+    case "node":
+      return {
+        kind: "error",
+        reason: `the fence would be ${minutes} min ahead of the node's clock: set the clocks of client and node right (NTP)`,
+      };
+    default:
+      return { kind: "error", reason: "has no fence counters yet, or has lost them: being restored", lacksFence: true };
+  }
+}

@@ -1,10 +1,9 @@
 import type { ReleaseRequest, Token } from "@/lib/engine/core";
 import type { Reply, Send } from "../connection/connection";
 import { keyArgument } from "../connection/key-bytes";
-import { queueKeys } from "../scripts/queue-keys";
-import { RELEASE_QUEUED } from "../scripts/queue-scripts";
-import { runScript } from "../scripts/run-script";
-import { RELEASE } from "../scripts/verb-scripts";
+import { RELEASE, RELEASE_QUEUED } from "../lua/scripts.generated";
+import { queueKeys } from "../scripts/keys";
+import { runScript } from "../scripts/script";
 
 /** Above this, the entry whose keys expire first is removed. */
 const ENTRIES_MAX = 1000;

@@ -1,9 +1,8 @@
 import type { HandOver } from "@/lib/engine/core";
-import { Connection, type Reply, type Send } from "../connection/connection";
-import type { ClientFactory } from "../connection/connection-setup";
+import { type ClientFactory, Connection, type Reply, type Send } from "../connection/connection";
 import type { TimeLimits } from "../connection/node-limits";
 import type { ServerTime } from "../guard/server-time";
-import { HANDED_CHANNEL } from "../scripts/queue-keys";
+import { HANDED_CHANNEL } from "../scripts/keys";
 
 interface ListenerSetup {
   readonly createClient: ClientFactory;

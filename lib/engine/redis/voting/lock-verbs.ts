@@ -9,10 +9,8 @@ import type {
 } from "@/lib/engine/core";
 import type { Reply, Send } from "../connection/connection";
 import { type Exchange, timeOf } from "../guard/server-time";
-import { LOCK_SCRIPTS } from "../scripts/scripts";
-import { type AnyVote, VERB, type Verb } from "../scripts/verb-scripts";
-import { Batcher } from "./batch";
-import { type Item, itemOf } from "./batch-text";
+import { type AnyVote, LOCK_SCRIPTS, VERB, type Verb } from "../scripts/verbs";
+import { Batcher, type Item, itemOf } from "./batch";
 import { releaseResultOf } from "./clean-up";
 import { cannotVote, judge, type Queued, type ScriptVerbs, type VotingSetup } from "./script-verbs";
 

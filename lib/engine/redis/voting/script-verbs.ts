@@ -15,14 +15,11 @@ import { keyArgument } from "../connection/key-bytes";
 import type { TimeLimits } from "../connection/node-limits";
 import type { Argument } from "../connection/wire";
 import type { Health } from "../health/health";
-import { FENCE_KEY } from "../scripts/admission";
-import { fenceFault, fenceKeys, RAISE_FENCE, READ_FENCE, RESTORE_FENCE } from "../scripts/fence-scripts";
-import { queueKeys } from "../scripts/queue-keys";
-import { ACQUIRE_QUEUED, ACQUIRE_QUEUED_FENCED, GRANT_NEXT_WAITER } from "../scripts/queue-scripts";
-import { runScript, type ScriptInput } from "../scripts/run-script";
-import type { Script } from "../scripts/script";
-import { VERB } from "../scripts/verb-scripts";
-import { type Judgement, UNEXPECTED, verdictOf, voteOf } from "../scripts/votes";
+import { ACQUIRE_QUEUED, GRANT_NEXT_WAITER, RAISE_FENCE, READ_FENCE, RESTORE_FENCE } from "../lua/scripts.generated";
+import { FENCE_KEY, fenceKeys, queueKeys } from "../scripts/keys";
+import { runScript, type Script, type ScriptInput } from "../scripts/script";
+import { VERB } from "../scripts/verbs";
+import { fenceFault, type Judgement, UNEXPECTED, verdictOf, voteOf } from "../scripts/votes";
 import { type CleanUp, releaseResultOf, sendRelease } from "./clean-up";
 
 /** What is needed to send a vote request and to decide whether its reply counts. */
@@ -78,11 +75,10 @@ export class ScriptVerbs {
       return fault;
     }
     cleanUp.noteSent(queue.waiter);
-    const script = proposal === undefined ? ACQUIRE_QUEUED : ACQUIRE_QUEUED_FENCED;
     const { guard } = health;
     const sentAt = performance.now();
     const input = acquireInput(request, guard.wordsOfVote(guard.notAfter(Math.min(limits.voteMs, ttlMs / 2))));
-    const reply = await runScript(connection.send, script, input, () => !request.isCancelled());
+    const reply = await runScript(connection.send, ACQUIRE_QUEUED, input, () => !request.isCancelled());
     if (reply.kind === "lost") cleanUp.doubt(queue.waiter, ttlMs);
     health.denial.note(reply);
     const judgement = judge(this.#setup, reply, resources, sentAt);

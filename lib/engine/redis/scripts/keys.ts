@@ -2,21 +2,30 @@ import { keyArgument, prefixed } from "../connection/key-bytes";
 import type { Argument } from "../connection/wire";
 
 /** Sorted set of the waiters for a resource; the score is when the wait began. Not listed as a lock. */
-export const QUEUE_KEY = "redlock:{guard}:queue";
+const QUEUE_KEY = "redlock:{guard}:queue";
 
 /** Hash with the state of each waiter of a resource, including the one that was handed the key. */
-export const WAITERS_KEY = "redlock:{guard}:waiters";
+const WAITERS_KEY = "redlock:{guard}:waiters";
 
 /** Prefix of the channels on which hand-overs are published, one per engine: its name is the part of a waiter's name before the dash. */
 export const HANDED_CHANNEL = "redlock:{guard}:handed";
 
-/** A waiter that finds so many in the queue is refused, and tries again later. */
-export const QUEUE_MAX = 1000;
+/** Key of the highest fence that a node has issued, see `lua/includes/fences.lua`. The guard derives it from the marker's key. */
+export const FENCE_KEY = "redlock:{guard}:fence";
 
-/** The hash is cleaned of dead waiters when it has this many more entries than twice the queue. */
-export const SWEEP_BEYOND = 64;
+/** Key of the restart guard's marker: one per database and key prefix, without expiry, not listed as a lock. */
+export const MARKER_KEY = "redlock:{guard}:node";
 
 /** The keys that the scripts of fair locks take after that of the resource. */
 export function queueKeys(resource: string): readonly Argument[] {
   return [QUEUE_KEY, WAITERS_KEY].map((name) => prefixed(`${name}:`, keyArgument(resource)));
+}
+
+/** The keys that fenced scripts take after those of the resources. */
+export function fenceKeys(resources: readonly string[]): readonly Argument[] {
+  return [...resources.map(counterKey), FENCE_KEY];
+}
+
+export function counterKey(resource: string): Argument {
+  return prefixed(`${FENCE_KEY}:`, keyArgument(resource));
 }

@@ -1,0 +1,52 @@
+--[[
+  Runs the commands of the lock scripts once, on keys of its own. ACL DRYRUN would need Redis 7 and another permission,
+  and no list shows what a proxy allows. Errors for other reasons (memory, disk, replica) are ignored.
+
+  Takes no keys or arguments: the server would refuse the whole call for a declared key that the user may not access.
+
+  Reply:
+    element 1  commands that the user may not run in a script
+    element 2  ACL rules missing for fair locks
+    element 3  commands that the server does not know
+]]
+
+local key, denied, missing = 'redlock:{guard}:dry', {}, {}
+local function try(name, ...)
+  local reply = redis.pcall(name, ...)
+  local words = type(reply) == 'table' and reply.err or ''
+  if string.find(words, 'run th') then denied[#denied + 1] = name end
+  if string.find(words, 'Unknown Redis command') then missing[#missing + 1] = name end
+end
+try('get', key)
+try('getrange', key, 0, 1)
+try('strlen', key)
+try('type', key)
+try('pttl', key)
+try('set', key, 'x', 'PX', 1, 'NX')
+try('pexpire', key, 1)
+try('del', key)
+
+-- What only fair locks need.
+local queue, waiters, grants = 'redlock:{guard}:queue:dry', 'redlock:{guard}:waiters:dry', {}
+local function need(name, ...)
+  local reply = redis.pcall(name, ...)
+  local words = type(reply) == 'table' and reply.err or ''
+  if string.find(words, 'run th') then
+    grants[#grants + 1] = '+' .. name
+  elseif string.find(words, 'channel') then
+    grants[#grants + 1] = '&redlock:{guard}:handed:*'
+  elseif string.find(words, 'access') then
+    grants[#grants + 1] = '~redlock:{guard}:*'
+  end
+end
+need('time')
+need('zadd', queue, 1, 'x')
+for _, name in ipairs({ 'zscore', 'zrank', 'zrem' }) do need(name, queue, 'x') end
+need('zcard', queue)
+need('zrange', queue, 0, 0)
+need('hset', waiters, 'x', 'x')
+for _, name in ipairs({ 'hget', 'hdel' }) do need(name, waiters, 'x') end
+for _, name in ipairs({ 'hlen', 'hkeys' }) do need(name, waiters) end
+redis.pcall('del', queue, waiters)
+need('publish', 'redlock:{guard}:handed:dry', '')
+return { denied, grants, missing }

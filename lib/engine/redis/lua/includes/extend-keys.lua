@@ -1,0 +1,24 @@
+--[[
+  The work of extend.lua for keys[first..last]. An index in the result counts from `first`, starting at 1. PEXPIRE,
+  unlike SET, works on a server that is out of memory. A key that lost its TTL (PERSIST) gets one.
+]]
+--- @include "guard"
+--- @include "inspect-key"
+
+local function extendKeys(guard, keys, first, last, token, ttl)
+  local missing = 0
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind == 'none' then
+      if missing == 0 then missing = index - first + 1 end
+    elseif kind ~= 'string' or not holds(keys[index], token) then
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  if missing > 0 then return { missing } end
+  recordTtl(guard, tonumber(ttl))
+  for index = first, last do
+    if redis.call('PTTL', keys[index]) < tonumber(ttl) then redis.call('PEXPIRE', keys[index], ttl) end
+  end
+  return 0
+end

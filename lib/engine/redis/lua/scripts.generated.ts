@@ -1,0 +1,1731 @@
+// Generated from the .lua files by `npm run lua`. Do not edit.
+import { script } from "../scripts/script";
+
+export const ACQUIRE_FENCED = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
+local RETENTION_MS = '604800000'
+local function readHighWater(key)
+  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
+  if not high then return nil end
+  return tonumber(high), tonumber(floor)
+end
+local function writeHighWater(key, high, floor)
+  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
+end
+local function fenceAbove(counter, high, floor)
+  return 1 + (counter and math.max(tonumber(counter), floor) or high)
+end
+local function nextFence(keys, first, last, high, floor, proposed, limit, now)
+  if not high then return { 0, 'fence', 0, 'lost', 0 } end
+  local fence = tonumber(proposed)
+  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
+  local beyond = fence - tonumber(limit)
+  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
+  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
+  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
+  return fence
+end
+local function writeCounters(keys, first, last, fence)
+  local text = string.format('%.0f', fence)
+  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function restoreExpiry(guard, key, kind)
+  if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
+  if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
+  if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
+end
+local function openHighWater(key)
+  return { key = key, high = nil, floor = nil, isRead = false, isRaised = false }
+end
+local function loadHighWater(water)
+  if not water.isRead then water.high, water.floor = readHighWater(water.key) end
+  water.isRead = true
+end
+local function flushHighWater(water)
+  if water.isRaised then writeHighWater(water.key, water.high, water.floor) end
+end
+local function findHolder(guard, keys, first, last)
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind ~= 'none' then
+      restoreExpiry(guard, keys[index], kind)
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  return nil
+end
+local function acquireFencedKeys(guard, keys, first, last, token, ttl, water, proposed, limit)
+  local isSingle, firstCounter, lastCounter = first == last, last + 1, 2 * last - first + 1
+  loadHighWater(water)
+  local holder = not isSingle and findHolder(guard, keys, first, last)
+  if holder then return holder end
+  local fence = nextFence(keys, firstCounter, lastCounter, water.high, water.floor, proposed, limit, guard.now)
+  if type(fence) == 'table' then return isSingle and findHolder(guard, keys, first, last) or fence end
+  recordTtl(guard, tonumber(ttl))
+  local done = isSingle and redis.pcall('SET', keys[first], token, 'PX', ttl, 'NX')
+  if not (done and done.ok) then
+    holder = isSingle and findHolder(guard, keys, first, last)
+    if holder then return holder end
+    for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
+  end
+  water.high, water.isRaised = math.max(water.high, fence), true
+  writeCounters(keys, firstCounter, lastCounter, fence)
+  return fence
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+local water = openHighWater(table.remove(KEYS))
+local reply = acquireFencedKeys(guard, KEYS, 1, #KEYS / 2, ARGV[1], ARGV[2], water, ARGV[#ARGV - 1], ARGV[#ARGV])
+flushHighWater(water)
+return reply`);
+
+export const ACQUIRE_QUEUED = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function readWaiter(waiters, id)
+  return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
+end
+local function removeWaiter(queue, waiters, id)
+  redis.call('ZREM', queue, id)
+  redis.call('HDEL', waiters, id)
+end
+local function firstLiveWaiter(queue, waiters, now)
+  while true do
+    local id = redis.call('ZRANGE', queue, 0, 0)[1]
+    if not id then return nil end
+    local token, aliveUntil = readWaiter(waiters, id)
+    if token and tonumber(aliveUntil) >= now then return id end
+    removeWaiter(queue, waiters, id)
+  end
+end
+local function handOver(resource, queue, waiters, id)
+  local token, _, life, round = readWaiter(waiters, id)
+  if not redis.pcall('SET', resource, token, 'PX', life).ok then return false end
+  redis.call('ZREM', queue, id)
+  redis.pcall('PUBLISH', 'redlock:{guard}:handed:' .. string.match(id, '^[^-]*'), id .. ' ' .. round)
+  return true
+end
+local function restoreExpiry(guard, key, kind)
+  if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
+  if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
+  if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
+end
+local QUEUE_MAX = 1000
+local SWEEP_BEYOND = 64
+local guard = openGuard(KEYS, ARGV)
+local waiters, queue = table.remove(KEYS), table.remove(KEYS)
+local resource, isFenced = KEYS[1], #KEYS > 1
+local life, alive, round, since = table.remove(ARGV), tonumber(table.remove(ARGV)), table.remove(ARGV), table.remove(ARGV)
+local id = table.remove(ARGV)
+local own, _, _, last = readWaiter(waiters, id)
+local kind = keyType(resource)
+local isOwn = own and kind == 'string' and holds(resource, own)
+local refusal = checkGuard(guard, kind ~= 'none' and not isOwn)
+if refusal then return refusal end
+if last and tonumber(last) > tonumber(round) then return redis.error_reply('ERR an older acquire of this waiter') end
+local now = guard.now > 0 and guard.now or clockMs()
+local score = redis.call('ZSCORE', queue, id)
+local size = redis.call('ZCARD', queue)
+if size >= QUEUE_MAX and not score then return redis.error_reply('ERR too many waiters') end
+if kind ~= 'none' and not isOwn then restoreExpiry(guard, resource, kind) end
+redis.call('HSET', waiters, id, string.format('%s|%.0f|%s|%s', ARGV[1], now + alive, life, round))
+redis.call('ZADD', queue, since ~= '' and since or score or now, id)
+for _, key in ipairs({ queue, waiters }) do
+  if redis.call('PTTL', key) < alive then redis.call('PEXPIRE', key, 2 * alive) end
+end
+if redis.call('HLEN', waiters) > 2 * size + SWEEP_BEYOND then
+  for _, other in ipairs(redis.call('HKEYS', waiters)) do
+    local _, aliveUntil = readWaiter(waiters, other)
+    if not redis.call('ZSCORE', queue, other) and tonumber(aliveUntil or 0) < now then redis.call('HDEL', waiters, other) end
+  end
+end
+if kind == 'none' or isOwn then
+  local head = firstLiveWaiter(queue, waiters, now)
+  if head == id then
+    local fence = 0
+    if isFenced then
+local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
+local RETENTION_MS = '604800000'
+local function readHighWater(key)
+  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
+  if not high then return nil end
+  return tonumber(high), tonumber(floor)
+end
+local function writeHighWater(key, high, floor)
+  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
+end
+local function fenceAbove(counter, high, floor)
+  return 1 + (counter and math.max(tonumber(counter), floor) or high)
+end
+local function nextFence(keys, first, last, high, floor, proposed, limit, now)
+  if not high then return { 0, 'fence', 0, 'lost', 0 } end
+  local fence = tonumber(proposed)
+  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
+  local beyond = fence - tonumber(limit)
+  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
+  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
+  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
+  return fence
+end
+local function writeCounters(keys, first, last, fence)
+  local text = string.format('%.0f', fence)
+  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
+end
+      local high, floor = readHighWater(KEYS[3])
+      fence = nextFence(KEYS, 2, 2, high, floor, ARGV[#ARGV - 1], ARGV[#ARGV], guard.now)
+      if type(fence) == 'table' then return fence end
+      recordTtl(guard, tonumber(ARGV[2]))
+      redis.call('ZREM', queue, id)
+      writeCounters(KEYS, 2, 2, fence)
+      writeHighWater(KEYS[3], math.max(high, fence), floor)
+    else
+      recordTtl(guard, tonumber(ARGV[2]))
+      redis.call('ZREM', queue, id)
+    end
+    redis.call('SET', resource, ARGV[1], 'PX', ARGV[2])
+    return fence
+  end
+  handOver(resource, queue, waiters, head)
+  kind = keyType(resource)
+end
+local answer = { 1, describeKey(resource, kind) }
+answer[5] = redis.call('ZRANK', queue, id) or 0
+return answer`);
+
+export const ACQUIRE = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function restoreExpiry(guard, key, kind)
+  if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
+  if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
+  if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
+end
+local function setIfFree(key, token, ttl)
+  local done = redis.pcall('SET', key, token, 'PX', ttl, 'NX')
+  return done and done.ok
+end
+local function acquireKeys(guard, keys, first, last, token, ttl)
+  if first == last then
+    recordTtl(guard, tonumber(ttl))
+    if setIfFree(keys[first], token, ttl) then return 0 end
+  end
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind ~= 'none' then
+      restoreExpiry(guard, keys[index], kind)
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  recordTtl(guard, tonumber(ttl))
+  for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
+  return 0
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+return acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
+
+export const ADMIT = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if ARGV[1] ~= '' and refusal and refusal[2] == 'drained' then
+  redis.call('DEL', guardKey(guard, 'drain'))
+  return refusal
+end
+if ARGV[1] ~= '' and (not refusal or refusal[2] == 'quarantined') then
+  guard.untilMs, guard.cause = guard.now + quarantineMs(guard.longestTtl), ARGV[1]
+  saveMarker(guard)
+  return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause)
+end
+if refusal then return refusal end
+recordTtl(guard, 0)
+return guardReply(guard, 'admitted', 0, '')`);
+
+export const BATCH = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function restoreExpiry(guard, key, kind)
+  if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
+  if not string.match(redis.call('GET', key), '^[0-9a-f]+$') then return end
+  if redis.call('PTTL', key) < 0 then redis.call('PEXPIRE', key, quarantineMs(guard.longestTtl)) end
+end
+local function setIfFree(key, token, ttl)
+  local done = redis.pcall('SET', key, token, 'PX', ttl, 'NX')
+  return done and done.ok
+end
+local function loadVerbs()
+local function acquireKeys(guard, keys, first, last, token, ttl)
+  if first == last then
+    recordTtl(guard, tonumber(ttl))
+    if setIfFree(keys[first], token, ttl) then return 0 end
+  end
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind ~= 'none' then
+      restoreExpiry(guard, keys[index], kind)
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  recordTtl(guard, tonumber(ttl))
+  for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
+  return 0
+end
+local function extendKeys(guard, keys, first, last, token, ttl)
+  local missing = 0
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind == 'none' then
+      if missing == 0 then missing = index - first + 1 end
+    elseif kind ~= 'string' or not holds(keys[index], token) then
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  if missing > 0 then return { missing } end
+  recordTtl(guard, tonumber(ttl))
+  for index = first, last do
+    if redis.call('PTTL', keys[index]) < tonumber(ttl) then redis.call('PEXPIRE', keys[index], ttl) end
+  end
+  return 0
+end
+local function healKeys(guard, keys, first, last, token, ttl)
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind ~= 'none' and (kind ~= 'string' or not holds(keys[index], token)) then
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  recordTtl(guard, tonumber(ttl))
+  for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
+  return 0
+end
+local function releaseKeys(keys, first, last, token)
+  local gone, other = 0, nil
+  for index = first, last do
+    if holds(keys[index], token) then
+      redis.call('DEL', keys[index])
+    else
+      local kind = keyType(keys[index])
+      if kind == 'none' then
+        gone = 1
+      elseif not other then
+        other = { index - first + 1, describeKey(keys[index], kind) }
+      end
+    end
+  end
+  return other or gone
+end
+  local function release(_, keys, first, last, token) return releaseKeys(keys, first, last, token) end
+  return { a = acquireKeys, e = extendKeys, h = healKeys, r = release, v = release }
+end
+local function loadFencing(key)
+local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
+local RETENTION_MS = '604800000'
+local function readHighWater(key)
+  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
+  if not high then return nil end
+  return tonumber(high), tonumber(floor)
+end
+local function writeHighWater(key, high, floor)
+  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
+end
+local function fenceAbove(counter, high, floor)
+  return 1 + (counter and math.max(tonumber(counter), floor) or high)
+end
+local function nextFence(keys, first, last, high, floor, proposed, limit, now)
+  if not high then return { 0, 'fence', 0, 'lost', 0 } end
+  local fence = tonumber(proposed)
+  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
+  local beyond = fence - tonumber(limit)
+  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
+  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
+  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
+  return fence
+end
+local function writeCounters(keys, first, last, fence)
+  local text = string.format('%.0f', fence)
+  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
+end
+local function openHighWater(key)
+  return { key = key, high = nil, floor = nil, isRead = false, isRaised = false }
+end
+local function loadHighWater(water)
+  if not water.isRead then water.high, water.floor = readHighWater(water.key) end
+  water.isRead = true
+end
+local function flushHighWater(water)
+  if water.isRaised then writeHighWater(water.key, water.high, water.floor) end
+end
+local function findHolder(guard, keys, first, last)
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind ~= 'none' then
+      restoreExpiry(guard, keys[index], kind)
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  return nil
+end
+local function acquireFencedKeys(guard, keys, first, last, token, ttl, water, proposed, limit)
+  local isSingle, firstCounter, lastCounter = first == last, last + 1, 2 * last - first + 1
+  loadHighWater(water)
+  local holder = not isSingle and findHolder(guard, keys, first, last)
+  if holder then return holder end
+  local fence = nextFence(keys, firstCounter, lastCounter, water.high, water.floor, proposed, limit, guard.now)
+  if type(fence) == 'table' then return isSingle and findHolder(guard, keys, first, last) or fence end
+  recordTtl(guard, tonumber(ttl))
+  local done = isSingle and redis.pcall('SET', keys[first], token, 'PX', ttl, 'NX')
+  if not (done and done.ok) then
+    holder = isSingle and findHolder(guard, keys, first, last)
+    if holder then return holder end
+    for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
+  end
+  water.high, water.isRaised = math.max(water.high, fence), true
+  writeCounters(keys, firstCounter, lastCounter, fence)
+  return fence
+end
+local function readCounters(water, keys, first, last)
+  loadHighWater(water)
+  local names = {}
+  for index = first, last, 2 do names[#names + 1] = keys[index] end
+  return redis.pcall('MGET', unpack(names))
+end
+local function setFencedIfFree(water, now, key, token, ttl, counterKey, counter, proposed, limit)
+  local high = water.high
+  if not high then return false end
+  local asked = tonumber(proposed)
+  local fence = math.max(asked, fenceAbove(counter, high, water.floor))
+  local isTooHigh = fence > tonumber(limit) or now > 0 and fence > (now - EPOCH_MS + AHEAD_MS) * FENCES_PER_MS
+  if isTooHigh or not setIfFree(key, token, ttl) then return false end
+  water.high, water.isRaised = fence > high and fence or high, true
+  local text = fence == asked and proposed or string.format('%.0f', fence)
+  local done = redis.pcall('SET', counterKey, text, 'PX', RETENTION_MS)
+  if not done.ok then return { -1, done.err } end
+  return fence == asked and 0 or fence
+end
+  return openHighWater(key),
+    { acquire = acquireFencedKeys, setIfFree = setFencedIfFree, readCounters = readCounters, flush = flushHighWater }
+end
+local function toReply(isDone, result)
+  if isDone then return result end
+  return { -1, type(result) == 'table' and result.err or tostring(result) }
+end
+local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
+  local values = redis.pcall('MGET', unpack(keys, first, last))
+  for offset = 0, last - first do
+    if values[offset + 1] ~= tokens[firstToken + offset] then return false end
+  end
+  return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
+end
+local guard = openGuard(KEYS, ARGV)
+local verbs, water, fencing, isGuardChecked, guardRefusal
+if ARGV[2] == '1' then water, fencing = loadFencing(table.remove(KEYS)) end
+local count, replies, key, group = 0, {}, 1, tonumber(ARGV[1])
+while group < #ARGV do
+  local verb, width, ttl, deadline = ARGV[group], tonumber(ARGV[group + 2]), ARGV[group + 3], tonumber(ARGV[group + 4])
+  local isFenced, isRelease = verb == 'f', verb == 'r' or verb == 'v'
+  local keysPerRequest, first, proposed, limit = width, group + 5, nil, nil
+  if isFenced then keysPerRequest, first, proposed, limit = 2 * width, group + 7, ARGV[group + 5], ARGV[group + 6] end
+  local size = tonumber(ARGV[group + 1])
+  local last = first + size - 1
+  local refusal = nil
+  if not isRelease then
+    if not isGuardChecked then isGuardChecked, guardRefusal = true, toReply(pcall(checkGuard, guard)) end
+    refusal = deadline > 0 and guard.now > deadline and { 0, 'stale', guard.now, '', 0 } or guardRefusal
+  end
+  local isFastRelease = width == 1 and isRelease
+  local isFastAcquire = width == 1 and not refusal and (isFenced or verb == 'a') and pcall(recordTtl, guard, tonumber(ttl))
+  local counters = isFenced and isFastAcquire and fencing.readCounters(water, KEYS, key + 1, key + 2 * size - 1)
+  if isFastRelease and verb == 'v' and deleteIfAllHeld(KEYS, key, key + size - 1, ARGV, first) then
+    count, key = count + size, key + size
+  else
+    for token = first, last do
+      local reply = refusal
+      if counters then
+        local counter = counters[token - first + 1]
+        reply = fencing.setIfFree(water, guard.now, KEYS[key], ARGV[token], ttl, KEYS[key + 1], counter, proposed, limit)
+      elseif isFastAcquire then
+        reply = setIfFree(KEYS[key], ARGV[token], ttl) and 0
+      elseif isFastRelease then
+        reply = holds(KEYS[key], ARGV[token]) and redis.pcall('DEL', KEYS[key]) == 1 and 0
+      end
+      if not reply then
+        if not isFenced then verbs = verbs or loadVerbs() end
+        local run = isFenced and fencing.acquire or verbs[verb]
+        reply = toReply(pcall(run, guard, KEYS, key, key + width - 1, ARGV[token], ttl, water, proposed, limit))
+      end
+      count, key = count + 1, key + keysPerRequest
+      if reply ~= 0 then replies[count] = reply end
+    end
+  end
+  group = last + 1
+end
+if water then fencing.flush(water) end
+if not next(replies) then return count end
+for index = 1, count do replies[index] = replies[index] or 0 end
+return replies`);
+
+export const BOOTSTRAP = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local guard = openGuard(KEYS, ARGV)
+local before = string.match(redis.call('GET', guard.key) or '', '^(%x+)|')
+guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.cause =
+  readRunId(guard), 0, guard.clientMembership, tonumber(guard.clientTtl), 'bootstrap'
+if before ~= guard.runId and guard.durable ~= '1' then redis.call('DEL', guardKey(guard, 'fence')) end
+guard.wasDurable = guard.durable == '1' and '1' or '0'
+saveMarker(guard)
+return guardReply(guard, 'admitted', 0, '')`);
+
+export const DRAIN = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+guard.cause = 'drain'
+redis.call('SET', guardKey(guard, 'drain'), ARGV[1])
+saveMarker(guard)
+return guardReply(guard, 'drained', 0, '')`);
+
+export const DRY_RUN = script(`
+local key, denied, missing = 'redlock:{guard}:dry', {}, {}
+local function try(name, ...)
+  local reply = redis.pcall(name, ...)
+  local words = type(reply) == 'table' and reply.err or ''
+  if string.find(words, 'run th') then denied[#denied + 1] = name end
+  if string.find(words, 'Unknown Redis command') then missing[#missing + 1] = name end
+end
+try('get', key)
+try('getrange', key, 0, 1)
+try('strlen', key)
+try('type', key)
+try('pttl', key)
+try('set', key, 'x', 'PX', 1, 'NX')
+try('pexpire', key, 1)
+try('del', key)
+local queue, waiters, grants = 'redlock:{guard}:queue:dry', 'redlock:{guard}:waiters:dry', {}
+local function need(name, ...)
+  local reply = redis.pcall(name, ...)
+  local words = type(reply) == 'table' and reply.err or ''
+  if string.find(words, 'run th') then
+    grants[#grants + 1] = '+' .. name
+  elseif string.find(words, 'channel') then
+    grants[#grants + 1] = '&redlock:{guard}:handed:*'
+  elseif string.find(words, 'access') then
+    grants[#grants + 1] = '~redlock:{guard}:*'
+  end
+end
+need('time')
+need('zadd', queue, 1, 'x')
+for _, name in ipairs({ 'zscore', 'zrank', 'zrem' }) do need(name, queue, 'x') end
+need('zcard', queue)
+need('zrange', queue, 0, 0)
+need('hset', waiters, 'x', 'x')
+for _, name in ipairs({ 'hget', 'hdel' }) do need(name, waiters, 'x') end
+for _, name in ipairs({ 'hlen', 'hkeys' }) do need(name, waiters) end
+redis.pcall('del', queue, waiters)
+need('publish', 'redlock:{guard}:handed:dry', '')
+return { denied, grants, missing }`);
+
+export const EXTEND = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function extendKeys(guard, keys, first, last, token, ttl)
+  local missing = 0
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind == 'none' then
+      if missing == 0 then missing = index - first + 1 end
+    elseif kind ~= 'string' or not holds(keys[index], token) then
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  if missing > 0 then return { missing } end
+  recordTtl(guard, tonumber(ttl))
+  for index = first, last do
+    if redis.call('PTTL', keys[index]) < tonumber(ttl) then redis.call('PEXPIRE', keys[index], ttl) end
+  end
+  return 0
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+return extendKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
+
+export const GRANT_NEXT_WAITER = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function readWaiter(waiters, id)
+  return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
+end
+local function removeWaiter(queue, waiters, id)
+  redis.call('ZREM', queue, id)
+  redis.call('HDEL', waiters, id)
+end
+local function firstLiveWaiter(queue, waiters, now)
+  while true do
+    local id = redis.call('ZRANGE', queue, 0, 0)[1]
+    if not id then return nil end
+    local token, aliveUntil = readWaiter(waiters, id)
+    if token and tonumber(aliveUntil) >= now then return id end
+    removeWaiter(queue, waiters, id)
+  end
+end
+local function handOver(resource, queue, waiters, id)
+  local token, _, life, round = readWaiter(waiters, id)
+  if not redis.pcall('SET', resource, token, 'PX', life).ok then return false end
+  redis.call('ZREM', queue, id)
+  redis.pcall('PUBLISH', 'redlock:{guard}:handed:' .. string.match(id, '^[^-]*'), id .. ' ' .. round)
+  return true
+end
+local resource, queue, waiters = KEYS[1], KEYS[2], KEYS[3]
+if keyType(resource) ~= 'none' then return 1 end
+local head = firstLiveWaiter(queue, waiters, clockMs())
+return head and handOver(resource, queue, waiters, head) and 0 or 1`);
+
+export const HEAL = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function healKeys(guard, keys, first, last, token, ttl)
+  for index = first, last do
+    local kind = keyType(keys[index])
+    if kind ~= 'none' and (kind ~= 'string' or not holds(keys[index], token)) then
+      return { index - first + 1, describeKey(keys[index], kind) }
+    end
+  end
+  recordTtl(guard, tonumber(ttl))
+  for index = first, last do redis.call('SET', keys[index], token, 'PX', ttl, 'NX') end
+  return 0
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+return healKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
+
+export const RAISE_FENCE = script(`
+local FENCES_PER_MS, EPOCH_MS, AHEAD_MS = 4096, 1577836800000, 600000
+local RETENTION_MS = '604800000'
+local function readHighWater(key)
+  local high, floor = string.match(redis.call('GET', key) or '', '^(%d+)|(%d+)$')
+  if not high then return nil end
+  return tonumber(high), tonumber(floor)
+end
+local function writeHighWater(key, high, floor)
+  redis.call('SET', key, string.format('%.0f|%.0f', high, floor))
+end
+local function fenceAbove(counter, high, floor)
+  return 1 + (counter and math.max(tonumber(counter), floor) or high)
+end
+local function nextFence(keys, first, last, high, floor, proposed, limit, now)
+  if not high then return { 0, 'fence', 0, 'lost', 0 } end
+  local fence = tonumber(proposed)
+  for index = first, last do fence = math.max(fence, fenceAbove(redis.call('GET', keys[index]), high, floor)) end
+  local beyond = fence - tonumber(limit)
+  if beyond > 0 then return { 0, 'fence', AHEAD_MS + math.ceil(beyond / FENCES_PER_MS), 'client', 0 } end
+  local ahead = math.ceil(fence / FENCES_PER_MS) + EPOCH_MS - now
+  if now > 0 and ahead > AHEAD_MS then return { 0, 'fence', ahead, 'node', 0 } end
+  return fence
+end
+local function writeCounters(keys, first, last, fence)
+  local text = string.format('%.0f', fence)
+  for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local count = (#KEYS - 1) / 2
+local missing = 0
+for index = 1, count do
+  local kind = keyType(KEYS[index])
+  if kind == 'none' then
+    if missing == 0 then missing = index end
+  elseif kind ~= 'string' or not holds(KEYS[index], ARGV[1]) then
+    return { index, describeKey(KEYS[index], kind) }
+  end
+end
+if missing > 0 then return { missing } end
+local high, floor = readHighWater(KEYS[#KEYS])
+if not high then return { 0, 'fence', 0, 'lost', 0 } end
+local fence = tonumber(ARGV[2])
+for index = count + 1, 2 * count do
+  writeCounters(KEYS, index, index, math.max(fence, tonumber(redis.call('GET', KEYS[index]) or 0)))
+end
+writeHighWater(KEYS[#KEYS], math.max(fence, high), floor)
+return 0`);
+
+export const READ_FENCE = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+local high = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+)|%d+$')
+return high and tonumber(high) or -1`);
+
+export const RELEASE_QUEUED = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function readWaiter(waiters, id)
+  return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
+end
+local function removeWaiter(queue, waiters, id)
+  redis.call('ZREM', queue, id)
+  redis.call('HDEL', waiters, id)
+end
+local function firstLiveWaiter(queue, waiters, now)
+  while true do
+    local id = redis.call('ZRANGE', queue, 0, 0)[1]
+    if not id then return nil end
+    local token, aliveUntil = readWaiter(waiters, id)
+    if token and tonumber(aliveUntil) >= now then return id end
+    removeWaiter(queue, waiters, id)
+  end
+end
+local function handOver(resource, queue, waiters, id)
+  local token, _, life, round = readWaiter(waiters, id)
+  if not redis.pcall('SET', resource, token, 'PX', life).ok then return false end
+  redis.call('ZREM', queue, id)
+  redis.pcall('PUBLISH', 'redlock:{guard}:handed:' .. string.match(id, '^[^-]*'), id .. ' ' .. round)
+  return true
+end
+local resource, queue, waiters = KEYS[1], KEYS[2], KEYS[3]
+local own, _, _, last = readWaiter(waiters, ARGV[2])
+if last and tonumber(last) > tonumber(ARGV[3]) then own = nil else removeWaiter(queue, waiters, ARGV[2]) end
+local kind = keyType(resource)
+local isOwn = kind == 'string' and (holds(resource, ARGV[1]) or own and holds(resource, own))
+if kind ~= 'none' and not isOwn then return { 1, describeKey(resource, kind) } end
+local head = firstLiveWaiter(queue, waiters, clockMs())
+if not (head and handOver(resource, queue, waiters, head)) and isOwn then redis.call('DEL', resource) end
+return isOwn and 0 or 1`);
+
+export const RELEASE = script(`
+if #KEYS == 1 and redis.pcall('GETRANGE', KEYS[1], '0', '64') == ARGV[1] and redis.pcall('DEL', KEYS[1]) == 1 then
+  return 0
+end
+local function keyType(key) return redis.call('TYPE', key).ok end
+local function holds(key, token)
+  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+end
+local function describeKey(key, kind)
+  local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
+  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  if value and #value > VALUE_BYTES_MAX then value = false end
+  return kind, value, redis.call('PTTL', key)
+end
+local function releaseKeys(keys, first, last, token)
+  local gone, other = 0, nil
+  for index = first, last do
+    if holds(keys[index], token) then
+      redis.call('DEL', keys[index])
+    else
+      local kind = keyType(keys[index])
+      if kind == 'none' then
+        gone = 1
+      elseif not other then
+        other = { index - first + 1, describeKey(keys[index], kind) }
+      end
+    end
+  end
+  return other or gone
+end
+return releaseKeys(KEYS, 1, #KEYS, ARGV[1])`);
+
+export const RESTORE_FENCE = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if refusal then return refusal end
+redis.call('SET', KEYS[1], string.format('%.0f|%.0f', tonumber(ARGV[1]), tonumber(ARGV[1])), 'NX')
+return 0`);
+
+export const UNDRAIN = script(`
+local function clockMs()
+  local time = redis.call('TIME')
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local function openGuard(keys, args)
+  local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
+  return {
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
+    runId = nil,
+  }
+end
+local function quarantineMs(ttl) return math.ceil(ttl * 1.01) + 2 end
+local function guardReply(guard, status, number, text) return { 0, status, number, text, guard.longestTtl } end
+local function guardKey(guard, name) return string.sub(guard.key, 1, -5) .. name end
+local function saveMarker(guard, call, longestTtl, wasDurable)
+  local marker = string.format('%s|%.0f|%s|%.0f|%s|%s', guard.runId, guard.untilMs, guard.membership,
+    longestTtl or guard.longestTtl, wasDurable or guard.wasDurable, guard.cause)
+  call = call or redis.call
+  call('SET', guard.key, marker)
+end
+local function readRunId(guard)
+  if guard.mode == 'connection' then return guard.clientRunId end
+  local info = redis.call('INFO', 'server')
+  if string.find(info, 'run_id:' .. guard.clientRunId .. '\\r', 1, true) then return guard.clientRunId end
+  guard.durable = '?'
+  return string.match(info, 'run_id:(%x+)')
+end
+local function checkGuard(guard, cannotGrant)
+  if guard.deadline > 0 and guard.now > guard.deadline then return { 0, 'stale', guard.now, '', 0 } end
+  if not guard.key then return nil end
+  guard.runId, guard.untilMs, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+    string.match(redis.call('GET', guard.key) or '', '^(%x+)|(%d+)|(%x+)|(%d+)|([01])|(%a+)$')
+  local runId = cannotGrant and guard.runId == guard.clientRunId and guard.runId or readRunId(guard)
+  local known = tonumber(guard.clientTtl)
+  guard.untilMs, guard.longestTtl = tonumber(guard.untilMs or 0), tonumber(guard.longestTtl or 0)
+  if not guard.runId then
+    guard.runId, guard.membership, guard.longestTtl, guard.wasDurable, guard.cause =
+      runId, guard.clientMembership, known, '0', 'missing'
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    redis.call('DEL', guardKey(guard, 'fence'))
+    saveMarker(guard)
+  elseif guard.runId ~= runId then
+    if guard.wasDurable == '1' and guard.durable == '?' then return guardReply(guard, 'unverified', 0, '') end
+    guard.runId = runId
+    if guard.wasDurable ~= '1' or guard.durable ~= '1' then
+      guard.longestTtl, guard.wasDurable = math.max(guard.longestTtl, known), '0'
+      guard.cause = guard.cause == 'drain' and 'drained' or 'restarted'
+      guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+      redis.call('DEL', guardKey(guard, 'fence'))
+    end
+    saveMarker(guard)
+  end
+  if guard.membership ~= guard.clientMembership then return guardReply(guard, 'config', 0, guard.membership) end
+  if guard.cause == 'drain' then return guardReply(guard, 'drained', 0, '') end
+  if guard.now < guard.untilMs and known > guard.longestTtl then
+    guard.untilMs = guard.untilMs + quarantineMs(known) - quarantineMs(guard.longestTtl)
+    guard.longestTtl = known
+    saveMarker(guard)
+  end
+  if guard.untilMs > guard.now + quarantineMs(guard.longestTtl) then
+    guard.untilMs = guard.now + quarantineMs(guard.longestTtl)
+    saveMarker(guard)
+  end
+  if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+  return nil
+end
+local function recordTtl(guard, ttl)
+  if not guard.key then return end
+  local verified = (guard.durable == '0' or guard.durable == '1') and guard.durable or guard.wasDurable
+  if ttl <= guard.longestTtl and verified == guard.wasDurable then return end
+  local must, longest = ttl > guard.longestTtl or verified == '0', math.max(guard.longestTtl, ttl)
+  saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
+  guard.longestTtl, guard.wasDurable = longest, verified
+end
+local guard = openGuard(KEYS, ARGV)
+local refusal = checkGuard(guard)
+if not refusal then return guardReply(guard, 'admitted', 0, '') end
+local isDrained = refusal[2] == 'drained'
+if not isDrained and not (refusal[2] == 'quarantined' and guard.cause == 'drained') then return refusal end
+local isOwn = ARGV[1] ~= '' and redis.call('GET', guardKey(guard, 'drain')) == ARGV[1]
+redis.call('DEL', guardKey(guard, 'drain'))
+if isOwn then
+  guard.untilMs, guard.cause = 0, 'undrained'
+elseif isDrained then
+  guard.untilMs, guard.cause = guard.now + quarantineMs(guard.longestTtl), 'drained'
+end
+saveMarker(guard)
+if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
+return guardReply(guard, 'admitted', 0, '')`);
