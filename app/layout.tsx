@@ -18,7 +18,7 @@ export const metadata: Metadata = {
 };
 
 export default async function RootLayout({ children }: { readonly children: ReactNode }) {
-  // Set by lib/server/http/security-headers.mjs.
+  // Set by lib/server/http/security-headers.ts.
   const nonce = (await headers()).get("x-nonce") ?? "";
   return (
     // next-themes sets the theme on <html> before React hydrates, which would cause a warning.

@@ -1,13 +1,13 @@
 import { FirstValues } from "@/components/layout/first-values";
 import { LocksSection } from "@/components/locks/list/locks-section";
-import { firstList, type PageProps, pageRuntime, titled } from "@/lib/server";
+import { firstList, type PageProps, pageApi, titled } from "@/lib/server";
 
 export const generateMetadata = titled("Locks");
 
 export default async function LocksPage({ searchParams }: PageProps) {
-  const { cluster, inventory } = await pageRuntime({ searchParams });
+  const call = await pageApi({ searchParams });
   return (
-    <FirstValues cluster={cluster()} locks={await firstList(inventory, await searchParams)}>
+    <FirstValues cluster={await call("GET /cluster", {})} locks={await firstList(call, await searchParams)}>
       <LocksSection />
     </FirstValues>
   );

@@ -1,5 +1,5 @@
 // lib/access: who sends a request: users with passwords, tokens, single sign-on, and the sessions of people who have logged in. What each role may do is in
-// lib/server/permission.ts.
+// lib/server/http/authenticate.ts.
 
 export { Access, type AccessSettings, personOfToken } from "./access";
 export { cookieIn, SESSION_COOKIE, setCookie } from "./cookie";

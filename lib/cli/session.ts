@@ -1,35 +1,30 @@
 import { join } from "node:path";
-import * as z from "zod";
-import { type Calls, ENDPOINTS } from "@/lib/api/actions";
+import type { ActionContext, Calls, ClusterServices } from "@/lib/api/actions";
 import { AppError, type Endpoint, mayUse, type Person } from "@/lib/api/contract";
-import { embeddedNodesIn } from "@/lib/embedded";
 import {
-  actingAs,
-  BootError,
+  ANONYMOUS,
   checkNames,
   checkPermission,
-  compose,
-  parseInput,
-  type Runtime,
-  readEnv,
-} from "@/lib/server";
+  createCaller,
+  createLocalCall,
+  findEndpoint,
+  type LocalCall,
+} from "@/lib/api/run-endpoint";
+import { embeddedNodesIn } from "@/lib/embedded";
+import { BootError, openSingleCluster, type Runtime, readEnv } from "@/lib/server";
 import { type Arguments, type Command, UsageError } from "./command";
 import { personOf, userName } from "./person";
 
-/** A request to an endpoint without its HTTP. */
-type Sent<Name extends keyof Calls> = Partial<Pick<Calls[Name], "params" | "query" | "body">> & {
-  readonly signal?: AbortSignal;
-};
-
 /** The console's parts without its pages, for one person. */
-export interface Session extends Runtime {
+export interface Session extends Pick<ClusterServices, "engine" | "inventory" | "store"> {
+  readonly context: ActionContext;
+  readonly cluster: ClusterServices["status"];
+  shutdown(): Promise<void>;
   /** Runs an endpoint as the HTTP API does, with the same checks of permission and input. @throws AppError */
-  call<Name extends keyof Calls>(name: Name, sent: Sent<Name>): Promise<Calls[Name]["answer"]>;
+  readonly call: LocalCall;
   /** Checks whether the person may use an endpoint, and change these locks. @throws AppError */
   check(name: keyof Calls, locks: readonly string[]): void;
 }
-
-const endpoints = new Map<string, Endpoint<Runtime>>(ENDPOINTS.map((endpoint) => [endpoint.name, endpoint]));
 
 const NO_TOKEN = "The console has a login. Say who you are with REDLOCK_TOKEN: one of the tokens in REDLOCK_TOKENS.";
 const NO_MASTERS =
@@ -48,42 +43,43 @@ export async function openSession(
 ): Promise<Session> {
   const { config } = readEnv();
   const person = personOf(config);
-  const options = { actor: userName(), readsAll: readsAll === true, measures: false };
+  const caller = createCaller(person ?? ANONYMOUS, userName());
+  const options = { readsAll: readsAll === true, measures: false };
   const permitted = (config.clusters ?? []).filter(({ id }) => person === null || mayUse(person, id));
   const runtime =
     config.clusters === null
-      ? await compose({ ...config, nodes: config.nodes ?? (await nodesOfConsole(config.dataDir)) }, options)
-      : await compose(config, { ...options, only: chosenOf(permitted, given, isRead === true) });
-  return sessionOf({ ...runtime, ...(person === null ? {} : actingAs(person, runtime)) }, person);
+      ? await openSingleCluster(
+          { ...config, nodes: config.nodes ?? (await nodesOfConsole(config.dataDir)) },
+          caller,
+          options,
+        )
+      : await openSingleCluster(config, caller, { ...options, only: chosenOf(permitted, given, isRead === true) });
+  return sessionOf(runtime, person);
 }
 
 /** @param person null: it may only read */
-export function sessionOf(runtime: Runtime, person: Person | null): Session {
-  const permitted = (name: string): Endpoint<Runtime> => {
-    const endpoint = endpoints.get(name);
-    if (endpoint === undefined) throw new RangeError(`There is no endpoint ${name}.`);
-    if (person !== null) checkPermission(endpoint, person, null, runtime);
-    else if (endpoint.method !== "GET") throw new AppError("unauthenticated", NO_TOKEN);
-    return endpoint;
+export function sessionOf(context: Runtime, person: Person | null): Session {
+  const { console, cluster } = context;
+  const call = createLocalCall(context, "command");
+  const checkToken = ({ method }: Endpoint): void => {
+    if (person === null && method !== "GET") throw new AppError("unauthenticated", NO_TOKEN);
   };
   return {
-    ...runtime,
+    context,
+    engine: cluster.engine,
+    inventory: cluster.inventory,
+    store: cluster.store,
+    cluster: cluster.status,
+    shutdown: console.shutdown,
     check(name, locks) {
-      permitted(name);
-      checkNames(locks, runtime);
+      const endpoint = findEndpoint(name);
+      checkToken(endpoint);
+      checkPermission(endpoint, context);
+      checkNames(endpoint, locks, context.caller);
     },
-    async call(name, { params, query = {}, body, signal = new AbortController().signal }) {
-      const endpoint = permitted(name);
-      const read = (schema: z.ZodType = z.unknown(), value: unknown) => parseInput(schema, value, "command");
-      const parts = { params: read(endpoint.params, params), body: read(endpoint.body, body) };
-      const input = {
-        ...parts,
-        query: { ...parseInput(endpoint.query ?? z.object({}), query, "command") },
-        headers: new Headers(),
-        signal,
-      };
-      checkNames(endpoint.changes?.names(input, runtime) ?? [], runtime);
-      return endpoint.run(input, runtime) as ReturnType<Session["call"]>;
+    async call(name, sent) {
+      checkToken(findEndpoint(name));
+      return call(name, sent);
     },
   };
 }

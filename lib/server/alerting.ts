@@ -1,10 +1,13 @@
 import { Alerts, type Facts } from "@/lib/alerts";
-import type { LockState } from "@/lib/api/contract";
-import type { Runtime } from "./compose";
+import type { ClusterSummary, LockState } from "@/lib/api/contract";
+import type { ClusterRuntime } from "./cluster";
 import type { ClusterConfig } from "./env";
 import { log } from "./telemetry/log";
 
-type AlertingParts = Pick<Runtime, "store" | "cluster" | "clusters" | "inventory" | "incidents">;
+interface AlertingParts extends Pick<ClusterRuntime, "store" | "inventory" | "incidents"> {
+  readonly cluster: ClusterRuntime["status"];
+  readonly clusters: () => readonly ClusterSummary[];
+}
 
 /** Tells people of the problems of one cluster. */
 export function alertsOf({ id, label, alerts, publicUrl }: ClusterConfig, parts: AlertingParts): Alerts {
@@ -35,7 +38,7 @@ async function factsOf({ cluster, inventory, incidents }: AlertingParts): Promis
 }
 
 /** As it was last read. */
-function lockIn(inventory: Runtime["inventory"], resource: string): LockState | undefined {
+function lockIn(inventory: ClusterRuntime["inventory"], resource: string): LockState | undefined {
   const nothingElse = { q: "", sort: "verdict", offset: 0, limit: 0 } as const;
   return inventory.follow({ ...nothingElse, watch: [resource] }).first().locks[0];
 }

@@ -3,10 +3,10 @@ import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import type { Guard, MasterStatus } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
-import type { Runtime } from "./compose";
+import type { ClusterRuntime } from "./cluster";
 
 /** What the state of the cluster is computed from. */
-interface ClusterParts extends Pick<Runtime, "config" | "masters" | "embedded" | "demonstration"> {
+interface ClusterParts extends Pick<ClusterRuntime, "config" | "masters" | "embedded" | "demonstration"> {
   readonly guard: Guard;
   /** How much of each node is read, in the order of `masters`. */
   readonly scan: Scan;

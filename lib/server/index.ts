@@ -2,16 +2,13 @@
 // errors, event streams. An import starts nothing.
 import "server-only";
 
-export { incidentList } from "@/lib/api/actions";
 export { advise } from "@/lib/locks";
-export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler } from "./api";
-export { compose, type Runtime } from "./compose";
+export { openSingleCluster, type Runtime } from "./console";
 export { BootError, type Config, readEnv, setSettings } from "./env";
-export { firstList } from "./first-list";
-export { behindLogin, liveness, metrics, readiness } from "./health";
-export { parseInput } from "./input";
-export { clustersOfPages, loginPage, type PageProps, pageRuntime, titled } from "./page";
-export { actingAs, checkNames, checkPermission } from "./permission";
+export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler } from "./http/api";
+export { firstList } from "./http/first-list";
+export { behindLogin, liveness, metrics, readiness } from "./http/health";
+export { clustersOfPages, loginPage, type PageProps, pageApi, titled } from "./http/page";
+export { singleSignOn } from "./http/single-sign-on";
+export { boot, getCluster, getConsole } from "./instance";
 export { storePlaceOf } from "./record";
-export { boot, getRuntime, getRuntimes } from "./runtime";
-export { singleSignOn } from "./single-sign-on";

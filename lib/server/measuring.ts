@@ -1,5 +1,5 @@
 import { BUCKET_MS, HOLDS_BUCKET_MS, type HoldTimes, Measurements, trimHistory, trimStore } from "@/lib/history";
-import type { Runtime } from "./compose";
+import type { ClusterRuntime } from "./cluster";
 import { log } from "./telemetry/log";
 
 /** Locks with a problem that are written each time: the worst ones. */
@@ -10,7 +10,8 @@ const SETTLE_MS = 500;
 const TRIM_EVERY_MS = 60 * 60 * 1000;
 const MEGABYTE = 1024 * 1024;
 
-interface MeasuringParts extends Pick<Runtime, "store" | "inventory" | "incidents" | "cluster" | "config"> {
+interface MeasuringParts extends Pick<ClusterRuntime, "store" | "inventory" | "incidents" | "config"> {
+  readonly cluster: ClusterRuntime["status"];
   readonly holdTimes: HoldTimes;
   /** @returns unsubscribes */
   readonly onClusterChange: (listener: () => void) => () => void;

@@ -4,11 +4,14 @@ import type { HoldTimes } from "@/lib/history";
 import { Discovery, IncidentWatch, Inventory } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
-import type { Runtime } from "./compose";
+import type { ClusterRuntime } from "./cluster";
 import type { Config } from "./env";
 import { log } from "./telemetry/log";
 
-type InventoryParts = Pick<Runtime, "masters" | "embedded" | "holdings" | "demonstration" | "incidents" | "layouts"> & {
+type InventoryParts = Pick<
+  ClusterRuntime,
+  "masters" | "embedded" | "holdings" | "demonstration" | "incidents" | "layouts"
+> & {
   readonly holdTimes: HoldTimes;
 };
 

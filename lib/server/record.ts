@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { AuditEntry } from "@/lib/api/contract";
 import { ActionRecord, followActions, Store, type StorePlace } from "@/lib/history";
-import type { Runtime } from "./compose";
+import type { ClusterRuntime } from "./cluster";
 import { BootError, type ClusterConfig, type Config, clusterConfigsOf, ONLY_CLUSTER } from "./env";
 
 /** Where the settings put the store. */
@@ -45,7 +45,11 @@ export async function openRecords(config: Config, name: string): Promise<readonl
 }
 
 /** Lets the pages show what other consoles and the command line do, as if it were done here. It is not counted in the metrics. */
-export function followOthers(records: readonly OpenRecord[], runtimes: readonly Runtime[], ended: AbortSignal): void {
+export function followOthers(
+  records: readonly OpenRecord[],
+  runtimes: readonly ClusterRuntime[],
+  ended: AbortSignal,
+): void {
   const [record] = records;
   if (record === undefined) return;
   const note = (entry: AuditEntry, cluster: string): void => {

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { getRuntime } from "@/lib/server";
+import { getCluster, getConsole } from "@/lib/server";
 import { callApi } from "../support/console/api";
 import { type BenchRow, percentile, rounded, sleep } from "./support/bench";
 
@@ -51,10 +51,10 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
   const dataDir = mkdtempSync(join(tmpdir(), "redlock-bench-data-"));
   process.env.REDLOCK_DATA_DIR = dataDir;
   process.env.REDLOCK_LOG_LEVEL = "error";
-  const runtime = await getRuntime();
+  const runtime = await getCluster();
   try {
     await sleep(2000);
-    const ports = runtime.cluster().nodes.map(({ address }) => Number(address.slice(address.lastIndexOf(":") + 1)));
+    const ports = runtime.status().nodes.map(({ address }) => Number(address.slice(address.lastIndexOf(":") + 1)));
     const cpuBefore = process.cpuUsage();
     const startedAt = performance.now();
     let writtenMs = Number.NaN;
@@ -87,7 +87,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     console.info(JSON.stringify(row));
     return [row];
   } finally {
-    await runtime.shutdown();
+    await (await getConsole()).shutdown();
     rmSync(dataDir, { recursive: true, force: true });
   }
 }

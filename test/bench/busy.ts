@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { LockStore } from "@/lib/locks/lock-store";
-import { getRuntime } from "@/lib/server";
+import { getCluster, getConsole } from "@/lib/server";
 import { callApi } from "../support/console/api";
 import { startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
@@ -51,7 +51,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
   process.env.REDLOCK_LOG_LEVEL = "error";
   await fill(servers, locks, 0);
   const judged = countJudgements();
-  const runtime = await getRuntime();
+  const runtime = await getCluster();
   const busy = Array.from({ length: availableParallelism() }, () => spawn(process.execPath, ["-e", "for(;;);"]));
   try {
     await until(() => runtime.inventory.scan().complete === servers.length, "everything to be read", 60_000);
@@ -77,7 +77,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     return [row];
   } finally {
     for (const child of busy) child.kill();
-    await runtime.shutdown();
+    await (await getConsole()).shutdown();
     await stop();
     rmSync(dataDir, { recursive: true, force: true });
   }

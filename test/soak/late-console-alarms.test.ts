@@ -2,7 +2,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { getRuntime } from "@/lib/server";
+import { getCluster } from "@/lib/server";
 import { lateConsole, PATIENCE_MS } from "../support/console/late-console";
 import { until } from "../support/until";
 
@@ -17,7 +17,7 @@ const COMPARED_WITH_USUAL = ["held_long", "never_renewed"];
 test("locks that are taken, extended and released as they should raise no alarm", {
   timeout: PATIENCE_MS,
 }, async () => {
-  const { events, incidents } = await getRuntime();
+  const { events, incidents } = await getCluster();
   const alarms: { readonly resource: string; readonly text: string }[] = [];
   const holders = new Set<string>();
   const unsubscribe = events.subscribe((event) => {

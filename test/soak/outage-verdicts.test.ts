@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
-import { getRuntime } from "@/lib/server";
+import { getCluster } from "@/lib/server";
 import { apiConsole, FINGERPRINT } from "../support/console/api-console";
 import { makeCommandLine } from "../support/console/command-line";
 import { until } from "../support/until";
@@ -12,12 +12,12 @@ const { act, detail, list, server, setByHand } = apiConsole(5);
 const NodeRedlock: typeof Redlock = createRequire(import.meta.url)("redlock-5").default;
 
 async function firingAlerts(): Promise<string[]> {
-  const { alerts } = await (await getRuntime()).alerts.list(Date.now());
+  const { alerts } = await (await getCluster()).alerts.list(Date.now());
   return alerts.filter(({ endedAt }) => endedAt === null).map(({ cause }) => cause);
 }
 
 test("a force-expire counts as two holders only once the old token is written again", async () => {
-  const { incidents, tally } = await getRuntime();
+  const { incidents, tally } = await getCluster();
   const counted = (): number => [...tally.incidents.series()].reduce((sum, { value }) => sum + value, 0);
   await setByHand("door");
   await until(async () => (await list()).locks[0]?.votes === 5, "the first holder");

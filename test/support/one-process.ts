@@ -8,5 +8,5 @@ const environment = { ...process.env };
 afterAll(() => {
   for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
   Object.assign(process.env, environment);
-  for (const name of ["__redlockRuntimes", "__redlockConsole"]) Reflect.deleteProperty(globalThis, name);
+  for (const name of ["__redlockInstance", "__redlockConsole"]) Reflect.deleteProperty(globalThis, name);
 });

@@ -67,7 +67,7 @@ export const FEATURES_OF_LOCKS: Readonly<Record<string, Step>> = {
       const fair = { fair: true, fencing: true, waitMs: 10_000 };
       const lock = await holder.acquire(["orders:fair"], LOCK_MS, fair);
       const next = waiter.acquire(["orders:fair"], LOCK_MS, fair);
-      const waiters = async () => (await stage.console.inventory.detail("orders:fair")).waiters.count;
+      const waiters = async () => (await stage.console.cluster.inventory.detail("orders:fair")).waiters.count;
       await until(async () => (await waiters()) === 1, "the waiter to be shown");
       await lock.release();
       await (await next).release();
@@ -88,7 +88,7 @@ export const EVERY_FEATURE: Readonly<Record<string, Step>> = {
   "locks of other clients": async (stage) => {
     await writeForeignKeys(stage.servers);
     for (const resource of Object.keys(FOREIGN)) {
-      const { waiters } = await stage.console.inventory.detail(resource);
+      const { waiters } = await stage.console.cluster.inventory.detail(resource);
       if (resource.includes("redisson")) same(waiters.visible, true, `whether waiters for ${resource} can be seen`);
       await forced(stage, resource);
     }
@@ -102,7 +102,7 @@ export const FEATURES_OF_READERS: Readonly<Record<string, Step>> = {
   "locks of other clients": async (stage) => {
     await writeForeignKeys(stage.servers);
     for (const resource of Object.keys(FOREIGN)) {
-      const { verdict, layout, waiters } = await stage.console.inventory.detail(resource);
+      const { verdict, layout, waiters } = await stage.console.cluster.inventory.detail(resource);
       same(
         [verdict, layout?.confidence !== "possible"],
         ["held", true],
@@ -113,15 +113,15 @@ export const FEATURES_OF_READERS: Readonly<Record<string, Step>> = {
   },
   discovery,
   nodes: async ({ console }) => {
-    const nodes = console
-      .cluster()
+    const nodes = console.cluster
+      .status()
       .nodes.map(({ condition, faults, persistence }) => [condition, persistence, ...faults]);
     same(nodes, Array(3).fill(["admitted", "none"]), "what is known of the nodes");
   },
 };
 
 async function discovery({ console }: Stage): Promise<void> {
-  const { nodes } = await console.discovery.run();
+  const { nodes } = await console.cluster.discovery.run();
   const ends = nodes.map(({ complete, reason }) => reason ?? complete);
   same(ends, [true, true, true], "whether every key was looked at");
 }

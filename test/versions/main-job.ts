@@ -28,7 +28,7 @@ export const MAIN_JOB = {
     const listed = () => listedLock(console, "orders:listed");
     await everywhere(servers, (client) => client.set("orders:listed", TOKEN, "PX", LONGER_MS));
     await until(async () => (await listed())?.verdict === "held", "the lock to be listed as held");
-    const modes = console.inventory.scan().nodes.map(({ mode, modeReason }) => modeReason ?? mode);
+    const modes = console.cluster.inventory.scan().nodes.map(({ mode, modeReason }) => modeReason ?? mode);
     same(modes, ["tracking", "tracking", "tracking"], "how changes are learnt");
     await everywhere(servers, (client) => client.del("orders:listed"));
     await until(async () => (await listed()) === undefined, "the released lock to leave the list");
@@ -71,7 +71,7 @@ export const MAIN_JOB = {
     const [first] = stage.servers;
     await acquired(stage, "orders:kept");
     await first?.restart();
-    const condition = () => stage.console.cluster().nodes[0]?.condition;
+    const condition = () => stage.console.cluster.status().nodes[0]?.condition;
     await until(() => condition() === "quarantined", "the node that forgot its votes to be quarantined");
     const { votes } = await acquire(stage, "orders:other");
     same(
@@ -86,7 +86,7 @@ export const MAIN_JOB = {
 /** Lets every node vote: fresh masters wait under the guard. */
 export async function bootstrap({ console }: Stage): Promise<void> {
   await bootstrapAction.run(inputOf({}, { reason: "a test" }), console);
-  await until(() => console.cluster().voting === 3, "every node to vote");
+  await until(() => console.cluster.status().voting === 3, "every node to vote");
 }
 
 /** Acquires a lock as the console. */
@@ -108,7 +108,7 @@ export async function acquired(
 
 /** Force-expires the lock that stands there. */
 export async function forced({ console }: Stage, resource: string): Promise<void> {
-  const { holder } = await console.inventory.detail(resource);
+  const { holder } = await console.cluster.inventory.detail(resource);
   const body = { fingerprint: holder?.fingerprint ?? "", reason: "a test", dryRun: false };
   const { outcome } = await forceExpire.run(inputOf({ resource }, body), console);
   same(outcome, "expired", `the outcome for ${resource}`);
@@ -133,6 +133,6 @@ function valuesOf({ servers }: Stage, resource: string): Promise<(string | null)
 }
 
 async function listedLock(console: Stage["console"], resource: string): Promise<LockState | undefined> {
-  const { locks } = await console.inventory.list(locksQuerySchema.parse({}));
+  const { locks } = await console.cluster.inventory.list(locksQuerySchema.parse({}));
   return locks.find((lock) => lock.resource === resource);
 }

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readEnvironment } from "@/lib/config/environment.mjs";
-import { compose, type Runtime } from "@/lib/server/compose";
+import type { Runtime } from "@/lib/server";
+import { openAsAdmin } from "../support/console/admin-context";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
@@ -47,12 +48,12 @@ export async function onStage(setup: StageSetup, play: (stage: Stage) => Promise
       ...env,
     });
     if (errors.length > 0) throw new Error(errors.join("\n"));
-    const console = await compose(config);
+    const console = await openAsAdmin(config);
     try {
-      await until(() => console.cluster().up === NODES.length, "every node to be up");
+      await until(() => console.cluster.status().up === NODES.length, "every node to be up");
       await play({ servers, console, urls });
     } finally {
-      await console.shutdown();
+      await console.console.shutdown();
     }
   } finally {
     await stop();

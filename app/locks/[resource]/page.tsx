@@ -3,7 +3,7 @@ import { notFound } from "next/navigation";
 import { FirstValues } from "@/components/layout/first-values";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import { resourceIdOf, resourceOfId } from "@/lib/api/contract";
-import { type PageProps, pageRuntime, titled } from "@/lib/server";
+import { type PageProps, pageApi, titled } from "@/lib/server";
 
 type Props = PageProps & { readonly params: Promise<{ readonly resource: string }> };
 
@@ -15,9 +15,12 @@ export async function generateMetadata({ params, searchParams }: Props): Promise
 export default async function LockPage({ params, searchParams }: Props) {
   const resource = resourceOfId((await params).resource);
   if (resource === null) notFound();
-  const { cluster, inventory } = await pageRuntime({ searchParams });
+  const call = await pageApi({ searchParams });
   return (
-    <FirstValues cluster={cluster()} lock={await inventory.detail(resource)}>
+    <FirstValues
+      cluster={await call("GET /cluster", {})}
+      lock={await call("GET /locks/{id}", { params: { id: resourceIdOf(resource) } })}
+    >
       <LockSection id={resourceIdOf(resource)} resource={resource} />
     </FirstValues>
   );

@@ -77,7 +77,7 @@ export const acquire = endpoint("POST /locks", {
         outcome.kind === "acquired" && !signal.aborted
           ? keepLock(context, body, outcome.lock, votes)
           : await refusal(context, body, outcome, votes);
-      await context.inventory.refresh(details.resources);
+      await context.cluster.inventory.refresh(details.resources);
       return { ...done, details: { ...details, ...done.details } };
     }).catch(async (error: unknown) => {
       if (acquired === null) throw error;
@@ -89,7 +89,7 @@ export const acquire = endpoint("POST /locks", {
     });
     if (answer.lock === null) return answer;
     // Read again, since the slowest node, the list and the record took time. The client may also have closed its connection.
-    const lock = context.holdings.find(answer.lock.token, target);
+    const lock = context.cluster.holdings.find(answer.lock.token, target);
     if (!signal.aborted) {
       return { ...answer, lock: { ...answer.lock, validityMs: Math.floor(lock?.remaining() ?? 0) } };
     }
@@ -98,7 +98,11 @@ export const acquire = endpoint("POST /locks", {
   },
 });
 
-function tryAcquire({ engine, stopping }: ActionContext, body: AcquireBody, signal: AbortSignal) {
+function tryAcquire(
+  { cluster: { engine }, console: { stopping } }: ActionContext,
+  body: AcquireBody,
+  signal: AbortSignal,
+) {
   const { resources, ttlMs, waitMs, fencing } = body;
   const waiting = waitMs === 0 ? signal : AbortSignal.any([signal, stopping]);
   return engine.tryAcquire(resources, ttlMs, { waitMs, fencing, signal: waiting });
@@ -112,14 +116,14 @@ async function releaseUndelivered(context: ActionContext, input: Input, lock: Lo
   } catch (error) {
     // The release cannot be recorded. It is done anyway, since the lock would block all clients until it expires.
     await lock.release();
-    context.onAuditFailure(error);
+    context.cluster.onAuditFailure(error);
   } finally {
-    context.holdings.remove(lock.token);
+    context.cluster.holdings.remove(lock.token);
   }
 }
 
 function keepLock(context: ActionContext, body: AcquireBody, lock: Lock, votes: Vote[]): Done<AcquireAnswer> {
-  const { engine, holdings } = context;
+  const { engine, holdings } = context.cluster;
   const { token, fencingToken } = lock;
   const onLost = () => holdings.remove(token);
   const keepAlive = body.keepAlive ? engine.keepAlive(lock, body.ttlMs, { onLost }) : null;
@@ -155,9 +159,9 @@ async function refusal(
   if (outcome.kind === "acquired") await outcome.lock.release();
   const kind = outcome.kind === "acquired" ? "aborted" : outcome.refusal;
   const reason =
-    kind === "aborted" && context.stopping.aborted
+    kind === "aborted" && context.console.stopping.aborted
       ? STOPPING_REASON
-      : reasonOf(kind, votes, { waitMs, n: context.masters.length });
+      : reasonOf(kind, votes, { waitMs, n: context.cluster.masters.length });
   return {
     outcome: `not_acquired: ${kind}`,
     details: { votes },

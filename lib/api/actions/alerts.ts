@@ -26,15 +26,15 @@ export const mute = endpoint("POST /alerts/mutes", {
   body: muteBodySchema,
   answer: alertListSchema,
   async run({ body: { until, cause = null, node = null, reason = null } }, context: ActionContext) {
-    const at = Math.round(context.wallClock());
+    const at = Math.round(context.cluster.wallClock());
     if (until <= at || until > at + MUTE_MS_MAX) {
       throw refusedField("body", "until", until, "must be a time within the next 30 days");
     }
-    const id = context.newId();
+    const id = context.cluster.newId();
     const details = { id, until: new Date(until).toISOString(), cause, node };
     const intent = { action: "alerts.muted", target: cause ?? node ?? "all", reason, details } as const;
     return recorded(context, intent, async () => {
-      await context.alerts.mute({ id, at, until, person: context.actor, reason, cause, node });
+      await context.cluster.alerts.mute({ id, at, until, person: context.caller.actor, reason, cause, node });
       return { answer: await alertsNow(context), outcome: "muted", details };
     });
   },
@@ -49,7 +49,7 @@ export const endMute = endpoint("DELETE /alerts/mutes/{mute}", {
   run({ params }, context: ActionContext) {
     const intent = { action: "alerts.unmuted", target: params.mute, details: {} } as const;
     return recorded(context, intent, async () => {
-      const ended = await context.alerts.unmute(params.mute);
+      const ended = await context.cluster.alerts.unmute(params.mute);
       if (ended === null) throw new AppError("not_found", "This mute is over.");
       const { cause, node, person } = ended;
       return { answer: await alertsNow(context), outcome: "unmuted", details: { cause, node, mutedBy: person } };
@@ -68,13 +68,13 @@ export const testWebhook = endpoint("POST /alerts/test", {
     if (webhook === undefined) throw new AppError("not_found", "REDLOCK_ALERTS has no such webhook.");
     const intent = { action: "alerts.tested", target: webhook.name, details: {} } as const;
     return recorded(context, intent, async () => {
-      const failure = await context.alerts.test(webhook.id, Math.round(context.wallClock()));
+      const failure = await context.cluster.alerts.test(webhook.id, Math.round(context.cluster.wallClock()));
       const answer = { isDelivered: failure === null, failure };
       return { answer, outcome: failure === null ? "delivered" : "not_delivered", details: { failure } };
     });
   },
 });
 
-function alertsNow({ alerts, wallClock }: ActionContext) {
+function alertsNow({ cluster: { alerts, wallClock } }: ActionContext) {
   return alerts.list(Math.round(wallClock()));
 }

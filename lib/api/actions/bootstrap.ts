@@ -25,7 +25,7 @@ export const bootstrap = endpoint("POST /cluster/bootstrap", {
     const intent = { action: "cluster.bootstrapped", target: "cluster", reason, details: {} } as const;
     return recorded(context, intent, async () => {
       const nodes = await Promise.all(
-        context.masters.map(async (master) => {
+        context.cluster.masters.map(async (master) => {
           const result = await master.bootstrap();
           const admitted = result.kind === "done";
           return { node: master.id as string, admitted, reason: admitted ? null : describeVote(result) };

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, BULK_ITEMS_MAX, endpoint, type Input } from "@/lib/api/contract";
+import { AppError, BULK_ITEMS_MAX, endpoint, type Input, mayChange } from "@/lib/api/contract";
 import type { ActionContext } from "./context";
 import { expireSeenLock, forceExpireAnswerSchema } from "./force-expire";
 import { dryRunSchema, expirySchema, fingerprintSchema, reasonSchema, resourceSchema } from "./input";
@@ -79,7 +79,10 @@ export const bulkRevoke = endpoint("POST /locks/bulk/revoke", {
 });
 
 /** Running requests, each with the ID by which `stop` finds it. Several can have the same ID. */
-const underWay = new Map<AbortController, { readonly id: string; readonly masters: ActionContext["masters"] }>();
+const underWay = new Map<
+  AbortController,
+  { readonly id: string; readonly masters: ActionContext["cluster"]["masters"] }
+>();
 
 /**
  * Acts on each lock that the person may change. The others are refused one by one, as locks of clients that must not be touched are: the selection of a
@@ -90,8 +93,9 @@ async function actOnEach<Answer extends Changed>(
   context: ActionContext,
   verb: Verb<Answer>,
 ): Promise<{ items: BulkItem<Answer>[] }> {
-  const items = body.items.filter(({ resource }) => context.mayChange(resource));
-  const { actor, masters } = context;
+  const items = body.items.filter(({ resource }) => mayChange(context.caller.person, resource));
+  const { actor } = context.caller;
+  const { masters } = context.cluster;
   const locks = body.items.map(({ resource, fingerprint }) => `${fingerprint} ${resource}`).sort();
   const id = JSON.stringify([actor, verb.action, locks]);
   if (body.stop === true) {
@@ -126,7 +130,7 @@ async function actOnPermitted<Answer extends Changed>(
     const results: BulkItem<Answer>[] = [];
     const notes: Record<string, unknown>[] = [];
     // When the client is gone, the action was stopped, or the console stops, no further lock is begun.
-    while (results.length < items.length && !signal.aborted && !context.stopping.aborted) {
+    while (results.length < items.length && !signal.aborted && !context.console.stopping.aborted) {
       const next = items.slice(results.length, results.length + PARALLEL_MAX);
       const done = await Promise.all(
         next.map((item) => actOnOne((lock) => act(context, lock), { ...item, reason, dryRun })),
@@ -135,7 +139,7 @@ async function actOnPermitted<Answer extends Changed>(
       notes.push(...done.map(({ note }) => note));
       failures.push(...done.flatMap(({ failure }) => failure ?? []));
     }
-    const why = context.stopping.aborted ? "The console is stopping." : "The action was stopped.";
+    const why = context.console.stopping.aborted ? "The console is stopping." : "The action was stopped.";
     const error = { code: "stopping", message: `${why} This lock was not touched.` };
     const rest = items.slice(results.length).map(({ resource }) => ({ resource, answer: null, error }));
     return { answer: [...results, ...rest], outcome: outcomeOf(results, items.length), details: { items: notes } };

@@ -5,8 +5,8 @@ import type { ActionContext } from "./context";
 export const listCauses = endpoint("GET /causes", {
   summary: "Problems of nodes and locks, grouped by their cause, most urgent first",
   answer: causeListSchema,
-  async run(_, { inventory, cluster, notes }: ActionContext) {
-    const [now, written] = await Promise.all([inventory.causes(cluster()), notes.list()]);
+  async run(_, { cluster: { inventory, status, notes } }: ActionContext) {
+    const [now, written] = await Promise.all([inventory.causes(status()), notes.list()]);
     const list = now.list();
     const causes = list.causes.map((cause) => {
       const note = written.find(({ resource }) => cause.items.some((item) => item.resource === resource));
@@ -21,8 +21,8 @@ export const readCause = endpoint("GET /causes/{cause}", {
   errors: ["not_found"],
   params: z.object({ cause: z.string().max(64) }),
   answer: causeSchema,
-  async run({ params }, { inventory, cluster }: ActionContext) {
-    const cause = (await inventory.causes(cluster())).find(params.cause);
+  async run({ params }, { cluster: { inventory, status } }: ActionContext) {
+    const cause = (await inventory.causes(status())).find(params.cause);
     if (cause !== null) return cause;
     throw new AppError("not_found", "This problem is over.");
   },

@@ -1,5 +1,5 @@
 import type { Alerts } from "@/lib/alerts";
-import type { AuditEntry, Cluster, ClusterSummary } from "@/lib/api/contract";
+import type { AuditEntry, Cluster, ClusterSummary, Person } from "@/lib/api/contract";
 import type { EmbeddedCluster } from "@/lib/embedded";
 import type { RedlockEngine } from "@/lib/engine/core";
 import type { AuditLog, Notes, Store } from "@/lib/history";
@@ -9,8 +9,37 @@ import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import type { Holdings } from "./holdings";
 
-/** What every endpoint works with. `lib/server` builds it once for each cluster. */
-export interface ActionContext {
+/** Who sends a request. */
+export interface Caller {
+  readonly person: Person;
+  /** The name in the audit log. */
+  readonly actor: string;
+}
+
+/** One request to an endpoint with `isOfConsole`. */
+export interface ConsoleContext {
+  readonly console: ConsoleServices;
+  readonly caller: Caller;
+}
+
+/** One request to a cluster. */
+export interface ActionContext extends ConsoleContext {
+  readonly cluster: ClusterServices;
+}
+
+/** What endpoints use of the console. */
+export interface ConsoleServices {
+  readonly config: { readonly readOnly: boolean };
+  readonly lab: Lab;
+  /** Aborts when the console begins to stop. */
+  readonly stopping: AbortSignal;
+  /** All clusters, regardless of the caller's permissions. */
+  readonly summaries: () => readonly ClusterSummary[];
+}
+
+/** What endpoints use of a cluster. */
+export interface ClusterServices {
+  readonly config: { readonly id: string; readonly readOnly: boolean };
   readonly masters: readonly Master[];
   readonly engine: RedlockEngine;
   readonly layouts: Layouts;
@@ -26,26 +55,17 @@ export interface ActionContext {
   /** Null where the masters are not the console's own. */
   readonly embedded: EmbeddedCluster | null;
   readonly demonstration: Demonstration | null;
-  readonly lab: Lab;
-  /** Aborts when the console begins to stop. */
-  readonly stopping: AbortSignal;
   /** The restart guard is on. */
   readonly isGuarded: boolean;
   /** A longer TTL is refused, milliseconds. */
   readonly maxTtlMs: number;
   /** Epoch milliseconds. */
   readonly wallClock: () => number;
-  /** Whether the person who acts may change this lock. */
-  readonly mayChange: (resource: string) => boolean;
-  /** Who acts, for the record. */
-  readonly actor: string;
   readonly newId: () => string;
   /** Random value for a revoke, 40 hexadecimal digits. */
   readonly newToken: () => string;
   /** Nodes and quorum health, without a request to any node. */
-  readonly cluster: () => Cluster;
-  /** All clusters of the console. */
-  readonly clusters: () => readonly ClusterSummary[];
+  readonly status: () => Cluster;
   /** Called with the outcome of each action. */
   readonly onAction: (entry: AuditEntry) => void;
   /** Called when an action was done and its outcome could not be recorded. */

@@ -11,7 +11,7 @@ export const setDemonstration = endpoint("POST /demonstration", {
   body: z.strictObject({ running: z.boolean() }),
   answer: clusterSchema.shape.demonstration,
   async run({ body: { running } }, context: ActionContext) {
-    const { demonstration } = context;
+    const { demonstration } = context.cluster;
     if (demonstration === null) {
       const why = "Demonstration clients work on the console's own cluster only, never on yours.";
       throw new AppError("not_embedded", why);
@@ -21,6 +21,6 @@ export const setDemonstration = endpoint("POST /demonstration", {
       await (running ? demonstration.start() : demonstration.stop());
       return { answer: undefined, outcome: running ? "started" : "stopped", details: {} };
     });
-    return context.cluster().demonstration;
+    return context.cluster.status().demonstration;
   },
 });

@@ -45,13 +45,13 @@ export const extend = endpoint("POST /locks/{id}/extend", {
     let remainingMs = (): number => 0;
     const answer = await recorded(context, { action: "lock.extended", target: resource, details }, async () => {
       // The console has the validity of its own locks. For any other token the nodes decide.
-      const lock = context.holdings.find(token, resource);
-      const outcome = await context.engine.tryExtend(lock ?? { resources, token: asToken(token) }, ttlMs);
+      const lock = context.cluster.holdings.find(token, resource);
+      const outcome = await context.cluster.engine.tryExtend(lock ?? { resources, token: asToken(token) }, ttlMs);
       const isExtended = outcome.kind === "extended";
       const endsAt = systemClock.now() + (isExtended ? outcome.validityMs : 0);
       remainingMs = () => lock?.remaining() ?? Math.max(0, endsAt - systemClock.now());
       const votes = votesOf(await outcome.settled());
-      await context.inventory.refresh(resources);
+      await context.cluster.inventory.refresh(resources);
       const kind = outcome.kind === "capped" ? "unknown" : outcome.kind;
       const healed: string[] = isExtended ? [...outcome.healing] : [];
       return { answer: { outcome: kind, healed, votes }, outcome: kind, details: { ...details, votes } };

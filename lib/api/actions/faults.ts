@@ -22,7 +22,7 @@ export const setFault = endpoint("POST /cluster/nodes/{node}/faults", {
       await master.probe();
       return { answer: undefined, outcome: fault, details: { fault } };
     });
-    return context.cluster();
+    return context.cluster.status();
   },
 });
 
@@ -42,12 +42,12 @@ export const healFault = endpoint("DELETE /cluster/nodes/{node}/faults", {
       await master.probe();
       return { answer: undefined, outcome: "healed", details: query };
     });
-    return context.cluster();
+    return context.cluster.status();
   },
 });
 
 function embeddedNode(context: ActionContext, node: string) {
-  const { embedded } = context;
+  const { embedded } = context.cluster;
   if (embedded === null) {
     throw new AppError("not_embedded", "These masters are not the console's own, so it does not stop or slow them.");
   }

@@ -1,11 +1,11 @@
 import * as z from "zod";
 import { AppError, endpoint } from "@/lib/api/contract";
-import { changeNodes } from "./change-nodes";
 import type { ActionContext } from "./context";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
 import type { ChosenLock } from "./seen-expiry";
 import {
+  changeNodes,
   freeFromMs,
   mayRemain,
   type NodeResult,
@@ -71,7 +71,7 @@ export async function expireSeenLock(
     nodes: results,
     ...lock.cautions,
   };
-  if (!dryRun) await context.inventory.refresh([resource]);
+  if (!dryRun) await context.cluster.inventory.refresh([resource]);
   return { answer, outcome: answer.outcome, details: { fingerprint, nodes: results } };
 }
 

@@ -4,7 +4,7 @@
 export { type AcquireAnswer, type AcquireBody, acquire, acquireAnswerSchema } from "./acquire";
 export { bootstrap, bootstrapAnswerSchema } from "./bootstrap";
 export { type BulkBody, bulkForceExpire, bulkRevoke } from "./bulk";
-export type { ActionContext } from "./context";
+export type { ActionContext, Caller, ClusterServices, ConsoleContext, ConsoleServices } from "./context";
 export { drain, drainAnswerSchema, undrain } from "./drain";
 export { type Calls, ENDPOINTS } from "./endpoints";
 export { type ExtendAnswer, extend, extendAnswerSchema } from "./extend";
@@ -12,7 +12,6 @@ export { type FaultBody, setFault } from "./faults";
 export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./force-expire";
 export { Holdings } from "./holdings";
 export { acquireForRun, releaseOwnLock } from "./own-lock";
-export { incidentList } from "./reads";
 export { type ReleaseAnswer, release, releaseAnswerSchema } from "./release";
 export { type RevokeAnswer, revoke, revokeAnswerSchema } from "./revoke";
 export type { Vote } from "./votes";

@@ -59,7 +59,7 @@ export function namesWithToken(
     params: { resource },
     body: { token, resources = [] },
   }: Input<{ readonly resource: string }, unknown, { readonly token?: string; readonly resources?: readonly string[] }>,
-  { holdings }: ActionContext,
+  { cluster: { holdings } }: ActionContext,
 ): readonly string[] {
   const lock = token === undefined ? holdings.findKeptAlive(resource) : holdings.find(token, resource);
   return [resource, ...resources, ...(lock?.resources ?? [])];
@@ -75,7 +75,7 @@ export function checkResources(resources: readonly string[]): void {
 }
 
 /** @throws AppError invalid_request for a TTL longer than REDLOCK_MAX_TTL_MS, or not longer than the margin for clocks */
-export function checkTtl({ maxTtlMs, engine }: ActionContext, ttlMs: number): void {
+export function checkTtl({ cluster: { maxTtlMs, engine } }: ActionContext, ttlMs: number): void {
   if (ttlMs > maxTtlMs) {
     const rule = `at most ${maxTtlMs}, which is REDLOCK_MAX_TTL_MS: a node that forgot votes is kept out for as long`;
     throw refusedField("body", "ttlMs", ttlMs, rule);
@@ -89,13 +89,13 @@ export function checkTtl({ maxTtlMs, engine }: ActionContext, ttlMs: number): vo
 }
 
 /** @throws AppError guard_off */
-export function checkGuard({ isGuarded }: ActionContext): void {
+export function checkGuard({ cluster: { isGuarded } }: ActionContext): void {
   if (isGuarded) return;
   throw new AppError("guard_off", "No restart guard is in use, so no node waits: REDLOCK_GUARD=full switches it on.");
 }
 
 /** @throws AppError not_found */
-export function masterNamed({ masters }: ActionContext, node: string): Master {
+export function masterNamed({ cluster: { masters } }: ActionContext, node: string): Master {
   const master = masters.find(({ id }) => id === node);
   if (master === undefined) throw new AppError("not_found", `There is no node named ${node}.`);
   return master;

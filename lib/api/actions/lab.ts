@@ -24,13 +24,13 @@ import { recorded } from "./record";
 export const readLab = endpoint("GET /lab", {
   summary: "Scenarios of the Quorum Lab, and the runs that are kept",
   answer: labSchema,
-  run: async (_, { lab }: ActionContext) => lab.view(),
+  run: async (_, { console: { lab } }: ActionContext) => lab.view(),
 });
 
 export const listLabScenarios = endpoint("GET /lab/scenarios", {
   summary: "Scenarios of the Quorum Lab, and whether they can be played here",
   answer: labScenariosSchema,
-  async run(_, { lab }: ActionContext) {
+  async run(_, { console: { lab } }: ActionContext) {
     const { unavailableBecause, scenarios } = await lab.view();
     return { unavailableBecause, scenarios };
   },
@@ -63,7 +63,7 @@ export const startLabRun = endpoint("POST /lab/runs", {
 function start(context: ActionContext, body: LabRunBody) {
   const { viewer: _, ...details } = body;
   return recorded(context, { action: "lab.started", target: body.scenario, details }, async () => {
-    const answer = await context.lab.start(body);
+    const answer = await context.console.lab.start(body);
     return { answer, outcome: "started", details: { run: answer.id, seed: answer.seed, n: answer.n } };
   });
 }
@@ -73,7 +73,7 @@ export const readLabRun = endpoint("GET /lab/runs/{run}", {
   errors: ["not_found"],
   params: labRunParamsSchema,
   answer: labRunSchema,
-  run: async ({ params }, { lab }: ActionContext) => lab.run(params.run),
+  run: async ({ params }, { console: { lab } }: ActionContext) => lab.run(params.run),
 });
 
 /** Ends a run and everything it has started. */
@@ -85,12 +85,12 @@ export const stopLabRun = endpoint("DELETE /lab/runs/{run}", {
   query: labViewerQuerySchema,
   answer: labRunSchema,
   async run({ params: { run }, query }, context: ActionContext) {
-    const { state, scenario } = context.lab.run(run);
+    const { state, scenario } = context.console.lab.run(run);
     if (state !== "starting" && state !== "playing") {
       throw new AppError("not_found", "This run is over, and everything it had started has ended.");
     }
     return recorded(context, { action: "lab.stopped", target: scenario, details: { run } }, async () => {
-      const answer = await context.lab.stop(run, query.viewer ?? null);
+      const answer = await context.console.lab.stop(run, query.viewer ?? null);
       return { answer, outcome: answer.state, details: { run } };
     });
   },
@@ -105,9 +105,9 @@ export const takeOverLabRun = endpoint("POST /lab/runs/{run}/driver", {
   body: labDriverBodySchema,
   answer: labAudienceSchema,
   async run({ params: { run }, body }, context: ActionContext) {
-    const { scenario } = context.lab.run(run);
+    const { scenario } = context.console.lab.run(run);
     return recorded(context, { action: "lab.taken_over", target: scenario, details: { run } }, async () => {
-      return { answer: context.lab.takeOver(run, body.viewer), outcome: "taken over", details: { run } };
+      return { answer: context.console.lab.takeOver(run, body.viewer), outcome: "taken over", details: { run } };
     });
   },
 });
@@ -121,10 +121,10 @@ export const commandLabRun = endpoint("POST /lab/runs/{run}/commands", {
   body: labCommandBodySchema,
   answer: labCommandAnswerSchema,
   async run({ params: { run }, query, body }, context: ActionContext) {
-    const { scenario } = context.lab.run(run);
+    const { scenario } = context.console.lab.run(run);
     const details = { run, ...body };
     return recorded(context, { action: "lab.commanded", target: scenario, details }, async () => {
-      const answer = await context.lab.command(run, body, query.viewer ?? null);
+      const answer = await context.console.lab.command(run, body, query.viewer ?? null);
       return { answer, outcome: answer.text, details };
     });
   },

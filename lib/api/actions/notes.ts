@@ -25,8 +25,9 @@ export const addNote = endpoint("POST /locks/{id}/notes", {
   body: noteBodySchema,
   answer: noteListSchema,
   async run({ params: { resource }, body: { text } }, context: ActionContext) {
-    const { newId, wallClock, actor: person } = context;
-    await written(context.notes.add({ id: newId(), at: Math.round(wallClock()), person, resource, text }));
+    const { newId, wallClock } = context.cluster;
+    const person = context.caller.actor;
+    await written(context.cluster.notes.add({ id: newId(), at: Math.round(wallClock()), person, resource, text }));
     return notesOn(resource, context);
   },
 });
@@ -41,13 +42,13 @@ export const endNote = endpoint("DELETE /locks/{id}/notes/{note}", {
     .transform(({ id, note }) => ({ resource: id, note })),
   answer: noteListSchema,
   async run({ params: { resource, note } }, context: ActionContext) {
-    const isEnded = await written(context.notes.end(note, resource, Math.round(context.wallClock())));
+    const isEnded = await written(context.cluster.notes.end(note, resource, Math.round(context.cluster.wallClock())));
     if (!isEnded) throw new AppError("not_found", "There is no such note on this lock.");
     return notesOn(resource, context);
   },
 });
 
-async function notesOn(resource: string, { notes }: ActionContext): Promise<NoteList> {
+async function notesOn(resource: string, { cluster: { notes } }: ActionContext): Promise<NoteList> {
   return { notes: (await notes.list(resource)).map(({ resource: _, ...note }) => note) };
 }
 

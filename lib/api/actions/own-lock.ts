@@ -12,6 +12,11 @@ import { recorded } from "./record";
 import type { ReleaseAnswer } from "./release";
 import { votesOf } from "./votes";
 
+/** A command or console that holds a lock beyond one request. */
+interface LockOwner {
+  readonly context: ActionContext;
+}
+
 /** How long a decided release waits for the remaining nodes. After that it is recorded without votes. */
 const SLOW_NODES_MS_MAX = 1000;
 
@@ -31,14 +36,14 @@ type RunOutcome =
   | { readonly kind: "refused" | "outage"; readonly refusal: string; readonly reason: string };
 
 /** @throws AppError if the audit log cannot be written; no lock is held then */
-export async function acquireForRun(context: ActionContext, request: RunRequest): Promise<RunOutcome> {
+export async function acquireForRun({ context }: LockOwner, request: RunRequest): Promise<RunOutcome> {
   const { resource, ttlMs, waitMs, program, signal } = request;
   checkTtl(context, ttlMs);
   const details = { resources: [resource], ttlMs, waitMs, command: "run", program, host: hostname(), pid: process.pid };
   const intent = { action: "lock.acquired", target: resource, reason: `run ${program}`, details } as const;
   let lock: Lock | undefined;
   return recorded<RunOutcome>(context, intent, async () => {
-    const outcome = await context.engine.tryAcquire([resource], ttlMs, { waitMs, signal });
+    const outcome = await context.cluster.engine.tryAcquire([resource], ttlMs, { waitMs, signal });
     if (outcome.kind === "acquired") {
       lock = outcome.lock;
       request.onAcquired(lock);
@@ -47,11 +52,11 @@ export async function acquireForRun(context: ActionContext, request: RunRequest)
     }
     const { refusal } = outcome;
     const votes = votesOf(await outcome.settled());
-    const answer = explainRefusal(refusal, votes, { waitMs, n: context.masters.length });
+    const answer = explainRefusal(refusal, votes, { waitMs, n: context.cluster.masters.length });
     return { answer, outcome: `not_acquired: ${refusal}`, details: { ...details, votes } };
   }).catch(async (error: unknown) => {
     if (lock === undefined) throw error;
-    await releaseOwnLock(context, lock, `run ${program}: not started`);
+    await releaseOwnLock({ context }, lock, `run ${program}: not started`);
     const message = "The audit log cannot be written. The program was not started.";
     throw new AppError("record_unavailable", message, { cause: error });
   });
@@ -72,7 +77,7 @@ function explainRefusal(...[refusal, votes, attempt]: Parameters<typeof reasonOf
 
 /** The release does not wait for the audit log: a database outage must not keep other clients blocked. */
 export async function releaseOwnLock(
-  context: ActionContext,
+  { context }: LockOwner,
   lock: Lock,
   reason: string,
   facts: Readonly<Record<string, unknown>> = {},
@@ -86,7 +91,7 @@ export async function releaseOwnLock(
   const intent = { action: "lock.released", target: lock.resources[0] ?? "", reason, details } as const;
   const [{ outcome }] = await Promise.all([
     releasing,
-    recorded(context, intent, () => releasing).catch(context.onAuditFailure),
+    recorded(context, intent, () => releasing).catch(context.cluster.onAuditFailure),
   ]);
   return outcome;
 }

@@ -14,11 +14,12 @@ import {
   lockDetailSchema,
   lockListSchema,
   locksQuerySchema,
+  mayUse,
   momentQuerySchema,
   namePatternOf,
 } from "@/lib/api/contract";
 import { readHistory, readHolds, readIncidents, readMoment } from "@/lib/history";
-import type { ActionContext } from "./context";
+import type { ActionContext, ConsoleContext } from "./context";
 import { lockParamsSchema } from "./input";
 
 // Endpoints that only read.
@@ -27,34 +28,36 @@ export const listClusters = endpoint("GET /clusters", {
   summary: "The clusters of this console",
   isOfConsole: true,
   answer: clusterListSchema,
-  run: async (_, { clusters }: ActionContext) => ({ clusters: [...clusters()] }),
+  run: async (_, { console, caller }: ConsoleContext) => ({
+    clusters: console.summaries().filter(({ id }) => mayUse(caller.person, id)),
+  }),
 });
 
 export const readCluster = endpoint("GET /cluster", {
   summary: "Nodes and quorum health",
   answer: clusterSchema,
-  run: async (_, context: ActionContext) => context.cluster(),
+  run: async (_, context: ActionContext) => context.cluster.status(),
 });
 
 export const listLocks = endpoint("GET /locks", {
   summary: "Locks seen on any node",
   query: locksQuerySchema,
   answer: lockListSchema,
-  run: async ({ query }, { inventory }: ActionContext) => inventory.list(query),
+  run: async ({ query }, { cluster: { inventory } }: ActionContext) => inventory.list(query),
 });
 
 export const readLock = endpoint("GET /locks/{id}", {
   summary: "One lock on every node, also when it is free",
   params: lockParamsSchema,
   answer: lockDetailSchema,
-  run: async ({ params }, { inventory }: ActionContext) => inventory.detail(params.resource),
+  run: async ({ params }, { cluster: { inventory } }: ActionContext) => inventory.detail(params.resource),
 });
 
 export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
   summary: "How long locks with similar names were held in the last seven days",
   params: lockParamsSchema,
   answer: holdTrendSchema,
-  async run({ params }, { store, wallClock }: ActionContext) {
+  async run({ params }, { cluster: { store, wallClock } }: ActionContext) {
     const name = namePatternOf(params.resource);
     return name === null ? { name, times: [] } : readHolds(store, name, Math.round(wallClock()));
   },
@@ -67,21 +70,21 @@ export const listIncidents = endpoint("GET /incidents", {
 });
 
 /** Also for the pages that show incidents. */
-export function incidentList({ store, incidents, wallClock }: ActionContext): Promise<IncidentList> {
+function incidentList({ cluster: { store, incidents, wallClock } }: ActionContext): Promise<IncidentList> {
   return readIncidents(store, incidents, Math.round(wallClock()));
 }
 
 export const discover = endpoint("GET /discovery", {
   summary: "Samples every node's keys, at most one sampling at a time, and says which look like locks and why",
   answer: discoverySchema,
-  run: async (_, { discovery }: ActionContext) => discovery.run(),
+  run: async (_, { cluster: { discovery } }: ActionContext) => discovery.run(),
 });
 
 export const listActions = endpoint("GET /audit", {
   summary: "Every action that is kept, newest first",
   query: auditQuerySchema,
   answer: auditListSchema,
-  async run({ query }, { audit }: ActionContext) {
+  async run({ query }, { cluster: { audit } }: ActionContext) {
     // One more than requested, to know whether another page follows.
     const found = await audit.list({ ...query, limit: query.limit + 1 });
     const entries = found.slice(0, query.limit);
@@ -97,7 +100,7 @@ export const listHistory = endpoint("GET /history", {
   summary: "What happened between two times: quorum, nodes, number of locks, events",
   query: historyQuerySchema,
   answer: historySchema,
-  async run({ query }, { store, wallClock }: ActionContext) {
+  async run({ query }, { cluster: { store, wallClock } }: ActionContext) {
     const to = query.to ?? Math.round(wallClock());
     return readHistory(store, { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to });
   },
@@ -107,5 +110,5 @@ export const readHistoryMoment = endpoint("GET /history/moment", {
   summary: "Nodes and problem locks as they were at one time",
   query: momentQuerySchema,
   answer: historyMomentSchema,
-  run: async ({ query }, { store }: ActionContext) => readMoment(store, query.at),
+  run: async ({ query }, { cluster: { store } }: ActionContext) => readMoment(store, query.at),
 });

@@ -50,8 +50,8 @@ export async function recorded<Answer>(
   act: () => Promise<Done<Answer>>,
 ): Promise<Answer> {
   const common = {
-    correlationId: context.newId(),
-    actor: context.actor,
+    correlationId: context.cluster.newId(),
+    actor: context.caller.actor,
     action: intent.action,
     target: intent.target,
     reason: intent.reason ?? null,
@@ -75,11 +75,11 @@ export async function recorded<Answer>(
   });
 }
 
-function entryOf({ newId, wallClock }: ActionContext, entry: Omit<AuditEntry, "id" | "at">): AuditEntry {
+function entryOf({ cluster: { newId, wallClock } }: ActionContext, entry: Omit<AuditEntry, "id" | "at">): AuditEntry {
   return { id: newId(), at: Math.round(wallClock()), ...entry };
 }
 
-async function writeIntent({ audit }: ActionContext, entry: AuditEntry): Promise<void> {
+async function writeIntent({ cluster: { audit } }: ActionContext, entry: AuditEntry): Promise<void> {
   try {
     await audit.append(entry);
   } catch (error) {
@@ -92,12 +92,12 @@ async function writeIntent({ audit }: ActionContext, entry: AuditEntry): Promise
 async function writeOutcome(context: ActionContext, entry: AuditEntry): Promise<Error | null> {
   let failure: Error | null = null;
   try {
-    await context.audit.append(entry);
+    await context.cluster.audit.append(entry);
   } catch (error) {
     failure = asError(error);
-    context.onAuditFailure(error);
+    context.cluster.onAuditFailure(error);
   }
-  context.onAction(entry);
+  context.cluster.onAction(entry);
   return failure;
 }
 

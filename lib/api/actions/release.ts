@@ -28,22 +28,24 @@ export const release = endpoint("POST /locks/{id}/release", {
   body: z.strictObject({ token: tokenSchema.optional(), resources: resourcesSchema.optional() }),
   answer: releaseAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
-    const kept = body.token === undefined ? context.holdings.findKeptAlive(resource) : null;
+    const kept = body.token === undefined ? context.cluster.holdings.findKeptAlive(resource) : null;
     const token = body.token ?? kept?.token;
     if (token === undefined) throw new AppError("not_found", "This console keeps no lock of this name alive.");
     const resources = [...new Set([resource, ...(body.resources ?? [])])];
     checkResources(resources);
     const details = { resources, fingerprint: fingerprintOf(token) };
     return recorded(context, { action: "lock.released", target: resource, details }, async () => {
-      const lock = kept ?? context.holdings.find(token, resource);
-      const outcome = await context.engine.release(lock ?? { resources, token: asToken(token) });
+      const lock = kept ?? context.cluster.holdings.find(token, resource);
+      const outcome = await context.cluster.engine.release(lock ?? { resources, token: asToken(token) });
       const votes = votesOf(await outcome.settled());
-      if (outcome.kind !== "unknown") context.holdings.remove(token);
+      if (outcome.kind !== "unknown") context.cluster.holdings.remove(token);
       const released = lock?.resources ?? resources;
       // The console acquires without queueing, so its release does not wake the next client of a fair lock's queue. By a call of its own: where
       // the rights for the queue are missing, the release still succeeds.
-      await Promise.all(context.masters.flatMap((master) => released.map((name) => master.grantNextWaiter(name))));
-      await context.inventory.refresh(released);
+      await Promise.all(
+        context.cluster.masters.flatMap((master) => released.map((name) => master.grantNextWaiter(name))),
+      );
+      await context.cluster.inventory.refresh(released);
       return { answer: { outcome: outcome.kind, votes }, outcome: outcome.kind, details: { ...details, votes } };
     });
   },

@@ -3,12 +3,11 @@ import { AppError, endpoint } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { revokedValue } from "@/lib/masters/layouts";
-import { changeNodes } from "./change-nodes";
 import type { ActionContext } from "./context";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
 import type { ChosenLock } from "./seen-expiry";
-import { freeFromMs, mayRemain, oldHolderMayActForMs, readSeenLock, seenLockAnswer } from "./seen-lock";
+import { changeNodes, freeFromMs, mayRemain, oldHolderMayActForMs, readSeenLock, seenLockAnswer } from "./seen-lock";
 
 const NOT_SWAPPABLE =
   "This client keeps more in the key than a token, so it cannot be swapped for one of the console. Force-expire works.";
@@ -52,7 +51,7 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
   const lock = await readSeenLock(context, request);
   const { swappable, nodes } = lock;
   if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
-  const replacement = Buffer.from(revokedValue(context.newToken()));
+  const replacement = Buffer.from(revokedValue(context.cluster.newToken()));
   const oldHolderMs = oldHolderMayActForMs(context, lock);
   const results = await changeNodes(context, resource, nodes, {
     done: "revoked",
@@ -72,6 +71,6 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
     ...lock.cautions,
   };
   const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results };
-  if (!dryRun) await context.inventory.refresh([resource]);
+  if (!dryRun) await context.cluster.inventory.refresh([resource]);
   return { answer, outcome: answer.outcome, details };
 }

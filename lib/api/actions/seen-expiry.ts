@@ -39,7 +39,7 @@ export interface ChosenLock {
  * @throws AppError lock_changed, record_unavailable
  */
 export async function verifyExpiry(
-  context: Pick<ActionContext, "audit" | "wallClock">,
+  context: ActionContext,
   chosen: ChosenLock,
   masters: readonly Master[],
 ): Promise<readonly number[] | undefined> {
@@ -69,7 +69,7 @@ const outcomeDetailsSchema = z.object({
  * requests of the CLI, of other consoles, and from before a restart.
  */
 async function isRepeat(
-  { audit, wallClock }: Pick<ActionContext, "audit" | "wallClock">,
+  { cluster: { audit, wallClock } }: ActionContext,
   { resource, fingerprint, reason }: ChosenLock,
   masters: readonly Master[],
 ): Promise<boolean> {

@@ -2,16 +2,38 @@ import * as z from "zod";
 import { AppError } from "@/lib/api/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
-import { asSighting, type KeyReading, type Master } from "@/lib/masters";
+import { asSighting, type ChangeAnswer, type KeyReading, type Master } from "@/lib/masters";
 import { compareAndDelete, type Identity, isHelperKey, isUniqueToken, type ReleaseRecipe } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";
-import { type ChosenLock, formatExpiry, verifyExpiry } from "./seen-expiry";
-import { MAY_NOT_BE_LOCK, type Warning, warningSchema, warnOfConstantValue } from "./warnings";
+import { type ChosenLock, formatExpiry, NO_TTL, verifyExpiry } from "./seen-expiry";
 
 // Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint and, without a unique token, by its expiry.
 
 const HELPER_REASON =
   "This key is no lock: a lock client keeps it beside its locks, and they may break without it. Leave it alone.";
+
+const warningSchema = z.strictObject({
+  kind: z.enum(["may_not_be_lock", "constant_value", "holders_indistinguishable"]),
+  text: z.string(),
+});
+type Warning = z.infer<typeof warningSchema>;
+
+const MAY_NOT_BE_LOCK: Warning = {
+  kind: "may_not_be_lock",
+  text: "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.",
+};
+
+/** The warning for a lock without a unique token. @param expiresAt the expiry times that are compared, if any */
+function warnOfConstantValue(expiresAt: readonly number[] | undefined): Warning {
+  if (expiresAt !== undefined && !expiresAt.includes(NO_TTL)) {
+    const text =
+      "The value is not a unique token, so the holder ID cannot tell holders apart. Only the expiry from a dry run can, and a renewal changes it too.";
+    return { kind: "constant_value", text };
+  }
+  const cause = expiresAt === undefined ? "its expiry is not compared" : "the key has no TTL";
+  const text = `The console cannot tell holders apart: the value is not a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
+  return { kind: "holders_indistinguishable", text };
+}
 
 /** One node as it was read for this action. */
 interface NodeRead {
@@ -83,11 +105,11 @@ export const seenLockAnswer = {
 export async function readSeenLock(context: ActionContext, chosen: ChosenLock): Promise<SeenLock> {
   const { resource, fingerprint } = chosen;
   const [read, detail] = await Promise.all([
-    Promise.all(context.masters.map((master) => readNode(context, master, resource))),
-    context.inventory.detail(resource),
+    Promise.all(context.cluster.masters.map((master) => readNode(context, master, resource))),
+    context.cluster.inventory.detail(resource),
   ]);
   // The operator may have seen the fingerprint of a node that does not reply now. The others may have another one for the same lock.
-  const group = context.inventory.lastKnownGroup(resource, fingerprint);
+  const group = context.cluster.inventory.lastKnownGroup(resource, fingerprint);
   const match =
     read.find(({ reading }) => reading.kind === "token" && reading.fingerprint === fingerprint) ??
     (group === null ? undefined : read.find(({ identity }) => identity?.recognition.group === group));
@@ -107,7 +129,8 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
   const isToken = isUnique && !/^[{[]/.test(key.value ?? "");
   const isData = !isToken && key.type === "string" && identity?.recognition.confidence !== "certain";
   const warnings: Warning[] = [];
-  if (context.inventory.mayNotBeLock(isData ? { ...detail, layout: null } : detail)) warnings.push(MAY_NOT_BE_LOCK);
+  if (context.cluster.inventory.mayNotBeLock(isData ? { ...detail, layout: null } : detail))
+    warnings.push(MAY_NOT_BE_LOCK);
   if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
   return {
     resource,
@@ -120,7 +143,7 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
   };
 }
 
-async function readNode({ layouts }: ActionContext, master: Master, resource: string): Promise<NodeRead> {
+async function readNode({ cluster: { layouts } }: ActionContext, master: Master, resource: string): Promise<NodeRead> {
   const answer = await master.read([resource]);
   const nothing = { master, key: null, identity: null, fault: null };
   if (answer.kind !== "readings") {
@@ -176,7 +199,7 @@ function notHeld(resource: string, nodes: readonly NodeRead[]): AppError {
  *
  * @returns milliseconds; null = no end known
  */
-export function oldHolderMayActForMs({ inventory }: ActionContext, lock: SeenLock): number | null {
+export function oldHolderMayActForMs({ cluster: { inventory } }: ActionContext, lock: SeenLock): number | null {
   const seen = lock.nodes.filter(({ isSeen }) => isSeen);
   const quorum = lock.isOneServer ? 1 : quorumOf(lock.nodes.length);
   const promisedMs = seen.length < quorum ? inventory.promisedForMs(lock.resource, lock.fingerprint) : 0;
@@ -214,4 +237,71 @@ export function freeFromMs({ nodes }: SeenLock, results: readonly NodeResult[]):
     }),
   );
   return free === null ? null : Math.round(free);
+}
+
+/** How one action changes one node. */
+interface Change {
+  /** Result of a node on which it was done. */
+  readonly done: "deleted" | "revoked";
+  readonly apply: (node: SeenNode) => Promise<ChangeAnswer>;
+  /** Only report what would happen. */
+  readonly isDryRun: boolean;
+}
+
+/** Changes a lock on nodes in parallel, also on those without a reply: each change compares first, so it only affects the lock that was seen. */
+export function changeNodes(
+  { cluster: { inventory } }: ActionContext,
+  resource: string,
+  nodes: readonly SeenNode[],
+  { done, apply, isDryRun }: Change,
+): Promise<NodeResult[]> {
+  return Promise.all(
+    nodes.map(async (node) => {
+      const expected = expectedResult(node, done);
+      const hasWork = expected.result === done || expected.result === "unreachable";
+      const result = isDryRun || !hasWork ? expected : resultOf(node, done, await apply(node));
+      // A revoke keeps the TTL.
+      if (result.result === "revoked") return { ...result, remainingMs: expected.remainingMs };
+      if (result.result !== "unreachable") return result;
+      const remainingMs = inventory.lastKnownRemaining(node.master.id, resource);
+      return { ...result, remainingMs: remainingMs === null ? null : Math.round(remainingMs) };
+    }),
+  );
+}
+
+function expectedResult({ master, reading, isSeen }: SeenNode, done: Change["done"]): NodeResult {
+  const remainingMs = "remainingMs" in reading && reading.remainingMs !== null ? Math.round(reading.remainingMs) : null;
+  const common = { node: master.id, remainingMs, reason: null };
+  if (isSeen) return { ...common, result: done };
+  switch (reading.kind) {
+    case "free":
+      return { ...common, result: "gone" };
+    case "unknown":
+      return { ...common, result: "unreachable", reason: reading.reason };
+    case "token":
+      return { ...common, result: "changed", reason: `holds token ${reading.fingerprint}` };
+    case "foreign":
+      return { ...common, result: "changed", reason: `holds a key of type ${reading.type}` };
+    default:
+      return reading satisfies never;
+  }
+}
+
+function resultOf({ master }: SeenNode, done: Change["done"], answer: ChangeAnswer): NodeResult {
+  const common = { node: master.id, remainingMs: null, reason: null };
+  switch (answer.kind) {
+    case "done":
+      return { ...common, result: done };
+    case "changed":
+    case "gone":
+      return { ...common, result: answer.kind };
+    case "timeout":
+      return { ...common, result: "unreachable", reason: "no answer within the time limit" };
+    case "unreachable":
+    case "quarantined":
+    case "error":
+      return { ...common, result: "unreachable", reason: answer.reason };
+    default:
+      return answer satisfies never;
+  }
 }

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AuditEntry, StreamEventName, StreamEvents } from "@/lib/api/contract";
 import { systemClock } from "@/lib/engine/redis";
-import type { Runtime } from "../compose";
+import type { ClusterRuntime } from "../cluster";
 
 /** How often figures such as round trips are sent while a client listens, milliseconds. */
 const FIGURES_MS = 2000;
@@ -21,7 +21,8 @@ type Message = {
 /** One event of the stream. */
 export type StreamEvent = Message & { readonly id: number };
 
-interface EventHubOptions extends Pick<Runtime, "inventory" | "cluster" | "incidents"> {
+interface EventHubOptions extends Pick<ClusterRuntime, "inventory" | "incidents"> {
+  readonly cluster: ClusterRuntime["status"];
   /** Calls back after each change of a node, a process or the demonstration. @returns unsubscribes */
   readonly onClusterChange: (listener: () => void) => () => void;
 }

@@ -1,6 +1,6 @@
 import { dependsOnTime, type EventsQuery, endpoint, eventsQuerySchema, labViewerQuerySchema } from "@/lib/api/contract";
-import { clientOf } from "../client";
-import type { SessionContext } from "../session";
+import { clientOf } from "../http/client";
+import type { HttpContext } from "../http/session";
 import type { StreamEvent } from "./hub";
 import { StreamQuota } from "./quota";
 import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./writer";
@@ -26,8 +26,8 @@ const events = endpoint("GET /events", {
   summary: "Server-sent events: snapshot, locks, cluster, action, incident; with a limit only of what a page shows",
   query: eventsQuerySchema,
   answer: null,
-  async run({ query, headers }, context: SessionContext) {
-    const { events, inventory } = context;
+  async run({ query, headers }, context: HttpContext) {
+    const { events, inventory } = context.cluster;
     return streamFor(context, async (writer) => {
       const limit = query.limit ?? (isFiltered(query) ? FILTERED_MAX : undefined);
       // What happens before the snapshot is sent follows it.
@@ -54,7 +54,11 @@ const events = endpoint("GET /events", {
       writer.schedule(() => {
         const page = inventory.follow({ ...query, limit });
         writer.onEnd(inventory.subscribe(throttled(writer, () => page.next(), dependsOnTime(query.q))));
-        sendSnapshot({ id: events.newId(), name: "snapshot", data: { cluster: context.cluster(), ...page.first() } });
+        sendSnapshot({
+          id: events.newId(),
+          name: "snapshot",
+          data: { cluster: context.cluster.status(), ...page.first() },
+        });
       });
     });
   },
@@ -65,7 +69,7 @@ const labEvents = endpoint("GET /lab/events", {
   summary: "Server-sent events: the run with its record so far, then what is added",
   query: labViewerQuerySchema,
   answer: null,
-  async run({ query }, context: SessionContext) {
+  async run({ query }, context: HttpContext) {
     return streamFor(context, async (writer) => {
       // Every viewer is told of every other that joins or leaves. Sending only the latest audience avoids a quadratic number of writes.
       let audience: OutgoingEvent | null = null;
@@ -82,7 +86,7 @@ const labEvents = endpoint("GET /lab/events", {
           writer.send(event);
         }
       };
-      writer.schedule(() => writer.onEnd(context.lab.watch(query.viewer ?? null, send, writer.schedule)));
+      writer.schedule(() => writer.onEnd(context.console.lab.watch(query.viewer ?? null, send, writer.schedule)));
     });
   },
 });
@@ -92,14 +96,14 @@ export const STREAMS = [events, labEvents];
 
 /** A stream that ends with the connection, the console, or the login of its request. */
 function streamFor(
-  { access, events, person, request, shutdownSignal }: SessionContext,
+  { console: { access, requests }, cluster: { events }, caller: { person }, request }: HttpContext,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
   const client =
     person.name === null ? clientOf(request).address : `${person.isToken ? "token" : "user"} ${person.name}`;
   const source = {
     slot: quota.acquire(client),
-    leaving: [request.signal, shutdownSignal],
+    leaving: [request.signal, requests.ended],
     newId: () => events.newId(),
   };
   return serverSentEvents(source, (writer) => {

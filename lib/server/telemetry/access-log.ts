@@ -1,5 +1,5 @@
 import type { AppError, Person } from "@/lib/api/contract";
-import { clientOf } from "../client";
+import { clientOf } from "../http/client";
 import { log } from "./log";
 
 const EVENTS = {

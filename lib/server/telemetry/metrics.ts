@@ -1,6 +1,6 @@
 import { type Cluster, type ClusterNode, clusterSchema, nodeSchema, VERDICTS } from "@/lib/api/contract";
 import type { Inventory } from "@/lib/locks";
-import type { Runtime } from "../compose";
+import type { ClusterRuntime } from "../cluster";
 import { expositionOf, type Family, type Series } from "./exposition";
 import type { Tally } from "./tally";
 
@@ -10,7 +10,7 @@ const US_PER_S = 1_000_000;
 const COUNTERS_ONLY = { q: "", sort: "verdict", offset: 0, limit: 0, watch: [] };
 
 /** What the figures of a cluster are taken from. */
-type MetricsParts = Pick<Runtime, "cluster" | "inventory" | "tally" | "config" | "alerts">;
+type MetricsParts = Pick<ClusterRuntime, "status" | "inventory" | "tally" | "config" | "alerts">;
 
 /**
  * The text of `GET /metrics`. It needs no request to any node, so a node that hangs cannot delay it. With `REDLOCK_CLUSTERS` each series of a
@@ -25,8 +25,8 @@ export function metricsOf(clusters: readonly MetricsParts[]): string {
   return expositionOf([...families, ...processFamilies()]);
 }
 
-function familiesOf({ cluster, inventory, tally, config, alerts }: MetricsParts): Family[] {
-  const now = cluster();
+function familiesOf({ status, inventory, tally, config, alerts }: MetricsParts): Family[] {
+  const now = status();
   const families = [
     ...quorumFamilies(now),
     ...nodeFamilies(now.nodes),
@@ -96,7 +96,7 @@ function lockFamilies(inventory: Inventory): Family[] {
   ];
 }
 
-function alertFamilies({ byCause, failed }: ReturnType<Runtime["alerts"]["counts"]>): Family[] {
+function alertFamilies({ byCause, failed }: ReturnType<ClusterRuntime["alerts"]["counts"]>): Family[] {
   return [
     gauges("redlock_alerts", "Problems of which people are told, by cause.", "cause", Object.entries(byCause)),
     gauge("redlock_alert_messages_failed", "Of the last 20 messages to webhooks, those that were given up.", failed),

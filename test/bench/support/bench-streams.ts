@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { getRuntime } from "@/lib/server";
+import { getCluster, getConsole } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import type { TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -22,7 +22,7 @@ export async function streams(
   process.env.REDLOCK_READ_ONLY = "true";
   process.env.REDLOCK_DATA_DIR = dataDir;
   process.env.REDLOCK_LOG_LEVEL = "error";
-  const runtime = await getRuntime();
+  const runtime = await getCluster();
   const rows: BenchRow[] = [];
   try {
     const isReady = () => {
@@ -32,7 +32,7 @@ export async function streams(
     await until(isReady, "everything to be read and judged", 120_000);
     for (const count of counts) rows.push(await withStreams(servers, { locks, forMs, count }));
   } finally {
-    await runtime.shutdown();
+    await (await getConsole()).shutdown();
     rmSync(dataDir, { recursive: true, force: true });
   }
   return rows;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SESSION_COOKIE } from "@/lib/access";
-import { getRuntime, singleSignOn } from "@/lib/server";
+import { getCluster, getConsole, singleSignOn } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { cookieOf, PASSWORD, TOKEN } from "../../support/console/login-console";
@@ -61,7 +61,7 @@ test.each([
   ["roles", { OIDC_ROLES: { dev: "viewer" } }, [200, 200, 401]],
   ["no roles", { OIDC_ROLES: {} }, [200, 200, 401]],
 ])("a file of %s takes effect while every other file is broken", async (_, change, expected) => {
-  const sso = await (await getRuntime()).access.admit({ name: "sam", groups: ["sre"], idToken: undefined });
+  const sso = await (await getConsole()).access.admit({ name: "sam", groups: ["sre"], idToken: undefined });
   const clients = [await cookieOf("ann"), bearer, { cookie: `${SESSION_COOKIE}=${sso?.cookie}` }];
   expect(await Promise.all(clients.map(status))).toEqual([200, 200, 200]);
   write({ USERS: "[{", TOKENS: "[{", OIDC_ROLES: "{", ALERTS: "[{", ...change });
@@ -85,7 +85,7 @@ test("streams end with their access, and restoring a user does not revive the se
 
 test("one user's streams share snapshots and leave slots for others", async () => {
   const [headers, other] = [await cookieOf("ann"), await cookieOf("bob")];
-  const snapshots = vi.spyOn((await getRuntime()).inventory, "snapshot");
+  const snapshots = vi.spyOn((await getCluster()).inventory, "snapshot");
   const streams = await Promise.all(
     Array.from({ length: 210 }, (_, index) => callApi(index % 2 ? "events" : "lab/events", { headers })),
   );

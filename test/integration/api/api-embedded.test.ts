@@ -9,7 +9,7 @@ import {
   type StreamEvents,
   scanSchema,
 } from "@/lib/api/contract";
-import { getRuntime } from "@/lib/server";
+import { getConsole } from "@/lib/server";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { until } from "../../support/until";
@@ -127,13 +127,12 @@ test("the demonstration fills the page and cleans up after itself", async () => 
 });
 
 test("shutting down ends open streams and gives back what is kept alive", async () => {
-  const runtime = await getRuntime();
   await callApi("locks", { method: "POST", body: { resources: ["kept"], ttlMs: 60_000, keepAlive: true } });
   const response = await callApi("events");
   const reader = response.body?.getReader();
   const ended = (async () => {
     while (reader !== undefined && !(await reader.read()).done);
   })();
-  await runtime.shutdown();
+  await (await getConsole()).shutdown();
   await ended;
 });

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { beforeAll, describe, expect, test } from "vitest";
 import { type LabRun, labRunSchema, labSchema } from "@/lib/api/contract";
-import { getRuntime } from "@/lib/server";
+import { getConsole } from "@/lib/server";
 import { bundleLabClient } from "../../../lib/setup/bundle.mjs";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
@@ -103,7 +103,7 @@ test("the end of the console ends the run that is on", { timeout: 70_000 }, asyn
   const { id } = await dataOf(start({ scenario: "crash-restart", seed: 1 }), labRunSchema);
   await until(async () => clientPids(await read(id)).length === 2, "two clients to be there", 30_000);
   const pids = clientPids(await read(id));
-  await (await getRuntime()).shutdown();
+  await (await getConsole()).shutdown();
   await until(() => !pids.some(isAlive), "its clients to be gone");
-  expect((await getRuntime()).lab.run(id)?.state).toBe("stopped");
+  expect((await getConsole()).lab.run(id)?.state).toBe("stopped");
 });

@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { ROLES } from "@/lib/api/contract";
-import { getRuntimes, openApi } from "@/lib/server";
+import { getConsole, openApi } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { cookieOf, loginConsole } from "../../support/console/login-console";
 import { openAccess } from "../../support/fakes/open-access";
@@ -84,9 +84,12 @@ const changes = Object.keys(CHANGES);
 
 /** The same console with other settings. */
 async function change(settings: object): Promise<void> {
-  const [runtime] = await getRuntimes();
-  const config = { ...runtime?.config, ...settings };
-  vi.stubGlobal("__redlockRuntimes", Promise.resolve([{ ...runtime, access: openAccess, config }]));
+  const console = await getConsole();
+  const clusters = console.clusters.map((cluster) => ({ ...cluster, config: { ...cluster.config, ...settings } }));
+  vi.stubGlobal(
+    "__redlockInstance",
+    Promise.resolve({ ...console, access: openAccess, clusters, config: { ...console.config, ...settings } }),
+  );
 }
 afterEach(() => vi.unstubAllGlobals());
 

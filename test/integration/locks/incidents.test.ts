@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { incidentListSchema } from "@/lib/api/contract";
 import { buildServerShim } from "@/lib/embedded";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { getRuntime } from "@/lib/server";
+import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT } from "../../support/console/api-console";
 import { runs } from "../../support/soak";
@@ -104,7 +104,7 @@ describe("two tokens with a majority at a time, and why", () => {
 
   test("nodes flushed without a restart, and an open page hears of it", async () => {
     const heard: string[] = [];
-    const unsubscribe = (await getRuntime()).events.subscribe((event) => {
+    const unsubscribe = (await getCluster()).events.subscribe((event) => {
       if (event.name === "incident") heard.push(event.data.lock.resource);
     });
     await holdFirst(EVERYWHERE, "flushed");

@@ -16,7 +16,7 @@ const firstMessage = () => world.reading.problems[0]?.message;
 test("an empty database is no good news while another one has keys, until a lock was seen there", async () => {
   await world.lock("orders:1");
   await world.open({}, { database: 3 });
-  expect(world.console.cluster().nodes.map(({ database }) => database)).toEqual([3, 3, 3]);
+  expect(world.console.status().nodes.map(({ database }) => database)).toEqual([3, 3, 3]);
   await until(() => kinds().length === 3, "the other database to be found");
   expect(kinds()).toEqual(["n1 other_database", "n2 other_database", "n3 other_database"]);
   expect(firstMessage()).toMatch(/^Database 3 is read, and database 0 has 1 key; name /);

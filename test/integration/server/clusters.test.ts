@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type AuditList, auditListSchema, clusterListSchema, clusterSchema, lockListSchema } from "@/lib/api/contract";
-import { getRuntimes, readEnv } from "@/lib/server";
-import { composeAll } from "@/lib/server/compose";
+import { getConsole, readEnv } from "@/lib/server";
+import { openConsole } from "@/lib/server/console";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
@@ -59,14 +59,14 @@ test("a cluster that hangs delays no action of the other, and is shown as it is"
 
 test("a cluster that hangs does not delay the start of the other", async () => {
   const { config } = readEnv();
-  const runtimes = await composeAll({ ...config, dataDir: join(folder, "second") });
-  const ready = runtimes.map(async (runtime) => {
+  const second = await openConsole({ ...config, dataDir: join(folder, "second") });
+  const ready = second.clusters.map(async (runtime) => {
     await runtime.ready;
     return runtime.config.id;
   });
   expect(await Promise.race(ready)).toBe("good");
   expect(await Promise.all(ready)).toEqual(["hung", "good"]);
-  await runtimes[0]?.shutdown();
+  await second.shutdown();
 });
 
 test("each request sees the locks and the record of its own cluster", async () => {
@@ -87,7 +87,7 @@ test("each has its own settings", async () => {
 });
 
 test("the metrics name the cluster of each figure", async () => {
-  const text = metricsOf(await getRuntimes());
+  const text = metricsOf((await getConsole()).clusters);
   expect(text).toMatch(/^redlock_voting_nodes\{cluster="hung"\} 0$/m);
   expect(text).toMatch(/^redlock_voting_nodes\{cluster="good"\} 3$/m);
   expect(text.match(/^# TYPE redlock_voting_nodes /gm)).toHaveLength(1);

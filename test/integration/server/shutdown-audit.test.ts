@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { acquire } from "@/lib/api/actions";
 import { readEnvironment } from "@/lib/config/environment.mjs";
-import { compose } from "@/lib/server";
+import { openAsAdmin } from "../../support/console/admin-context";
 import { recordIn } from "../../support/console/record";
 import { startRedisServers } from "../../support/servers/redis-server";
 
@@ -20,7 +20,7 @@ test("shutdown records the release of a kept-alive lock, even with an unresponsi
     REDLOCK_NODE_TIMEOUT_MS: "10000",
     REDLOCK_DATA_DIR: dataDir,
   });
-  const runtime = await compose(config);
+  const runtime = await openAsAdmin(config);
   const request = { params: {}, query: {}, headers: new Headers(), signal: new AbortController().signal };
   for (const resource of ["kept", "plain"]) {
     const body = { resources: [resource], ttlMs: 60_000, waitMs: 0, fencing: false, keepAlive: resource === "kept" };
@@ -28,7 +28,7 @@ test("shutdown records the release of a kept-alive lock, even with an unresponsi
   }
   servers[2]?.pause();
 
-  await runtime.shutdown();
+  await runtime.console.shutdown();
 
   expect(await servers[0]?.client.mget("kept", "plain")).toEqual([null, expect.any(String)]);
   expect((await recordIn(dataDir)).filter(({ action }) => action === "lock.released")).toMatchObject([

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { AcquireAnswer } from "@/lib/api/actions";
 import type { ErrorBody } from "@/lib/api/contract";
-import { getRuntime } from "@/lib/server";
+import { getConsole } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
 import { until } from "../../support/until";
@@ -40,7 +40,7 @@ test("a console that stops records every outcome it answered, ends what waits, a
   const waiting = send("locks", { resources: ["busy"], ttlMs: 1000, waitMs: 60_000 });
   const clients = Array.from({ length: CLIENTS }, (_, client) => act(client));
   await until(() => answers.length > 5 * CLIENTS, "the clients to be at work");
-  await (await getRuntime()).shutdown();
+  await (await getConsole()).shutdown();
   await Promise.all(clients);
 
   expect((await waiting).data).toMatchObject({ outcome: "not_acquired", reason: expect.stringContaining("stopping") });

@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, beforeEach } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
 import { type AuditEntry, clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/api/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { getRuntime } from "@/lib/server";
+import { getCluster, getConsole } from "@/lib/server";
 import { startRedisServers, type TestServer } from "../servers/redis-server";
 import { until } from "../until";
 import { callApi, dataOf } from "./api";
@@ -57,10 +57,10 @@ export function startConsoleForFile(prepare: (env: NodeJS.ProcessEnv) => unknown
     process.env.REDLOCK_DATA_DIR = dataDir;
     process.env.REDLOCK_LOG_LEVEL = "error";
     await prepare(process.env);
-    await getRuntime();
+    await getCluster();
   });
   afterAll(async () => {
-    await (await getRuntime()).shutdown();
+    await (await getConsole()).shutdown();
     rmSync(dataDir, { recursive: true, force: true });
   });
   return dataDir;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll } from "vitest";
 import type { DoubleHolder } from "@/lib/api/contract";
 import { buildServerShim } from "@/lib/embedded";
-import { getRuntime } from "@/lib/server";
+import { getCluster } from "@/lib/server";
 import { until } from "../until";
 import { type ApiConsole, apiConsole, FINGERPRINT, TOKEN } from "./api-console";
 
@@ -38,7 +38,7 @@ export async function lateConsole(): Promise<LateConsole> {
     console.everywhere((client) => client.set(resource, token, "PX", TTL_MS, "NX"));
 
   async function untilFound(name: string, inflict: (attempt: number) => Promise<unknown>): Promise<DoubleHolder> {
-    const { incidents } = await getRuntime();
+    const { incidents } = await getCluster();
     for (let attempt = 1; ; attempt += 1) {
       const resource = `${name}:${attempt}`;
       const isHeld = async () => (await console.detail(resource)).holder?.fingerprint === FINGERPRINT;

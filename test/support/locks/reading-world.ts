@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Cluster, type LockList, locksQuerySchema } from "@/lib/api/contract";
 import { readEnvironment } from "@/lib/config/environment.mjs";
-import { compose, type Runtime } from "@/lib/server/compose";
+import type { Runtime } from "@/lib/server/console";
+import { openAsAdmin } from "../console/admin-context";
 import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";
 import { until } from "../until";
 
@@ -47,7 +48,7 @@ export class ReadingWorld {
       database = 0,
     }: { readonly rights?: readonly string[]; readonly database?: number } = {},
   ): Promise<void> {
-    await this.#console?.shutdown();
+    await this.#console?.console.shutdown();
     await this.everywhere((client) => client.call("ACL", "SETUSER", "console", "reset", "on", ">secret", ...rights));
     const urls = this.servers.map(
       ({ port }, index) => `redis://console:secret@127.0.0.1:${port}/${database}#n${index + 1}`,
@@ -59,16 +60,16 @@ export class ReadingWorld {
       ...environment,
     });
     if (errors.length > 0) throw new Error(errors.join("\n"));
-    this.#console = await compose(config);
+    this.#console = await openAsAdmin(config);
   }
 
-  get console(): Runtime {
+  get console(): Runtime["cluster"] {
     if (this.#console === null) throw new Error("no console was opened");
-    return this.#console;
+    return this.#console.cluster;
   }
 
   get reading(): Cluster["reading"] {
-    return this.console.cluster().reading;
+    return this.console.status().reading;
   }
 
   list(): Promise<LockList> {
@@ -85,7 +86,7 @@ export class ReadingWorld {
   }
 
   async stop(): Promise<void> {
-    await this.#console?.shutdown();
+    await this.#console?.console.shutdown();
     await this.#started.stop();
     rmSync(this.#folder, { recursive: true, force: true });
   }

@@ -9,8 +9,8 @@ let logged: string;
 
 /** The console behind the routes; null while it starts. */
 function useRuntime(config: { readonly readOnly: boolean } | null): void {
-  const runtime = { config, access: openAccess, requests: { begin: () => () => undefined } };
-  vi.stubGlobal("__redlockRuntimes", config === null ? new Promise(() => undefined) : Promise.resolve([runtime]));
+  const runtime = { config, clusters: [{ config }], access: openAccess, requests: { begin: () => () => undefined } };
+  vi.stubGlobal("__redlockInstance", config === null ? new Promise(() => undefined) : Promise.resolve(runtime));
 }
 
 beforeEach(() => {

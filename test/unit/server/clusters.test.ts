@@ -11,17 +11,23 @@ const never = new Promise<void>(() => undefined);
 function haveClusters(...ids: readonly string[]): void {
   const runtimes = ids.map((id) => ({
     config: { id, readOnly: id === "reader" },
-    access: openAccess,
-    requests: { begin: () => () => undefined },
     ready: id === "hung" ? never : Promise.resolve(),
   }));
-  vi.stubGlobal("__redlockRuntimes", Promise.resolve(runtimes));
+  vi.stubGlobal(
+    "__redlockInstance",
+    Promise.resolve({
+      config: { readOnly: false },
+      clusters: runtimes,
+      access: openAccess,
+      requests: { begin: () => () => undefined },
+    }),
+  );
 }
 beforeEach(() => haveClusters("prod", "staging", "reader", "hung"));
 afterEach(() => vi.unstubAllGlobals());
 
 const answer = z.unknown();
-const run = async (_: unknown, { config }: Runtime) => config.id;
+const run = async (_: unknown, { cluster }: Partial<Runtime>) => cluster?.config.id ?? "no cluster";
 const handler = apiOf([
   endpoint("GET /x", { summary: "", query: z.strictObject({ q: z.string().optional() }), answer, run }),
   endpoint("POST /x", { summary: "", answer, run }),
@@ -61,7 +67,7 @@ describe("with several clusters", () => {
 
   test("what is about the whole console needs no name, and waits for none", async () => {
     haveClusters("hung", "prod");
-    expect(await clusterOf("POST", "/session")).toBe("hung");
+    expect(await clusterOf("POST", "/session")).toBe("no cluster");
   });
 });
 

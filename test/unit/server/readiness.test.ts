@@ -10,11 +10,13 @@ beforeEach(() => {
   nodes = [];
   const runtime = {
     config: { readOnly: false },
-    requests: { begin: () => () => undefined },
     inventory: { scan: () => ({ nodes }) },
     audit: { problem: async () => null },
   };
-  vi.stubGlobal("__redlockRuntimes", Promise.resolve([runtime]));
+  vi.stubGlobal(
+    "__redlockInstance",
+    Promise.resolve({ clusters: [runtime], requests: { begin: () => () => undefined } }),
+  );
 });
 afterEach(() => vi.unstubAllGlobals());
 

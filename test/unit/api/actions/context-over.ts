@@ -12,9 +12,11 @@ import { inventoryOver } from "../../../support/locks/inventory-over";
 /** What actions work with, on masters that are maps. @param nodes vote on the locks; the masters themselves grant none */
 export function contextOver(masters: readonly FakeMaster[], nodes: readonly LockNode[] = masters): ActionContext {
   const inventory = inventoryOver(masters);
-  const common = { masters, layouts: KNOWN_LAYOUTS, wallClock: Date.now, mayChange: () => true, actor: "ann" };
-  return {
+  const common = { masters, layouts: KNOWN_LAYOUTS, wallClock: Date.now };
+  const config = { id: "main", readOnly: false };
+  const cluster: ActionContext["cluster"] = {
     ...common,
+    config,
     engine: new RedlockEngine(nodes, { clock: systemClock, random: systemRandom }),
     inventory,
     discovery: new Discovery({ ...common, clock: systemClock, patternsSet: null, patternsRead: ["*"] }),
@@ -24,22 +26,29 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
     alerts: undefined as never,
     notes: { list: async () => [], add: async () => undefined, end: async () => false },
     holdings: new Holdings(),
-    stopping: new AbortController().signal,
     isGuarded: false,
     maxTtlMs: 86_400_000,
     embedded: null,
     demonstration: null,
-    lab: new Lab({ folder: "", clientProgram: "", isReadOnly: true, isAllowed: true, newId: () => "id" }),
-    cluster: () => {
+    status: () => {
       throw new Error("This test has no cluster.");
     },
-    clusters: () => [],
     newId: () => "id",
     newToken: () => "0a".repeat(20),
     onAction: () => undefined,
     onAuditFailure: (error) => {
       throw error;
     },
+  };
+  return {
+    cluster,
+    console: {
+      config,
+      lab: new Lab({ folder: "", clientProgram: "", isReadOnly: true, isAllowed: true, newId: () => "id" }),
+      stopping: new AbortController().signal,
+      summaries: () => [],
+    },
+    caller: { actor: "ann", person: { name: "ann", role: "admin", patterns: null, clusters: null } },
   };
 }
 

@@ -27,7 +27,7 @@ async function slowly(): Promise<void> {
 }
 
 test("the validity in an answer is what is left when it is given, not when the nodes voted", async () => {
-  vi.spyOn(context.inventory, "refresh").mockImplementation(slowly);
+  vi.spyOn(context.cluster.inventory, "refresh").mockImplementation(slowly);
   const { lock } = await acquireIt(undefined, { ...BODY, keepAlive: false });
   expect(lock?.validityMs).toBeLessThan(5000 - SLOW_MS);
   const own = await extendIt(lock?.token ?? "", 6000);
@@ -42,18 +42,18 @@ test.each(["while the list is refreshed", "while it is put on record"])(
   "a lock whose sender goes away %s is given back: nobody else could",
   async (when) => {
     const sender = new AbortController();
-    const append = context.audit.append.bind(context.audit);
+    const append = context.cluster.audit.append.bind(context.cluster.audit);
     if (when === "while the list is refreshed") {
-      vi.spyOn(context.inventory, "refresh").mockImplementation(async () => sender.abort());
+      vi.spyOn(context.cluster.inventory, "refresh").mockImplementation(async () => sender.abort());
     }
-    vi.spyOn(context.audit, "append").mockImplementation(async (entry) => {
+    vi.spyOn(context.cluster.audit, "append").mockImplementation(async (entry) => {
       if (entry.phase === "outcome") sender.abort();
       await append(entry);
     });
     expect(await acquireIt(sender.signal)).toMatchObject({ outcome: "not_acquired", lock: null });
-    expect(context.holdings.ownedByConsole("r")).toBeNull();
+    expect(context.cluster.holdings.ownedByConsole("r")).toBeNull();
     expect(nodes.map(({ released }) => released.length)).toEqual([1, 1, 1]);
-    const record = await context.audit.list({ limit: 9 });
+    const record = await context.cluster.audit.list({ limit: 9 });
     expect(record.map(({ action, phase }) => `${action} ${phase}`)).toEqual([
       "lock.released outcome",
       "lock.released intent",
@@ -65,40 +65,40 @@ test.each(["while the list is refreshed", "while it is put on record"])(
 
 test("a lock of nobody is given back also when that cannot be put on record", async () => {
   const sender = new AbortController();
-  vi.spyOn(context.audit, "append").mockImplementation(async ({ action, phase }) => {
+  vi.spyOn(context.cluster.audit, "append").mockImplementation(async ({ action, phase }) => {
     if (phase === "outcome") sender.abort();
     if (action === "lock.released") throw new Error("disk full");
   });
   const failures: unknown[] = [];
-  context = { ...context, onAuditFailure: (error) => failures.push(error) };
+  context = { ...context, cluster: { ...context.cluster, onAuditFailure: (error) => failures.push(error) } };
   await acquireIt(sender.signal);
   expect(failures).toHaveLength(1);
-  expect(context.holdings.ownedByConsole("r")).toBeNull();
+  expect(context.cluster.holdings.ownedByConsole("r")).toBeNull();
   expect(nodes.map(({ released }) => released.length)).toEqual([1, 1, 1]);
 });
 
 test("a lock whose outcome cannot be put on record is given back, and its sender hears that nothing is held", async () => {
-  vi.spyOn(context.audit, "append").mockImplementation(async ({ phase }) => {
+  vi.spyOn(context.cluster.audit, "append").mockImplementation(async ({ phase }) => {
     if (phase === "outcome") throw new Error("The disk is full.");
   });
-  context = { ...context, onAuditFailure: () => undefined };
+  context = { ...context, cluster: { ...context.cluster, onAuditFailure: () => undefined } };
   await expect(acquireIt()).rejects.toMatchObject({
     code: "record_unavailable",
     message: expect.stringMatching(/given back.*The disk is full/),
   });
-  expect(context.holdings.ownedByConsole("r")).toBeNull();
+  expect(context.cluster.holdings.ownedByConsole("r")).toBeNull();
   expect(nodes.map(({ released }) => released.length)).toEqual([1, 1, 1]);
 });
 
 test("a lock that is kept alive has an end time, and any page can release it without its token", async () => {
   const body = { resources: ["kept"], ttlMs: 5000, waitMs: 0, keepAlive: true, keepAliveForMs: 60_000, fencing: false };
   expect(await acquire.run(inputOf(undefined, body), context)).toMatchObject({ outcome: "acquired" });
-  const { keepAliveEndsInMs = 0 } = context.holdings.ownedByConsole("kept") ?? {};
+  const { keepAliveEndsInMs = 0 } = context.cluster.holdings.ownedByConsole("kept") ?? {};
   expect(keepAliveEndsInMs).toBeGreaterThan(50_000);
   expect(keepAliveEndsInMs).toBeLessThanOrEqual(60_000);
   const releaseIt = () => release.run(inputOf({ resource: "kept" }, {}), context);
   await releaseIt();
   expect(nodes.map(({ released }) => released.length)).toEqual([1, 1, 1]);
-  expect(context.holdings.ownedByConsole("kept")).toBeNull();
+  expect(context.cluster.holdings.ownedByConsole("kept")).toBeNull();
   await expect(releaseIt()).rejects.toMatchObject({ code: "not_found" });
 });

@@ -21,8 +21,9 @@ let context: ActionContext;
 beforeEach(async () => {
   masters = fakeMasters(5);
   actions = [];
-  context = { ...contextOver(masters), onAction: (entry) => actions.push(entry) };
-  ({ audit, inventory } = context);
+  context = contextOver(masters);
+  context = { ...context, cluster: { ...context.cluster, onAction: (entry) => actions.push(entry) } };
+  ({ audit, inventory } = context.cluster);
   for (const master of masters) master.put("stuck", TOKEN, 10_000);
   await inventory.start();
 });
@@ -133,7 +134,7 @@ describe("the record", () => {
     const failures: unknown[] = [];
     const append = audit.append.bind(audit);
     audit.append = (entry) => (entry.phase === "intent" ? append(entry) : Promise.reject(new Error("disk full")));
-    context = { ...context, onAuditFailure: (error) => failures.push(error) };
+    context = { ...context, cluster: { ...context.cluster, onAuditFailure: (error) => failures.push(error) } };
     await expect(expire()).rejects.toMatchObject({
       code: "not_recorded",
       message: expect.stringMatching(/done \(expired\).*disk full/),
@@ -144,7 +145,7 @@ describe("the record", () => {
 });
 
 test("a console that stops begins no further lock of a selection, and says so of each", async () => {
-  context = { ...context, stopping: AbortSignal.abort() };
+  context = { ...context, console: { ...context.console, stopping: AbortSignal.abort() } };
   const items = [{ resource: "stuck", fingerprint: BODY.fingerprint }];
   const input = inputOf({}, { items, reason: BODY.reason, dryRun: false });
   expect(await bulkForceExpire.run(input, context)).toEqual({

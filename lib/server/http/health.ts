@@ -1,10 +1,10 @@
 import { AppError, mayUse, type Scan } from "@/lib/api/contract";
-import type { Runtime } from "./compose";
+import type { ClusterRuntime } from "../cluster";
+import { getCluster, getConsole } from "../instance";
+import { logForbidden } from "../telemetry/access-log";
+import { metricsOf } from "../telemetry/metrics";
+import { authenticate } from "./authenticate";
 import { fail, REQUEST_ID_HEADER, requestIdOf, safeError, succeed } from "./envelope";
-import { authenticate } from "./permission";
-import { getRuntime, getRuntimes } from "./runtime";
-import { logForbidden } from "./telemetry/access-log";
-import { metricsOf } from "./telemetry/metrics";
 
 /** How long a probe waits for a console that is starting, milliseconds. */
 const STARTING_MS_MAX = 500;
@@ -16,18 +16,18 @@ export async function liveness(request: Request): Promise<Response> {
 }
 
 /** Clusters that have read every node once. They stay ready when a node comes back and is read again. */
-const everRead = new WeakSet<Runtime>();
+const everRead = new WeakSet<ClusterRuntime>();
 
 /**
  * Answers 200 once the first reading of a cluster has ended and while actions can be recorded, otherwise 503 with the reason. A lost quorum is
  * no failure, since the console must show it.
  */
 export function readiness(request: Request): Promise<Response> {
-  return whenStarted(request, async (runtimes, requestId) => {
+  return whenStarted(request, async (clusters, requestId) => {
     // Refused while the console stops, as every request.
-    for (const { requests } of runtimes) requests.begin()();
-    const unread = runtimes.map((runtime) => (everRead.has(runtime) ? [] : firstReadings(runtime.inventory.scan())));
-    for (const [index, runtime] of runtimes.entries()) if (unread[index]?.length === 0) everRead.add(runtime);
+    (await getConsole()).requests.begin()();
+    const unread = clusters.map((cluster) => (everRead.has(cluster) ? [] : firstReadings(cluster.inventory.scan())));
+    for (const [index, cluster] of clusters.entries()) if (unread[index]?.length === 0) everRead.add(cluster);
     // One cluster with very many keys must not keep the others from being used.
     if (unread.every((nodes) => nodes.length > 0)) {
       throw new AppError(
@@ -35,7 +35,7 @@ export function readiness(request: Request): Promise<Response> {
         `The keys of these nodes are being read for the first time: ${unread.flat().join(", ")}.`,
       );
     }
-    const recorder = runtimes.find(({ config }) => !config.readOnly);
+    const recorder = clusters.find(({ config }) => !config.readOnly);
     const problem = recorder === undefined ? null : await recorder.audit.problem();
     if (problem === null) return succeed({ status: "ready" }, requestId);
     throw new AppError("record_unavailable", `Actions are refused, since they cannot be recorded. ${problem}`);
@@ -51,9 +51,9 @@ function firstReadings({ nodes }: Scan): readonly string[] {
 
 /** Figures of the permitted clusters for Prometheus, without a request to any node. */
 export function metrics(request: Request): Promise<Response> {
-  return whenStarted(request, async (runtimes, requestId) => {
-    const person = runtimes[0]?.config.metricsOpen === true ? null : await authenticate(request);
-    const permitted = runtimes.filter(({ config }) => person === null || mayUse(person, config.id));
+  return whenStarted(request, async (clusters, requestId) => {
+    const person = (await getConsole()).config.metricsOpen ? null : await authenticate(request);
+    const permitted = clusters.filter(({ config }) => person === null || mayUse(person, config.id));
     if (permitted.length === 0) {
       const error = new AppError("forbidden", "You may not use this cluster.");
       logForbidden(request, person, error);
@@ -76,27 +76,27 @@ export function behindLogin(answer: () => Response): (request: Request) => Promi
 /** @param answer gets the cluster of `?cluster=`, or all */
 async function whenStarted(
   request: Request,
-  answer: (runtimes: readonly Runtime[], requestId: string) => Response | Promise<Response>,
+  answer: (clusters: readonly ClusterRuntime[], requestId: string) => Response | Promise<Response>,
 ): Promise<Response> {
   const requestId = requestIdOf(request);
   try {
     const id = new URL(request.url).searchParams.get("cluster") || null;
-    const runtimes = await Promise.race([
-      id === null ? readyRuntimes() : getRuntime(id).then((runtime) => [runtime]),
+    const clusters = await Promise.race([
+      id === null ? readyClusters() : getCluster(id).then((cluster) => [cluster]),
       new Promise<null>((resolve) => {
         setTimeout(() => resolve(null), STARTING_MS_MAX).unref();
       }),
     ]);
-    if (runtimes === null) throw new AppError("starting", "The console is still starting.");
-    return await answer(runtimes, requestId);
+    if (clusters === null) throw new AppError("starting", "The console is still starting.");
+    return await answer(clusters, requestId);
   } catch (error) {
     return fail(safeError(error), requestId);
   }
 }
 
 /** All clusters, once one of them is ready. */
-async function readyRuntimes(): Promise<readonly Runtime[]> {
-  const runtimes = await getRuntimes();
-  await Promise.race(runtimes.map(({ ready }) => ready));
-  return runtimes;
+async function readyClusters(): Promise<readonly ClusterRuntime[]> {
+  const { clusters } = await getConsole();
+  await Promise.race(clusters.map(({ ready }) => ready));
+  return clusters;
 }

@@ -1,5 +1,5 @@
 import { type ListFilter, type LockList, listQuery, locksQuerySchema, PRESETS } from "@/lib/api/contract";
-import type { Inventory } from "@/lib/locks";
+import type { LocalCall } from "@/lib/api/run-endpoint";
 
 /** Rows that are sent with a page: more than one screen shows. */
 const ROWS = 60;
@@ -15,10 +15,10 @@ interface FirstList {
  *
  * @param asked `q`, `show` and `sort` from the page's URL; invalid values are ignored
  */
-export async function firstList(inventory: Inventory, asked: Readonly<Record<string, unknown>>): Promise<FirstList> {
+export async function firstList(call: LocalCall, asked: Readonly<Record<string, unknown>>): Promise<FirstList> {
   const list = listQuery(filterOf(asked));
-  const query = locksQuerySchema.parse({ ...Object.fromEntries(new URLSearchParams(list)), limit: ROWS });
-  return { list: await inventory.list(query), place: { list, offset: 0, limit: ROWS } };
+  const query = { ...Object.fromEntries(new URLSearchParams(list)), limit: ROWS };
+  return { list: await call("GET /locks", { query }), place: { list, offset: 0, limit: ROWS } };
 }
 
 function filterOf({ q, show, sort }: Readonly<Record<string, unknown>>): ListFilter {

@@ -2,10 +2,10 @@ import type { Metadata } from "next";
 import { headers } from "next/headers";
 import { notFound, redirect } from "next/navigation";
 import { type ClusterSummary, type LoginWays, mayUse, type Person } from "@/lib/api/contract";
-import type { Runtime } from "./compose";
-import { getRuntime, getRuntimes } from "./runtime";
+import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
+import { getConsole } from "../instance";
 
-/** Set by lib/server/http/requests.mjs. */
+/** Set by lib/server/http/requests.ts. */
 const PAGE_HEADER = "x-page";
 
 /** What Next passes to a page: the query of its address. */
@@ -14,25 +14,25 @@ export interface PageProps {
 }
 
 /**
- * The runtime for a page, of the cluster in its address. Without a login it leads to the login page.
+ * Lets a page call endpoints as its visitor, on the cluster in its address. Without a login it leads to the login page.
  *
- * A browser always names a cluster where there are several: see lib/server/http/cluster-pages.mjs.
+ * A browser always names a cluster where there are several: see lib/server/http/cluster-pages.ts.
  */
-export async function pageRuntime({ searchParams }: PageProps): Promise<Runtime> {
+export async function pageApi({ searchParams }: PageProps): Promise<LocalCall> {
   const person = await personOfPage();
   if (person === null) redirect(`/login?next=${encodeURIComponent((await headers()).get(PAGE_HEADER) ?? "/")}`);
-  const { cluster } = await searchParams;
-  const runtimes = await getRuntimes();
-  const permitted = runtimes.filter(({ config }) => mayUse(person, config.id));
-  const runtime = cluster === undefined ? permitted[0] : permitted.find(({ config }) => config.id === cluster);
-  if (runtime === undefined) notFound();
-  return getRuntime(runtime.config.id);
+  const { cluster: id } = await searchParams;
+  const console = await getConsole();
+  const cluster = console.clusters.find(({ config }) => mayUse(person, config.id) && (id ?? config.id) === config.id);
+  if (cluster === undefined) notFound();
+  await cluster.ready;
+  return createLocalCall({ console, cluster, caller: createCaller(person) }, "address");
 }
 
 /** The clusters that this person can choose from; none without `REDLOCK_CLUSTERS`. */
 export async function clustersOfPages(): Promise<readonly Pick<ClusterSummary, "id" | "label" | "environment">[]> {
   const person = await personOfPage();
-  return (await getRuntimes()).flatMap(({ config: { clusters, id, label, environment } }) =>
+  return (await getConsole()).clusters.flatMap(({ config: { clusters, id, label, environment } }) =>
     clusters === null || person === null || !mayUse(person, id) ? [] : [{ id, label, environment }],
   );
 }
@@ -48,12 +48,12 @@ export function titled(title: string) {
 
 /** How people can log in. Leads away from the login page where that is not needed. */
 export async function loginPage(): Promise<LoginWays> {
-  const [first] = await getRuntimes();
-  if (first?.access.hasLogin !== true) redirect("/");
-  return first.access.ways;
+  const { access } = await getConsole();
+  if (!access.hasLogin) redirect("/");
+  return access.ways;
 }
 
 async function personOfPage(): Promise<Person | null> {
-  const [first] = await getRuntimes();
-  return (await first?.access.authenticate(await headers())) ?? null;
+  const { access } = await getConsole();
+  return access.authenticate(await headers());
 }

@@ -1,36 +1,11 @@
-import type * as z from "zod";
 import { AppError, refusedField } from "@/lib/api/contract";
+import { WHOLE } from "@/lib/api/run-endpoint";
 
 /** Longest body, unless an endpoint takes longer ones, bytes. */
 const BODY_BYTES_MAX = 64 * 1024;
-const SHOWN_CHARACTERS_MAX = 120;
-/** In place of a field, when the whole input is wrong. */
-const WHOLE = "(the whole)";
-const SECRET_FIELD = /token|password|secret/i;
-
-/** One broken rule: the field, its value, and the rule. */
-interface InputProblem {
-  readonly field: string;
-  readonly value: unknown;
-  readonly rule: string;
-}
 
 /**
- * @param place what is checked, in words: "body", "query", "path"
- * @returns `value` as `schema` makes it
- * @throws AppError invalid_request, its details naming field, value and rule
- */
-export function parseInput<Schema extends z.ZodType>(schema: Schema, value: unknown, place: string): z.output<Schema> {
-  const parsed = schema.safeParse(value);
-  if (parsed.success) return parsed.data;
-  const details = parsed.error.issues.flatMap((issue) => problemsOf(issue, value));
-  const first = details[0];
-  const message = first === undefined ? "it is not valid" : `${first.field}: ${first.rule}`;
-  throw new AppError("invalid_request", `The ${place} was refused. ${message}`, { details });
-}
-
-/**
- * The query as an object, without `cluster`, which `clusterOf` reads. An empty value counts as not given, since forms send it. A name that is given twice is refused as ambiguous.
+ * The query as an object, without `cluster`, which `selectCluster` reads. An empty value counts as not given, since forms send it. A name that is given twice is refused as ambiguous.
  */
 export function queryOf(request: Request): Record<string, string | undefined> {
   const query: Record<string, string | undefined> = {};
@@ -98,34 +73,4 @@ async function boundedBytes(request: Request, bytesMax: number): Promise<Uint8Ar
 function bodyRefused(rule: string, cause?: unknown): AppError {
   const details = [{ field: WHOLE, value: null, rule }];
   return new AppError("invalid_request", `The body was refused. It ${rule}.`, { details, cause });
-}
-
-function problemsOf(issue: z.core.$ZodIssue, input: unknown): InputProblem[] {
-  const path = issue.path.map(String);
-  if (issue.code === "unrecognized_keys") {
-    return issue.keys.map((key) => problem([...path, key], input, "there is no such field"));
-  }
-  return [problem(path, input, issue.message)];
-}
-
-function problem(path: readonly string[], input: unknown, rule: string): InputProblem {
-  const isSecret = path.some((step) => SECRET_FIELD.test(step));
-  // The whole input is not repeated: another field of it may be a token.
-  const value = path.length === 0 || isSecret ? null : shown(valueAt(input, path));
-  return { field: path.length === 0 ? WHOLE : path.join("."), value, rule };
-}
-
-function valueAt(input: unknown, path: readonly string[]): unknown {
-  let value = input;
-  for (const step of path) {
-    if (typeof value !== "object" || value === null || !Object.hasOwn(value, step)) return undefined;
-    value = (value as Record<string, unknown>)[step];
-  }
-  return value;
-}
-
-function shown(value: unknown): unknown {
-  if (value === undefined) return null;
-  if (typeof value === "string") return value.slice(0, SHOWN_CHARACTERS_MAX);
-  return typeof value === "object" && value !== null ? (Array.isArray(value) ? "(a list)" : "(an object)") : value;
 }

@@ -1,10 +1,10 @@
 import * as z from "zod";
 import { cookieIn, type LoginFailure, type Provider, SESSION_COOKIE, setCookie } from "@/lib/access";
 import { ownPath } from "@/lib/api/contract";
+import type { ConsoleRuntime } from "../console";
+import { getConsole } from "../instance";
+import { logAccess } from "../telemetry/access-log";
 import { clientOf, cookiePlace } from "./client";
-import type { Runtime } from "./compose";
-import { getRuntimes } from "./runtime";
-import { logAccess } from "./telemetry/access-log";
 
 /** The provider has to know only this address. */
 const PATH = "/login/oidc";
@@ -19,15 +19,15 @@ const ID_TOKEN_MAX = 3800;
 
 const attemptSchema = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), next: z.string() });
 
-type Console = Pick<Runtime, "access" | "config">;
+type Console = Pick<ConsoleRuntime, "access" | "config">;
 
 /**
  * `GET /login/oidc?next=PAGE` leads to the provider, which sends the browser back to the same address without `next`, also after a logout.
  */
 export async function singleSignOn(request: Request): Promise<Response> {
-  const [console] = await getRuntimes();
-  const provider = console?.access.provider ?? null;
-  if (console === undefined || provider === null) return leadTo("/login", console);
+  const console = await getConsole();
+  const provider = console.access.provider;
+  if (provider === null) return leadTo("/login", console);
   const { searchParams } = new URL(request.url);
   const next = searchParams.get("next");
   if (next !== null) return begin(request, ownPath(next), console, provider);

@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { SESSION_COOKIE, setCookie } from "@/lib/access";
-import { ENDPOINTS } from "@/lib/api/actions";
+import { type ConsoleContext, ENDPOINTS } from "@/lib/api/actions";
 import {
   AppError,
   credentialsSchema,
@@ -12,17 +12,23 @@ import {
   neededRole,
   type Person,
 } from "@/lib/api/contract";
+import type { ClusterRuntime } from "../cluster";
+import type { ConsoleRuntime } from "../console";
+import { logAccess } from "../telemetry/access-log";
 import { clientOf, cookiePlace } from "./client";
-import type { Runtime } from "./compose";
 import { leaveProvider } from "./single-sign-on";
-import { logAccess } from "./telemetry/access-log";
 
-/** The context of these endpoints. */
-export interface SessionContext extends Runtime {
-  readonly person: Person;
+/** An HTTP request to the console as a whole. */
+export interface SessionContext extends ConsoleContext {
+  readonly console: ConsoleRuntime;
   readonly request: Request;
   /** Headers of the answer. */
   readonly reply: Headers;
+}
+
+/** An HTTP request to one cluster. */
+export interface HttpContext extends SessionContext {
+  readonly cluster: ClusterRuntime;
 }
 
 const logIn = endpoint("POST /session", {
@@ -32,7 +38,7 @@ const logIn = endpoint("POST /session", {
   errors: ["unauthenticated"],
   body: credentialsSchema,
   answer: meSchema,
-  async run({ body }, { access, config, request, reply }: SessionContext) {
+  async run({ body }, { console: { access, config }, request, reply }: SessionContext) {
     const { address } = clientOf(request);
     const via = "token" in body ? "token" : "password";
     const { person, cookie, seconds } = await access.logIn(body, address).catch((error: unknown) => {
@@ -54,7 +60,7 @@ const logOut = endpoint("DELETE /session", {
   errors: ["unauthenticated"],
   /** A page of the provider of single sign-on, to log out there too. */
   answer: z.string().nullable(),
-  async run({ headers }, { access, config, person, request, reply }: SessionContext) {
+  async run({ headers }, { console: { access, config }, caller: { person }, request, reply }: SessionContext) {
     if (await access.logOut(headers)) logAccess("logout", { name: person.name, address: clientOf(request).address });
     else if (access.hasLogin && person.name === null) throw new AppError("unauthenticated", "You are not logged in.");
     reply.append("set-cookie", setCookie(SESSION_COOKIE, "", 0, cookiePlace(request, config)));
@@ -67,14 +73,14 @@ const readWays = endpoint("GET /session", {
   isOfConsole: true,
   role: "anyone",
   answer: loginWaysSchema,
-  run: async (_, { access }: SessionContext) => access.ways,
+  run: async (_, { console: { access } }: SessionContext) => access.ways,
 });
 
 const readMe = endpoint("GET /me", {
   summary: "Who you are here, and what you may do",
   isOfConsole: true,
   answer: meSchema,
-  run: async (_, { person }: SessionContext) => meOf(person),
+  run: async (_, { caller: { person } }: SessionContext) => meOf(person),
 });
 
 export const SESSION_ENDPOINTS = [logIn, logOut, readWays, readMe];

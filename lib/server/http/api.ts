@@ -1,16 +1,17 @@
-import * as z from "zod";
 import { ENDPOINTS } from "@/lib/api/actions";
-import { AppError, type Endpoint, type Input, openApiDocument, type Person } from "@/lib/api/contract";
-import { clusterOf } from "./cluster-of";
-import type { Runtime } from "./compose";
+import { AppError, type Endpoint, mayUse, openApiDocument, type Person, refusedField } from "@/lib/api/contract";
+import { checkPermission, createCaller, runEndpoint } from "@/lib/api/run-endpoint";
+import type { ClusterRuntime } from "../cluster";
+import type { ConsoleRuntime } from "../console";
+import { STREAMS } from "../events/stream";
+import { streamHead } from "../events/writer";
+import { getCluster, getConsole } from "../instance";
+import { logForbidden } from "../telemetry/access-log";
+import { log } from "../telemetry/log";
+import { authenticate, isFromOtherSite } from "./authenticate";
 import { fail, requestIdOf, safeError, succeed } from "./envelope";
-import { STREAMS } from "./events/stream";
-import { streamHead } from "./events/writer";
-import { jsonBodyOf, paramsAt, parseInput, queryOf } from "./input";
-import { actingAs, authenticate, checkNames, checkPermission } from "./permission";
-import { SESSION_ENDPOINTS, type SessionContext } from "./session";
-import { logForbidden } from "./telemetry/access-log";
-import { log } from "./telemetry/log";
+import { jsonBodyOf, paramsAt, queryOf } from "./input";
+import { type HttpContext, SESSION_ENDPOINTS, type SessionContext } from "./session";
 
 /** A route handler for Next. */
 export type RouteHandler = (request: Request) => Promise<Response>;
@@ -22,9 +23,6 @@ export type RouteHandler = (request: Request) => Promise<Response>;
 const PARALLEL_MAX = 1000;
 const TOO_MANY = `This console is working on ${PARALLEL_MAX} such requests already. Nothing was done; try again.`;
 
-const anything = z.unknown();
-const nothing = z.strictObject({});
-
 /** An endpoint at the path of a request, with the parameters in this path. */
 interface Match {
   readonly endpoint: Endpoint<SessionContext>;
@@ -32,7 +30,7 @@ interface Match {
 }
 
 /** The handler of all requests below `/api/v1`: finds endpoint and cluster, checks permission and input, and runs the endpoint. */
-export function apiOf(endpoints: readonly Endpoint<SessionContext>[]): RouteHandler {
+export function apiOf(endpoints: readonly Endpoint<HttpContext>[]): RouteHandler {
   return async (request) => {
     const requestId = requestIdOf(request);
     const { pathname } = new URL(request.url);
@@ -50,16 +48,22 @@ export function apiOf(endpoints: readonly Endpoint<SessionContext>[]): RouteHand
     let person: Person | null = null;
     try {
       person = await authenticate(request, first);
-      const runtime = await clusterOf(request, first, person);
-      end = begin(runtime, first);
-      checkPermission(first, person, request, runtime);
-      const { endpoint, input } = await checkInput(matches, request);
-      const reply = new Headers();
-      const context: SessionContext = { ...runtime, ...actingAs(person, runtime), person, request, reply };
-      const { names, each } = endpoint.changes ?? {};
-      checkNames(names?.(input, context) ?? [], context, each);
-      const isStreamHead = endpoint.answer === null && request.method === "HEAD";
-      return succeed(isStreamHead ? streamHead() : await endpoint.run(input, context), requestId, reply);
+      const console = await getConsole();
+      const cluster = first.isOfConsole === true ? undefined : await selectCluster(request, first, person);
+      end = begin(console, cluster ?? console, first);
+      if (method !== "GET" && isFromOtherSite(request)) {
+        throw new AppError("cross_origin", "A page of another site asked for this change, so it was refused.");
+      }
+      const context = {
+        console,
+        ...(cluster && { cluster }),
+        caller: createCaller(person),
+        request,
+        reply: new Headers(),
+      };
+      // Choosing among the matches may read the body, which a forbidden request must not cause.
+      checkPermission(first, context);
+      return succeed(await runMatch(matches, context), requestId, context.reply);
     } catch (error) {
       if (AppError.is(error) && error.status === 403) logForbidden(request, person, error);
       return refuse(error, request, requestId);
@@ -70,15 +74,19 @@ export function apiOf(endpoints: readonly Endpoint<SessionContext>[]): RouteHand
 }
 
 /** Running requests by cluster and endpoint: those that wait for a cluster that hangs must not use up the limit of the others. */
-const running = new WeakMap<Runtime, Map<Endpoint<SessionContext>, number>>();
+const running = new WeakMap<object, Map<Endpoint<SessionContext>, number>>();
 
 /** @returns call it when the request has ended @throws AppError stopping, too_many_requests */
-function begin(runtime: Runtime, endpoint: Endpoint<SessionContext>): () => void {
-  const counts = running.get(runtime) ?? new Map<Endpoint<SessionContext>, number>();
-  running.set(runtime, counts);
+function begin(
+  { requests }: ConsoleRuntime,
+  scope: ClusterRuntime | ConsoleRuntime,
+  endpoint: Endpoint<SessionContext>,
+): () => void {
+  const counts = running.get(scope) ?? new Map<Endpoint<SessionContext>, number>();
+  running.set(scope, counts);
   const count = counts.get(endpoint) ?? 0;
   if (count >= PARALLEL_MAX) throw new AppError("too_many_requests", TOO_MANY);
-  const end = runtime.requests.begin();
+  const end = requests.begin();
   counts.set(endpoint, count + 1);
   return () => {
     end();
@@ -86,23 +94,37 @@ function begin(runtime: Runtime, endpoint: Endpoint<SessionContext>): () => void
   };
 }
 
-/** Checks path, query and body, in this order. @throws AppError invalid_request */
-async function checkInput(
-  matches: readonly Match[],
-  request: Request,
-): Promise<{ readonly endpoint: Endpoint<SessionContext>; readonly input: Input }> {
-  let json: unknown;
+/**
+ * The cluster that a request is about, from `?cluster=ID`. Without it, a read is about the first one that the person may use.
+ *
+ * @throws AppError not_found for an unknown id; invalid_request for a change without an id when there are several clusters
+ */
+async function selectCluster(request: Request, { method }: Endpoint, person: Person): Promise<ClusterRuntime> {
+  const { clusters } = await getConsole();
+  const [id, second] = new URL(request.url).searchParams.getAll("cluster").filter((each) => each !== "");
+  if (second !== undefined) throw refusedField("query", "cluster", second, "given twice");
+  if (id !== undefined) return getCluster(id);
+  const permitted = clusters.map(({ config }) => config.id).filter((each) => mayUse(person, each));
+  if (method !== "GET" && clusters.length > 1) {
+    const rule = `needed for a change, as this console has several: ${permitted.join(", ")}`;
+    throw refusedField("query", "cluster", null, rule);
+  }
+  return getCluster(permitted[0]);
+}
+
+/** Runs the first endpoint that takes the body. */
+async function runMatch(matches: readonly Match[], context: SessionContext): Promise<unknown> {
+  const { request } = context;
+  let body: Promise<unknown> | undefined;
   for (const { endpoint, params } of matches) {
-    const input = {
-      params: parseInput(endpoint.params ?? anything, params, "path"),
-      query: parseInput(endpoint.query ?? nothing, queryOf(request), "query"),
-      headers: request.headers,
-      signal: request.signal,
+    const readBody = (): Promise<unknown> => {
+      body ??= jsonBodyOf(request, endpoint.bodyBytesMax);
+      return body;
     };
-    if (endpoint.body === undefined) return { endpoint, input: { ...input, body: undefined } };
-    json ??= await jsonBodyOf(request, endpoint.bodyBytesMax);
-    if (endpoint.isFor?.(json) === false) continue;
-    return { endpoint, input: { ...input, body: parseInput(endpoint.body, json, "body") } };
+    if (endpoint.isFor?.(await readBody()) === false) continue;
+    const raw = { params, query: queryOf(request), readBody, headers: request.headers, signal: request.signal };
+    const isStreamHead = endpoint.answer === null && request.method === "HEAD";
+    return runEndpoint(isStreamHead ? { ...endpoint, run: async () => streamHead() } : endpoint, raw, context);
   }
   throw new RangeError("No endpoint takes this body.");
 }

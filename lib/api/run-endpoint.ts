@@ -1,0 +1,172 @@
+import * as z from "zod";
+import {
+  type ActionContext,
+  type Caller,
+  type Calls,
+  type ClusterServices,
+  type ConsoleContext,
+  ENDPOINTS,
+} from "@/lib/api/actions";
+import {
+  AppError,
+  type Endpoint,
+  hasRole,
+  type Input,
+  mayChange,
+  mayUse,
+  neededRole,
+  type Person,
+} from "@/lib/api/contract";
+
+type Context = ConsoleContext & { readonly cluster?: ClusterServices };
+
+/** A request before validation. */
+interface RawInput extends Pick<Input, "headers" | "signal"> {
+  readonly params: unknown;
+  readonly query: unknown;
+  /** Called only for a permitted request to an endpoint that takes a body. */
+  readonly readBody: () => unknown;
+  /** Replaces "path", "query" and "body" in error messages. */
+  readonly source?: string;
+}
+
+const ANY_PARAMS = z.unknown();
+const NO_QUERY = z.strictObject({});
+
+/**
+ * Checks permission, input and lock names, in this order, and runs the endpoint. HTTP, pages and commands all go through here.
+ *
+ * @throws AppError
+ */
+export async function runEndpoint<C extends Context>(
+  endpoint: Endpoint<C>,
+  raw: RawInput,
+  context: C,
+): Promise<unknown> {
+  checkPermission(endpoint, context);
+  const input: Input = {
+    params: parseInput(endpoint.params ?? ANY_PARAMS, raw.params, raw.source ?? "path"),
+    query: parseInput(endpoint.query ?? NO_QUERY, raw.query, raw.source ?? "query"),
+    body: endpoint.body && parseInput(endpoint.body, await raw.readBody(), raw.source ?? "body"),
+    headers: raw.headers,
+    signal: raw.signal,
+  };
+  checkNames(endpoint, endpoint.changes?.names(input, context) ?? [], context.caller);
+  return endpoint.run(input, context);
+}
+
+/** Runs an endpoint by name in this process. @throws AppError */
+export type LocalCall = <Name extends keyof Calls>(
+  name: Name,
+  sent: Partial<Pick<Calls[Name], "params" | "query" | "body">> & { readonly signal?: AbortSignal },
+) => Promise<Calls[Name]["answer"]>;
+
+/** @param source what error messages call the input, such as "command" */
+export function createLocalCall(context: ActionContext, source: string): LocalCall {
+  return async (name, { params, query = {}, body, signal = new AbortController().signal }) => {
+    const raw = { params, query, readBody: () => body, headers: new Headers(), signal, source };
+    return runEndpoint(findEndpoint(name), raw, context) as ReturnType<LocalCall>;
+  };
+}
+
+export function findEndpoint(name: keyof Calls): Endpoint<ActionContext> {
+  const endpoint = ENDPOINTS.find((each) => each.name === name);
+  if (endpoint === undefined) throw new RangeError(`There is no endpoint ${name}.`);
+  return endpoint;
+}
+
+/** Someone without credentials, where those are not required. May change no lock. */
+export const ANONYMOUS: Person = { name: null, role: "viewer", patterns: [], clusters: null };
+
+/** @param unnamed the name in the audit log where no login is configured */
+export function createCaller(person: Person, unnamed = "operator (no login)"): Caller {
+  const { name, role, isToken } = person;
+  return { person, actor: name === null ? unnamed : `${name} (${role}${isToken === true ? ", token" : ""})` };
+}
+
+/**
+ * Denies by default: a change that declares no role needs an admin, and one that declares no locks needs permission for all names.
+ *
+ * @throws AppError read_only, forbidden
+ */
+export function checkPermission(rule: Endpoint, { console, cluster, caller: { person } }: Context): void {
+  const needed = neededRole(rule);
+  if (needed === "anyone") return;
+  if (rule.isOfConsole !== true) {
+    if (cluster === undefined) throw new AppError("forbidden", "This request needs a cluster.");
+    const { id } = cluster.config;
+    if (!mayUse(person, id)) throw new AppError("forbidden", `You may not use the cluster ${id}.`);
+  }
+  if (!hasRole(person, needed)) {
+    throw new AppError("forbidden", `This needs the role ${needed}, and yours is ${person.role}.`);
+  }
+  if (needed === "viewer") return;
+  if ((cluster ?? console).config.readOnly)
+    throw new AppError("read_only", "This console is read-only: REDLOCK_READ_ONLY is set.");
+  if (person.patterns !== null && rule.changes === undefined) {
+    throw new AppError("forbidden", `This concerns every lock, and you may only change ${person.patterns.join(", ")}.`);
+  }
+}
+
+/** An endpoint with `changes.each` skips forbidden locks, so one permitted lock is enough for it. @throws AppError forbidden */
+export function checkNames({ changes }: Endpoint, names: readonly string[], { person }: Caller): void {
+  const refused = names.filter((name) => !mayChange(person, name));
+  if (refused.length === 0 || (changes?.each === true && refused.length < names.length)) return;
+  throw new AppError("forbidden", `You may not change locks of this name: ${refused[0]}`);
+}
+
+const SHOWN_CHARACTERS_MAX = 120;
+/** In place of a field, when the whole input is wrong. */
+export const WHOLE = "(the whole)";
+const SECRET_FIELD = /token|password|secret/i;
+
+/** One broken rule: the field, its value, and the rule. */
+interface InputProblem {
+  readonly field: string;
+  readonly value: unknown;
+  readonly rule: string;
+}
+
+/**
+ * @param place what is checked, in words: "body", "query", "path"
+ * @returns `value` as `schema` makes it
+ * @throws AppError invalid_request, its details naming field, value and rule
+ */
+function parseInput<Schema extends z.ZodType>(schema: Schema, value: unknown, place: string): z.output<Schema> {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const details = parsed.error.issues.flatMap((issue) => problemsOf(issue, value));
+  const first = details[0];
+  const message = first === undefined ? "it is not valid" : `${first.field}: ${first.rule}`;
+  throw new AppError("invalid_request", `The ${place} was refused. ${message}`, { details });
+}
+
+function problemsOf(issue: z.core.$ZodIssue, input: unknown): InputProblem[] {
+  const path = issue.path.map(String);
+  if (issue.code === "unrecognized_keys") {
+    return issue.keys.map((key) => problem([...path, key], input, "there is no such field"));
+  }
+  return [problem(path, input, issue.message)];
+}
+
+function problem(path: readonly string[], input: unknown, rule: string): InputProblem {
+  const isSecret = path.some((step) => SECRET_FIELD.test(step));
+  // The whole input is not repeated: another field of it may be a token.
+  const value = path.length === 0 || isSecret ? null : shown(valueAt(input, path));
+  return { field: path.length === 0 ? WHOLE : path.join("."), value, rule };
+}
+
+function valueAt(input: unknown, path: readonly string[]): unknown {
+  let value = input;
+  for (const step of path) {
+    if (typeof value !== "object" || value === null || !Object.hasOwn(value, step)) return undefined;
+    value = (value as Record<string, unknown>)[step];
+  }
+  return value;
+}
+
+function shown(value: unknown): unknown {
+  if (value === undefined) return null;
+  if (typeof value === "string") return value.slice(0, SHOWN_CHARACTERS_MAX);
+  return typeof value === "object" && value !== null ? (Array.isArray(value) ? "(a list)" : "(an object)") : value;
+}

@@ -1,0 +1,166 @@
+import { randomUUID } from "node:crypto";
+import { join } from "node:path";
+import type { Access } from "@/lib/access";
+import { type ActionContext, type Caller, type ConsoleServices, releaseOwnLock } from "@/lib/api/actions";
+import type { ClusterSummary } from "@/lib/api/contract";
+import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
+import { type EmbeddedCluster, programFile } from "@/lib/embedded";
+import { Lab } from "@/lib/lab";
+import { accessOf } from "./access";
+import { type ClusterOptions, type ClusterRuntime, openCluster, startEmbedded } from "./cluster";
+import type { Config } from "./env";
+import { followOthers, openRecords } from "./record";
+import { Requests } from "./requests";
+import { log } from "./telemetry/log";
+import { type Tracing, tracingOf } from "./telemetry/tracing";
+
+/** What exists once per console, however many clusters it has. */
+export interface ConsoleRuntime extends ConsoleServices {
+  readonly config: Config;
+  readonly clusters: readonly ClusterRuntime[];
+  readonly access: Access;
+  readonly requests: Requests;
+  readonly tracing: Tracing;
+  /** Ends the whole console in order, in bounded time; a second call waits for the first. */
+  readonly shutdown: () => Promise<void>;
+}
+
+/** The context of a command: one caller on one cluster, in a console of its own. */
+export interface Runtime extends ActionContext {
+  readonly console: ConsoleRuntime;
+  readonly cluster: ClusterRuntime;
+}
+
+interface ConsoleOptions extends ClusterOptions {
+  /** Id of the only cluster that is used; all when left out. */
+  readonly only?: string;
+}
+
+/**
+ * Opens the console without waiting for any master: a cluster that hangs delays only the requests to it.
+ *
+ * @throws BootError
+ */
+export async function openConsole(config: Config, options: ConsoleOptions = {}): Promise<ConsoleRuntime> {
+  const clusters: ClusterRuntime[] = [];
+  const requests = new Requests();
+  const tracing = await tracingOf();
+  const isCommand = options.measures === false;
+  const records = await openRecords(config, isCommand ? "command" : String(config.port));
+  const console: ConsoleRuntime = {
+    config,
+    clusters,
+    requests,
+    tracing,
+    lab: createLab(config),
+    access: accessOf(config, records),
+    stopping: requests.stopping,
+    summaries: () => clusters.map(summarize),
+    shutdown: once(() => shutDown(console)),
+  };
+  let embedded: EmbeddedCluster | null = null;
+  try {
+    embedded = config.clusters === null && config.nodes === null ? await startEmbedded(config) : null;
+    const used = records.filter(({ config: { id } }) => (options.only ?? id) === id);
+    for (const record of used) clusters.push(openCluster(console, record, embedded, options));
+    if (!isCommand) followOthers(records, clusters, requests.ended);
+    return console;
+  } catch (error) {
+    await Promise.allSettled([embedded?.stop(), ...records.map(({ audit }) => audit.close())]);
+    throw error;
+  }
+}
+
+function summarize({ config, status }: ClusterRuntime): ClusterSummary {
+  const { environment, n, quorum, voting } = status();
+  return { id: config.id, label: config.label, environment, n, quorum, voting };
+}
+
+/** Opens a console with one cluster, and waits until that is ready. @throws BootError */
+export async function openSingleCluster(
+  config: Config,
+  caller: Caller,
+  options: ConsoleOptions = {},
+): Promise<Runtime> {
+  const console = await openConsole(config, options);
+  const [cluster] = console.clusters;
+  if (cluster === undefined) throw new RangeError("The configuration has no cluster.");
+  await cluster.ready;
+  return { console, cluster, caller };
+}
+
+function createLab({ dataDir, readOnly, lab }: Config): Lab {
+  return new Lab({
+    folder: join(dataDir, "lab"),
+    // The launcher creates it.
+    clientProgram: programFile(".next/lab-client.mjs"),
+    isReadOnly: readOnly,
+    isAllowed: lab,
+    newId: randomUUID,
+  });
+}
+
+/** Time for requests to end, milliseconds: an action on nodes that hang takes a few of their time limits. */
+const REQUESTS_MS_MAX = 3000;
+
+/** Time for the console's own clients to release their locks, milliseconds. The others expire. */
+const RELEASE_MS_MAX = 1500;
+const CLOSE_MS_MAX = 1000;
+/** Closing the database waits for pending writes. */
+const DATABASE_CLOSE_MS_MAX = 2000;
+
+/**
+ * Ends the console in bounded time: requests first, so that every outcome is on record; then streams, since the server waits for them; then
+ * clients that hold locks; then connections, the record and the embedded servers.
+ */
+async function shutDown(console: ConsoleRuntime): Promise<void> {
+  const { requests, lab, clusters, tracing } = console;
+  await within(REQUESTS_MS_MAX, [requests.stop()]);
+  requests.end();
+  for (const { inventory } of clusters) inventory.stop();
+  const caller = createCaller(ANONYMOUS, "console");
+  const releases = clusters.flatMap((cluster) =>
+    cluster.holdings
+      .takeKeptAlive()
+      .map((lock) => releaseOwnLock({ context: { console, cluster, caller } }, lock, "Console shutdown")),
+  );
+  await within(RELEASE_MS_MAX, [
+    lab.close(),
+    ...releases,
+    ...clusters.flatMap(({ alerts, stopMeasuring, demonstration }) => [
+      alerts.stop(),
+      stopMeasuring(),
+      demonstration?.stop(),
+    ]),
+  ]);
+  // A slow release still has to write its outcome, so the database closes last.
+  await within(CLOSE_MS_MAX, [
+    ...releases,
+    ...clusters.flatMap(({ masters }) => masters.map((master) => master.close())),
+  ]);
+  await within(DATABASE_CLOSE_MS_MAX, [tracing.stop(), ...clusters.map(({ audit }) => audit.close())]);
+  for (const { embedded } of clusters) await embedded?.stop();
+}
+
+/** Waits for all steps, `limitMs` at most. A failure is logged. */
+function within(limitMs: number, steps: readonly (Promise<unknown> | undefined)[]): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, limitMs);
+    void Promise.allSettled(steps).then((results) => {
+      clearTimeout(timer);
+      for (const result of results) {
+        if (result.status === "rejected") log("warn", "A part did not end in order.", {}, result.reason);
+      }
+      resolve();
+    });
+  });
+}
+
+/** Makes `act` run at the first call only; later calls wait for the same result. */
+function once(act: () => Promise<void>): () => Promise<void> {
+  let running: Promise<void> | null = null;
+  return () => {
+    running ??= act();
+    return running;
+  };
+}

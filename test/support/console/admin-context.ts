@@ -1,0 +1,8 @@
+import { createCaller } from "@/lib/api/run-endpoint";
+import { type Config, openSingleCluster, type Runtime } from "@/lib/server";
+
+/** Opens a console in this process, for tests that run actions directly. */
+export async function openAsAdmin(config: Config): Promise<Runtime> {
+  const caller = createCaller({ name: null, role: "admin", patterns: null, clusters: null });
+  return openSingleCluster(config, caller);
+}
