@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { acquire } from "@/lib/api/actions";
-import { readEnvironment } from "@/lib/config/environment.mjs";
+import { readEnvironment } from "@/lib/config";
 import { openAsAdmin } from "../../support/console/admin-context";
 import { recordIn } from "../../support/console/record";
 import { startRedisServers } from "../../support/servers/redis-server";

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { readEnvironment } from "@/lib/config/environment.mjs";
+import { readEnvironment } from "@/lib/config";
 import { runProgram } from "@/lib/setup/children.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
 
