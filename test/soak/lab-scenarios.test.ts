@@ -46,7 +46,7 @@ beforeAll(async () => {
 }, ALL_WITHIN_MS);
 
 /**
- * Questions that the page could not ask, since nothing in the record bears their label, that the record has answered before they are
+ * Questions that the page could not ask, since nothing in the record matches their cue, that the record has answered before they are
  * asked, or that it does not answer.
  */
 function openQuestions({ events, answers, n }: LabRun, { questions = [] }: Scenario): readonly string[] {

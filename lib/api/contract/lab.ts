@@ -242,7 +242,6 @@ export type LabVote = z.infer<typeof voteSchema>;
 export type LabEvent = z.infer<typeof labEventSchema>;
 export type LabStep = z.infer<typeof stepSchema>;
 export type LabClaim = z.infer<typeof claimSchema>;
-export type LabCheck = z.infer<typeof checkSchema>;
 export type LabScenario = z.infer<typeof scenarioSchema>;
 export type LabQuestion = z.infer<typeof questionSchema>;
 export type LabAudience = z.infer<typeof labAudienceSchema>;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { readEnvironment } from "@/lib/config/environment.mjs";
+import { readEnvironment } from "@/lib/config";
 import { groupsOf, patternsLine, type Sample } from "@/lib/locks/discovery/groups";
 import { groupKeys } from "@/lib/locks/discovery/name-patterns";
 import { globMatcher, KNOWN_LAYOUTS } from "@/lib/masters/layouts";
