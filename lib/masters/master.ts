@@ -2,7 +2,12 @@ import type { Fault, LockNode, NodeId } from "@/lib/engine/core";
 import type { BootstrapAnswer, DrainAnswer, MasterStatus, TimeLimits } from "@/lib/engine/redis";
 import type { Bytes, ReleaseRecipe, WaiterSource } from "./layouts";
 
-export { ELEMENT_BYTES_MAX, ELEMENTS_MAX, VALUE_BYTES_MAX } from "@/lib/engine/redis/node-api";
+/** Limits for the content that is read of one key. */
+export const ELEMENTS_MAX = 16;
+export const ELEMENT_BYTES_MAX = 4096;
+
+/** Longest string that can be a token, bytes. A longer one is reported without its value. */
+export const VALUE_BYTES_MAX = 1024;
 
 /** One key on one node. */
 export interface KeyReading {

@@ -1,7 +1,7 @@
 import { type Cluster, Redis, type RedisOptions } from "ioredis";
 import { type NodeId, nodeId } from "@/lib/engine/core";
 import { addressOf, serverName } from "./connection/address";
-import type { ClientFactory } from "./connection/connection-setup";
+import type { ClientFactory } from "./connection/connection";
 import { maskUrl, type NodeEndpoint, nodeOf, parseNodeUrl } from "./connection/node-url";
 
 /**

@@ -1,12 +1,5 @@
 import type { Fault, NodeStatus } from "@/lib/engine/core";
 
-/** Limits for the content that is read of one key. */
-export const ELEMENTS_MAX = 16;
-export const ELEMENT_BYTES_MAX = 4096;
-
-/** Longest string that can be a token, bytes. A longer one is reported without its value. */
-export const VALUE_BYTES_MAX = 1024;
-
 export type BootstrapAnswer = { readonly kind: "done" } | Fault;
 
 /** The state of a node after it was drained or undrained. A fault: nothing was done, or the node is quarantined. */

@@ -1,7 +1,7 @@
 // The entry point for code that extends `VotingNode` with commands of its own. Not part of the published API.
 
+export type { ClientFactory } from "./connection/connection";
 export { Connection, type Reply, type Send } from "./connection/connection";
-export type { ClientFactory } from "./connection/connection-setup";
 export { keyArgument, resourceOf } from "./connection/key-bytes";
 export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, nodeOf, parseNodeUrl } from "./connection/node-url";
@@ -13,13 +13,10 @@ export { drain, undrain } from "./guard/operator-changes";
 export { ServerIds } from "./guard/server-ids";
 export { swapsFromInfo } from "./health/facts";
 export { type LossCause, Losses } from "./health/losses";
-export {
-  type ChangesBeforeLoss,
-  type DrainAnswer,
-  ELEMENT_BYTES_MAX,
-  ELEMENTS_MAX,
-  type MasterStatus,
-  VALUE_BYTES_MAX,
+export type {
+  ChangesBeforeLoss,
+  DrainAnswer,
+  MasterStatus,
 } from "./master";
 export { runScript, type Script, type ScriptInput, script } from "./scripts/script";
 export { faultOf, UNEXPECTED } from "./scripts/votes";

@@ -16,8 +16,7 @@ import type {
   RestoreFenceVote,
   VoteSink,
 } from "@/lib/engine/core";
-import { Connection } from "./connection/connection";
-import type { ClientFactory } from "./connection/connection-setup";
+import { type ClientFactory, Connection } from "./connection/connection";
 import { NodeLimits } from "./connection/node-limits";
 import type { Sentinels } from "./connection/sentinels";
 import { withinLimit } from "./connection/time-limit";

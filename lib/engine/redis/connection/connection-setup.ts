@@ -1,1 +1,0 @@
-export type { ClientFactory } from "./connection";
