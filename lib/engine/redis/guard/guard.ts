@@ -19,12 +19,12 @@ export interface GuardOptions {
 }
 
 const HASH_DIGITS = 16;
-/** Allowed drift between clocks, and the resolution of a server's clock. The same numbers are in `admission.ts`. */
+/** Allowed drift between clocks, and the resolution of a server's clock. The same numbers are in `lua/includes/guard.lua`. */
 const DRIFT_FACTOR = 1.01;
 const GRAIN_MS = 2;
 
 /**
- * The restart guard: what the nodes that vote together share. Each node has a marker key, see `admission.ts`.
+ * The restart guard: what the nodes that vote together share. Each node has a marker key, see `lua/includes/guard.lua`.
  *
  * A master without a marker may be new or may have lost everything, and nothing can show which. So it is quarantined until every lock that it may
  * have forgotten has ended: the longest ttl, with drift. Clients that do not use the guard are not kept from voting twice.
