@@ -2,24 +2,9 @@ import { AppError, mayUse } from "@/lib/api/contract";
 import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
 import { BootError, isBuilding, readEnv } from "./env";
+import type { ConsoleHandle } from "./http/console-handle";
 import { logAccess } from "./telemetry/access-log";
 import { log } from "./telemetry/log";
-
-interface LoginHeaders {
-  readonly cookie?: string;
-  readonly authorization?: string;
-}
-
-/** For the launcher, which runs Next in this process. */
-interface ConsoleHandle {
-  /** Resolves when the console can answer; rejects with a BootError when it cannot start. */
-  readonly ready: Promise<void>;
-  shutdown(): Promise<void>;
-  /** Ids of the clusters that the sender of these headers may use; null without a login. */
-  clustersFor(headers: LoginHeaders): Promise<readonly string[] | null>;
-  /** Logs a request that the launcher answered with 403 because of its host name. */
-  logForeignHost(host: string, address: string): void;
-}
 
 // On globalThis: in a production build a page, a route and instrumentation.ts each have their own copy of this module, and with a variable
 // each would start its own cluster.
