@@ -1,8 +1,6 @@
-import { readSettings, type Settings } from "../config/settings.mjs";
+import { type Config, readSettings, type Settings } from "@/lib/config";
 
-export { setSettings } from "../config/settings.mjs";
-
-export type Config = Settings["config"];
+export type { Config };
 
 /** The settings of one cluster, and those of the whole console. */
 export interface ClusterConfig extends Config {
@@ -25,9 +23,9 @@ export class BootError extends Error {
   override readonly name = "BootError";
 }
 
-/** The configuration of this process, and its errors as sentences. Only this file reads `process.env`. */
+/** The configuration of this process, and its errors as sentences. */
 export function readEnv(): Settings {
-  return readSettings(/* turbopackIgnore: true */ process.cwd(), process.env);
+  return readSettings();
 }
 
 /** Whether spans are sent to a collector of OpenTelemetry. */

@@ -2,7 +2,6 @@
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { NAMES } from "@/lib/config/environment-names.mjs";
 import { settingsFor } from "@/lib/engine/core/options";
 import config from "@/next.config.js";
 
@@ -11,11 +10,6 @@ function namesOn(page: string): ReadonlySet<string> {
   const cells = [...readFileSync(page, "utf8").matchAll(/^\| (`[^|]+) \|/gm)].map(([, cell = ""]) => cell);
   return new Set(cells.flatMap((cell) => [...cell.matchAll(/`(\w+)`/g)].map(([, name = ""]) => name)));
 }
-
-test("lib/server/README.md explains every setting of the console", () => {
-  const names = namesOn("lib/server/README.md");
-  expect(["HOST", "PORT", ...Object.keys(NAMES)].filter((name) => !names.has(name))).toEqual([]);
-});
 
 test("lib/engine/README.md explains every option of the engine", () => {
   const names = namesOn("lib/engine/README.md");

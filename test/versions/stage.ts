@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readEnvironment } from "@/lib/config/environment.mjs";
+import { readEnvironment } from "@/lib/config";
 import type { Runtime } from "@/lib/server";
 import { openAsAdmin } from "../support/console/admin-context";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";

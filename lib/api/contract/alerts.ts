@@ -5,7 +5,7 @@ import { momentSchema } from "./inputs";
 
 const epochMs = z.number().int().nonnegative();
 
-/** What messages can be about, as in `REDLOCK_ALERTS`; lib/config/alerts.mjs has the same list. */
+/** What messages can be about, as in `REDLOCK_ALERTS`. */
 export const ALERT_CAUSES = [
   "no_quorum",
   "one_failure_away",

@@ -1,4 +1,59 @@
-export { readDuration } from "../../config/duration.mjs";
+// Reads numbers and durations in settings, forms and queries.
+// `30.000` means thirty in some countries and thirty thousand in others, so it is refused with both readings.
+
+/** Longest first. */
+const UNITS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+/** Without the plural s. */
+const OTHER_NAMES: Readonly<Record<string, string>> = {
+  day: "d",
+  hour: "h",
+  hr: "h",
+  minute: "m",
+  min: "m",
+  second: "s",
+  sec: "s",
+  millisecond: "ms",
+  msec: "ms",
+};
+const PART = /(\d(?:[\d.,_'’ ]*\d)?) *([a-z]*) */gy;
+const FORMS = "write a number with its unit: 500ms, 30s, 5m, 1.5h";
+
+/** @returns `problem`: how to write it, as text after a colon */
+export function readNumber(text: string): { value: number } | { problem: string } {
+  const written = text.normalize("NFKC").trim();
+  if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(written)) {
+    const readings = [Number(written.replace(",", ".")), Number(written.replace(/[.,]/, ""))];
+    return { problem: `it can mean ${readings.join(" or ")}; write one of them` };
+  }
+  const isGrouped = /^\d{1,3}([.,_'’ ])\d{3}(\1\d{3})*$/.test(written);
+  const digits = isGrouped && !/^0/.test(written) ? written.replace(/\D/g, "") : written.replace(",", ".");
+  return /^\d+(\.\d+)?$/.test(digits) ? { value: Number(digits) } : { problem: "write a number in digits" };
+}
+
+/**
+ * Reads `500ms`, `30 s`, `1.5h`, `1h 30m`.
+ *
+ * @param [unit] of a number without a unit, which is refused when this is left out
+ * @returns whole milliseconds; `problem`: how to write it, as text after a colon
+ */
+export function readDuration(text: string, unit?: "d" | "h" | "m" | "s" | "ms"): { ms: number } | { problem: string } {
+  const written = text.normalize("NFKC").trim().toLowerCase();
+  const parts = [...written.matchAll(PART)];
+  const bareUnit = parts.length === 1 ? unit : undefined;
+  const names = parts.map(([, , name = ""]) => OTHER_NAMES[name.replace(/(?<=..)s$/, "")] ?? (name || bareUnit));
+  const sizes = names.map((name) => UNITS[name ?? ""]);
+  const isFalling = sizes.every((size, index) => size !== undefined && size < (sizes[index - 1] ?? Infinity));
+  if (parts.length === 0 || parts.map(([part]) => part).join("") !== written || !isFalling) return { problem: FORMS };
+  let ms = 0;
+  for (const [index, [, number = ""]] of parts.entries()) {
+    const read = readNumber(number);
+    if ("problem" in read) return { problem: read.problem.replace(/(\d)( or |;)/g, `$1${names[index]}$2`) };
+    ms += read.value * (sizes[index] ?? 0);
+  }
+  // 1.1 h is 3,960,000.0000000005 ms.
+  const whole = Math.round(ms);
+  return Math.abs(ms - whole) < 1e-6 ? { ms: whole } : { problem: "write whole milliseconds" };
+}
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { readEnvironment } from "@/lib/config/environment.mjs";
+import { readEnvironment } from "@/lib/config";
 import { openRecords } from "@/lib/server/record";
 
 let dataDir: string;

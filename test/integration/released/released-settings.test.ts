@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseArguments } from "@/lib/cli/parser";
-import { readSettings } from "@/lib/config/settings.mjs";
+import { readSettings } from "@/lib/config";
 import { readRecording, withFiles } from "../../support/released";
 
 interface Row {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { maskedLines, readEnvironment } from "@/lib/config/environment.mjs";
+import { maskedLines, readEnvironment } from "@/lib/config";
 import { Authority } from "../../support/servers/certificates";
 
 const A = { id: "prod", label: "Production", nodes: ["redis://a:1#a", "redis://b:1#b"] };

@@ -2,8 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { maskedLines, readEnvironment } from "@/lib/config/environment.mjs";
-import { isLoopback } from "@/lib/config/loopback.mjs";
+import { isLoopback, maskedLines, readEnvironment } from "@/lib/config";
 
 describe("the environment", () => {
   test("has a default for everything", () => {

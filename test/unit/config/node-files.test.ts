@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { maskedLines, readEnvironment } from "@/lib/config/environment.mjs";
+import { maskedLines, readEnvironment } from "@/lib/config";
 import { Authority } from "../../support/servers/certificates";
 
 const ca = new Authority();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { readEnvironment } from "@/lib/config/environment.mjs";
+import { readEnvironment } from "@/lib/config";
 
 const read = (nodes: string) => readEnvironment({ REDLOCK_NODES: nodes });
 

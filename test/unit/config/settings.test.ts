@@ -2,13 +2,17 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { readSettings, removeForeignSettings, settingsLines } from "@/lib/config/settings.mjs";
+import { listSettings, readSettings, setFlags, setLauncherDefaults, settingsLines } from "@/lib/config";
 
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "redlock-settings-"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => {
+  rmSync(folder, { recursive: true });
+  setFlags({});
+  setLauncherDefaults(undefined);
+});
 
 const THREE = ["redis://a:1#eu", "redis://b:1#us", "redis://c:1#ap"];
 const write = (text: string | Buffer, name = ".env") => writeFileSync(join(folder, name), text);
@@ -117,8 +121,46 @@ test("a folder named .env, as Python makes it, is no file of settings", () => {
   expect(read().errors).toEqual([]);
 });
 
-test("what Next reads from `.env` does not stay in the environment", () => {
-  const env = { REDLOCK_NODES: "redis://a:1", PORT: "1", TZ: "UTC", REDLOCK_LAB: "1" };
-  removeForeignSettings(env, { REDLOCK_LAB: "1" });
-  expect(env).toEqual({ TZ: "UTC", REDLOCK_LAB: "1" });
+test("precedence is flag, environment, file, default, and the listing names the source", () => {
+  write("PORT=1\nREDLOCK_LAB=1\nREDLOCK_RETENTION=2d", "chosen");
+  setFlags({ PORT: "3", REDLOCK_ENV_FILE: "chosen", REDLOCK_TOKEN: "s3cret" });
+  const settings = read({ PORT: "2", REDLOCK_LAB: "0", REDLOCK_ENV_FILE: "missing", REDLOCK_TOKEN_FILE: "missing" });
+  expect(settings.errors).toEqual([]);
+  expect(listSettings(settings)).toEqual(
+    expect.arrayContaining([
+      { name: "PORT", value: "3", source: "the command line" },
+      { name: "REDLOCK_TOKEN", value: "***", source: "the command line" },
+      { name: "REDLOCK_LAB", value: "0", source: "the environment" },
+      { name: "REDLOCK_RETENTION", value: "2d", source: "chosen" },
+      { name: "REDLOCK_GUARD", value: "full", source: "default" },
+    ]),
+  );
+});
+
+test("the listing tells a cluster's own settings from inherited ones, without secrets", () => {
+  const listed = listSettings(
+    read({
+      REDLOCK_CLUSTERS: '[{"id":"eu","nodes":["redis://:s3cret@a"]}]',
+      REDLOCK_READ_ONLY: "1",
+      REDLOCK_OIDC_CLIENT_SECRET: "s3cret",
+    }),
+  );
+  expect(listed).toContainEqual({
+    name: "REDLOCK_NODES",
+    value: "redis://***@a",
+    cluster: "eu",
+    source: "REDLOCK_CLUSTERS",
+  });
+  expect(listed).toContainEqual({ name: "REDLOCK_READ_ONLY", value: "1", cluster: "eu", source: "the environment" });
+  expect(JSON.stringify(listed)).not.toContain("s3cret");
+});
+
+test("an installed console has its own data folder, and takes PORT only from a file that was named", () => {
+  setLauncherDefaults({ dataDir: "/var/console" });
+  write("PORT=4000");
+  expect(read().config).toMatchObject({ port: 3000, dataDir: "/var/console" });
+  expect(read({ REDLOCK_ENV_FILE: ".env", REDLOCK_DATA_DIR: "/mine" }).config).toMatchObject({
+    port: 4000,
+    dataDir: "/mine",
+  });
 });

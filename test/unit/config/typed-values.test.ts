@@ -1,6 +1,6 @@
 import { homedir } from "node:os";
 import { describe, expect, test } from "vitest";
-import { maskedLines, readEnvironment } from "@/lib/config/environment.mjs";
+import { maskedLines, readEnvironment } from "@/lib/config";
 
 const read = (env: Record<string, string>) => readEnvironment(env);
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { readEnvironment } from "@/lib/config/environment.mjs";
+import { readEnvironment } from "@/lib/config";
 import { maskUrl, membersOf, parseNodeUrl } from "@/lib/engine/redis";
 import { runs } from "../../../support/soak";
 

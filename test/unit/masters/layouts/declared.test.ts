@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { maskedLines, readEnvironment } from "@/lib/config/environment.mjs";
+import { maskedLines, readEnvironment } from "@/lib/config";
 import { type DeclaredLayout, layoutsWith } from "@/lib/masters/layouts";
 
 const PAYMENTS = {

@@ -1,26 +1,33 @@
 // Merges the sources of settings, and reports values that would otherwise select other masters or another database unnoticed.
 
-import { bareText } from "./quotes.mjs";
+import { bareText } from "./quotes";
 
 const MASTERS = ["REDLOCK_NODES", "REDLOCK_NODES_FILE", "REDLOCK_CLUSTERS", "REDLOCK_CLUSTERS_FILE"];
 /** The settings that select masters or a database. Those in one group are alternatives. */
 const GROUPS = [MASTERS, ["REDLOCK_DATABASE_URL", "REDLOCK_DATABASE_URL_FILE"], ["REDLOCK_DATA_DIR"]];
-export const TARGET_SETTINGS = GROUPS.flat();
+const TARGET_SETTINGS = GROUPS.flat();
 export const COMMAND_LINE = "the command line";
 
-/** @typedef {{ source: string, settings: readonly (readonly [string, string])[] }} Layer */
+interface Layer {
+  readonly source: string;
+  readonly settings: readonly (readonly [string, string])[];
+}
 
-/**
- * @param {readonly Layer[]} layers highest precedence first
- * @returns {{ values: Map<string, string>, sources: Map<string, string>, errors: string[], warnings: string[] }}
- */
-export function mergeSources(layers) {
-  const values = new Map();
-  const sources = new Map();
-  const empty = [];
+interface Merged {
+  readonly values: Map<string, string>;
+  readonly sources: Map<string, string>;
+  readonly errors: string[];
+  readonly warnings: string[];
+}
+
+/** @param layers highest precedence first */
+export function mergeSources(layers: readonly Layer[]): Merged {
+  const values = new Map<string, string>();
+  const sources = new Map<string, string>();
+  const empty: { name: string; source: string; unset: string[] }[] = [];
   for (const { source, settings } of layers) {
     const hasMastersOption = MASTERS.some((name) => sources.get(name) === COMMAND_LINE);
-    const isOverridden = (name) =>
+    const isOverridden = (name: string) =>
       (hasMastersOption && MASTERS.includes(name)) ||
       // A secret can be set as NAME or as NAME_FILE. Either of them takes precedence over both in a later source.
       [name, `${name}_FILE`, name.replace(/_FILE$/, "")].some((form) => sources.has(form));
@@ -36,8 +43,8 @@ export function mergeSources(layers) {
       if (name === "REDLOCK_ENV_FILE" || unset.length === group.length) empty.push({ name, source, unset });
     }
   }
-  const errors = [];
-  const warnings = [];
+  const errors: string[] = [];
+  const warnings: string[] = [];
   // An empty value is often an unset shell variable, so what a later source names may not be what the user meant.
   for (const { name, source, unset } of empty) {
     const fallback = unset.find((each) => bareText(values.get(each) ?? "") !== "");
@@ -46,7 +53,10 @@ export function mergeSources(layers) {
     else if (fallback === undefined) warnings.push(`${problem}, so the default applies.`);
     else errors.push(`${problem}, but ${sources.get(fallback)} sets ${fallback}. Give ${name} a value, or unset it.`);
   }
-  if (sources.get("REDLOCK_NODES") === COMMAND_LINE && /(^|,)\s*(,\s*[a-z]+:\/\/|$)/i.test(values.get("REDLOCK_NODES")))
+  if (
+    sources.get("REDLOCK_NODES") === COMMAND_LINE &&
+    /(^|,)\s*(,\s*[a-z]+:\/\/|$)/i.test(values.get("REDLOCK_NODES") ?? "")
+  )
     warnings.push("--nodes has an empty entry. A missing master changes the quorum.");
   return { values, sources, errors, warnings };
 }

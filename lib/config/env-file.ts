@@ -1,7 +1,8 @@
 // Reads an `.env` file. Next's own reader ends a value at the first `#`, which URLs of nodes contain.
 
-import { isSetting } from "./environment-names.mjs";
-import { bareText, QUOTED } from "./quotes.mjs";
+import { isSetting } from "./names";
+import { bareText, QUOTED } from "./quotes";
+import type { Variables } from "./setting";
 
 const LINE = new RegExp(
   `^[^\\S\\n]*(?:(?:(?:#|;|//).*)?$|(?:export\\s+|set\\s+)?([A-Za-z_][\\w.-]*)[^\\S\\n]*(?:=|:(?=\\s))((?:${QUOTED}|[^\\n])*)$|.+)`,
@@ -14,19 +15,18 @@ const VARIABLE = /\\\$(?=[\w{])|\$\{(\w+)(?::?-([^}]*))?\}|\$([A-Za-z_]\w*)/g;
  * The variables of the file, whose values still have their quotes and comments. Errors in variables of other programs only count where a setting of
  * the console uses them.
  *
- * @param {string} text
- * @param {Readonly<Record<string, string | undefined>>} env other variables, which take precedence over those of the file
- * @returns {{ settings: Map<string, string>, errors: string[] }} each error begins with its line number
+ * @param env other variables, which take precedence over those of the file
+ * @returns each error begins with its line number
  */
-export function parseEnvFile(text, env) {
-  const settings = new Map();
-  const errors = [];
-  /** Errors in the values of other programs. @type {Map<string, string[]>} */
-  const foreignErrors = new Map();
+export function parseEnvFile(text: string, env: Variables): { settings: Map<string, string>; errors: string[] } {
+  const settings = new Map<string, string>();
+  const errors: string[] = [];
+  /** Errors in the values of other programs. */
+  const foreignErrors = new Map<string, string[]>();
   const content = text.replace(/\r\n?/g, "\n");
   let last = "";
   for (const { 0: line, 1: name, 2: value = "", index } of content.matchAll(LINE)) {
-    const at = (sentence) => `line ${content.slice(0, index).split("\n").length}: ${sentence}`;
+    const at = (sentence: string) => `line ${content.slice(0, index).split("\n").length}: ${sentence}`;
     if (name === undefined) {
       if (/^\s*(#|;|\/\/|$)/.test(line)) last = "";
       // After a variable of another program it may be the rest of its list.
@@ -35,11 +35,11 @@ export function parseEnvFile(text, env) {
       continue;
     }
     last = name;
-    const wrong = [];
+    const wrong: string[] = [];
     const replaced = withLineEnds(value).replace(VARIABLE, (written, braced, otherwise, bare) => {
       if (written === "\\$") return "$";
       const variable = braced ?? bare;
-      const known = env[variable] ?? (settings.has(variable) ? bareText(settings.get(variable)) : undefined);
+      const known = env[variable] ?? (settings.has(variable) ? bareText(settings.get(variable) ?? "") : undefined);
       if (env[variable] === undefined) wrong.push(...(foreignErrors.get(variable) ?? []));
       if (otherwise !== undefined) return known || otherwise;
       // A password may have a dollar sign.
@@ -59,6 +59,6 @@ export function parseEnvFile(text, env) {
 }
 
 /** In double quotes `\n` is the end of a line. */
-function withLineEnds(value) {
+function withLineEnds(value: string): string {
   return value.trimStart().startsWith('"') ? value.replace(/(?<!\\)\\[nr]/g, "\n") : value;
 }

@@ -1,21 +1,19 @@
 // REDLOCK_NODES: a list of URLs, one per independent master, each with a `#label`.
 
-import { maskUrl, readNodeUrl } from "./node-url.mjs";
-import { bareText, QUOTED } from "./quotes.mjs";
+import { maskUrl, type NodeUrl, readNodeUrl } from "@/lib/engine/node-url";
+import { bareText, QUOTED } from "./quotes";
+import type { ReadContext } from "./setting";
 
 const LABEL = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 /** An entry of a list without a scheme of its own: host, port, database, label. */
 const HOST = /^(\[[\da-f:.]+\]|[^\s:/?#@[\]]+)(:\d+)?(\/\d+|\/?\?db=\d+)?\/?(#[^\s#]*)?$/i;
 
 /**
- * The URLs in `text`, or null for the embedded cluster. Errors are added to `errors`, without passwords.
+ * The URLs in `text`. Errors are added to `errors`, without passwords.
  *
- * @param {string | null} text separated by commas, semicolons, spaces or line ends
- * @param {string[]} errors
- * @returns {string[] | null}
+ * @param text separated by commas, semicolons, spaces or line ends
  */
-export function parseNodes(text, errors) {
-  if (text === null) return null;
+export function parseNodes(text: string, { errors }: ReadContext): readonly string[] {
   const list = text.replace(new RegExp(QUOTED, "g"), bareText).replace(/^\[(.*)\]$/s, "$1");
   // Only a separator before a scheme is certain, since Sentinel URLs and passwords may contain commas.
   const urls = list
@@ -24,7 +22,7 @@ export function parseNodes(text, errors) {
     .filter((url) => url !== "")
     .flatMap(urlsIn);
   if (urls.length === 0) errors.push("REDLOCK_NODES names no master: write redis://host:port#label, or unset it.");
-  const [labels, places] = [new Set(), new Set()];
+  const [labels, places] = [new Set<string>(), new Set<string>()];
   urls.forEach((url, index) => {
     const problem = problemOf(url, labels, places);
     if (problem !== null) errors.push(`REDLOCK_NODES, entry ${index + 1} (${maskUrl(url)}): ${problem}`);
@@ -36,16 +34,16 @@ export function parseNodes(text, errors) {
  * `redis://a,b,c` as one URL for each host. It is not split, and so refused, if only some of them have a port, database or password, which may be
  * meant for all of them.
  */
-function urlsIn(url) {
+function urlsIn(url: string): string[] {
   const [, scheme = "", rest = ""] = /^(rediss?:\/\/)(.*)$/is.exec(url) ?? [];
   const hosts = rest.split(/\s*[,;]\s*/);
   const parts = hosts.map((host) => HOST.exec(host));
-  const isUniform = (part) => new Set(parts.map((match) => match?.[part] === undefined)).size === 1;
+  const isUniform = (part: number) => new Set(parts.map((match) => match?.[part] === undefined)).size === 1;
   const isList = parts.every((match) => match !== null) && isUniform(2) && isUniform(3);
   return isList ? hosts.map((host) => scheme + host) : [url];
 }
 
-function problemOf(url, labels, places) {
+function problemOf(url: string, labels: Set<string>, places: Set<string>): string | null {
   if (/\s#/.test(url))
     return "a # behind a space begins a comment; write redis://host:port#label, and a comment on a line of its own.";
   if (!/^[a-z][a-z0-9+.-]*:\//i.test(url))
@@ -76,14 +74,14 @@ function problemOf(url, labels, places) {
 }
 
 /** Two places with a common key are the same master. */
-function keysOf(place) {
+function keysOf(place: NodeUrl["place"]): string[] {
   if ("path" in place) return [place.path];
-  const nameOf = ({ host, port }) => `${host.toLowerCase()}:${port}`;
+  const nameOf = ({ host, port }: { host: string; port: number }) => `${host.toLowerCase()}:${port}`;
   return "sentinels" in place ? place.sentinels.map((host) => `${nameOf(host)}/${place.name}`) : [nameOf(place)];
 }
 
 /** Whether it may name several masters. `redis://:pass,word@host` does not, since no host begins with a colon. */
-function isSeveral(url) {
+function isSeveral(url: string): boolean {
   const [, first = "", more] = /^rediss?:\/\/([^,;]*)[,;](.*)$/is.exec(url) ?? [];
   if (more === undefined) return false;
   return !more.includes("@") || first.includes("@") || HOST.test(first);

@@ -1,27 +1,21 @@
 // The settings that name files for all masters.
 
-import { passwordIn, secureContextOf } from "./node-files.mjs";
-import { readNodeUrl } from "./node-url.mjs";
+import { passwordIn, readNodeUrl, secureContextOf } from "@/lib/engine/node-url";
+import type { Values } from "./setting";
+import type { CLUSTER_SETTINGS } from "./table";
 
-/** By the option of a URL. */
-const TLS = { cacert: "REDLOCK_TLS_CA", cert: "REDLOCK_TLS_CERT", key: "REDLOCK_TLS_KEY" };
-const PASSWORD = { password_file: "REDLOCK_PASSWORD_FILE" };
-
-/**
- * The URLs with the common files as options, where they have none of their own.
- *
- * @param {readonly string[] | null} urls null for the embedded cluster
- * @param {(name: string) => string | null} read a setting
- * @param {string[]} errors
- * @returns {readonly string[] | null}
- */
-export function withCommonFiles(urls, read, errors) {
+/** The URLs of the masters with the common files as options, where they have none of their own. */
+export function withCommonFiles(
+  { nodes: urls, ...files }: Values<typeof CLUSTER_SETTINGS>,
+  errors: string[],
+): readonly string[] | null {
   if (urls === null) return null;
-  const [forTls, forLogin] = [TLS, PASSWORD].map((settings) => optionsIn(settings, read));
-  const isTls = (url) => /^(rediss|sentinels):/i.test(url);
+  const forTls = optionsIn({ cacert: files.tlsCa, cert: files.tlsCert, key: files.tlsKey });
+  const forLogin = optionsIn({ password_file: files.passwordFile });
+  const isTls = (url: string) => /^(rediss|sentinels):/i.test(url);
   if (forTls.length > 0 && !urls.some(isTls))
     errors.push("REDLOCK_TLS_CA, _CERT and _KEY need masters with TLS: write rediss:// in REDLOCK_NODES.");
-  const problems = new Set();
+  const problems = new Set<string | null>();
   const all = urls.map((url) => {
     const node = readNodeUrl(url);
     if ("problem" in node) return url;
@@ -36,26 +30,27 @@ export function withCommonFiles(urls, read, errors) {
   return all;
 }
 
-function optionsIn(settings, read) {
-  return Object.entries(settings).flatMap(([option, setting]) => {
-    const path = read(setting);
+function optionsIn(paths: Readonly<Record<string, string | null>>): string[] {
+  return Object.entries(paths).flatMap(([option, path]) => {
     return path === null ? [] : [`${option}=${encodeURIComponent(path).replaceAll("%2F", "/")}`];
   });
 }
 
-function withOptions(url, options) {
+function withOptions(url: string, options: readonly string[]): string {
   if (options.length === 0) return url;
   const [, base = "", label = ""] = /^([^#]*)(.*)$/s.exec(url) ?? [];
   return `${base}${base.includes("?") ? "&" : "?"}${options.join("&")}${label}`;
 }
 
-function problemOf(url) {
-  const { files } = readNodeUrl(url);
+function problemOf(url: string): string | null {
+  const node = readNodeUrl(url);
+  if ("problem" in node) return node.problem;
+  const { files } = node;
   try {
     secureContextOf(files);
     for (const path of [files.password_file, files.sentinel_password_file]) if (path !== undefined) passwordIn(path);
     return null;
   } catch (error) {
-    return error.message;
+    return (error as Error).message;
   }
 }

@@ -25,17 +25,12 @@ const LONE_QUOTE = new RegExp(`(?<![^\\s,;])[${OPENING}]|[${CLOSING}](?![^\\s,;]
 /** Soft hyphen, zero-width space, word joiner and byte-order mark, which are copied along with text from pages and documents. */
 const INVISIBLE = /[\u00AD\u200B\u2060\uFEFF]/g;
 
-/**
- * A value without surrounding spaces and quotes, comments, and a comma or semicolon at the end.
- *
- * @param {string} text
- * @returns {string}
- */
-export function bareText(text) {
+/** A value without surrounding spaces and quotes, comments, and a comma or semicolon at the end. */
+export function bareText(text: string): string {
   return withoutQuotes(text.replace(INVISIBLE, "").replace(QUOTED_OR_COMMENT, (_, quoted) => quoted ?? ""));
 }
 
-function withoutQuotes(text) {
+function withoutQuotes(text: string): string {
   const value = text.trim().replace(/(?<=[^\s,;])[\s,;]+$/, "");
   const [open = "", close = ""] = [value[0], value.at(-1)];
   const inner = value.slice(1, -1);
@@ -48,18 +43,13 @@ function withoutQuotes(text) {
   return bare.includes("\n") ? bareText(bare) : withoutQuotes(bare);
 }
 
-/** @returns {boolean} whether a quote has no counterpart */
-export function hasLoneQuote(text) {
+/** @returns whether a quote has no counterpart */
+export function hasLoneQuote(text: string): boolean {
   return LONE_QUOTE.test(text.replace(new RegExp(QUOTED, "g"), ""));
 }
 
-/**
- * The items of a list, separated by commas, semicolons, spaces or line ends, with or without quotes; also of a JSON list.
- *
- * @param {string} text
- * @returns {string[]}
- */
-export function listItems(text) {
+/** The items of a list, separated by commas, semicolons, spaces or line ends, with or without quotes; also of a JSON list. */
+export function listItems(text: string): string[] {
   const items = JSON_LIST.test(text) ? text.slice(1).replace(/\]$/, "") : text;
   return (items.match(ITEM) ?? []).map(withoutQuotes).filter((part) => part !== "");
 }

@@ -1,0 +1,127 @@
+// The settings of one cluster, and REDLOCK_CLUSTERS, whose entries follow the same rules.
+
+import { withCommonFiles } from "./common-files";
+import { isObject, readJsonList } from "./json";
+import { FLAGS, fieldName, nearest } from "./names";
+import { type DisplayedSetting, displayTable, type ReadContext, readTable, readText, type Variables } from "./setting";
+import { CLUSTER_SETTINGS } from "./table";
+
+const CLUSTERS_MAX = 50;
+const LABEL_MAX = 60;
+/** In addresses of pages, in options of commands, and as a label of metrics. */
+const ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
+
+interface NamedCluster {
+  readonly config: ReturnType<typeof readCluster>["config"] & { id: string; label: string; nodes: readonly string[] };
+  readonly displayed: DisplayedSetting[];
+}
+
+export function readCluster(env: Variables, context: ReadContext) {
+  const { errors } = context;
+  const { values, given } = readTable(CLUSTER_SETTINGS, env, context);
+  const nodes = withCommonFiles(values, errors);
+  // On existing masters the guard would begin with a minute without any lock, so their operator must choose it.
+  const effective = { ...values, nodes, guard: values.guard ?? (nodes === null ? "full" : "off") };
+  // The files are now options of the URLs.
+  const { passwordFile: _password, tlsCa: _ca, tlsCert: _cert, tlsKey: _key, ...settings } = effective;
+  if (settings.guard === "off" && !settings.readOnly && nodes?.some((url) => /^sentinels?:/i.test(url))) {
+    errors.push(
+      "REDLOCK_NODES has masters behind Sentinels, and a failover may lose locks: set REDLOCK_GUARD=full, which keeps the new master " +
+        "from voting until they have expired.",
+    );
+  }
+  const { clockErrorMs, maxTtlMs } = settings;
+  if (2 * clockErrorMs + 0.01 * maxTtlMs + 2 >= maxTtlMs) {
+    errors.push(
+      `REDLOCK_CLOCK_ERROR_MS is ${clockErrorMs}, and twice as much is taken off every lock: nothing would be left of one of ` +
+        `${maxTtlMs} ms, the longest (REDLOCK_MAX_TTL_MS).`,
+    );
+  }
+  const config = {
+    ...settings,
+    nodeTimeoutMs: values.nodeTimeoutMs ?? 50,
+    isNodeTimeoutFixed: given.has("nodeTimeoutMs"),
+    refusesLongerTtl: given.has("maxTtlMs"),
+    isGuardChosen: given.has("guard"),
+  };
+  return { config, displayed: displayTable(CLUSTER_SETTINGS, effective) };
+}
+
+/** Cluster settings in `env` apply to the entries that do not set them. */
+export function readClusters(text: string, env: Variables, context: ReadContext): NamedCluster[] {
+  const { readFile, errors } = context;
+  const addError = (sentence: string) => errors.push(`REDLOCK_CLUSTERS: ${sentence}`);
+  if (env.REDLOCK_NODES || env.REDLOCK_NODES_FILE)
+    addError("REDLOCK_NODES is set as well: make its masters an entry here, and unset it.");
+  const { list = [], problem } = readJsonList(text, readFile, { entriesMax: CLUSTERS_MAX, isSecret: true });
+  if (problem !== undefined) addError(problem);
+  else if (list.length === 0) addError("it is empty: write an entry for each cluster, or unset it.");
+  const ids = new Set<string>();
+  return list.flatMap((entry, index) => {
+    if (!isObject(entry)) {
+      addError(`entry ${index + 1}: it must be an object: { … }.`);
+      return [];
+    }
+    const { id, label = id, ...settings } = entry;
+    if (typeof id !== "string" || !ID.test(id)) {
+      addError(`entry ${index + 1}: id must be a name of up to 32 letters, digits, dots, dashes or underscores.`);
+      return [];
+    }
+    if (ids.has(id)) addError(`the id ${id} is used twice.`);
+    ids.add(id);
+    const wrong: string[] = [];
+    if (typeof label !== "string" || label === "" || label.length > LABEL_MAX)
+      wrong.push(`label must be a text of at most ${LABEL_MAX} characters.`);
+    const cluster = readEntry(id, String(label), settings, env, { ...context, errors: wrong });
+    // What is wrong in the environment was said before.
+    for (const sentence of wrong.filter((each) => !errors.includes(each))) addError(`${id}: ${named(sentence)}`);
+    return [cluster];
+  });
+}
+
+function readEntry(
+  id: string,
+  label: string,
+  fields: Record<string, unknown>,
+  env: Variables,
+  context: ReadContext,
+): NamedCluster {
+  const { errors } = context;
+  const known = Object.keys(CLUSTER_SETTINGS);
+  const own: Record<string, string> = {};
+  for (const [name, value] of Object.entries(fields)) {
+    const variable = FLAGS.find((flag) => fieldName(flag.variable) === name)?.variable;
+    if (variable === undefined)
+      errors.push(`${name} is not a setting of a cluster; the nearest name is ${nearest(name, known)}.`);
+    else if (known.some((key) => name === key || name === `${key}File`)) own[variable] = textOf(value);
+    else errors.push(`${name} applies to the whole console: set ${variable} in the environment instead.`);
+  }
+  const usesTls = /\b(rediss|sentinels):/i.test(
+    readText(CLUSTER_SETTINGS.nodes, own, { ...context, errors: [] }) ?? "",
+  );
+  const inherited = Object.entries(env).filter(
+    ([name]) => !name.startsWith("REDLOCK_NODES") && (usesTls || !name.startsWith("REDLOCK_TLS_")),
+  );
+  const { config, displayed } = readCluster({ ...Object.fromEntries(inherited), ...own }, context);
+  if (config.nodes === null && !errors.some((error) => error.includes("REDLOCK_NODES")))
+    errors.push('nodes is missing: list the masters, as in ["redis://10.0.0.1:6379#a", …].');
+  return {
+    config: { id, label, ...config, nodes: config.nodes ?? [] },
+    displayed: displayed
+      .filter(({ name }) => usesTls || !name.startsWith("REDLOCK_TLS_"))
+      .map((row) => ({ ...row, cluster: id, isInEntry: row.name in own || `${row.name}_FILE` in own })),
+  };
+}
+
+/** A value as it would be written in the environment. */
+function textOf(value: unknown): string {
+  if (typeof value === "string") return value;
+  const isTexts = Array.isArray(value) && value.every((item) => typeof item === "string");
+  // In quotes, an item may contain commas and spaces.
+  return isTexts ? value.map((item) => `"${item.replaceAll('"', '\\"')}"`).join(" ") : JSON.stringify(value);
+}
+
+/** With the names that the entry has. */
+function named(sentence: string): string {
+  return sentence.replace(/\bREDLOCK_[A-Z_]+\b/g, fieldName);
+}

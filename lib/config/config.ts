@@ -1,0 +1,109 @@
+// Builds the configuration from the table: defaults and rules that involve several settings.
+
+import type { ProviderSettings } from "@/lib/access";
+import { readTextFile } from "@/lib/engine/node-url";
+import { consoleUrl, isLoopback } from "./address";
+import { readCluster, readClusters } from "./clusters";
+import { unknownNames } from "./names";
+import { displayTable, type ReadContext, readTable, type Values, type Variables } from "./setting";
+import { CONSOLE_SETTINGS, OIDC_SETTINGS } from "./table";
+
+export type EnvironmentResult = ReturnType<typeof readEnvironment>;
+export type Config = Readonly<EnvironmentResult["config"]>;
+
+interface ReadOptions {
+  /** Logs go to a terminal. */
+  readonly isTerminal?: boolean;
+  readonly readFile?: (path: string) => string;
+}
+
+/** Validates all settings. Never throws; with any of `errors` the console must not start. */
+export function readEnvironment(env: Variables, { isTerminal = false, readFile = readTextFile }: ReadOptions = {}) {
+  const context: ReadContext = { readFile, errors: [], unreadable: new Set() };
+  const { values, given } = readTable(CONSOLE_SETTINGS, env, context);
+  const oidc = readTable(OIDC_SETTINGS, env, context);
+  const provider = buildProvider(oidc.values, oidc.given, context);
+  const single = readCluster(env, context);
+  const clusters = values.clusters === null ? null : readClusters(values.clusters, env, context);
+
+  const hasLogin = given.has("users") || given.has("tokens") || provider !== null;
+  if (!isLoopback(values.host) && !hasLogin && !values.allowInsecure) {
+    context.errors.push(
+      `HOST is ${values.host}, which other machines can reach, and no login is configured: set REDLOCK_USERS, REDLOCK_TOKENS or REDLOCK_OIDC_ISSUER, or ` +
+        "REDLOCK_ALLOW_INSECURE=1 if everybody who reaches it may release locks, or leave HOST at 127.0.0.1.",
+    );
+  }
+  const effective = {
+    ...values,
+    publicUrl: values.publicUrl ?? consoleUrl(values) + values.basePath,
+    // Several consoles may share a PostgreSQL database, so none deletes from it unless told to.
+    storeMaxMb: values.storeMaxMb ?? (values.databaseUrl === null ? 500 : null),
+    logFormat: values.logFormat ?? (isTerminal ? "pretty" : "json"),
+  };
+  const { envFile: _envFile, ...consoleConfig } = effective;
+  const unreadable = findUnreadableAccess(values, context);
+  return {
+    config: {
+      ...single.config,
+      ...consoleConfig,
+      /** When set, the cluster settings at this level have no effect. */
+      clusters: clusters?.map(({ config }) => config) ?? null,
+      provider,
+      /** Every request needs a login or a token, even while the lists of both are empty. */
+      hasLogin,
+      isPublicUrlSet: given.has("publicUrl"),
+      ...(unreadable.length > 0 && { unreadable }),
+    },
+    displayed: [
+      ...(clusters ?? [single]).flatMap(({ displayed }) => displayed),
+      ...displayTable(CONSOLE_SETTINGS, effective),
+      ...displayTable(OIDC_SETTINGS, oidc.values),
+    ],
+    warnings: unknownNames(env),
+    errors: context.errors,
+  };
+}
+
+function buildProvider(
+  values: Values<typeof OIDC_SETTINGS>,
+  given: ReadonlySet<keyof typeof OIDC_SETTINGS>,
+  context: ReadContext,
+): ProviderSettings | null {
+  const [first] = given;
+  if (first === undefined) return null;
+  const errors = (["issuer", "clientId", "roles"] as const)
+    .filter((key) => !given.has(key))
+    .map(
+      (key) =>
+        `${OIDC_SETTINGS[key].variable} is missing: ${OIDC_SETTINGS[first].variable} needs it for single sign-on.`,
+    );
+  if (values.issuer !== null && !isSecureIssuer(values.issuer))
+    errors.push("REDLOCK_OIDC_ISSUER must be the address of the provider, with https: https://login.example.com");
+  if (errors.length > 0) context.unreadable.add(OIDC_SETTINGS.issuer.variable);
+  context.errors.push(...errors);
+  const { issuer, clientId, clientSecret, groupClaims, roles } = values;
+  return { issuer: issuer ?? "", clientId: clientId ?? "", clientSecret, groupClaims, roles };
+}
+
+/** Whoever can change the provider's responses can log in under any name. */
+function isSecureIssuer(issuer: string): boolean {
+  if (!URL.canParse(issuer)) return false;
+  const { protocol, hostname } = new URL(issuer);
+  return protocol === "https:" || (protocol === "http:" && isLoopback(hostname));
+}
+
+type AccessPart = "users" | "tokens" | "roles" | "provider";
+
+/** Access settings that could not be read at all. A running console keeps their previous values. */
+function findUnreadableAccess(
+  values: Values<typeof CONSOLE_SETTINGS>,
+  { unreadable }: ReadContext,
+): readonly AccessPart[] {
+  const { roles, ...provider } = OIDC_SETTINGS;
+  const parts: AccessPart[] = [];
+  if (Object.values(provider).some(({ variable }) => unreadable.has(variable))) parts.push("provider");
+  if (unreadable.has(roles.variable)) parts.push("roles");
+  for (const key of ["users", "tokens"] as const)
+    if (unreadable.has(CONSOLE_SETTINGS[key].variable) && values[key].length === 0) parts.push(key);
+  return parts;
+}

@@ -1,0 +1,75 @@
+// The names of a setting: environment variable, flag, and field of a cluster.
+
+import type { Variables } from "./setting";
+import { SETTINGS } from "./table";
+
+const PREFIX = "REDLOCK";
+
+export interface SettingFlag {
+  /** Without the leading dashes. */
+  readonly name: string;
+  readonly variable: string;
+  /** Placeholder in the help; undefined for a boolean. */
+  readonly value: string | undefined;
+  readonly help: string;
+}
+
+export const FLAGS: readonly SettingFlag[] = SETTINGS.flatMap(({ variable, value, help, secret }) => {
+  const name = flagName(variable);
+  const file = {
+    name: `${name}-file`,
+    variable: `${variable}_FILE`,
+    value: "FILE",
+    help: `file that holds the value of --${name}`,
+  };
+  return [{ name, variable, value, help }, ...(secret ? [file] : [])];
+});
+
+export function flagName(variable: string): string {
+  return variable
+    .replace(/^REDLOCK_/, "")
+    .toLowerCase()
+    .replaceAll("_", "-");
+}
+
+/** The name in an entry of REDLOCK_CLUSTERS. */
+export function fieldName(variable: string): string {
+  return flagName(variable).replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/** Whether a variable is meant for the console. */
+export function isSetting(name: string): boolean {
+  return name.toUpperCase().startsWith(PREFIX) || name === "HOST" || name === "PORT";
+}
+
+/** A warning for each variable that looks like a setting and is none. */
+export function unknownNames(env: Variables): string[] {
+  const known = SETTINGS.map(({ variable }) => variable);
+  return Object.keys(env)
+    .filter((name) => name.startsWith(PREFIX) && env[name] && !FLAGS.some(({ variable }) => variable === name))
+    .map(
+      (name) =>
+        `${name} is not a setting of this console and has no effect; the nearest name is ${nearest(name, known)}.`,
+    );
+}
+
+/** The most similar of `names`. */
+export function nearest(name: string, names: readonly string[]): string {
+  const ranked = names.map((known) => ({ known, distance: editDistance(name, known) }));
+  ranked.sort((a, b) => a.distance - b.distance);
+  return ranked[0]?.known ?? name;
+}
+
+/** Levenshtein distance. */
+function editDistance(from: string, to: string): number {
+  let row = Array.from({ length: to.length + 1 }, (_, column) => column);
+  for (let line = 1; line <= from.length; line += 1) {
+    const next = [line];
+    for (let column = 1; column <= to.length; column += 1) {
+      const replaced = (row[column - 1] ?? 0) + (from[line - 1] === to[column - 1] ? 0 : 1);
+      next.push(Math.min(replaced, (row[column] ?? 0) + 1, (next[column - 1] ?? 0) + 1));
+    }
+    row = next;
+  }
+  return row[to.length] ?? 0;
+}

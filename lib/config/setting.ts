@@ -1,0 +1,132 @@
+// One row of the settings table, and how a table is read and displayed.
+
+import type * as z from "zod";
+import { bareText, hasLoneQuote } from "./quotes";
+
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+export interface ReadContext {
+  readonly readFile: (path: string) => string;
+  readonly errors: string[];
+  /** Variables that failed as a whole rather than in single entries. */
+  readonly unreadable: Set<string>;
+}
+
+/** Validates entry by entry and keeps the valid ones, so that one typo does not lock every user out on reload. */
+export type ListSchema<Value> = (text: string, context: ReadContext, variable: string) => Value;
+
+interface Description<Value> {
+  readonly help: string;
+  /** Placeholder in the help; absent for a boolean. */
+  readonly value?: string;
+  /** Describes a default that is not a plain value. */
+  readonly defaultText?: string;
+  /** Can also be given as `NAME_FILE`. Displayed as `***` unless it has `show`. */
+  readonly secret?: true;
+  show?(value: Value): string;
+}
+
+export interface Setting<Value = unknown> extends Description<Value> {
+  readonly variable: string;
+  readonly schema: z.ZodType<Value> | ListSchema<Value>;
+  readonly fallback: Value;
+}
+
+type Table = Readonly<Record<string, Setting>>;
+export type Values<Rows extends Table> = { readonly [Key in keyof Rows]: Rows[Key]["fallback"] };
+
+export function setting<Value>(
+  variable: string,
+  schema: Setting<Value>["schema"],
+  fallback: NoInfer<Value>,
+  description: Description<NoInfer<Value>>,
+): Setting<Value> {
+  return { variable, schema, fallback, ...description };
+}
+
+/** A setting that is null unless it is set. */
+export function optional<Value>(
+  variable: string,
+  schema: Setting<Value>["schema"],
+  description: Description<NoInfer<Value>>,
+): Setting<Value | null> {
+  return { variable, schema, fallback: null, ...description };
+}
+
+/** An invalid setting adds an error and takes its default. `given` has the keys that are set. */
+export function readTable<Rows extends Table>(
+  table: Rows,
+  env: Variables,
+  context: ReadContext,
+): { values: Values<Rows>; given: ReadonlySet<keyof Rows> } {
+  const given = new Set<keyof Rows>();
+  const entries = Object.entries(table).map(([key, row]) => {
+    const text = readText(row, env, context);
+    if (text === null) return [key, row.fallback];
+    given.add(key);
+    if (typeof row.schema === "function") return [key, row.schema(text, context, row.variable)];
+    const result = row.schema.safeParse(text);
+    for (const { message } of result.error?.issues ?? []) context.errors.push(`${row.variable} ${message}`);
+    return [key, result.success ? result.data : row.fallback];
+  });
+  return { values: Object.fromEntries(entries), given };
+}
+
+/** The text of a setting, for a secret also from its file. An empty value counts as not set. */
+export function readText({ variable, secret }: Setting, env: Variables, context: ReadContext): string | null {
+  const fail = (message: string): null => {
+    context.errors.push(message);
+    context.unreadable.add(variable);
+    return null;
+  };
+  const unquote = (name: string, text = env[name] ?? ""): string | null => {
+    const value = bareText(text);
+    if (hasLoneQuote(value)) fail(`${name} has a quote at one end only: write it with two, or without any.`);
+    return value || null;
+  };
+  const fileVariable = `${variable}_FILE`;
+  const direct = unquote(variable);
+  const path = secret ? unquote(fileVariable) : null;
+  if (path === null) return direct;
+  if (direct !== null) {
+    fail(`${variable} and ${fileVariable} are both set: keep one of them.`);
+    return direct;
+  }
+  try {
+    // Otherwise a secret that is still empty would silently start the embedded cluster.
+    return unquote(fileVariable, context.readFile(path)) ?? fail(`${fileVariable} names ${path}, which is empty.`);
+  } catch (error) {
+    return fail(`${fileVariable} names ${path}, which cannot be read (${errorReason(error)}).`);
+  }
+}
+
+export function errorReason(error: unknown): string {
+  const { code, message } = error as NodeJS.ErrnoException;
+  return code ?? message;
+}
+
+export interface DisplayedSetting {
+  readonly name: string;
+  /** Secrets are masked. */
+  readonly value: string;
+  /** Id of an entry of REDLOCK_CLUSTERS. */
+  readonly cluster?: string;
+  /** That entry sets the value itself. */
+  readonly isInEntry?: boolean;
+}
+
+export function displayTable<Rows extends Table>(table: Rows, values: Values<Rows>): DisplayedSetting[] {
+  return Object.entries(table).map(([key, row]) => ({
+    name: row.variable,
+    value: displayValue(row, values[key]) || `(${row.defaultText ?? "none"})`,
+  }));
+}
+
+/** Empty for no value. */
+export function displayValue(row: Setting, value: unknown): string {
+  if (value === null) return "";
+  if (row.show) return row.show(value);
+  if (row.secret) return "***";
+  if (typeof value === "boolean") return value ? "1" : "0";
+  return Array.isArray(value) ? value.join(" ") : String(value);
+}

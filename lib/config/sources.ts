@@ -1,0 +1,113 @@
+// Collects the settings of this process. Precedence: flag, environment, `.env` files, default.
+
+import { lstatSync, readdirSync } from "node:fs";
+import { devNull } from "node:os";
+import { resolve } from "node:path";
+import { inHome, readTextFile } from "@/lib/engine/node-url";
+import { type EnvironmentResult, readEnvironment } from "./config";
+import { parseEnvFile } from "./env-file";
+import { isSetting } from "./names";
+import { COMMAND_LINE, mergeSources } from "./precedence";
+import { bareText } from "./quotes";
+import { errorReason, type Variables } from "./setting";
+
+export interface Settings extends EnvironmentResult {
+  /** Where each variable was set. */
+  readonly sources: ReadonlyMap<string, string>;
+}
+
+interface LauncherDefaults {
+  readonly dataDir: string;
+}
+
+// Global, because the command line and the built server each load their own copy of this module.
+const shared = globalThis as { __redlockFlags?: Variables; __redlockLauncherDefaults?: LauncherDefaults };
+
+/** Sets the values of the command-line flags, by variable name. */
+export function setFlags(values: Variables): void {
+  shared.__redlockFlags = values;
+}
+
+/** For an installed console, which runs in a folder that is not its own. */
+export function setLauncherDefaults(defaults: LauncherDefaults | undefined): void {
+  shared.__redlockLauncherDefaults = defaults;
+}
+
+/** `root` is the folder of the `.env` files; `env.NODE_ENV` selects which are read. */
+export function readSettings(
+  root: string = /* turbopackIgnore: true */ process.cwd(),
+  env: Variables = process.env,
+): Settings {
+  const errors: string[] = [];
+  const warnings: string[] = [];
+  const launcher = shared.__redlockLauncherDefaults;
+  const flags = settingsIn(shared.__redlockFlags ?? {});
+  const environment = settingsIn(env);
+  const chosen = bareText(Object.fromEntries([...environment, ...flags]).REDLOCK_ENV_FILE ?? "");
+  // Another program's `.env` in the current folder often has its own HOST and PORT.
+  const ignored = launcher && !chosen ? ["HOST", "PORT"] : [];
+  const variables = { ...env, ...Object.fromEntries(flags) };
+  const files = (chosen ? [chosen] : filesOf(env)).map((file) => ({
+    source: file,
+    settings: readFile({ root, file, env: variables, isOptional: !chosen, errors, warnings }).filter(
+      ([name]) => !ignored.includes(name),
+    ),
+  }));
+  const merged = mergeSources([
+    { source: COMMAND_LINE, settings: flags },
+    { source: "the environment", settings: environment },
+    ...files,
+  ]);
+  if (launcher && !bareText(merged.values.get("REDLOCK_DATA_DIR") ?? ""))
+    merged.values.set("REDLOCK_DATA_DIR", launcher.dataDir);
+  const result = readEnvironment(Object.fromEntries(merged.values), { isTerminal: process.stderr.isTTY === true });
+  return {
+    ...result,
+    errors: [...new Set([...errors, ...merged.errors, ...result.errors])],
+    warnings: [...warnings, ...merged.warnings, ...result.warnings],
+    sources: merged.sources,
+  };
+}
+
+/** The same files as Next reads, in the same order. The first one with a setting is used. */
+function filesOf({ NODE_ENV }: Variables): string[] {
+  const mode = NODE_ENV === "development" ? "development" : "production";
+  return [`.env.${mode}.local`, ".env.local", `.env.${mode}`, ".env"];
+}
+
+/** The console's variables, with their names in upper case. */
+function settingsIn(variables: Variables): [string, string][] {
+  return Object.entries(variables).flatMap(([name, value]): [string, string][] =>
+    isSetting(name) && value !== undefined ? [[name.toUpperCase(), value]] : [],
+  );
+}
+
+interface FileRequest extends Pick<Settings, "errors" | "warnings"> {
+  readonly root: string;
+  readonly file: string;
+  readonly env: Variables;
+  readonly isOptional: boolean;
+}
+
+function readFile({ root, file, env, isOptional, errors, warnings }: FileRequest): [string, string][] {
+  const path = resolve(root, inHome(file));
+  try {
+    const entry = lstatSync(path, { throwIfNoEntry: false });
+    // A dangling symbolic link has an entry, and fails below.
+    if (isOptional && entry === undefined) return [];
+    // Docker mounts a missing file as an empty folder.
+    if (entry?.isDirectory() && readdirSync(path).length === 0)
+      warnings.push(`${file} is an empty folder, not a file.`);
+    const { settings, errors: wrong } = parseEnvFile(readTextFile(path), env);
+    for (const sentence of wrong) errors.push(`${file}, ${sentence}`);
+    const found = settingsIn(Object.fromEntries([...settings].map(([name, value]) => [name.toUpperCase(), value])));
+    if (!isOptional && found.length === 0 && file !== devNull) warnings.push(`${file} contains no settings.`);
+    if (settings.get("REDLOCK_ENV_FILE")?.trim())
+      warnings.push(`REDLOCK_ENV_FILE has no effect in ${file}: set it in the environment.`);
+    return found.filter(([name]) => name !== "REDLOCK_ENV_FILE");
+  } catch (error) {
+    // EISDIR: a folder named .env is a virtual environment of Python.
+    if (!isOptional || errorReason(error) !== "EISDIR") errors.push(`${file} cannot be read (${errorReason(error)}).`);
+    return [];
+  }
+}

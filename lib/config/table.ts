@@ -1,0 +1,209 @@
+// Every setting: variable, schema, default and help. The Config type, the flags, the output of `config` and the
+// table in docs/configuration.md derive from these rows.
+
+import { maskUrl } from "@/lib/engine/node-url";
+import { groupRoles, tokens, users } from "./access";
+import { webhooks } from "./alerts";
+import { layouts } from "./layouts";
+import { parseNodes } from "./node-urls";
+import { optional, type Setting, setting } from "./setting";
+import * as schema from "./values";
+
+/** Each entry of REDLOCK_CLUSTERS can have its own, under these keys. */
+export const CLUSTER_SETTINGS = {
+  nodes: optional("REDLOCK_NODES", parseNodes, {
+    value: "URLS",
+    help: "comma-separated URLs of the masters",
+    defaultText: "embedded cluster of 5",
+    secret: true,
+    show: (urls) => urls.map(maskUrl).join(" "),
+  }),
+  passwordFile: optional("REDLOCK_PASSWORD_FILE", schema.text, {
+    value: "FILE",
+    help: "password for masters whose URLs have none; read again for each connection",
+    show: maskUnlessPath,
+  }),
+  tlsCa: optional("REDLOCK_TLS_CA", schema.text, {
+    value: "FILE",
+    help: "CA certificates (PEM) for masters with TLS",
+    defaultText: "CAs of Node.js",
+  }),
+  tlsCert: optional("REDLOCK_TLS_CERT", schema.text, {
+    value: "FILE",
+    help: "client certificate (PEM) for masters with TLS",
+  }),
+  tlsKey: optional("REDLOCK_TLS_KEY", schema.text, {
+    value: "FILE",
+    help: "private key (PEM) of the client certificate",
+    show: maskUnlessPath,
+  }),
+  keyPatterns: optional("REDLOCK_KEY_PATTERNS", schema.patterns, {
+    value: "PATTERNS",
+    help: "Redis patterns of the keys that may be locks",
+    defaultText: "every key that looks like a lock",
+  }),
+  layouts: setting("REDLOCK_LAYOUTS", layouts, [], {
+    value: "JSON|FILE",
+    help: "lock formats of your own clients",
+    defaultText: "those the console knows",
+    show: (list) => list.map(({ id, pattern }) => `${id} for ${pattern}`).join(", "),
+  }),
+  nodeTimeoutMs: optional("REDLOCK_NODE_TIMEOUT_MS", schema.duration(1, 10_000), {
+    value: "MS",
+    help: "timeout of a vote, for all nodes; 50 to 1000 ms unless set",
+    defaultText: "follows the round trip of each node",
+  }),
+  maxTtlMs: setting("REDLOCK_MAX_TTL_MS", schema.duration(10, schema.DAY_MS), 60_000, {
+    value: "MS",
+    help: "longest TTL in use, and the length of a quarantine; once set, longer TTLs are refused",
+  }),
+  clockErrorMs: setting("REDLOCK_CLOCK_ERROR_MS", schema.duration(0, 60_000), 0, {
+    value: "MS",
+    help: "maximum clock error of a node; twice this is subtracted from every validity",
+  }),
+  guard: optional("REDLOCK_GUARD", schema.oneOf("full", "connection", "off"), {
+    value: "MODE",
+    help: "restart guard: full (in each vote), connection (once per connection; unsafe behind a proxy) or off",
+    defaultText: "off; full on the embedded cluster",
+  }),
+  readOnly: setting("REDLOCK_READ_ONLY", schema.boolean, false, { help: "refuse every change" }),
+  environment: optional("REDLOCK_ENVIRONMENT", schema.environmentName, {
+    value: "NAME",
+    help: "name in the header; `production` asks for more confirmation",
+  }),
+};
+
+export const CONSOLE_SETTINGS = {
+  clusters: optional("REDLOCK_CLUSTERS", schema.text, {
+    value: "JSON|FILE",
+    help: "several clusters, each with its own settings",
+    secret: true,
+  }),
+  host: setting("HOST", schema.host, "127.0.0.1", { value: "ADDRESS", help: "address to listen on" }),
+  port: setting("PORT", schema.integer(0, 65_535), 3000, {
+    value: "NUMBER",
+    help: "port to listen on; 0 for any free one",
+  }),
+  lab: setting("REDLOCK_LAB", schema.boolean, true, { help: "enable the Quorum Lab; --no-lab disables it" }),
+  allowInsecure: setting("REDLOCK_ALLOW_INSECURE", schema.boolean, false, {
+    help: "allow a host that other machines can reach without a login",
+  }),
+  users: setting("REDLOCK_USERS", users, [], {
+    value: "JSON|FILE",
+    help: "users and their roles",
+    secret: true,
+    show: showRoles,
+  }),
+  tokens: setting("REDLOCK_TOKENS", tokens, [], {
+    value: "JSON|FILE",
+    help: "API tokens and their roles",
+    secret: true,
+    show: showRoles,
+  }),
+  token: optional("REDLOCK_TOKEN", schema.text, {
+    value: "TOKEN",
+    help: "your API token, for the command line",
+    secret: true,
+  }),
+  metricsOpen: setting("REDLOCK_METRICS_OPEN", schema.boolean, false, { help: "serve /metrics without a login" }),
+  allowedHosts: setting("REDLOCK_ALLOWED_HOSTS", schema.hostNames, [], {
+    value: "NAMES",
+    help: "host names under which a proxy forwards requests",
+    defaultText: "this machine's own names",
+  }),
+  basePath: setting("REDLOCK_BASE_PATH", schema.basePath, "", {
+    value: "PATH",
+    help: "path prefix behind a proxy, such as /locks-console",
+    show: (path) => path || "/",
+  }),
+  publicUrl: optional("REDLOCK_PUBLIC_URL", schema.publicUrl, {
+    value: "URL",
+    help: "external URL of the console, for links in messages",
+    defaultText: "`http://HOST:PORT`",
+  }),
+  trustedProxies: setting("REDLOCK_TRUSTED_PROXIES", schema.networks, [], {
+    value: "ADDRESSES",
+    help: "addresses and networks whose X-Forwarded-For, -Proto and -Host headers are trusted",
+  }),
+  dataDir: setting("REDLOCK_DATA_DIR", schema.folder, "./data", {
+    value: "FOLDER",
+    help: "folder for the database and the embedded cluster",
+    defaultText: "`./data` in a checkout",
+  }),
+  databaseUrl: optional("REDLOCK_DATABASE_URL", schema.databaseUrl, {
+    value: "URL",
+    help: "postgres:// URL of a database to use instead of SQLite",
+    defaultText: "a file in REDLOCK_DATA_DIR",
+    secret: true,
+    show: maskUrl,
+  }),
+  retentionMs: setting("REDLOCK_RETENTION", schema.duration(60_000, 3650 * schema.DAY_MS), 7 * schema.DAY_MS, {
+    value: "TIME",
+    help: "how long measurements of nodes and locks are kept",
+    show: (ms) => `${ms / schema.DAY_MS}d`,
+  }),
+  storeMaxMb: optional("REDLOCK_STORE_MAX_MB", schema.integer(10, 1_000_000), {
+    value: "MB",
+    help: "maximum size of the database",
+    defaultText: "no limit in PostgreSQL; 500 in SQLite",
+  }),
+  alerts: setting("REDLOCK_ALERTS", webhooks, [], {
+    value: "JSON|FILE",
+    help: "webhooks for alerts",
+    secret: true,
+    show: (list) => list.map(({ name }) => name).join(", "),
+  }),
+  logLevel: setting("REDLOCK_LOG_LEVEL", schema.oneOf("debug", "info", "warn", "error"), "info", {
+    value: "LEVEL",
+    help: "debug, info, warn or error",
+  }),
+  logFormat: optional("REDLOCK_LOG_FORMAT", schema.oneOf("pretty", "json"), {
+    value: "FORMAT",
+    help: "json or pretty",
+    defaultText: "json; pretty on a terminal",
+  }),
+  envFile: optional("REDLOCK_ENV_FILE", schema.text, {
+    value: "FILE",
+    help: "file to read instead of the `.env` files",
+  }),
+};
+
+export const OIDC_SETTINGS = {
+  issuer: optional("REDLOCK_OIDC_ISSUER", schema.text, {
+    value: "URL",
+    help: "OpenID Connect provider for single sign-on",
+  }),
+  clientId: optional("REDLOCK_OIDC_CLIENT_ID", schema.text, { value: "ID", help: "client ID at the provider" }),
+  clientSecret: optional("REDLOCK_OIDC_CLIENT_SECRET", schema.text, {
+    value: "SECRET",
+    help: "client secret at the provider",
+    secret: true,
+  }),
+  roles: setting("REDLOCK_OIDC_ROLES", groupRoles, [], {
+    value: "JSON|FILE",
+    help: "role of each group of the provider",
+    show: (list) => list.map(({ group, role }) => `${group} (${role})`).join(", "),
+  }),
+  // Microsoft Entra puts the roles of an application in `roles`.
+  groupClaims: setting(
+    "REDLOCK_OIDC_GROUPS_CLAIM",
+    schema.text.transform((claim) => [claim]),
+    ["groups", "roles"],
+    { value: "NAME", help: "claim that lists a user's groups", defaultText: "`groups` and `roles`" },
+  ),
+};
+
+export const SETTINGS: readonly Setting[] = Object.values({
+  ...CLUSTER_SETTINGS,
+  ...CONSOLE_SETTINGS,
+  ...OIDC_SETTINGS,
+});
+
+function showRoles(grants: readonly { name: string; role: string }[]): string {
+  return grants.map(({ name, role }) => `${name} (${role})`).join(", ");
+}
+
+/** Anything else may be the secret itself, given by mistake. */
+function maskUnlessPath(text: string): string {
+  return /^([./~]|[a-z]:\\)/i.test(text) ? text : "***";
+}
