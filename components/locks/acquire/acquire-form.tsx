@@ -138,13 +138,13 @@ function namesIn(text: string): string[] {
 function useDuration(initial: string, problemOf: (ms: number) => string | null = () => null) {
   const [text, setText] = useState(initial);
   const read = readDuration(text);
-  const problem = "ms" in read ? problemOf(read.ms) : sentenceOf(read.problem);
+  const problem = "ms" in read ? problemOf(read.ms) : sentenceOf(read);
   return { text, setText, problem, ms: "ms" in read && problem === null ? read.ms : null };
 }
 
 /** Error message for a text that is not a duration. */
-function sentenceOf(problem: string): string {
-  if (!problem.startsWith("it can mean")) return "A time with its unit: 500ms, 30s, 5m, 2h.";
+function sentenceOf({ problem, isAmbiguous }: { problem: string; isAmbiguous?: boolean }): string {
+  if (!isAmbiguous) return "A time with its unit: 500ms, 30s, 5m, 2h.";
   return `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`;
 }
 

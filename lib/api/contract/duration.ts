@@ -1,6 +1,12 @@
 // Reads numbers and durations in settings, forms and queries.
 // `30.000` means thirty in some countries and thirty thousand in others, so it is refused with both readings.
 
+interface Unreadable {
+  readonly problem: string;
+  /** The number has two readings, which `problem` names. */
+  readonly isAmbiguous?: true;
+}
+
 /** Longest first. */
 const UNITS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
 /** Without the plural s. */
@@ -19,11 +25,11 @@ const PART = /(\d(?:[\d.,_'’ ]*\d)?) *([a-z]*) */gy;
 const FORMS = "write a number with its unit: 500ms, 30s, 5m, 1.5h";
 
 /** @returns `problem`: how to write it, as text after a colon */
-export function readNumber(text: string): { value: number } | { problem: string } {
+export function readNumber(text: string): { value: number } | Unreadable {
   const written = text.normalize("NFKC").trim();
   if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(written)) {
     const readings = [Number(written.replace(",", ".")), Number(written.replace(/[.,]/, ""))];
-    return { problem: `it can mean ${readings.join(" or ")}; write one of them` };
+    return { problem: `it can mean ${readings.join(" or ")}; write one of them`, isAmbiguous: true };
   }
   const isGrouped = /^\d{1,3}([.,_'’ ])\d{3}(\1\d{3})*$/.test(written);
   const digits = isGrouped && !/^0/.test(written) ? written.replace(/\D/g, "") : written.replace(",", ".");
@@ -36,7 +42,7 @@ export function readNumber(text: string): { value: number } | { problem: string 
  * @param [unit] of a number without a unit, which is refused when this is left out
  * @returns whole milliseconds; `problem`: how to write it, as text after a colon
  */
-export function readDuration(text: string, unit?: "d" | "h" | "m" | "s" | "ms"): { ms: number } | { problem: string } {
+export function readDuration(text: string, unit?: "d" | "h" | "m" | "s" | "ms"): { ms: number } | Unreadable {
   const written = text.normalize("NFKC").trim().toLowerCase();
   const parts = [...written.matchAll(PART)];
   const bareUnit = parts.length === 1 ? unit : undefined;
@@ -47,7 +53,7 @@ export function readDuration(text: string, unit?: "d" | "h" | "m" | "s" | "ms"):
   let ms = 0;
   for (const [index, [, number = ""]] of parts.entries()) {
     const read = readNumber(number);
-    if ("problem" in read) return { problem: read.problem.replace(/(\d)( or |;)/g, `$1${names[index]}$2`) };
+    if ("problem" in read) return { ...read, problem: read.problem.replace(/(\d)( or |;)/g, `$1${names[index]}$2`) };
     ms += read.value * (sizes[index] ?? 0);
   }
   // 1.1 h is 3,960,000.0000000005 ms.

@@ -85,6 +85,6 @@ describe("a length of time", () => {
     ["-5s", "a number with its unit"],
     ["", "a number with its unit"],
   ])("%s is refused", (text, problem) => {
-    expect(readDuration(text)).toEqual({ problem: expect.stringContaining(problem) });
+    expect(readDuration(text)).toMatchObject({ problem: expect.stringContaining(problem) });
   });
 });
