@@ -11,9 +11,19 @@ const alias = {
   "server-only": `${root}test/support/fakes/empty.ts`,
 };
 
+/** Slow files that only `npm run soak` runs. `npm test` has faster tests of the same features. */
+const SLOW = [
+  "test/integration/alerts/alerts-locks.test.ts",
+  "test/integration/api/api-lab.test.ts",
+  "test/integration/engine/fault-checker.test.ts",
+  "test/integration/locks/incidents.test.ts",
+  "test/integration/masters/master-sentinel.test.ts",
+  "test/integration/server/tracing.test.ts",
+  "test/unit/setup/package.test.ts",
+];
+
 /** Files that mostly wait for fixed periods of the product. */
-const WAITING =
-  /(master-sentinel|api-sentinel|master-hung|incidents|alerts|alerts-locks|verdict-replica|tracing)\.test/;
+const WAITING = /(api-sentinel|master-hung|alerts|verdict-replica)\.test/;
 
 /** Puts each of these files between some that need the processor. All at once would leave it idle. */
 class Mixed extends BaseSequencer {
@@ -39,6 +49,7 @@ export default defineConfig({
         test: {
           name: "unit",
           include: ["test/unit/**/*.test.ts"],
+          exclude: SLOW,
           environment: "node",
           testTimeout: 60_000,
           isolate: false,
@@ -65,6 +76,7 @@ export default defineConfig({
         test: {
           name: "integration",
           include: ["test/integration/**/*.test.ts"],
+          exclude: SLOW,
           environment: "node",
           // On a machine that does ten other things the longest take half a minute.
           testTimeout: 120_000,
@@ -81,7 +93,7 @@ export default defineConfig({
         test: {
           // Long tests on real redis-servers. Only `npm run soak` runs them.
           name: "soak",
-          include: ["test/soak/**/*.test.ts"],
+          include: ["test/soak/**/*.test.ts", ...SLOW],
           environment: "node",
           testTimeout: 600_000,
           hookTimeout: 60_000,

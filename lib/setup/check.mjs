@@ -13,13 +13,18 @@ const NOT_FOR_TESTS = /^(REDLOCK_.*|HOST|PORT|NODE_ENV)$/;
 const FOR_TESTS = { NEXT_TELEMETRY_DISABLED: "1", REDLOCK_ENV_FILE: devNull };
 
 /**
- * Format and lint, types, and the unit tests with the tidy test. Component tests take longer and only run in `npm test`.
+ * Format and lint, types, unused code, and the unit tests. Component tests take longer and only run in `npm test`.
  *
  * @param {string} root the project's folder, its packages installed
  * @returns {Promise<number>} exit code
  */
 export function runCheck(root) {
-  return runSteps(root, process.env, (tools) => [lint(tools), types(tools), vitest(tools, "unit, tidy", ["unit"])]);
+  return runSteps(root, process.env, (tools) => [
+    lint(tools),
+    types(tools),
+    unusedCode(tools),
+    vitest(tools, "unit", ["unit"]),
+  ]);
 }
 
 /**
@@ -33,7 +38,8 @@ export function runTests(root, prepareBrowser) {
   return runWithBrowser(root, prepareBrowser, (tools, problem) => [
     lint(tools),
     types(tools),
-    vitest(tools, "unit, component, tidy", ["unit", "component"]),
+    unusedCode(tools),
+    vitest(tools, "unit, component", ["unit", "component"]),
     vitest(tools, "integration", ["integration"]),
     browserTests(tools, "browser", problem),
   ]);
@@ -108,6 +114,12 @@ async function runSteps(root, env, stepsOf) {
 function lint({ node }) {
   const run = async () => resultOfExit(await node("@biomejs/biome/bin/biome", ["check", "."]));
   return { name: "format and lint", run };
+}
+
+/** @param {Tools} tools @returns {Step} */
+function unusedCode({ node }) {
+  const run = async () => resultOfExit(await node("knip/bin/knip.js", ["--no-progress"]));
+  return { name: "unused code", run };
 }
 
 /** @param {Tools} tools @returns {Step} */

@@ -18,7 +18,7 @@ import {
   type World,
 } from "./lock-node-harness";
 
-export type { LockNodeHarness, StoredKey } from "./lock-node-harness";
+export type { LockNodeHarness } from "./lock-node-harness";
 
 /**
  * The promises of `LockNode`, as tests. Every implementation must pass them: the simulation proves something about the real

@@ -32,7 +32,7 @@ type Redlock5 = new (
 ) => { acquire(keys: readonly string[], ttl: number): Promise<unknown> };
 type NpmRedisLock = (client: unknown, retryDelay: number) => (name: string, timeoutMs: number) => Promise<unknown>;
 
-const load = createRequire(import.meta.url);
+const require = createRequire(import.meta.url);
 const { createLock, createRedlock, IoredisAdapter } = await loadRedlockUniversal();
 
 /** Opens every library on the servers, those that know only one server on the first. Call `close` in `afterAll`. */
@@ -63,8 +63,8 @@ export async function openLockLibraries(
 /** Those that vote over all servers. */
 function redlocks(clients: readonly Redis[]): readonly LockLibrary[] {
   const settings = { retryCount: RETRIES, retryDelay: RETRY_MS, retryJitter: RETRY_MS };
-  const version4 = new (load("redlock-4") as Redlock4)(clients, settings);
-  const version5 = new (load("redlock-5") as { default: Redlock5 }).default(clients, settings);
+  const version4 = new (require("redlock-4") as Redlock4)(clients, settings);
+  const version5 = new (require("redlock-5") as { default: Redlock5 }).default(clients, settings);
   const sesamecare = new SesamecareRedlock([...clients], settings);
   const adapters = clients.map((client) => new IoredisAdapter(client));
   const retries = { retryAttempts: RETRIES, retryDelay: RETRY_MS };
@@ -115,7 +115,7 @@ function kit(clients: ConstructorParameters<typeof RedisKitRedlock>[0]): readonl
 function singles(client: Redis, nodeRedis: unknown): readonly LockLibrary[] {
   const retries = { retryAttempts: RETRIES, retryDelay: RETRY_MS };
   const options = { timeout: TTL_MS, retries: RETRIES, delay: RETRY_MS, jitter: 1 };
-  const redisLock = (load("redis-lock") as NpmRedisLock)(withVersion4(nodeRedis), RETRY_MS);
+  const redisLock = (require("redis-lock") as NpmRedisLock)(withVersion4(nodeRedis), RETRY_MS);
   return [
     {
       name: "redlock-universal, lean",

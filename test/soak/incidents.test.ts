@@ -1,2 +1,0 @@
-// The same faults, and one that takes longer.
-import "../integration/locks/incidents.test";

@@ -1,0 +1,51 @@
+// Rules that Biome cannot check. The imports that each module may use are in biome.json.
+
+import { readdirSync, readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { ERROR_STATUS } from "@/lib/api/contract";
+
+const root = fileURLToPath(new URL("../..", import.meta.url));
+const files = ["app", "components", "docs", "lib"]
+  .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((path) => `${folder}/${path}`))
+  .filter((path) => /\.(tsx?|mjs|md)$/.test(path))
+  .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }));
+
+/** Matches in the code of the given files, without comment lines. */
+function search(paths: RegExp, pattern: RegExp): { path: string; match: string }[] {
+  const sources = files.filter(({ path }) => paths.test(path) && !path.endsWith(".md"));
+  expect(sources.length).toBeGreaterThan(0);
+  return sources.flatMap(({ path, text }) =>
+    (text.replace(/^\s*(\/\/|\/?\*).*/gm, "").match(pattern) ?? []).map((match) => ({ path, match })),
+  );
+}
+
+// Biome matches the text of an import without resolving it.
+test("relative imports stay inside their module", () => {
+  const moduleName = (path: string) => /^(lib\/api\/contract|lib\/masters\/layouts|lib\/[^/]+|[^/]+)/.exec(path)?.[0];
+  const escaping = search(/./, /(?<=(from |import |import\()")\.\.[^"]*/g).filter(
+    ({ path, match }) => !posix.join(path, "..", match, "/").startsWith(`${moduleName(path)}/`),
+  );
+  expect(escaping).toEqual([]);
+});
+
+test("pure modules read no clock and no random numbers", () => {
+  const pure = /^lib\/(engine\/core|masters\/layouts|api\/contract|history\/incidents)\//;
+  expect(search(pure, /Date\.now|new Date\(\)|Math\.random|AbortSignal\.timeout/g)).toEqual([]);
+});
+
+test("the browser imports only types from the actions, and cannot bundle the server", () => {
+  expect(search(/^lib\/web\//, /\b(import|export)\b(?! type )[^;]*"@\/lib\/api\/actions"/g)).toEqual([]);
+  expect(search(/^lib\/server\/index\.ts$/, /import "server-only"/g)).toHaveLength(1);
+});
+
+test("no comment disables the type checker", () => {
+  expect(files.filter(({ text }) => /@ts-(nocheck|expect-error)/.test(text)).map(({ path }) => path)).toEqual([]);
+});
+
+test("the manual explains every error code", () => {
+  const pages = files.filter(({ path }) => path.endsWith(".md"));
+  const codes = Object.keys(ERROR_STATUS);
+  expect(codes.filter((code) => !pages.some(({ text }) => text.includes(`\`${code}\``)))).toEqual([]);
+});
