@@ -76,7 +76,7 @@ async function runCli(command, { dev = false } = {}) {
 }
 
 /**
- * @param {import("../config").Config} config
+ * @param {{ nodes: unknown, clusters: unknown, basePath: string }} config
  * @param {boolean} dev
  */
 async function prepareServer(config, dev) {

@@ -7,7 +7,7 @@ export interface Client {
   readonly host: string;
 }
 
-/** Reads what `identifyClient` in lib/server/http/proxies.mjs has written. Headers of others are gone by then. */
+/** Reads what `identifyClient` in lib/server/http/proxies.ts has written. Headers of others are gone by then. */
 export function clientOf({ headers, url }: Request): Client {
   return {
     address: headers.get("x-forwarded-for") ?? "127.0.0.1",

@@ -6,7 +6,7 @@ export const REQUEST_ID_HEADER = "x-request-id";
 /** After these codes the same request may succeed so many seconds later. */
 const RETRY_AFTER_S: Partial<Record<ErrorCode, string>> = { too_many_requests: "1", starting: "1", stopping: "5" };
 
-/** The id that lib/server/http/requests.mjs has put into each request. */
+/** The id that lib/server/http/requests.ts has put into each request. */
 export function requestIdOf(request: Request): string {
   return request.headers.get(REQUEST_ID_HEADER) ?? randomUUID();
 }

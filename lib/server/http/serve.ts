@@ -2,8 +2,7 @@
 // of its own, which waits for open event streams. Next calls instrumentation.ts, which starts the runtime and puts its handle on globalThis.
 
 import { createServer, type Server, type ServerResponse } from "node:http";
-import type { Config } from "@/lib/config";
-import { consoleUrl } from "../../setup/port.mjs";
+import { type Config, consoleUrl } from "@/lib/config";
 import { addBasePath, refuseOwnPath, removeBasePath } from "./base-path";
 import { redirectToCluster } from "./cluster-pages";
 import { getConsoleHandle } from "./console-handle";

@@ -44,7 +44,7 @@ function endWithNpm() {
   timer.unref();
 }
 
-/** @param {import("../../config").Config} settings */
+/** @param {{ nodes: unknown, clusters: unknown, basePath: string }} settings */
 async function prepare(settings) {
   if (settings.nodes === null && settings.clusters === null)
     requireRedis("npx redlock-console --nodes redis://host1:6379,redis://host2:6379,redis://host3:6379");

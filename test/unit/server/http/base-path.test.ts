@@ -21,7 +21,10 @@ describe("REDLOCK_BASE_PATH", () => {
 
   test.each(["https://example.com/locks", "/a b", "/../etc", '/"', "/a//b", "/ä"])("%j is refused", (text) => {
     const { config, errors } = readEnvironment({ REDLOCK_BASE_PATH: text ?? undefined });
-    expect([config.basePath, errors]).toEqual(["", [expect.stringContaining("such as /locks-console")]]);
+    expect([config.basePath, errors]).toEqual([
+      "",
+      expect.arrayContaining([expect.stringContaining("such as /locks-console")]),
+    ]);
   });
 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { consoleUrl } from "@/lib/config";
 import { portSentence } from "@/lib/server/http/listen";
-import { consoleUrl } from "@/lib/setup/port.mjs";
 
 describe("the address that is printed", () => {
   it.each([
