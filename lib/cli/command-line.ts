@@ -81,7 +81,7 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
 function checkSettings(values: Values): Config | null {
   const { cluster } = values;
   const nodesFlag = ["nodes", "nodes-file"].find((flag) => flag in values);
-  const { config, errors, warnings } = readSettings(process.cwd(), process.env);
+  const { config, errors, warnings } = readSettings();
   const warn = (warning: string): void => console.error(`Warning: ${plain(warning)}`);
   warnings.forEach(warn);
   if (nodesFlag !== undefined && cluster !== undefined) warn(`--${nodesFlag} overrides --cluster.`);

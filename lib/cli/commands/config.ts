@@ -4,7 +4,7 @@ import { EXIT, type LocalCommand } from "../command";
 export const config: LocalCommand = {
   summary: "Print every setting in effect and its source. Secrets are masked.",
   async runLocally({ output }) {
-    const settings = readSettings(process.cwd(), process.env);
+    const settings = readSettings();
     const { errors, warnings } = settings;
     output.answer({ settings: listSettings(settings), errors, warnings }, () =>
       output.print(settingsLines(settings).join("\n")),
