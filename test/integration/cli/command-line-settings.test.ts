@@ -69,12 +69,12 @@ describe("a settings error never selects other masters or another database", () 
   });
 
   test("config shows flags over the environment and files, and masks secrets", async () => {
-    const flags = ["--guard", "off", "config", "--database-url", "postgres://user:SECRET@127.0.0.1/locks"];
+    const flags = ["--guard", "off", "config", "--database-url", "postgres://user:s3cr3t@127.0.0.1/locks"];
     const text = await commands.run(flags, { REDLOCK_GUARD: "connection" });
     expect(text).toMatchObject({ code: 0, out: expect.stringContaining("REDLOCK_GUARD=off") });
     const json = await commands.run([...flags, "--json"]);
     expect(JSON.parse(json.out).settings).toContainEqual(expect.objectContaining({ name: "REDLOCK_DATABASE_URL" }));
-    expect(JSON.stringify([text, json])).not.toContain("SECRET");
+    expect(JSON.stringify([text, json])).not.toContain("s3cr3t");
   });
 
   test("run keeps flags out of its program's environment", async () => {
