@@ -1,5 +1,5 @@
 export { consoleUrl, isLoopback } from "./address";
 export { type Config, readEnvironment } from "./config";
 export { listSettings, maskedLines, settingsLines } from "./listing";
-export { FLAGS, nearest, type SettingFlag } from "./names";
+export { FLAGS, nearest } from "./names";
 export { readSettings, type Settings, setFlags, setLauncherDefaults } from "./sources";
