@@ -14,7 +14,7 @@ import type {
 } from "@/lib/engine/core";
 import { SAFE_OPTIONS } from "./connection/client-options";
 import type { Reply, Send } from "./connection/connection";
-import { connectionReason, isServerError, serverWords } from "./connection/connection-reason";
+import { connectionCause, isServerError, serverWords } from "./connection/connection-reason";
 import { keyArgument } from "./connection/key-bytes";
 import { NodeLimits } from "./connection/node-limits";
 import { fingerprintOf } from "./fingerprint";
@@ -65,7 +65,7 @@ export class ClusterNode implements LockNode {
       return reply.kind === "answer" ? "confirmed" : "failed";
     });
     this.#cluster.on("error", (error: unknown) => {
-      this.#reason = connectionReason(error);
+      this.#reason = connectionCause(error).text;
     });
     this.firstContact = new Promise((resolve) => {
       for (const event of ["ready", "close"]) this.#cluster.once(event, () => resolve());
@@ -142,7 +142,7 @@ export class ClusterNode implements LockNode {
       return { kind: "answer", value };
     } catch (error) {
       if (isServerError(error)) return { kind: "error", reason: serverWords(error) };
-      return { kind: "lost", reason: connectionReason(error) };
+      return { kind: "lost", reason: connectionCause(error).text };
     }
   };
 }

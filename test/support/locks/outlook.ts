@@ -4,7 +4,7 @@ import { NO_FACTS } from "@/lib/engine/redis/health/facts";
 
 /** What is known of a node with which all is well. */
 export function healthyOutlook(over: Partial<Outlook> = {}): Outlook {
-  const open = { isOpen: true, silentForMs: 0, reason: "" };
+  const open = { isOpen: true, silentForMs: 0, cause: { code: "other", text: "" } } as const;
   return {
     locks: open,
     reads: open,

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { type Cause, CauseError, serverCause } from "./cause";
 import type { Reply } from "./connection";
 import type { FileOptions } from "./file-connector";
 
@@ -8,40 +9,54 @@ const WORDS_MAX = 300;
 /** `name` of the errors that ioredis makes from error replies. */
 const SERVER_ERROR = "ReplyError";
 
-const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: "connection refused",
-  ECONNRESET: "connection reset by the other side",
-  EPIPE: "connection closed by the other side",
-  ETIMEDOUT: "no answer to the connection attempt",
-  EHOSTUNREACH: "host not reachable",
-  ENETUNREACH: "network not reachable",
-  ENOTFOUND: "host name not found",
-  EAI_AGAIN: "host name could not be looked up",
-  ENOENT: "no such socket",
-  EACCES: "no permission to open the socket",
+const REASONS: Readonly<Record<string, Cause>> = {
+  ECONNREFUSED: { code: "not_listening", text: "connection refused" },
+  ECONNRESET: { code: "other", text: "connection reset by the other side" },
+  EPIPE: { code: "other", text: "connection closed by the other side" },
+  ETIMEDOUT: { code: "other", text: "no answer to the connection attempt" },
+  EHOSTUNREACH: { code: "other", text: "host not reachable" },
+  ENETUNREACH: { code: "other", text: "network not reachable" },
+  ENOTFOUND: { code: "host_name", text: "host name not found" },
+  EAI_AGAIN: { code: "host_name", text: "host name could not be looked up" },
+  ENOENT: { code: "not_listening", text: "no such socket" },
+  EACCES: { code: "other", text: "no permission to open the socket" },
 };
 
 /** Of `TLSSocket` and OpenSSL. An ALERT comes from the server and is about this side. */
-const TLS_REASONS: readonly (readonly [code: RegExp, reason: string])[] = [
-  [/^CERT_HAS_EXPIRED$/, "its certificate has expired"],
-  [/^CERT_NOT_YET_VALID$/, "its certificate is not valid yet"],
-  [/SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, "its certificate is signed by an unknown CA"],
-  [/ALERT_CERTIFICATE_REQUIRED$/, "it requires a client certificate"],
-  [/ALERT_(UNKNOWN_CA|BAD_CERTIFICATE)$/, "it does not accept the CA of the client certificate"],
-  [/ALERT_CERTIFICATE_EXPIRED$/, "the client certificate has expired"],
-  [/^ERR_NO_TLS_HANDSHAKE$|_WRONG_VERSION_NUMBER$|_PACKET_LENGTH_TOO_LONG$/, "its port does not use TLS"],
-  [/^ERR_SSL_/, "the TLS handshake failed"],
+const TLS_REASONS: readonly (readonly [code: RegExp, cause: Cause])[] = [
+  [/^CERT_HAS_EXPIRED$/, { code: "cert_expired", text: "its certificate has expired" }],
+  [/^CERT_NOT_YET_VALID$/, { code: "cert_not_yet_valid", text: "its certificate is not valid yet" }],
+  [
+    /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/,
+    { code: "unknown_ca", text: "its certificate is signed by an unknown CA" },
+  ],
+  [/ALERT_CERTIFICATE_REQUIRED$/, { code: "client_cert", text: "it requires a client certificate" }],
+  [
+    /ALERT_(UNKNOWN_CA|BAD_CERTIFICATE)$/,
+    { code: "client_cert", text: "it does not accept the CA of the client certificate" },
+  ],
+  [/ALERT_CERTIFICATE_EXPIRED$/, { code: "client_cert", text: "the client certificate has expired" }],
+  [
+    /^ERR_NO_TLS_HANDSHAKE$|_WRONG_VERSION_NUMBER$|_PACKET_LENGTH_TOO_LONG$/,
+    { code: "no_tls", text: "its port does not use TLS" },
+  ],
+  [/^ERR_SSL_/, { code: "tls", text: "the TLS handshake failed" }],
 ];
 
 /** Why a connection failed, in a few words. @param options of its client */
-export function connectionReason(error: unknown, { passwordFile }: FileOptions = {}): string {
-  if (!(error instanceof Error)) return "connection failed";
+export function connectionCause(error: unknown, { passwordFile }: FileOptions = {}): Cause {
+  if (error instanceof CauseError) return error.detail;
+  if (!(error instanceof Error)) return { code: "other", text: "connection failed" };
   const code = "code" in error && typeof error.code === "string" ? error.code : null;
   const known = code === null ? undefined : (REASONS[code] ?? tlsReason(code, error));
-  if (known !== undefined) return `${known} (${code})`;
-  if (isReplyTo("auth", error) && passwordFile !== undefined) return `${serverWords(error)} (${passwordFile.source})`;
-  if (error.name === SERVER_ERROR) return serverWords(error);
-  return error.message || code || error.name;
+  if (known !== undefined) return { ...known, text: `${known.text} (${code})` };
+  if (isReplyTo("auth", error) && passwordFile !== undefined) {
+    const cause = serverCause(serverWords(error));
+    const isTurnedAway = cause.code === "protected_mode" || cause.code === "max_clients";
+    return { code: isTurnedAway ? cause.code : "password_file", text: `${cause.text} (${passwordFile.source})` };
+  }
+  if (error.name === SERVER_ERROR) return serverCause(serverWords(error));
+  return { code: code?.startsWith("ERR_TLS_") ? "tls" : "other", text: error.message || code || error.name };
 }
 
 /** True for an error reply of the server; false when the connection failed. */
@@ -59,15 +74,16 @@ export function serverWords(error: Error): string {
  * The reason why a server does not accept the connection, from its first bytes: its error message, shortened to whole sentences, or that it is not a
  * Redis server. Null for an ordinary reply.
  */
-export function firstWords(bytes: Buffer): string | null {
+export function firstWords(bytes: Buffer): Cause | null {
   const text = bytes.toString("latin1");
   // A TLS alert, the reply to an unencrypted command.
-  if (text.startsWith("\x15\x03")) return "the server expects TLS";
+  if (text.startsWith("\x15\x03")) return { code: "expects_tls", text: "the server expects TLS" };
   const [line = ""] = /^[A-Z][ -~]{0,60}/.exec(text) ?? [];
-  if (line !== "") return `what answers is not Redis: ${line.trim()}`;
+  if (line !== "") return { code: "other", text: `what answers is not Redis: ${line.trim()}` };
   const words = /^-([^\r\n]+)/.exec(text)?.[1] ?? null;
-  if (words === null || words.length <= WORDS_MAX) return words;
-  return words.slice(0, Math.max(0, words.lastIndexOf(". ", WORDS_MAX)) || WORDS_MAX);
+  if (words === null) return null;
+  if (words.length <= WORDS_MAX) return serverCause(words);
+  return serverCause(words.slice(0, Math.max(0, words.lastIndexOf(". ", WORDS_MAX)) || WORDS_MAX));
 }
 
 /** Whether it is the server's error for a command that ioredis sends on each new connection. */
@@ -83,8 +99,8 @@ export function hasAnswered(reply: Reply): boolean {
 }
 
 /** Why a TLS connection failed, in a few words; undefined for another error. */
-function tlsReason(code: string, error: Error): string | undefined {
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return otherName(error);
+function tlsReason(code: string, error: Error): Cause | undefined {
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return { code: "cert_name", text: otherName(error) };
   return TLS_REASONS.find(([codes]) => codes.test(code))?.[1];
 }
 
@@ -94,10 +110,10 @@ function otherName(error: Error & { readonly host?: string; readonly cert?: { re
   return `its certificate is for ${names ?? "no name at all"}, not for ${error.host ?? "the name in its URL"}`;
 }
 
-export const CLOSED = "connection closed by the server";
+export const CLOSED: Cause = { code: "other", text: "connection closed by the server" };
 
 /** A port that expects TLS does this. */
-const CLOSED_UNREAD = "connection closed before any reply";
+const CLOSED_UNREAD: Cause = { code: "closed_unread", text: "connection closed before any reply" };
 
 /**
  * The reason why there is no connection.
@@ -106,23 +122,22 @@ const CLOSED_UNREAD = "connection closed before any reply";
  * operating system reports only that the connection was reset, and discards the message.
  */
 export class Failure {
-  #reason = "connecting";
+  #cause: Cause = { code: "other", text: "connecting" };
   /** On the current connection. */
-  #noticed: string | null = null;
+  #noticed: Cause | null = null;
   /** The server's message on the current connection, if it began with an error. */
-  #message: string | null = null;
+  #message: Cause | null = null;
   /** This process closed the current connection. */
   #isOurs = false;
   #wasRefused = false;
   #isTls = false;
 
-  /** In a few words. */
-  get reason(): string {
-    return this.#reason;
+  get cause(): Cause {
+    return this.#cause;
   }
 
   /** What failed on the current connection; null when nothing did. */
-  get noticed(): string | null {
+  get noticed(): Cause | null {
     return this.#noticed;
   }
 
@@ -138,13 +153,13 @@ export class Failure {
     });
   }
 
-  notice(reason: string): void {
-    this.#noticed = reason;
+  notice(cause: Cause): void {
+    this.#noticed = cause;
   }
 
   /** As `notice`, for a connection that this process closes. */
-  decide(reason: string): void {
-    this.#noticed = reason;
+  decide(cause: Cause): void {
+    this.#noticed = cause;
     this.#isOurs = true;
   }
 
@@ -154,7 +169,7 @@ export class Failure {
     const isUnread = this.#wasRefused && this.#message === null && !this.#isTls;
     this.#wasRefused = wasGreeting && !this.#isOurs;
     const refusal = this.#message ?? (isUnread ? CLOSED_UNREAD : null);
-    this.#reason = (this.#wasRefused ? refusal : null) ?? this.#noticed ?? CLOSED;
+    this.#cause = (this.#wasRefused ? refusal : null) ?? this.#noticed ?? CLOSED;
     this.#noticed = null;
     this.#message = null;
     this.#isOurs = false;

@@ -1,9 +1,10 @@
 import type { Socket } from "node:net";
 import type { Redis, RedisOptions } from "ioredis";
+import { type Cause, serverCause } from "./cause";
 import { SAFE_OPTIONS } from "./client-options";
 import {
   CLOSED,
-  connectionReason,
+  connectionCause,
   Failure,
   hasAnswered,
   isReplyTo,
@@ -81,7 +82,7 @@ export class Connection {
       downAfterMs: DOWN_AFTER_MS,
       giveUpAfterMs: GIVE_UP_AFTER_MS,
       onSilent: () => setup.onChange(),
-      onGiveUp: (silentMs) => this.#drop(`silent for ${silentMs} ms`),
+      onGiveUp: (silentMs) => this.#drop({ code: "silent", text: `silent for ${silentMs} ms` }),
     });
     this.#client = setup.createClient({ ...SAFE_OPTIONS, retryStrategy: () => this.#pauses.nextMs() });
     // Without an `error` listener ioredis prints every failed attempt.
@@ -124,11 +125,15 @@ export class Connection {
 
   /** Why the connection is not usable, in a few words. */
   get reason(): string {
-    if (this.#state === "closed") return "closed";
+    return this.cause.text;
+  }
+
+  get cause(): Cause {
+    if (this.#state === "closed") return { code: "other", text: "closed" };
     const silentMs = this.silentForMs;
-    if (silentMs > 0) return `silent for ${Math.round(silentMs)} ms`;
+    if (silentMs > 0) return { code: "silent", text: `silent for ${Math.round(silentMs)} ms` };
     const isNew = this.#state === "greeting" && !this.#failure.wasRefused;
-    return isNew ? "connected, not answered yet" : this.#failure.reason;
+    return isNew ? { code: "silent", text: "connected, not answered yet" } : this.#failure.cause;
   }
 
   /** Sends a command if the connection is open, even if it is silent: the server then executes it after the earlier ones. */
@@ -195,7 +200,7 @@ export class Connection {
   /** Registers a command that is about to be sent. @returns its number; null when nothing can be written, after `onReply` was called */
   #begin(onReply: (reply: Reply) => void): number | null {
     if (this.#client.status !== "ready" || !this.#client.stream?.writable) {
-      onReply({ kind: "not_sent", reason: this.#failure.reason });
+      onReply({ kind: "not_sent", reason: this.#failure.cause.text });
       return null;
     }
     return this.#silence.begin();
@@ -205,8 +210,8 @@ export class Connection {
     if (isServerError(error)) return this.#answered(sent, { kind: "error", reason: serverWords(error) });
     this.#silence.end(sent);
     // ioredis rejects the commands before it emits `close`.
-    const why = this.#state === "connecting" ? this.#failure.reason : (this.#failure.noticed ?? CLOSED);
-    return { kind: "lost", reason: `connection lost before the reply: ${why}` };
+    const why = this.#state === "connecting" ? this.#failure.cause : (this.#failure.noticed ?? CLOSED);
+    return { kind: "lost", reason: `connection lost before the reply: ${why.text}` };
   }
 
   #answered(sent: number, reply: Reply): Reply {
@@ -245,13 +250,16 @@ export class Connection {
   }
 
   #failed(error: unknown): void {
-    this.#failure.notice(connectionReason(error, this.#client.options));
+    this.#failure.notice(connectionCause(error, this.#client.options));
     // After a refused SELECT ioredis continues in database 0, where other clients would not see the locks.
-    if (isReplyTo("select", error)) this.#drop(`the database could not be selected: ${serverWords(error)}`);
+    if (isReplyTo("select", error)) {
+      const { code, text } = serverCause(serverWords(error));
+      this.#drop({ code: code === "other" ? "database" : code, text: `the database could not be selected: ${text}` });
+    }
   }
 
   /** Closes this connection. ioredis opens the next one. */
-  #drop(why: string): void {
+  #drop(why: Cause): void {
     this.#failure.decide(why);
     // Not `disconnect`, which would wait for the server to close. The kernel still delivers what was written.
     this.#client.stream?.destroy();

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { Redis } from "ioredis";
 import { addressOf } from "./address";
+import { type Cause, CauseError } from "./cause";
 import { Connection, type Reply, type Send } from "./connection";
 import type { SentinelEndpoint } from "./node-url";
 
@@ -73,7 +74,7 @@ export class Sentinels {
   }
 
   /** Why the master may not vote, in a few words; null when it may. */
-  get doubt(): string | null {
+  get doubt(): Cause | null {
     return performance.now() - this.#confirmedAt <= REPLY_COUNTS_MS ? null : this.#disagreement();
   }
 
@@ -89,7 +90,7 @@ export class Sentinels {
   /** @throws Error when no majority names one master */
   place(): Place {
     const { doubt } = this;
-    if (doubt !== null || this.#master === null) throw new Error(doubt ?? "");
+    if (doubt !== null || this.#master === null) throw new CauseError(doubt ?? this.#disagreement());
     return this.#master;
   }
 
@@ -157,7 +158,8 @@ export class Sentinels {
   #move(master: Place): void {
     this.#master = master;
     this.#onChange();
-    for (const socket of this.#sockets) socket.destroy(new Error("its Sentinels name another master"));
+    for (const socket of this.#sockets)
+      socket.destroy(new CauseError({ code: "failover", text: "its Sentinels name another master" }));
     this.#onFirstReplies();
   }
 
@@ -170,14 +172,20 @@ export class Sentinels {
     return Math.max(this.#links.length, ...this.#links.map(({ named }) => named?.sentinels ?? 0));
   }
 
-  #disagreement(): string {
+  #disagreement(): Cause {
     if (this.#links.length < this.#needed)
-      return `its URL names ${this.#links.length} of its ${this.#total} Sentinels, which is no majority`;
+      return {
+        code: "few_sentinels",
+        text: `its URL names ${this.#links.length} of its ${this.#total} Sentinels, which is no majority`,
+      };
     const replies = this.#links.map(({ address, connection, named, refusal }) => {
       if (!connection.isUsable) return `${address}: ${connection.reason}`;
       return `${address}: ${named === null ? refusal : addressOf(named.host, named.port)}`;
     });
-    return `no majority of its Sentinels names one master of ${this.name} (${replies.join(", ")})`;
+    return {
+      code: "no_sentinel_majority",
+      text: `no majority of its Sentinels names one master of ${this.name} (${replies.join(", ")})`,
+    };
   }
 }
 

@@ -1,10 +1,11 @@
 import type { NodeId } from "@/lib/engine/core";
+import { type Cause, serverCause } from "../connection/cause";
 import { DOWN_AFTER_MS } from "../connection/connection";
 import type { NodeLimits } from "../connection/node-limits";
 import { isUndrainable, type Standing } from "../guard/node-guard";
 import type { MasterStatus } from "../master";
 import type { Facts } from "./facts";
-import { isLoginRefused, nextStepFor } from "./next-step";
+import { withNextStep } from "./next-step";
 import { writeRefusal } from "./writes";
 
 /** All that is known of a node and its connections at one moment. */
@@ -23,7 +24,7 @@ export interface Outlook {
   /** Another configured node that is the same server. */
   readonly twin: NodeId | null;
   /** See `Sentinels.doubt`. */
-  readonly sentinelDoubt: string | null;
+  readonly sentinelDoubt: Cause | null;
   /** See `Rights.missing`. */
   readonly missingRights: string | null;
   /** See `Rights.missingForFair`. */
@@ -43,7 +44,7 @@ export interface Link {
   /** 0 = not silent, milliseconds. */
   readonly silentForMs: number;
   /** Why it is not usable. */
-  readonly reason: string;
+  readonly cause: Cause;
 }
 
 /**
@@ -106,7 +107,7 @@ export function unsafeReason({
   missingRights,
   sentinelDoubt,
 }: Pick<Outlook, "facts" | "twin" | "missingRights" | "sentinelDoubt">): string | null {
-  if (sentinelDoubt !== null) return `${sentinelDoubt}: ${nextStepFor(sentinelDoubt)}`;
+  if (sentinelDoubt !== null) return withNextStep(sentinelDoubt);
   if (facts.role !== null && facts.role !== "master") {
     return `role is ${facts.role}, not master: name an independent master instead`;
   }
@@ -124,7 +125,8 @@ export function unsafeReason({
 
 /** Why the server would refuse to write the key of a lock, although its vote would count; null when no reason is known. */
 export function grantRefusal({ facts, denial }: Pick<Outlook, "facts" | "denial">): string | null {
-  if (facts.refusal !== null && isLoginRefused(facts.refusal)) return `${facts.refusal}: ${nextStepFor(facts.refusal)}`;
+  if (facts.refusal !== null && serverCause(facts.refusal).code === "login")
+    return withNextStep(serverCause(facts.refusal));
   const refusal = writeRefusal(facts);
   if (refusal !== null) return refusal;
   return denial === null ? null : `no permission (${denial}): grant its user the key, +@scripting, +set and +get`;
@@ -176,14 +178,15 @@ function standingFaults({ standing }: Outlook): readonly string[] {
 }
 
 function linkFault({ locks, reads, lastAnswerMsAgo, roundTripMs, limits }: Outlook): string | null {
-  if (!locks.isOpen) return sentence(`${locks.reason}: ${nextStepFor(locks.reason)}`);
+  if (!locks.isOpen) return sentence(withNextStep(locks.cause));
   const silentMs = Math.max(locks.silentForMs, reads.silentForMs);
   if (silentMs > 0) {
     // `silentForMs` starts again with each new connection.
     const seconds = (Math.max(silentMs, lastAnswerMsAgo ?? 0) / 1000).toFixed(1);
     return `Silent for ${seconds} s: paused, overloaded or cut off; look at its process and the network.`;
   }
-  if (!reads.isOpen) return sentence(`votes, but keys cannot be read: ${reads.reason}; raise maxclients if it is full`);
+  if (!reads.isOpen)
+    return sentence(`votes, but keys cannot be read: ${reads.cause.text}; raise maxclients if it is full`);
   if (roundTripMs !== null && roundTripMs > limits.voteMsMax * SLOW_FRACTION) {
     return `Slow: it takes ${Math.round(roundTripMs)} ms to answer, and the limit is ${limits.voteMsMax} ms. Look for slow commands (SLOWLOG GET) or set REDLOCK_NODE_TIMEOUT_MS higher.`;
   }
@@ -198,7 +201,7 @@ function degradations({ facts, areFencesDoubtful }: Outlook): readonly string[] 
     );
   }
   if (facts.isLoading) faults.push("Loading its data: it votes when that is done.");
-  if (facts.refusal !== null) faults.push(sentence(`${facts.refusal}: ${nextStepFor(facts.refusal)}`));
+  if (facts.refusal !== null) faults.push(sentence(withNextStep(serverCause(facts.refusal))));
   const refusal = writeRefusal(facts);
   if (refusal !== null) faults.push(sentence(refusal));
   return faults;

@@ -222,7 +222,7 @@ export class Health {
 
   #outlook(): Outlook {
     const answeredAt = Math.max(this.#locks?.lastAnswerAt ?? -1, this.#reads?.lastAnswerAt ?? -1);
-    const unwatched = { isOpen: false, silentForMs: 0, reason: "connecting" };
+    const unwatched = { isOpen: false, silentForMs: 0, cause: { code: "other", text: "connecting" } } as const;
     return {
       locks: this.#locks ?? unwatched,
       reads: this.#reads ?? unwatched,

@@ -1,40 +1,34 @@
-const LOGIN_REFUSED = /WRONGPASS|invalid password|AUTH/i;
+import type { Cause, CauseCode } from "../connection/cause";
 
-/** The first match counts. */
-const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
-  [/^its URL names/, "name all of them"],
-  [/^no majority of its Sentinels/, "see that most of them can be reached and have the same master"],
-  [/^its Sentinels name another/, "wait for the connection to the new one"],
-  [
-    /protected mode/,
+const STEPS: Readonly<Record<CauseCode, string>> = {
+  few_sentinels: "name all of them",
+  no_sentinel_majority: "see that most of them can be reached and have the same master",
+  failover: "wait for the connection to the new one",
+  protected_mode:
     "set a password for its default user, or switch protected-mode off where only trusted machines reach it",
-  ],
-  [/max number of clients/, "raise maxclients, or close connections that are not in use"],
-  [/\(password of /, "write the valid password to this file: it is read again for each connection"],
-  [LOGIN_REFUSED, "correct user and password in its URL"],
-  [/unknown command.*info/i, "its memory, persistence and restarts stay unknown here, so watch them at your provider"],
-  [/NOPERM/, "grant the user +info, or its memory and persistence stay unknown"],
-  [/database could not be selected/, "correct the database number in its URL"],
-  [/ECONNREFUSED|no such socket/, "start the server, or correct its address"],
-  [/host name/, "correct the host name in its URL"],
-  [/BUSY/, "wait for the script that runs, or SCRIPT KILL"],
-  [/not answered|silent/, "look whether its process is paused or overloaded"],
-  [/^its certificate has expired/, "renew the certificate of the server"],
-  [/^its certificate is not valid yet/, "set the clock of this machine right (NTP), or correct the certificate"],
-  [/unknown CA/, "name the file with the CA's certificate in REDLOCK_TLS_CA, or as cacert in its URL"],
-  [/^its certificate is for/, "write a name of the certificate in its URL, or issue a certificate for this one"],
-  [/client certificate/, "name a valid one in REDLOCK_TLS_CERT and REDLOCK_TLS_KEY, or as cert and key in its URL"],
-  [/does not use TLS/, "write redis:// in its URL, or the number of its tls-port"],
-  [/before any reply/, "if its port expects TLS, write rediss:// in its URL, else look at its log"],
-  [/expects TLS/, "write rediss:// in its URL, or the number of its port without TLS"],
-  [/TLS/, "check TLS versions and certificates on both sides"],
-];
+  max_clients: "raise maxclients, or close connections that are not in use",
+  password_file: "write the valid password to this file: it is read again for each connection",
+  login: "correct user and password in its URL",
+  no_info: "its memory, persistence and restarts stay unknown here, so watch them at your provider",
+  no_permission: "grant the user +info, or its memory and persistence stay unknown",
+  database: "correct the database number in its URL",
+  not_listening: "start the server, or correct its address",
+  host_name: "correct the host name in its URL",
+  busy: "wait for the script that runs, or SCRIPT KILL",
+  silent: "look whether its process is paused or overloaded",
+  cert_expired: "renew the certificate of the server",
+  cert_not_yet_valid: "set the clock of this machine right (NTP), or correct the certificate",
+  unknown_ca: "name the file with the CA's certificate in REDLOCK_TLS_CA, or as cacert in its URL",
+  cert_name: "write a name of the certificate in its URL, or issue a certificate for this one",
+  client_cert: "name a valid one in REDLOCK_TLS_CERT and REDLOCK_TLS_KEY, or as cert and key in its URL",
+  no_tls: "write redis:// in its URL, or the number of its tls-port",
+  closed_unread: "if its port expects TLS, write rediss:// in its URL, else look at its log",
+  expects_tls: "write rediss:// in its URL, or the number of its port without TLS",
+  tls: "check TLS versions and certificates on both sides",
+  other: "look whether it runs and can be reached",
+};
 
-/** The next step for the operator after an error message of a server or of the operating system. */
-export function nextStepFor(reason: string): string {
-  return STEPS.find(([words]) => words.test(reason))?.[1] ?? "look whether it runs and can be reached";
-}
-
-export function isLoginRefused(reason: string): boolean {
-  return LOGIN_REFUSED.test(reason);
+/** The cause, followed by the next step for the operator. */
+export function withNextStep({ code, text }: Cause): string {
+  return `${text}: ${STEPS[code]}`;
 }

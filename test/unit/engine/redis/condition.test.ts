@@ -5,7 +5,7 @@ import { durabilityOf, NO_FACTS } from "@/lib/engine/redis/health/facts";
 import { healthyOutlook } from "../../../support/locks/outlook";
 
 test("a silent node is as silent as its last answer is old, however often it was connected anew since", () => {
-  const anew = { isOpen: true, silentForMs: 957, reason: "" };
+  const anew = { isOpen: true, silentForMs: 957, cause: { code: "other", text: "" } } as const;
   expect(faultsOf(healthyOutlook({ locks: anew, lastAnswerMsAgo: 16_800 }))[0]).toMatch(/^Silent for 16\.8 s/);
 });
 

@@ -1,0 +1,56 @@
+export type CauseCode =
+  | "few_sentinels"
+  | "no_sentinel_majority"
+  | "failover"
+  | "protected_mode"
+  | "max_clients"
+  | "password_file"
+  | "login"
+  | "no_info"
+  | "no_permission"
+  | "database"
+  | "not_listening"
+  | "host_name"
+  | "busy"
+  | "silent"
+  | "cert_expired"
+  | "cert_not_yet_valid"
+  | "unknown_ca"
+  | "cert_name"
+  | "client_cert"
+  | "no_tls"
+  | "closed_unread"
+  | "expects_tls"
+  | "tls"
+  | "other";
+
+/** Why a node is not usable. `text` is for display only. */
+export interface Cause {
+  readonly code: CauseCode;
+  readonly text: string;
+}
+
+/** Carries a cause through a socket or ioredis. */
+export class CauseError extends Error {
+  readonly detail: Cause;
+
+  constructor(detail: Cause) {
+    super(detail.text);
+    this.detail = detail;
+  }
+}
+
+const SERVER_ERRORS: readonly (readonly [RegExp, CauseCode])[] = [
+  [/protected mode/, "protected_mode"],
+  [/max number of clients/, "max_clients"],
+  [/WRONGPASS|invalid password|AUTH/i, "login"],
+  [/unknown command.*info/i, "no_info"],
+  [/NOPERM/, "no_permission"],
+  [/BUSY/, "busy"],
+  [/TLS/, "tls"],
+];
+
+/** Classifies an error reply of Redis. */
+export function serverCause(text: string): Cause {
+  return { code: SERVER_ERRORS.find(([pattern]) => pattern.test(text))?.[1] ?? "other", text };
+}
