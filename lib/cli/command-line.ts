@@ -59,8 +59,10 @@ async function dispatch(args: readonly string[], host: Host): Promise<number> {
 }
 
 async function runCommand({ name, command, words, values, rest, settings }: CommandRequest): Promise<number> {
-  // The configured log level is meant for the server; a command prints its own messages.
-  setFlags(name === "config" ? settings : { REDLOCK_LOG_LEVEL: "error", ...settings });
+  setFlags(settings);
+  // A command prints its own messages, so by default it logs only errors.
+  if (name !== "config" && !readSettings().sources.has("REDLOCK_LOG_LEVEL"))
+    setFlags({ ...settings, REDLOCK_LOG_LEVEL: "error" });
   const stop = new AbortController();
   if (!SETUP_COMMANDS.includes(name)) {
     if (checkSettings(values) === null) return EXIT.usage;

@@ -48,10 +48,12 @@ class Program extends Commander {
   }
 
   override parseOptions(args: string[]): ParseOptionsResult {
+    // A setting, such as a secret, may start with one dash. After a command, that could swallow `-h`.
+    const flagPattern = this.parent === null ? /^--/ : /^-./;
     for (const [index, arg] of args.entries()) {
       const option = this.options.find(({ long, required }) => required && long === arg);
       // Commander would take the next flag as the value, as in `--reason $UNSET --dry-run`.
-      if (option && /^-./.test(args[index + 1] ?? "--"))
+      if (option && flagPattern.test(args[index + 1] ?? "--"))
         throw new UsageError(`${arg} needs a value: ${option.flags}. Use ${arg}=VALUE if it starts with a dash.`);
     }
     const parsed = super.parseOptions(args.map(expandSwitch));
