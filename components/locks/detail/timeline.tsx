@@ -55,7 +55,7 @@ export function Timeline({ lock }: { readonly lock: Timed<LockDetail> }) {
                 </span>
                 <span className="max-sm:col-start-2">
                   {event.text}
-                  {event.fingerprint !== null && !event.text.includes(event.fingerprint) && (
+                  {event.fingerprint !== null && event.kind !== "handed_over" && (
                     <code className="text-mute"> {event.fingerprint}</code>
                   )}
                 </span>

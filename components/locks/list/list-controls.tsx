@@ -104,7 +104,7 @@ function reasonsOf(scan: Scan): readonly (readonly [reason: string, nodes: reado
   const nodes = new Map<string, string[]>();
   for (const { node, state, reason } of scan.nodes) {
     if (state === "complete") continue;
-    const why = reason?.replace(/^unreachable: /, "") ?? (state === "running" ? "still reading" : "not read");
+    const why = reason ?? (state === "running" ? "still reading" : "not read");
     nodes.set(why, [...(nodes.get(why) ?? []), node]);
   }
   return [...nodes];
