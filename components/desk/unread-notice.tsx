@@ -22,11 +22,11 @@ export function UnreadNotice({ reading }: { readonly reading: Cluster["reading"]
   );
 }
 
-/** Nodes with the same problem share a message. Numbers in it are ignored. */
+/** Nodes with the same problem share a message. For keys in another database, the first node stands for all. */
 function alikeTogether(problems: Cluster["reading"]["problems"]) {
   const found = new Map<string, { readonly nodes: string[]; readonly message: string }>();
-  for (const { node, message } of problems) {
-    const key = message.replace(/\d+/g, "#");
+  for (const { node, kind, message } of problems) {
+    const key = kind === "other_database" ? kind : message;
     const alike = found.get(key) ?? { nodes: [], message };
     if (node !== null) alike.nodes.push(node);
     found.set(key, alike);

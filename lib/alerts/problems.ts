@@ -38,7 +38,8 @@ export function markUnconfirmed(alert: StoredAlert, { problems }: Sight, { clust
   const isBlocked = alert.locks.length > 0 && cluster.canLose < 0;
   return {
     ...alert,
-    text: alert.text.startsWith(UNCONFIRMED) ? alert.text : `${UNCONFIRMED}${alert.text}`,
+    isUnconfirmed: true,
+    text: alert.isUnconfirmed ? alert.text : `${UNCONFIRMED}${alert.text}`,
     nextStep: isBlocked
       ? "Wait. Restore the quorum first, then check the lock again."
       : "Check the current state in the console before you act.",

@@ -84,7 +84,13 @@ export function lookedAt(
   now: number,
 ): StoredAlert {
   if (problem === undefined) return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now } : alert;
-  return { ...alert, ...problem, since: alert.goneAt === null ? alert.since : now, goneAt: null };
+  return {
+    ...alert,
+    ...problem,
+    isUnconfirmed: undefined,
+    since: alert.goneAt === null ? alert.since : now,
+    goneAt: null,
+  };
 }
 
 /** What a channel must be told now. @param before what it was told */

@@ -34,6 +34,8 @@ const alertSchema = problemSchema.extend({
   since: epochMs,
   /** Since when it is known to be over. */
   goneAt: epochMs.nullable(),
+  /** Neither observed nor known to be resolved; `text` already says so. */
+  isUnconfirmed: z.literal(true).optional(),
   /** By channel. */
   told: z.record(z.string(), toldSchema),
 });

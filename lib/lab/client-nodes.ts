@@ -43,7 +43,8 @@ export function labVoteOf({
   node,
   vote,
 }: Pick<Ballot<AcquireVote | ExtendVote | ReleaseVote>, "node" | "vote">): LabVote {
-  return { node, kind: vote.kind, text: describeVote(vote) };
+  const code = vote.kind === "error" ? vote.code : undefined;
+  return { node, kind: vote.kind, text: describeVote(vote), ...(code && { code }) };
 }
 
 /** Whether a node is up and gets vote requests. */

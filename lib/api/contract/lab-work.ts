@@ -14,7 +14,12 @@ export const labCrowdSchema = z.strictObject({
 export type LabCrowd = z.infer<typeof labCrowdSchema>;
 
 /** One node's reply, in words. */
-export const labVoteSchema = z.strictObject({ node: z.string(), kind: z.string(), text: z.string() });
+export const labVoteSchema = z.strictObject({
+  node: z.string(),
+  kind: z.string(),
+  text: z.string(),
+  code: z.literal("clock").optional(),
+});
 
 /** Milliseconds since the run began, as in every event of a run. */
 const common = { atMs: z.number() };

@@ -130,7 +130,7 @@ export type Fault =
   | { readonly kind: "unreachable"; readonly reason: string }
   | { readonly kind: "quarantined"; readonly forMs: number; readonly reason: string }
   /** `lacksFence`: the node would have granted, but it has lost its fence counters, or never had any. */
-  | { readonly kind: "error"; readonly reason: string; readonly lacksFence?: true };
+  | { readonly kind: "error"; readonly reason: string; readonly lacksFence?: true; readonly code?: "clock" };
 
 export type AcquireVote =
   /** With the fence that was issued, if one was proposed. */

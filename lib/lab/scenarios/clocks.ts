@@ -105,8 +105,8 @@ export const clocks: Scenario = {
   },
 };
 
-function isAboutClock({ kind, text }: LabVote): boolean {
-  return kind === "error" && /its clock (is|was) /.test(text);
+function isAboutClock({ kind, code }: LabVote): boolean {
+  return kind === "error" && code === "clock";
 }
 
 function measured(events: Parameters<typeof of>[0]): number {

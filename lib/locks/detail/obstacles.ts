@@ -72,7 +72,7 @@ function ofReading(reading: Reading): Obstacle {
     case "unknown":
       return {
         canAcquire: null,
-        reason: `Unknown: ${reading.reason?.replace(/^unreachable: /, "") ?? "no answer"}.`,
+        reason: `Unknown (${reading.reason ?? "no answer"}).`,
         freeInMs: null,
       };
     case "token":

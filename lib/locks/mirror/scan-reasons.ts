@@ -54,9 +54,9 @@ const LASTING_MS = 60_000;
 const PASSING_MS = 1000;
 
 /** Error codes of a temporary refusal. */
-const PASSING = /: (?:LOADING|BUSY|MASTERDOWN|TRYAGAIN|OOM)\b/;
+const PASSING = /\b(?:LOADING|BUSY|MASTERDOWN|TRYAGAIN|OOM)\b/;
 
-/** How long to wait before tracking is tried again, milliseconds. @param reason the server's error after a colon */
+/** How long to wait before tracking is tried again, milliseconds. @param reason the server's error */
 export function retryAfterMs(reason: string): number {
   return PASSING.test(reason) ? PASSING_MS : LASTING_MS;
 }

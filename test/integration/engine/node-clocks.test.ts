@@ -54,6 +54,7 @@ test.each([
   await node.bootstrap();
   expect(await node.acquire(request())).toMatchObject({
     kind: "error",
+    code: "clock",
     reason: expect.stringMatching(/clock is .* s/),
   });
   expect((await node.release(RELEASE)).kind).toBe("gone");

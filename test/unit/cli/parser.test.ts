@@ -16,6 +16,7 @@ test.each([
   ["--read-only list", { name: "list", settings: { REDLOCK_READ_ONLY: "1" } }],
   ["--read-only=0 --no-lab", { kind: "serve", settings: { REDLOCK_READ_ONLY: "0", REDLOCK_LAB: "0" } }],
   ["--environment list", { kind: "serve", settings: { REDLOCK_ENVIRONMENT: "list" } }],
+  ["--oidc-client-secret -abc", { kind: "serve", settings: { REDLOCK_OIDC_CLIENT_SECRET: "-abc" } }],
   ["--json show help", { name: "show", words: ["help"], values: { json: true } }],
   ["bootstrap --no-lock-is-held", { values: { "no-lock-is-held": true } }],
   ["run --lock a -- job --no-lab --help --", { rest: ["job", "--no-lab", "--help", "--"] }],

@@ -93,6 +93,13 @@ export class Health {
     );
   }
 
+  /** Whether `unsafeReason` is a clock that is or was wrong, rather than one that is only in doubt. */
+  get hasClockFault(): boolean {
+    if (unsafeReason(this.#safety) !== null) return false;
+    const isWrong = Math.abs(this.clock.deviationMs) > this.#options.clocks.toleranceMs;
+    return isWrong || this.clock.wasWrong || this.clock.time.doubt === "moved" || this.#unsafePeriods.cause === "clock";
+  }
+
   /** The guard refused a vote, or the server's clock was read on the connection of the votes. */
   barred(): void {
     this.clock.report();

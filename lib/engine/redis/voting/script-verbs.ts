@@ -35,7 +35,8 @@ export interface VotingSetup {
 export function cannotVote({ connection, health }: VotingSetup): Fault | null {
   if (!connection.isUsable) return { kind: "unreachable", reason: connection.reason };
   const unsafe = health.unsafeReason();
-  return unsafe === null ? null : { kind: "error", reason: unsafe };
+  if (unsafe === null) return null;
+  return { kind: "error", reason: unsafe, ...(health.hasClockFault && { code: "clock" }) };
 }
 
 /** Reads the reply of a script. When the guard refused the vote, its state is updated and the fault returned. */
