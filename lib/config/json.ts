@@ -79,8 +79,10 @@ export function readJson(
   } catch (error) {
     const reason = reasonOf(error as Error, isSecret);
     if (isJson) return { problem: `this is not JSON${reason}.` };
-    const path = isSecret && /:\/\//.test(text) ? "it" : text;
-    return { problem: `${path} must be JSON, or the path of a file that can be read and holds JSON${reason}.` };
+    // Text that does not look like a path may be the secret itself, and the error of reading it would repeat it.
+    if (isSecret && (text.includes("://") || !/^[./~]|\.json$/i.test(text)))
+      return { problem: "it must be JSON, or the path of a file that can be read and holds JSON." };
+    return { problem: `${text} must be JSON, or the path of a file that can be read and holds JSON${reason}.` };
   }
 }
 

@@ -199,8 +199,8 @@ export const SETTINGS: readonly Setting[] = Object.values({
   ...OIDC_SETTINGS,
 });
 
-function showRoles(grants: readonly { name: string; role: string }[]): string {
-  return grants.map(({ name, role }) => `${name} (${role})`).join(", ");
+function showRoles(grants: readonly { name: string; role: string; patterns: readonly string[] | null }[]): string {
+  return grants.map(({ name, role, patterns }) => `${name} (${[role, ...(patterns ?? [])].join(" ")})`).join(", ");
 }
 
 /** Anything else may be the secret itself, given by mistake. */

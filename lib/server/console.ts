@@ -11,7 +11,7 @@ import { type ClusterOptions, type ClusterRuntime, openCluster, startEmbedded } 
 import type { Config } from "./env";
 import { followOthers, openRecords } from "./record";
 import { Requests } from "./requests";
-import { log } from "./telemetry/log";
+import { configureLog, log } from "./telemetry/log";
 import { type Tracing, tracingOf } from "./telemetry/tracing";
 
 /** What exists once per console, however many clusters it has. */
@@ -42,6 +42,7 @@ interface ConsoleOptions extends ClusterOptions {
  * @throws BootError
  */
 export async function openConsole(config: Config, options: ConsoleOptions = {}): Promise<ConsoleRuntime> {
+  configureLog(config);
   const clusters: ClusterRuntime[] = [];
   const requests = new Requests();
   const tracing = await tracingOf();

@@ -9,6 +9,11 @@ const UNPRINTABLE = /(?!\n)[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 
 let config: Config | null = null;
 
+/** Applies the settings of a console that is starting. Before that, the environment is read once. */
+export function configureLog(settings: Config): void {
+  config = settings;
+}
+
 /**
  * Writes one line to stderr. Never pass a token: neither in `fields` nor in `message`.
  *
