@@ -22,6 +22,7 @@ import type { BootstrapAnswer, MasterStatus } from "./master";
 import { runScript, type Script } from "./scripts/script";
 import { VERB } from "./scripts/verbs";
 import { type Judgement, UNEXPECTED, verdictOf } from "./scripts/votes";
+import { performance } from "./timers";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
 
 const NO_FENCES = { kind: "error", reason: "a Redis Cluster issues no fencing tokens" } as const satisfies Fault;

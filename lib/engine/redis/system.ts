@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { uptime } from "node:os";
 import { asToken, type Clock, monotonicMs, type Random } from "@/lib/engine/core";
+import { clearTimeout, performance, setTimeout, wallNow } from "./timers";
 
 /** 160 bits, as the Redis documentation recommends. */
 const TOKEN_BYTES = 20;
@@ -63,7 +64,7 @@ export function awakeClock({ monotonic, wall, sinceBoot }: TimeSources): () => n
   };
 }
 
-const awakeNow = awakeClock({ monotonic: () => performance.now(), wall: Date.now, sinceBoot: () => uptime() * 1000 });
+const awakeNow = awakeClock({ monotonic: () => performance.now(), wall: wallNow, sinceBoot: () => uptime() * 1000 });
 
 /** The clock of this process. It also counts the time for which the machine sleeps. Its timers do not keep the process alive. */
 export const systemClock: Clock = {

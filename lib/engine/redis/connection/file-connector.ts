@@ -2,6 +2,7 @@ import { connect, Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { AbstractConnector, type RedisOptions } from "ioredis";
 import { passwordIn, secureContextOf } from "../../node-files";
+import { clearTimeout, setTimeout, wallNow } from "../timers";
 import { serverName } from "./address";
 import type { Sentinels } from "./sentinels";
 
@@ -85,7 +86,7 @@ export class PasswordFile {
   read(): string | undefined {
     try {
       this.#password = passwordIn(this.#path);
-      this.#readAt = Date.now();
+      this.#readAt = wallNow();
     } catch (error) {
       this.#error = error;
     }

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { Redis } from "ioredis";
+import { clearInterval, performance, setInterval, setTimeout } from "../timers";
 import { addressOf } from "./address";
 import { type Cause, CauseError } from "./cause";
 import { Connection, type Reply, type Send } from "./connection";

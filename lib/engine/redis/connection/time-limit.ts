@@ -1,3 +1,4 @@
+import { clearTimeout, performance, setImmediate, setTimeout } from "../timers";
 import { type Connection, DOWN_AFTER_MS } from "./connection";
 
 /** When a timer fires later than this, the process was blocked, milliseconds. */

@@ -2,6 +2,8 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { asToken, type Token } from "@/lib/engine/core";
 import { CleanUp } from "@/lib/engine/redis/voting/clean-up";
 
+vi.mock("@/lib/engine/redis/timers", () => import("@/test/support/global-timers"));
+
 beforeEach(() => {
   vi.useFakeTimers();
 });

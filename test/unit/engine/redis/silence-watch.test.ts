@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { SilenceWatch } from "@/lib/engine/redis/connection/silence-watch";
 
+vi.mock("@/lib/engine/redis/timers", () => import("@/test/support/global-timers"));
+
 beforeEach(() => {
   vi.useFakeTimers();
 });
