@@ -13,6 +13,7 @@ import { makeDist, pack } from "./package/make.mjs";
 import { ensurePostgres } from "./postgres.mjs";
 import { ensureRedis } from "./redis.mjs";
 import { printError, SetupError, surviveClosedOutput } from "./sentences.mjs";
+import { ensureTwemproxy } from "./twemproxy.mjs";
 
 const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
@@ -129,6 +130,7 @@ async function testWith(runner) {
     await ensureDependencies(ROOT);
     await ensureRedis();
     await ensurePostgres();
+    if (runner === runSoak) await ensureTwemproxy();
   });
   await ensureCliBundle(ROOT);
   const prepareBrowser = () =>

@@ -1,0 +1,4 @@
+import { testSetups } from "../support/parity/rig";
+import { SETUPS } from "../support/parity/setups";
+
+testSetups(SETUPS);

@@ -1,0 +1,118 @@
+import { spawn } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { afterAll, beforeAll, describe, test } from "vitest";
+import { bundleEngine } from "@/lib/setup/package/engine.mjs";
+import { findTwemproxy } from "@/lib/setup/twemproxy.mjs";
+import { freePort, startRedisServers, type TestServer } from "../servers/redis-server";
+import { until } from "../until";
+import { Application, type ClientSetup } from "./application";
+import { Endpoint } from "./endpoint";
+
+const NODE_REDLOCK = "redlock-5";
+
+export interface Setup {
+  readonly name: string;
+  /** Also part of `npm test`. */
+  readonly isCheap?: boolean;
+  readonly skip?: boolean;
+  /** Changes globals of the test process, so nothing may run beside it. */
+  readonly runsAlone?: boolean;
+  run(rig: Rig): Promise<void>;
+}
+
+/** Runs each set-up with each library; the other library is its rival. */
+export function testSetups(setups: readonly Setup[]): void {
+  const folder = join(tmpdir(), `redlock-parity-${crypto.randomUUID()}`);
+  const engine = join(folder, "engine/index.cjs");
+  beforeAll(async () => {
+    mkdirSync(join(folder, "node_modules"), { recursive: true });
+    symlinkSync(resolve("node_modules/ioredis-5"), join(folder, "node_modules/ioredis"));
+    await bundleEngine(process.cwd(), join(folder, "engine"));
+  }, 180_000);
+  afterAll(() => rmSync(folder, { recursive: true, force: true }));
+  for (const { name, skip = false, runsAlone = false, run } of setups) {
+    describe(name, { skip, concurrent: !runsAlone }, () => {
+      test.for([
+        ["node-redlock", NODE_REDLOCK, engine],
+        ["engine", engine, NODE_REDLOCK],
+      ] as const)(
+        "with %s",
+        { timeout: runsAlone ? 30_000 : 180_000 },
+        async ([, library, rival], { onTestFinished }) => {
+          await run(new Rig(library, rival, onTestFinished));
+        },
+      );
+    });
+  }
+}
+
+/** Starts the servers and applications of one test, and stops them when it ends. */
+export class Rig {
+  readonly library: string;
+  readonly isEngine: boolean;
+  readonly defer: (cleanUp: () => void | Promise<void>) => void;
+  readonly #rival: string;
+
+  constructor(library: string, rival: string, defer: Rig["defer"]) {
+    this.library = library;
+    this.isEngine = library !== NODE_REDLOCK;
+    this.defer = defer;
+    this.#rival = rival;
+  }
+
+  application(setup: ClientSetup, library: string = this.library): Application {
+    const application = new Application(library, setup);
+    this.defer(() => application.kill());
+    return application;
+  }
+
+  rival(setup: ClientSetup): Application {
+    return this.application(setup, this.#rival);
+  }
+
+  async server(...args: string[]): Promise<TestServer> {
+    const { servers, stop } = await startRedisServers(1, args);
+    this.defer(stop);
+    return servers[0] as TestServer;
+  }
+
+  /** A Redis Cluster with one shard. */
+  async cluster(): Promise<TestServer> {
+    const bus = ["--cluster-port", String(await freePort())];
+    const server = await this.server("--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1", ...bus);
+    await server.client.call("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+    await until(async () => (await server.client.cluster("INFO")).includes("cluster_state:ok"), "the cluster");
+    return server;
+  }
+
+  async endpoint(server: TestServer): Promise<Endpoint> {
+    const endpoint = new Endpoint(server.port);
+    await endpoint.listen();
+    this.defer(() => endpoint.close());
+    return endpoint;
+  }
+
+  /** @returns the port of a twemproxy in front of `server` */
+  async twemproxy(server: TestServer): Promise<number> {
+    const folder = mkdtempSync(join(tmpdir(), "redlock-twemproxy-"));
+    const file = join(folder, "pool.yml");
+    const port = await freePort();
+    writeFileSync(
+      file,
+      `pool:\n  listen: 127.0.0.1:${port}\n  redis: true\n  servers:\n   - 127.0.0.1:${server.port}:1\n`,
+    );
+    const args = ["-c", file, "-a", "127.0.0.1", "-s", String(await freePort())];
+    const child = spawn(findTwemproxy() ?? "nutcracker", args, { stdio: "ignore" });
+    this.defer(() => {
+      child.kill("SIGKILL");
+      rmSync(folder, { recursive: true, force: true });
+    });
+    await this.application({ port, options: { enableReadyCheck: false, disableClientInfo: true } }, NODE_REDLOCK).call(
+      "acquire",
+      "proxy-ready",
+    );
+    return port;
+  }
+}
