@@ -157,6 +157,10 @@ test("the engine alone works in strict TypeScript, as an ES module and as Common
   const program = `
     import Default, { ExecutionError, Redlock, ResourceLockedError, type RedlockSettings } from "redlock-console-engine";
     import * as testing from "redlock-console-engine/testing";
+    import Compat, { type ExecutionResult } from "redlock-console-engine/compat";
+    const compat = new Compat(["${NOWHERE.replace("http", "redis")}"]).setMaxListeners(1);
+    export const result: ExecutionResult = { attempts: [] };
+    await compat.quit();
     const settings: RedlockSettings = { retryCount: 0 };
     const redlock: Redlock = new Default(["${NOWHERE.replace("http", "redis")}"], settings);
     const error: unknown = await redlock.acquire(["a"], 1000).catch((reason: unknown) => reason);

@@ -8,7 +8,11 @@ import { runProgram } from "../children.mjs";
 import { SetupError } from "../sentences.mjs";
 
 /** Entry files by the names under which programs import them. */
-const ENTRIES = { index: "lib/engine/package.ts", testing: "lib/engine/testing/index.ts" };
+const ENTRIES = {
+  index: "lib/engine/package.ts",
+  testing: "lib/engine/testing/index.ts",
+  compat: "lib/engine/compat/index.ts",
+};
 
 /**
  * @param {string} root the project's folder, its packages installed
@@ -26,7 +30,14 @@ export async function bundleEngine(root, target) {
   }
 }
 
-async function bundleCode(root, target) {
+/**
+ * Writes the CommonJS files only.
+ *
+ * @param {string} root
+ * @param {string} target
+ * @returns {Promise<void>}
+ */
+export async function bundleCode(root, target) {
   const { build } = await import("rolldown");
   await build({
     input: Object.fromEntries(Object.entries(ENTRIES).map(([name, file]) => [name, join(root, file)])),
@@ -59,7 +70,7 @@ async function bundleTypes(root, target) {
     const entries = Object.entries(ENTRIES).map(([name, file]) => [name, join(folder, file.replace(/ts$/, "d.ts"))]);
     await build({
       input: Object.fromEntries(entries),
-      external: ["ioredis"],
+      external: ["ioredis", /^node:/],
       resolve: { alias: { "@": folder }, extensions: [".d.ts"], extensionAlias: { ".mjs": [".d.mts"] } },
       plugins: [dts({ dtsInput: true, tsconfig: false })],
       output: { dir: target, format: "es", chunkFileNames: "shared.d.ts" },
@@ -69,7 +80,7 @@ async function bundleTypes(root, target) {
   }
   for (const name of readdirSync(target).filter((file) => file.endsWith(".d.ts"))) {
     const path = join(target, name);
-    writeFileSync(path, readFileSync(path, "utf8").replaceAll('"./shared.js"', '"./shared.cjs"'));
+    writeFileSync(path, readFileSync(path, "utf8").replaceAll(/(from "\.\/\w+)\.js"/g, '$1.cjs"'));
     renameSync(path, path.replace(/ts$/, "cts"));
   }
 }

@@ -1,0 +1,12 @@
+// `redlock-console/compat`: the interface of node-redlock 5 on top of the engine.
+
+// biome-ignore-all lint/style/noDefaultExport: node-redlock has a default export
+
+export { Lock, Redlock, Redlock as default, type RedlockAbortSignal, type Settings } from "./redlock";
+export {
+  type ClientExecutionResult,
+  ExecutionError,
+  type ExecutionResult,
+  type ExecutionStats,
+  ResourceLockedError,
+} from "./results";
