@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Redis, RedisOptions } from "ioredis";
+import { performance, setTimeout } from "../timers";
 import { type Cause, serverCause } from "./cause";
-import { SAFE_OPTIONS } from "./client-options";
 import {
   CLOSED,
   connectionCause,
@@ -12,11 +12,16 @@ import {
   serverWords,
 } from "./connection-reason";
 import { SilenceWatch } from "./silence-watch";
-import { type Argument, WireCommand } from "./wire";
+import { Transport, type TransportUser } from "./transport";
+import { type Argument, bulk, WireCommand } from "./wire";
 
 export interface ConnectionSetup {
   /** Creates the ioredis client: address and login of the node, and the given options. */
   readonly createClient: ClientFactory;
+  /** A socket shared with other connections, in place of one from `createClient`. */
+  readonly transport?: Transport | undefined;
+  /** The database of its commands, if it differs from that in the options of the transport's client. */
+  readonly database?: number | undefined;
   /** When a command has no reply after this time, the connection counts as silent, milliseconds. */
   silentAfterMs(): number;
   /** Called for each reply, with the round trip and the monotonic time, milliseconds. */
@@ -57,19 +62,31 @@ const GIVE_UP_AFTER_MS = 5000;
 const LISTEN_MS = 200;
 
 /**
- * One connection to one server. It reconnects by itself, at most about once a second.
+ * One connection to one database of one server, on a socket that it may share, see `Transport`.
  *
  * A command is written at once or not at all, at most once, and in the order of the calls. Nothing rejects.
  */
 export class Connection {
-  readonly #client: Redis;
+  readonly #transport: Transport;
+  readonly #user: TransportUser = {
+    connected: () => {
+      this.#handshake = this.#silence.begin();
+      this.#failure.listen(this.#client.stream);
+    },
+    ready: () => this.#ready(),
+    failed: (error) => this.#failed(error),
+    ended: () => this.#ended(),
+  };
   readonly #setup: ConnectionSetup;
   readonly #silence: SilenceWatch;
   /** `greeting`: connected, but the reply to `onConnect` has not arrived. */
-  #state: "connecting" | "greeting" | "open" | "closed" = "connecting";
+  #state: "connecting" | "greeting" | "open" | "suspended" | "closed" = "connecting";
   /** Counts connections, so that a late reply on an earlier one cannot open a later one. */
   #epoch = 0;
-  readonly #pauses = new ConnectPauses();
+  #opening: Promise<boolean> | null = null;
+  #settleOpening: ((isOpen: boolean) => void) | null = null;
+  /** Why the server refuses `database`. */
+  #databaseRefusal: Cause | null = null;
   readonly #failure = new Failure();
   #lastAnswerAt: number | null = null;
   /** Number of ioredis' own AUTH and SELECT among the unanswered commands. */
@@ -84,15 +101,51 @@ export class Connection {
       onSilent: () => setup.onChange(),
       onGiveUp: (silentMs) => this.#drop({ code: "silent", text: `silent for ${silentMs} ms` }),
     });
-    this.#client = setup.createClient({ ...SAFE_OPTIONS, retryStrategy: () => this.#pauses.nextMs() });
-    // Without an `error` listener ioredis prints every failed attempt.
-    this.#client.on("error", (error: unknown) => this.#failed(error));
-    this.#client.on("connect", () => {
-      this.#handshake = this.#silence.begin();
-      this.#failure.listen(this.#client.stream);
+    this.#transport = setup.transport ?? new Transport(setup.createClient);
+    this.#activate();
+  }
+
+  get #client(): Redis {
+    return this.#transport.client;
+  }
+
+  /** Connects now, without the usual pause. Resolves when that attempt has opened the connection (true) or failed (false). */
+  whenOpen(): Promise<boolean> {
+    if (this.#state === "open" && !this.#client.stream.writable) this.#transport.drop();
+    if (this.#state === "open" || this.#state === "closed") return Promise.resolve(this.isOpen);
+    if (this.#opening !== null) return this.#opening;
+    this.#transport.hold();
+    this.#opening = new Promise((resolve) => {
+      this.#settleOpening = (isOpen) => {
+        this.#opening = null;
+        this.#settleOpening = null;
+        this.#transport.release();
+        resolve(isOpen);
+      };
     });
-    this.#client.on("ready", () => this.#ready());
-    this.#client.on("close", () => this.#ended());
+    if (this.#state === "suspended") this.#activate();
+    else this.#transport.connectNow();
+    return this.#opening;
+  }
+
+  /** Sends nothing and does not reconnect until `whenOpen`, which repeats `onConnect` even if the socket is still there. */
+  suspend(): void {
+    if (this.#state === "closed") return;
+    // Nobody would watch the silence any more.
+    if (this.silentForMs >= DOWN_AFTER_MS) this.#drop(this.cause);
+    this.#state = "suspended";
+    this.#failure.end(false);
+    this.#epoch += 1;
+    this.#silence.stop();
+    this.#settleOpening?.(false);
+    this.#transport.suspend(this.#user);
+  }
+
+  #activate(): void {
+    this.#state = "connecting";
+    this.#transport.activate(this.#user);
+    // Not at once: `onConnect` may need the object whose constructor creates this connection.
+    void Promise.resolve().then(() => this.#transport.isReady && this.#ready());
   }
 
   /** True when the connection is open and not silent. */
@@ -130,6 +183,7 @@ export class Connection {
 
   get cause(): Cause {
     if (this.#state === "closed") return { code: "other", text: "closed" };
+    if (this.#databaseRefusal !== null) return this.#databaseRefusal;
     const silentMs = this.silentForMs;
     if (silentMs > 0) return { code: "silent", text: `silent for ${Math.round(silentMs)} ms` };
     const isNew = this.#state === "greeting" && !this.#failure.wasRefused;
@@ -179,10 +233,8 @@ export class Connection {
     const wasOpen = this.#state === "open";
     this.#state = "closed";
     this.#silence.stop();
-    const hasSocket = this.#client.status !== "end" && this.#client.status !== "reconnecting";
-    this.#client.disconnect();
-    if (!hasSocket) return;
-    await disconnected(this.#client, wasOpen);
+    this.#settleOpening?.(false);
+    await this.#transport.leave(this.#user, wasOpen);
   }
 
   #write(command: string, args: readonly Argument[]): Promise<Reply> {
@@ -203,11 +255,43 @@ export class Connection {
       onReply({ kind: "not_sent", reason: this.#failure.cause.text });
       return null;
     }
+    if (this.#transport.database !== this.#setup.database) this.#switchDatabase();
+    this.#transport.hold();
     return this.#silence.begin();
+  }
+
+  /** The next command follows without waiting for the reply. If SELECT is refused, no later reply on this socket counts. */
+  #switchDatabase(): void {
+    this.#transport.database = this.#setup.database;
+    this.#select((error) => {
+      if (!isServerError(error)) return;
+      this.#transport.isMisdirected = true;
+      this.#drop(databaseCause(error));
+    });
+  }
+
+  #select(onReply: (error: Error | null) => void): void {
+    const text = `*2\r\n${bulk("select")}${bulk(this.#setup.database ?? this.#client.options.db ?? 0)}`;
+    new WireCommand("select", text, (_, error) => onReply(error)).sendBy(this.#client);
+  }
+
+  /** Tries SELECT alone, so that a database that does not exist costs the other users of the socket nothing. */
+  async #checkDatabase(epoch: number): Promise<boolean> {
+    this.#transport.database = null;
+    const sent = this.#silence.begin();
+    const error = await new Promise<Error | null>((resolve) => this.#select(resolve));
+    this.#silence.end(sent);
+    this.#databaseRefusal = isServerError(error) ? databaseCause(error) : null;
+    if (this.#databaseRefusal === null) return error === null;
+    setTimeout(() => void this.#open(epoch), DOWN_AFTER_MS).unref();
+    this.#settleOpening?.(false);
+    this.#setup.onChange();
+    return false;
   }
 
   #refused(sent: number, error: unknown): Reply {
     if (isServerError(error)) return this.#answered(sent, { kind: "error", reason: serverWords(error) });
+    this.#transport.release();
     this.#silence.end(sent);
     // ioredis rejects the commands before it emits `close`.
     const why = this.#state === "connecting" ? this.#failure.cause : (this.#failure.noticed ?? CLOSED);
@@ -215,6 +299,8 @@ export class Connection {
   }
 
   #answered(sent: number, reply: Reply): Reply {
+    if (this.#transport.isMisdirected) return this.#refused(sent, null);
+    this.#transport.release();
     const wasSilent = this.silentForMs > 0;
     const now = performance.now();
     this.#lastAnswerAt = now;
@@ -238,6 +324,7 @@ export class Connection {
   async #open(epoch: number): Promise<void> {
     const isOver = () => epoch !== this.#epoch || this.#state !== "greeting";
     if (isOver()) return;
+    if (this.#setup.database !== undefined && (!(await this.#checkDatabase(epoch)) || isOver())) return;
     const write: Send = async (command, ...args) =>
       epoch === this.#epoch ? this.#write(command, args) : { kind: "not_sent", reason: this.reason };
     const reply = await this.#setup.onConnect(write, this.#client.stream);
@@ -245,24 +332,23 @@ export class Connection {
     if (reply.kind === "error") await new Promise((resolve) => setTimeout(resolve, LISTEN_MS));
     if (!hasAnswered(reply) || isOver()) return;
     this.#state = "open";
-    this.#pauses.reset();
+    this.#transport.resetBackoff();
+    this.#settleOpening?.(true);
     this.#setup.onChange();
   }
 
   #failed(error: unknown): void {
+    // Another user may have dropped the socket for the same error.
+    if (this.#client.stream?.destroyed && isReplyTo("select", error)) return;
     this.#failure.notice(connectionCause(error, this.#client.options));
     // After a refused SELECT ioredis continues in database 0, where other clients would not see the locks.
-    if (isReplyTo("select", error)) {
-      const { code, text } = serverCause(serverWords(error));
-      this.#drop({ code: code === "other" ? "database" : code, text: `the database could not be selected: ${text}` });
-    }
+    if (isReplyTo("select", error)) this.#drop(databaseCause(error));
   }
 
-  /** Closes this connection. ioredis opens the next one. */
+  /** Closes the socket. The transport opens the next one. */
   #drop(why: Cause): void {
     this.#failure.decide(why);
-    // Not `disconnect`, which would wait for the server to close. The kernel still delivers what was written.
-    this.#client.stream?.destroy();
+    this.#transport.drop();
   }
 
   #ended(): void {
@@ -271,40 +357,13 @@ export class Connection {
     this.#failure.end(this.#state === "greeting");
     if (this.#state === "closed") return;
     this.#state = "connecting";
+    this.#databaseRefusal = null;
+    this.#settleOpening?.(false);
     this.#setup.onChange();
   }
 }
 
-const CLOSE_WITHIN_MS = 1000;
-const PAUSE_MS_MIN = 50;
-const PAUSE_MS_MAX = 1000;
-
-/** The pauses before attempts to connect. Not counted by ioredis, for which a server that accepts a connection and closes it at once is a success. */
-class ConnectPauses {
-  #failures = 0;
-
-  /** @returns milliseconds, longer each time, and random so that many clients do not reconnect at once */
-  nextMs(): number {
-    const pauseMs = Math.min(PAUSE_MS_MIN * 2 ** this.#failures, PAUSE_MS_MAX);
-    this.#failures += 1;
-    return pauseMs * (0.75 + Math.random() / 4);
-  }
-
-  /** To be called when the server has replied on a connection. */
-  reset(): void {
-    this.#failures = 0;
-  }
-}
-
-/** Waits until a client has closed its socket after `disconnect`, for a second at most. */
-function disconnected(client: Redis, wasOpen: boolean): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, CLOSE_WITHIN_MS);
-    client.once("end", () => {
-      clearTimeout(timer);
-      resolve();
-    });
-    // Only an open connection may still have bytes to send.
-    if (!wasOpen) client.stream?.destroy();
-  });
+function databaseCause(error: Error): Cause {
+  const { code, text } = serverCause(serverWords(error));
+  return { code: code === "other" ? "database" : code, text: `the database could not be selected: ${text}` };
 }
