@@ -83,6 +83,7 @@ export class Connection {
   #state: "connecting" | "greeting" | "open" | "suspended" | "closed" = "connecting";
   /** Counts connections, so that a late reply on an earlier one cannot open a later one. */
   #epoch = 0;
+  #downSince = performance.now();
   #opening: Promise<boolean> | null = null;
   #settleOpening: ((isOpen: boolean) => void) | null = null;
   /** Why the server refuses `database`. */
@@ -142,6 +143,7 @@ export class Connection {
   }
 
   #activate(): void {
+    this.#downSince = performance.now();
     this.#state = "connecting";
     this.#transport.activate(this.#user);
     // Not at once: `onConnect` may need the object whose constructor creates this connection.
@@ -165,6 +167,12 @@ export class Connection {
   /** Age of the oldest command without a reply, if it is above the limit, milliseconds; otherwise 0. */
   get silentForMs(): number {
     return this.#silence.silentForMs;
+  }
+
+  /** How long the connection has been silent or not open, milliseconds; infinite once closed for good. */
+  get downForMs(): number {
+    if (this.#state === "closed") return Number.POSITIVE_INFINITY;
+    return this.#state === "open" ? this.silentForMs : performance.now() - this.#downSince;
   }
 
   get hasUnanswered(): boolean {
@@ -352,6 +360,7 @@ export class Connection {
   }
 
   #ended(): void {
+    if (this.#state === "open") this.#downSince = performance.now() - this.silentForMs;
     this.#silence.clear();
     this.#epoch += 1;
     this.#failure.end(this.#state === "greeting");
