@@ -1,4 +1,5 @@
 import type { EngineOptions } from "./engine";
+import type { EventName, Listener, RedlockWarning } from "./events";
 import type { Fault, LockNode } from "./ports";
 import { RedlockEngine } from "./redlock";
 import type { NodeId } from "./units";
@@ -21,6 +22,8 @@ export interface NodeStatus {
   readonly quarantinedForMs: number;
   /** Problems, each a sentence with the next step for the operator. */
   readonly faults: readonly string[];
+  /** Risks that do not prevent the node from voting. */
+  readonly warnings?: readonly string[];
 }
 
 export type BootstrapResult = { readonly node: NodeId } & ({ readonly kind: "done" } | Fault);
@@ -32,6 +35,7 @@ export interface NodeGroup {
   readonly firstContact: Promise<void>;
   /** Calls back when the votes of a node no longer count, or never did. */
   onFault(listener: (error: Error) => void): void;
+  onWarning?(listener: (warning: RedlockWarning) => void): void;
   status(): readonly NodeStatus[];
   bootstrap(): Promise<readonly BootstrapResult[]>;
   close(): Promise<void>;
@@ -44,48 +48,41 @@ export interface ShutdownOptions {
 
 const GRACE_MS = 5000;
 
-type Listener = (error: Error) => void;
-
 /**
  * What `Redlock` and its double for tests have in common: an engine that owns its connections. Neither adds private members, so that TypeScript accepts
  * the double wherever a program expects `Redlock`.
  */
 export class RedlockClient extends RedlockEngine {
   readonly #group: NodeGroup;
-  readonly #listeners = new ErrorListeners();
   #closing: Promise<void> | null = null;
 
   constructor(group: NodeGroup, options: EngineOptions) {
     // The clients of node-redlock queue commands until they are connected. These connections do not, so the first call waits instead.
     super(group.nodes, { ...options, firstContact: group.firstContact });
     this.#group = group;
-    group.onFault((error) => this.#listeners.emit(error));
+    group.onFault((error) => this.events.emit("error", error));
+    group.onWarning?.((warning) => this.events.emit("warning", warning));
   }
 
-  /**
-   * Calls back with an Error when the votes of a node do not count. Unlike an EventEmitter, it does not throw without a listener. There is no other event, and
-   * a listener for another one is never called.
-   */
-  on(event: "error", listener: Listener): this {
-    if (event === "error") this.#listeners.add(listener, false);
+  /** See `RedlockEvents`. An `error` without a listener is ignored. A listener that throws or rejects causes a `warning` and affects no lock. */
+  on<Name extends EventName>(event: Name, listener: Listener<Name>): this {
+    return this.listen(event, listener, false);
+  }
+
+  once<Name extends EventName>(event: Name, listener: Listener<Name>): this {
+    return this.listen(event, listener, true);
+  }
+
+  off<Name extends EventName>(event: Name, listener: Listener<Name>): this {
+    this.events.remove(event, listener);
     return this;
   }
 
-  once(event: "error", listener: Listener): this {
-    if (event === "error") this.#listeners.add(listener, true);
-    return this;
-  }
-
-  off(event: "error", listener: Listener): this {
-    if (event === "error") this.#listeners.remove(listener);
-    return this;
-  }
-
-  addListener(event: "error", listener: Listener): this {
+  addListener<Name extends EventName>(event: Name, listener: Listener<Name>): this {
     return this.on(event, listener);
   }
 
-  removeListener(event: "error", listener: Listener): this {
+  removeListener<Name extends EventName>(event: Name, listener: Listener<Name>): this {
     return this.off(event, listener);
   }
 
@@ -112,34 +109,8 @@ export class RedlockClient extends RedlockEngine {
 
   /** Closes its connections and, as in node-redlock, the given clients. Locks still held expire. Calls that wait for a lock fail. */
   async quit(): Promise<void> {
-    this.#listeners.clear();
+    this.events.clear("error");
     await this.#group.close();
     this.stopWaiting();
-  }
-}
-
-/** Listeners of the event `error`, with the methods of an EventEmitter. An error without a listener is ignored instead of thrown. */
-class ErrorListeners {
-  #entries: { readonly listener: Listener; readonly isOnce: boolean }[] = [];
-
-  add(listener: Listener, isOnce: boolean): void {
-    if (typeof listener !== "function") throw new TypeError(`listener must be a function, got ${typeof listener}`);
-    this.#entries.push({ listener, isOnce });
-  }
-
-  /** Removes it once, the latest first. */
-  remove(listener: Listener): void {
-    const index = this.#entries.findLastIndex((entry) => entry.listener === listener);
-    this.#entries = this.#entries.filter((_, at) => at !== index);
-  }
-
-  clear(): void {
-    this.#entries = [];
-  }
-
-  emit(error: Error): void {
-    const entries = this.#entries;
-    this.#entries = entries.filter(({ isOnce }) => !isOnce);
-    for (const { listener } of entries) listener(error);
   }
 }

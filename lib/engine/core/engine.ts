@@ -1,4 +1,5 @@
 import type { BreakerNode } from "./breaker";
+import type { Events } from "./events";
 import type { WaiterNames } from "./fair-waiter";
 import type { FenceClock } from "./fence-clock";
 import type { Holding } from "./lock";
@@ -57,6 +58,7 @@ export interface Engine {
   readonly quorum: number;
   readonly timeLimit: TimeLimit;
   readonly cancellations: Cancellations;
+  readonly events: Events;
   readonly lines: WaitingLines;
   readonly running: RunningFunctions;
   readonly waiterNames: WaiterNames;
@@ -124,8 +126,9 @@ export class Cancellations {
     cancellation.holding = holding;
   }
 
-  letGo({ cancellation, token }: Holding): void {
-    if (cancellation.holding === null) return;
+  letGo(holding: Holding): void {
+    const { cancellation, token } = holding;
+    if (cancellation.holding !== holding) return;
     cancellation.holding = null;
     // Usually the release is in flight and drops the entry, which saves a search.
     if (cancellation.users > 1) cancellation.users -= 1;

@@ -1,5 +1,5 @@
 import { quorumOf } from "./arithmetic";
-import type { AcquireOutcome, ExtendOutcome, Pending, Refusal } from "./outcomes";
+import type { AcquireOutcome, ExtendOutcome, Pending, Refusal, ReleaseOutcome } from "./outcomes";
 import type { AcquireVote, Ballot, ExtendVote, HealVote, ReleaseVote } from "./ports";
 import type { NodeId } from "./units";
 
@@ -98,6 +98,15 @@ export function extendError(
     default:
       return outcome satisfies never;
   }
+}
+
+/** @returns null unless the release found that a quorum no longer had the lock */
+export function releaseLossError(resources: readonly string[], outcome: ReleaseOutcome): LockLostError | null {
+  if (outcome.kind !== "expired" && outcome.kind !== "lost") return null;
+  return new LockLostError(
+    `lost ${resources.join(", ")} before its release (${describeBallots(outcome.ballots)})`,
+    null,
+  );
 }
 
 /** One vote in words, without secrets: `held by 8f3a91c2, 1200 ms left`. */

@@ -22,8 +22,10 @@ export {
   ResourceLockedError,
   ShutdownError,
 } from "./errors";
+export type { RedlockEvents, RedlockWarning } from "./events";
 export type { KeepAlive, KeepAliveOptions } from "./extension";
-export type { LockSignal } from "./lock";
+export type { Inspection, LockHolder } from "./inspect";
+export type { LockSignal, LockTransfer } from "./lock";
 export { Lock } from "./lock";
 export { nearestName } from "./near-names";
 export { type CallSettings, type Settings, TTL_MS_MAX, TTL_MS_MIN } from "./options";

@@ -14,6 +14,14 @@ export interface LockOperations {
   wallTime(): number;
 }
 
+/** What `takeOver` needs, as plain JSON. Keep it secret: it is enough to release the lock. */
+export interface LockTransfer {
+  readonly resources: readonly string[];
+  readonly token: string;
+  /** Passed on to the new handle. The nodes do not verify it. */
+  readonly fencingToken?: number | null;
+}
+
 /**
  * A lock that was acquired. Extensions update this object.
  *
@@ -97,6 +105,18 @@ export class Lock implements LockKey, AsyncDisposable {
     return this.#operations.release(this);
   }
 
+  /**
+   * Ends this handle without releasing the lock, for `takeOver` in another process. Automatic extension stops, and `release`, `using` and `shutdown` leave
+   * the keys alone. They expire unless the lock is taken over in time.
+   *
+   * @throws LockLostError unless the lock is valid
+   */
+  detach(): LockTransfer & LockKey {
+    this.#holding.check();
+    this.#holding.detach();
+    return { resources: [...this.resources], token: this.token, fencingToken: this.fencingToken };
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }
@@ -126,7 +146,10 @@ export function checkKey(key: LockKey): LockKey {
 /** The signal of a lock; `error` is node-redlock's name for the reason. */
 export type LockSignal = AbortSignal & { readonly error?: Error };
 
-type End = { readonly kind: "released" } | { readonly kind: "lost"; readonly error: LockLostError };
+/** The result of releasing a detached handle: no node is asked. */
+const NOT_SENT: ReleaseOutcome = { kind: "unknown", ballots: [], settled: () => Promise.resolve([]) };
+
+type End = { readonly kind: "released" | "detached" } | { readonly kind: "lost"; readonly error: LockLostError };
 
 /**
  * The state of a lock that this engine holds: until when it is valid, and whether and why it has ended.
@@ -153,11 +176,16 @@ export class Holding implements LockKey {
   #ttlMs: number;
   #extensions = 0;
   #end: End | null = null;
+  #interruption: Error | null = null;
   #signal: { readonly controller: AbortController; readonly signal: LockSignal } | null = null;
   #cancelTimer: (() => void) | null = null;
   #onEnd: Set<(loss: LockLostError | null) => void> | null = null;
 
-  constructor(engine: Engine, call: AcquireCall, win: WonAttempt) {
+  constructor(
+    engine: Engine,
+    call: Pick<AcquireCall, "resources" | "ttlMs" | "settings">,
+    win: Omit<WonAttempt, "kind" | "poll">,
+  ) {
     this.engine = engine;
     this.#clock = engine.clock;
     this.resources = call.resources;
@@ -191,7 +219,7 @@ export class Holding implements LockKey {
   check(): void {
     this.#refresh();
     if (this.#end?.kind === "lost") throw this.#end.error;
-    if (this.#end?.kind === "released") throw new LockLostError(`${this.#names()} has been released`, null);
+    if (this.#end !== null) throw new LockLostError(`${this.#names()} has been ${this.#end.kind}`, null);
   }
 
   get signal(): LockSignal {
@@ -232,11 +260,34 @@ export class Holding implements LockKey {
     this.#deadline = Math.max(this.#deadline, deadline);
     this.#ttlMs = Math.max(this.#ttlMs, ttlMs);
     this.#extensions += 1;
+    const { events } = this.engine;
+    if (events.has("extended"))
+      events.emit("extended", { resources: [...this.resources], validityMs: this.remaining() });
   }
 
   /** Aborts the signal although the lock is still valid, so that its holder can finish in time. */
   askToStop(reason: Error): void {
     this.#signal?.controller.abort(reason);
+  }
+
+  /** The engine ends the lock while its holder may still be working. */
+  interrupt(reason: Error): void {
+    this.#interruption = reason;
+    this.askToStop(reason);
+  }
+
+  /** Why the lock ended, unless its holder ended it. Does not read the clock. */
+  get loss(): LockLostError | null {
+    if (this.#end?.kind === "lost") return this.#end.error;
+    const cause = this.#interruption;
+    return cause === null ? null : new LockLostError(`lost ${this.#names()}: ${cause.message}`, null, { cause });
+  }
+
+  /** See `Lock.detach`. */
+  detach(): void {
+    this.releasing = Promise.resolve(NOT_SENT);
+    this.engine.cancellations.letGo(this);
+    this.#finish({ kind: "detached" });
   }
 
   lose(error: LockLostError): void {
@@ -262,6 +313,7 @@ export class Holding implements LockKey {
     this.#cancelTimer = null;
     const loss = end.kind === "lost" ? end.error : null;
     if (loss !== null) this.#signal?.controller.abort(loss);
+    if (loss !== null) this.engine.events.emit("lost", { resources: [...this.resources], error: loss });
     for (const callback of this.#onEnd ?? []) callback(loss);
     this.#onEnd = null;
   }

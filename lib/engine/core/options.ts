@@ -62,6 +62,8 @@ export interface Settings {
    * four times `nodeTimeoutMs`; never more than the ttl.
    */
   readonly handOverMs: number;
+  /** `using` rejects with a LockLostError when the lock was lost before its routine ended. Default false. */
+  readonly rejectOnLost: boolean;
 }
 
 /** Settings that must be the same for all calls of an engine. */
@@ -92,9 +94,18 @@ const RULES = {
   clockErrorMs: { least: 0, most: 60_000 },
   maxTtlMs: { least: TTL_MS_MIN, most: Number.MAX_SAFE_INTEGER, isInteger: true },
   handOverMs: { least: 1, most: TTL_MS_MAX, isInteger: true },
-} as const satisfies Record<Exclude<keyof Settings, "fencing" | "fair">, Range>;
+} as const satisfies Record<Exclude<keyof Settings, "fencing" | "fair" | "rejectOnLost">, Range>;
 
-const SETTING_NAMES = [...Object.keys(RULES), "fencing", "fair", "signal", "waitMs", "guard", "coalesce"];
+const SETTING_NAMES = [
+  ...Object.keys(RULES),
+  "fencing",
+  "fair",
+  "rejectOnLost",
+  "signal",
+  "waitMs",
+  "guard",
+  "coalesce",
+];
 
 /** Default of `handOverMs` in multiples of the node time limit: enough for the notification to arrive and the acquire to be sent. */
 export const HAND_OVER_LIMITS = 4;
@@ -129,6 +140,7 @@ export function settingsFor(membership: number, given: Partial<Settings> = {}): 
       maxTtlMs: Number.MAX_SAFE_INTEGER,
       fencing: false,
       fair: false,
+      rejectOnLost: false,
       handOverMs: Math.ceil(HAND_OVER_LIMITS * (given.nodeTimeoutMs ?? NODE_TIMEOUT_MS)),
     },
     given,
@@ -215,7 +227,7 @@ function merge(base: Settings, given: Partial<Settings>): Settings {
   for (const key of Object.keys(given) as (keyof Settings)[]) {
     const value = given[key];
     if (value === undefined) continue;
-    if (key === "fencing" || key === "fair") {
+    if (key === "fencing" || key === "fair" || key === "rejectOnLost") {
       checkFlag(key, value);
       merged[key] = value as boolean;
     } else if (RULES[key] !== undefined) {

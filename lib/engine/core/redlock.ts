@@ -2,15 +2,18 @@ import { type AcquireCall, type Attempt, acquireWithRetries, type LostAttempt, t
 import { BreakerNode } from "./breaker";
 import { Cancellations, type Engine, type EngineOptions, notify } from "./engine";
 import { acquireError, extendError, ShutdownError, statsOf } from "./errors";
+import { type EventName, Events, type Listener } from "./events";
 import { extendOnce, extendWithRetries, type KeepAlive, type KeepAliveOptions, keepExtending } from "./extension";
 import { checkFair, WaiterNames } from "./fair-waiter";
 import { FenceClock } from "./fence-clock";
-import { checkKey, Holding, holdingOf, Lock, type LockOperations } from "./lock";
+import { type Inspection, inspectResource } from "./inspect";
+import { checkKey, Holding, holdingOf, Lock, type LockOperations, type LockTransfer } from "./lock";
+import { releaseAndReport, reportAcquired } from "./lock-events";
 import { type CallSettings, checkResources, checkTtl, type Settings, settingsFor, settingsOfCall } from "./options";
 import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome } from "./outcomes";
 import { TimeLimit } from "./poll";
 import type { LockNode } from "./ports";
-import { releaseEverywhere } from "./release";
+import { takeOverLock } from "./takeover";
 import type { NodeId } from "./units";
 import { endLocks, type Routine, RunningFunctions, runUnderLock } from "./using";
 import { WaitingLines } from "./waiting-line";
@@ -30,6 +33,7 @@ export class RedlockEngine implements LockOperations {
   /** For `tryAcquire` without settings of its own, which is the most frequent call. */
   readonly #settingsOfTry: Settings;
   readonly #engine: Engine;
+  protected readonly events = new Events();
   /** By list of nodes. They share everything else with `#engine`. */
   readonly #engines = new WeakMap<readonly LockNode[], Engine>();
   readonly #options: EngineOptions;
@@ -58,6 +62,7 @@ export class RedlockEngine implements LockOperations {
       random,
       quorum: this.settings.quorum,
       cancellations: new Cancellations(),
+      events: this.events,
       lines: new WaitingLines(),
       running: new RunningFunctions(),
       waiterNames: new WaiterNames(random),
@@ -119,6 +124,9 @@ export class RedlockEngine implements LockOperations {
     checkTtl(ttlMs, settings);
     const outcome = await extendOnce(engine, { key: checkKey(key), holding, ttlMs, settings });
     notify(this.#onEvent, { kind: "extend", resources: key.resources, outcome: outcome.kind });
+    if (holding === null && outcome.kind === "extended") {
+      this.events.emit("extended", { resources: [...key.resources], validityMs: outcome.validityMs });
+    }
     return outcome;
   }
 
@@ -141,7 +149,7 @@ export class RedlockEngine implements LockOperations {
     const engine = holding?.engine ?? this.#findEngine();
     if (engine instanceof Promise) return engine.then(() => this.release(key));
     try {
-      const releasing = releaseEverywhere(engine, checkKey(key), holding);
+      const releasing = releaseAndReport(engine, checkKey(key), holding);
       const { resources } = key;
       if (this.#onEvent !== undefined) {
         void releasing.then(({ kind }) => notify(this.#onEvent, { kind: "release", resources, outcome: kind }));
@@ -166,8 +174,8 @@ export class RedlockEngine implements LockOperations {
   /**
    * Runs `routine` under a lock that is extended automatically, and releases it afterwards.
    *
-   * Settles with the result of the routine, like node-redlock. When the lock is lost the signal aborts, and the routine has to react. A failed release
-   * does not change the result.
+   * Settles with the result of the routine. When the lock is lost the signal aborts, and the routine has to react. With `rejectOnLost`, a
+   * LockLostError then replaces its return value.
    */
   async using<Result>(resources: readonly string[], ttlMs: number, routine: Routine<Result>): Promise<Result>;
   async using<Result>(
@@ -190,10 +198,35 @@ export class RedlockEngine implements LockOperations {
     return runUnderLock(holdingOf(lock).engine, lock, routine);
   }
 
+  /** Reads whether a resource is locked, without changing it. Rejects only for a bad argument. */
+  async inspect(resource: string): Promise<Inspection> {
+    if (typeof resource !== "string") throw new TypeError(`resource must be a string, got ${typeof resource}`);
+    checkResources([resource]);
+    return inspectResource(await this.#findEngine(), resource, this.settings);
+  }
+
+  /**
+   * Takes over a lock by its token, usually from `lock.detach()` in another process, and extends it to `ttlMs`. Makes one attempt.
+   *
+   * @throws LockLostError when no quorum has the token; ExecutionError when too few nodes responded, and the call can be repeated
+   */
+  async takeOver(transfer: LockTransfer, ttlMs: number): Promise<Lock> {
+    const holding = await takeOverLock(await this.#findEngine(), transfer, ttlMs, this.settings);
+    reportAcquired(holding, true);
+    return new Lock(holding, this);
+  }
+
   wallTime(): number {
     const { wallClock } = this.#options;
     if (wallClock === undefined) throw new TypeError("lock.expiration needs a wallClock in the engine's options");
     return wallClock();
+  }
+
+  protected listen<Name extends EventName>(event: Name, listener: Listener<Name>, isOnce: boolean): this {
+    this.events.add(event, listener, isOnce);
+    // Locks have no expiry timer until something observes their end.
+    if (event === "lost") for (const holding of this.#engine.cancellations.held()) holding.watch();
+    return this;
   }
 
   /** For a subclass that is about to close its nodes, see `endLocks`. */
@@ -255,6 +288,7 @@ export class RedlockEngine implements LockOperations {
   #lockOf(engine: Engine, call: AcquireCall, won: WonAttempt): Lock {
     const holding = new Holding(engine, call, won);
     this.#engine.cancellations.hold(holding);
+    reportAcquired(holding, false);
     return new Lock(holding, this);
   }
 

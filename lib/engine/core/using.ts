@@ -1,7 +1,8 @@
 import type { Engine } from "./engine";
-import { ShutdownError } from "./errors";
+import { releaseLossError, ShutdownError } from "./errors";
 import { type Holding, holdingOf, type Lock, type LockSignal } from "./lock";
-import { releaseEverywhere } from "./release";
+import { releaseAndReport } from "./lock-events";
+import type { ReleaseOutcome } from "./outcomes";
 
 export interface UsingContext {
   readonly lock: Lock;
@@ -12,7 +13,7 @@ export interface UsingContext {
 /** Work to be done under a lock. `signal` aborts when the lock is lost; `signal.error` is the reason. */
 export type Routine<Result> = (signal: LockSignal, context: UsingContext) => Promise<Result>;
 
-/** Runs `routine` and releases the lock afterwards. A failed release does not change the result. */
+/** Runs `routine` and releases the lock afterwards. Only `rejectOnLost` can change its result, and never replaces its error. */
 export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: Routine<Result>): Promise<Result> {
   if (engine.lines.isShutDown) {
     await lock.release();
@@ -24,14 +25,24 @@ export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: 
       return lock.extensions;
     },
   };
-  const run = async () => {
+  const holding = holdingOf(lock);
+  const run = async (): Promise<Result> => {
+    let result: Result;
+    let outcome: ReleaseOutcome;
+    let isFirstRelease: boolean;
     try {
-      return await routine(lock.signal, context);
+      result = await routine(lock.signal, context);
     } finally {
-      await lock.release();
+      isFirstRelease = !holding.cancellation.isCancelled || holding.releasing !== null;
+      outcome = await lock.release();
     }
+    if (!holding.settings.rejectOnLost) return result;
+    // A repeated release finds the keys gone because the first one deleted them.
+    const loss = holding.loss ?? (isFirstRelease ? releaseLossError(lock.resources, outcome) : null);
+    if (loss !== null) throw loss;
+    return result;
   };
-  return engine.running.add(holdingOf(lock), run());
+  return engine.running.add(holding, run());
 }
 
 /** The functions that `using` runs, with their locks. */
@@ -70,8 +81,8 @@ export async function endLocks(engine: Engine, graceMs: number): Promise<void> {
   await Promise.race([running.stop(reason), limit]);
   stopWaiting();
   for (const holding of cancellations.held()) {
-    holding.askToStop(reason);
-    void releaseEverywhere(holding.engine, holding, holding);
+    holding.interrupt(reason);
+    void releaseAndReport(holding.engine, holding, holding);
   }
   await cancellations.idle();
 }

@@ -3,7 +3,9 @@ import {
   asFingerprint,
   type BootstrapResult,
   type CallSettings,
+  type Inspection,
   type Lock,
+  type LockTransfer,
   type NodeGroup,
   type NodeStatus,
   nodeId,
@@ -98,6 +100,14 @@ export class TestRedlock extends RedlockClient {
     options?: CallSettings,
   ): Promise<AcquireOutcome<Lock>> {
     return keepAliveFor(super.tryAcquire(resources, ttlMs, options));
+  }
+
+  override inspect(resource: string): Promise<Inspection> {
+    return keepAliveFor(super.inspect(resource));
+  }
+
+  override takeOver(transfer: LockTransfer, ttlMs: number): Promise<Lock> {
+    return keepAliveFor(super.takeOver(transfer, ttlMs));
   }
 
   override acquire(resources: readonly string[], ttlMs: number, settings?: CallSettings): Promise<Lock> {
