@@ -16,6 +16,7 @@ export type {
   LockKey,
   LockTransfer,
   NodeStatus,
+  NodeWarning,
   RedlockEvents,
   RedlockWarning,
   ReleaseOutcome,

@@ -4,6 +4,12 @@ import type { Fault, LockNode } from "./ports";
 import { RedlockEngine } from "./redlock";
 import type { NodeId } from "./units";
 
+/** A risk that does not prevent a node from voting. */
+export interface NodeWarning {
+  readonly code: "eviction_policy" | "keys_evicted" | "cluster_mode" | "clock_offset" | "check_unavailable";
+  readonly message: string;
+}
+
 /** The last known state of one node. */
 export interface NodeStatus {
   readonly node: NodeId;
@@ -22,8 +28,7 @@ export interface NodeStatus {
   readonly quarantinedForMs: number;
   /** Problems, each a sentence with the next step for the operator. */
   readonly faults: readonly string[];
-  /** Risks that do not prevent the node from voting. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly NodeWarning[];
 }
 
 export type BootstrapResult = { readonly node: NodeId } & ({ readonly kind: "done" } | Fault);
@@ -35,6 +40,7 @@ export interface NodeGroup {
   readonly firstContact: Promise<void>;
   /** Calls back when the votes of a node no longer count, or never did. */
   onFault(listener: (error: Error) => void): void;
+  /** May repeat a warning: the client emits it once per node and code. */
   onWarning?(listener: (warning: RedlockWarning) => void): void;
   status(): readonly NodeStatus[];
   bootstrap(): Promise<readonly BootstrapResult[]>;
@@ -61,7 +67,13 @@ export class RedlockClient extends RedlockEngine {
     super(group.nodes, { ...options, firstContact: group.firstContact });
     this.#group = group;
     group.onFault((error) => this.events.emit("error", error));
-    group.onWarning?.((warning) => this.events.emit("warning", warning));
+    const reported = new Set<string>();
+    group.onWarning?.((warning) => {
+      const id = `${warning.code} ${warning.node}`;
+      if (reported.has(id) || !this.events.has("warning")) return;
+      reported.add(id);
+      this.events.emit("warning", warning);
+    });
   }
 
   /** See `RedlockEvents`. An `error` without a listener is ignored. A listener that throws or rejects causes a `warning` and affects no lock. */

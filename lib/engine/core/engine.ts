@@ -44,6 +44,8 @@ export interface EngineOptions {
   readonly onEvent?: (event: EngineEvent) => void;
   /** What represents a node in `ExecutionError.attempts`. Left out, its name. */
   readonly clientOf?: (node: NodeId) => unknown;
+  /** Waits beyond the node timeout for votes that the quorum needs, unless `nodeTimeoutMs` is set. */
+  readonly waitsForQuorum?: boolean;
   /** The first requests wait for this. Left out, they are sent at once. */
   readonly firstContact?: Promise<void>;
   /** The nodes for a new lock, where they can change: the same list object for the same nodes. A held lock stays on its own. */
@@ -56,6 +58,7 @@ export interface Engine {
   readonly clock: Clock;
   readonly random: Random;
   readonly quorum: number;
+  readonly waitsForQuorum: boolean;
   readonly timeLimit: TimeLimit;
   readonly cancellations: Cancellations;
   readonly events: Events;

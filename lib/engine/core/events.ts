@@ -2,8 +2,11 @@ import type { LockLostError } from "./errors";
 import type { ReleaseOutcome } from "./outcomes";
 
 /** A risk that does not prevent locking. */
-export interface RedlockWarning extends Error {
-  readonly code?: string;
+export interface RedlockWarning {
+  readonly code: string;
+  readonly message: string;
+  /** For `listener_failed`: what the listener threw. */
+  readonly cause?: unknown;
   /** Set when the warning concerns one node. */
   readonly node?: string;
 }
@@ -80,7 +83,6 @@ export class Events {
 
   #reportFailure(name: EventName, cause: unknown): void {
     if (name === "warning") return;
-    const warning = new Error(`A listener for the "${name}" event failed.`, { cause });
-    this.emit("warning", Object.assign(warning, { code: "REDLOCK_LISTENER_FAILED" }));
+    this.emit("warning", { code: "listener_failed", message: `A listener for the "${name}" event failed.`, cause });
   }
 }

@@ -10,7 +10,7 @@ export {
   tally,
   validityMs,
 } from "./arithmetic";
-export { type BootstrapResult, type NodeGroup, type NodeStatus, RedlockClient } from "./client";
+export { type BootstrapResult, type NodeGroup, type NodeStatus, type NodeWarning, RedlockClient } from "./client";
 export type { EngineEvent, EngineOptions } from "./engine";
 export {
   describeBallots,

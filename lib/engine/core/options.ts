@@ -63,7 +63,7 @@ export interface Settings {
    */
   readonly handOverMs: number;
   /** `using` rejects with a LockLostError when the lock was lost before its routine ended. Default false. */
-  readonly rejectOnLost: boolean;
+  readonly rejectOnLost?: boolean;
 }
 
 /** Settings that must be the same for all calls of an engine. */
@@ -140,7 +140,6 @@ export function settingsFor(membership: number, given: Partial<Settings> = {}): 
       maxTtlMs: Number.MAX_SAFE_INTEGER,
       fencing: false,
       fair: false,
-      rejectOnLost: false,
       handOverMs: Math.ceil(HAND_OVER_LIMITS * (given.nodeTimeoutMs ?? NODE_TIMEOUT_MS)),
     },
     given,

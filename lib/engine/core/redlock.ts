@@ -61,6 +61,7 @@ export class RedlockEngine implements LockOperations {
       clock,
       random,
       quorum: this.settings.quorum,
+      waitsForQuorum: options.waitsForQuorum === true && settings?.nodeTimeoutMs === undefined,
       cancellations: new Cancellations(),
       events: this.events,
       lines: new WaitingLines(),

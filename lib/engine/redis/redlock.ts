@@ -53,6 +53,7 @@ export class Redlock extends RedlockClient {
       super(nodes, {
         clock: systemClock,
         random: systemRandom,
+        waitsForQuorum: true,
         wallClock: Date.now,
         settings: { ...settings, maxTtlMs: maxTtlOf(settings) },
         clientOf: (node) => nodes.current.clientOf(node),
