@@ -51,6 +51,10 @@ function nodeOf(
   const own = embedded?.nodes.find(({ id }) => id === master.id);
   // The last figures of a node that is down would look like current ones.
   const isDown = status.state === "down";
+  const warnings = isDown ? [] : (status.warnings ?? []);
+  // A fault is an issue on the overview. Evictions deserve one; a standing risk does not.
+  const evictions = warnings.filter(({ code }) => code === "keys_evicted").map(({ message }) => message);
+  const risks = warnings.filter(({ code }) => code !== "keys_evicted").map(({ message }) => `Warning: ${message}`);
   return {
     id: master.id,
     address: own?.address ?? master.address,
@@ -74,8 +78,8 @@ function nodeOf(
     evictionPolicy: status.evictionPolicy,
     keys: isDown ? null : status.keys,
     lastAnswerMsAgo: status.lastAnswerMsAgo === null ? null : Math.round(status.lastAnswerMsAgo),
-    faults: faultsOf(status.faults, own?.process().state ?? null),
-    notes: isDown ? [] : [...(status.notes ?? [])],
+    faults: faultsOf([...status.faults, ...evictions], own?.process().state ?? null),
+    notes: isDown ? [] : [...risks, ...(status.notes ?? [])],
     mirror,
   };
 }

@@ -2,18 +2,26 @@
 import { script } from "@/lib/engine/redis/node-api";
 
 export const COMPARE_AND_SWAP = script(`
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function expiresAt(key)
@@ -45,8 +53,9 @@ end
 return 0`);
 
 export const READ_EXPIRY = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function expiresAt(key)
@@ -149,18 +158,26 @@ for index = 2, #ARGV do readings[2 * index - 3], readings[2 * index - 2] = readK
 return readings`);
 
 export const RELEASE_BY_RECIPE = script(`
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function expiresAt(key)

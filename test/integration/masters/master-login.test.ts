@@ -41,20 +41,21 @@ describe("logging in", () => {
     expect(await node.acquire(request())).toMatchObject({ kind: "error", reason: expect.stringContaining("NOPERM") });
   });
 
-  test("without the right to a command of the scripts: named, and in use once it is granted", async () => {
+  test("with the guard and without a command of the scripts: named, and in use once it is granted", async () => {
     const server = await world.server();
-    const user = ["ACL", "SETUSER", "locker", "on", ">secret", "~r", "+@all"] as const;
+    const user = ["ACL", "SETUSER", "locker", "on", ">secret", "~*", "+@all"] as const;
     await server.client.call(...user, "-pexpire", "-strlen");
-    const node = world.master(`redis://locker:secret@127.0.0.1:${server.port}#a`);
+    const node = world.guarded(`redis://locker:secret@127.0.0.1:${server.port}#a`);
     await untilState(node, "up");
     expect(node.status().condition).toBe("unsafe");
     expect(node.status().faults.join()).toMatch(/may not run strlen, pexpire in a script: grant \+strlen \+pexpire/);
     expect((await node.acquire(request())).kind).toBe("error");
     expect(await server.client.exists("r")).toBe(0);
     await server.client.call(...user);
-    await until(() => node.status().condition === "admitted", "the right to be noticed");
+    await until(() => node.status().condition !== "unsafe", "the right to be noticed");
+    await node.bootstrap();
     expect(await node.acquire(request())).toEqual({ kind: "granted" });
-    expect(await server.client.keys("*")).toEqual(["r"]);
+    expect((await server.client.keys("*")).sort()).toEqual(["r", "redlock:{guard}:node"]);
   });
 
   test.each([

@@ -72,14 +72,14 @@ describe("a node whose vote must not count", () => {
     expect(await node.acquire(request())).toEqual({ kind: "granted" });
   });
 
-  test("a node in cluster mode", async () => {
-    await expectUnsafe(world.master((await world.server("--cluster-enabled", "yes")).url), /cluster mode is on/i);
+  test("a node in cluster mode, with the guard", async () => {
+    await expectUnsafe(world.guarded((await world.server("--cluster-enabled", "yes")).url), /cluster mode is on/i);
   });
 
-  test("trap 24: a node that may evict locks", async () => {
+  test("a node that may evict locks, with the guard", async () => {
     const server = await world.server("--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru");
     await expectUnsafe(
-      world.master(server.url),
+      world.guarded(server.url),
       /volatile-lru, so locks may be evicted: CONFIG SET maxmemory-policy noeviction/,
     );
   });

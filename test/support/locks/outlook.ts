@@ -12,6 +12,7 @@ export function healthyOutlook(over: Partial<Outlook> = {}): Outlook {
     facts: { ...NO_FACTS, role: "master" },
     roundTripMs: 1,
     limits: new NodeLimits(),
+    isGuarded: true,
     twin: null,
     sentinelDoubt: null,
     missingRights: null,

@@ -3,6 +3,7 @@ import type { Send } from "../connection/connection";
 import { hasAnswered } from "../connection/connection-reason";
 import type { TimeLimits } from "../connection/node-limits";
 import { wholeMicroseconds } from "../connection/time-limit";
+import { performance, wallNow } from "../timers";
 import type { Clocks } from "./clocks";
 import { ServerTime, timeOf } from "./server-time";
 
@@ -13,15 +14,22 @@ export interface ClockWatchOptions {
   readonly clocks: Clocks;
   /** Whether a wrong clock leads to a quarantine. */
   readonly isGuarded: boolean;
+  /** Whether votes wait for a fast reading of the clock, which makes their deadline on the server exact. */
+  readonly needsFastReading: boolean;
   /** Called when the clock was found wrong, so that a quarantine begins. */
   readonly onFoundWrong: () => void;
 }
+
+/** Without the restart guard, a clock that jumped away from the others bars votes for this long, milliseconds. */
+const STEP_BARS_FOR_MS = 10 * 60 * 1000;
 
 /** Reads the clock of one node, compares it with those of the others, and decides whether votes may be requested. */
 export class ClockWatch {
   readonly time: ServerTime;
   /** The node's clock minus the local wall clock, milliseconds; null before the first reading. */
   offsetMs: number | null = null;
+  /** The last reply to TIME did not contain the time. */
+  isUnavailable = false;
   readonly #options: ClockWatchOptions;
   /** Of the last two readings, newest first. A single late reply does not make a node slow. */
   #roundTripsMs: readonly number[] = [];
@@ -60,10 +68,18 @@ export class ClockWatch {
     return this.#options.clocks.deviationOf(this.#options.id);
   }
 
+  /** The deviation that counts against a vote. A constant offset does not change how long a key lives, so without the guard only a step counts. */
+  get barringDeviationMs(): number {
+    const { steppedAt } = this.time;
+    const hasStepped = Number.isFinite(steppedAt) && performance.now() - steppedAt < STEP_BARS_FOR_MS;
+    return this.#options.isGuarded || hasStepped ? this.deviationMs : 0;
+  }
+
   /** Why no vote may be requested, apart from a clock that is wrong now. */
   get reason(): string | null {
     const { doubt } = this.time;
-    if (doubt === "slow") return "it was too slow to tell its clock, and is asked again";
+    if (doubt === "slow" && this.#options.needsFastReading)
+      return "it was too slow to tell its clock, and is asked again";
     if (doubt === "moved") return "its clock was put forward or back, and is being read again";
     if (this.wasWrong) return "its clock was wrong, and its quarantine has not begun yet";
     const { clocks, id, isGuarded } = this.#options;
@@ -94,13 +110,14 @@ export class ClockWatch {
   async #readOnce(send: Send): Promise<boolean> {
     // In this order, so that a pause of this process between the two counts as part of the round trip.
     const sentAt = performance.now();
-    const wallAt = Date.now();
+    const wallAt = wallNow();
     const reply = await send("TIME");
     if (!hasAnswered(reply)) return false;
     const receivedAt = performance.now();
     const roundTripMs = wholeMicroseconds(receivedAt - sentAt);
     this.#roundTripsMs = [roundTripMs, ...this.#roundTripsMs.slice(0, 1)];
     const nodeTime = reply.kind === "answer" ? timeOf(reply.value) : null;
+    this.isUnavailable = nodeTime === null;
     if (nodeTime === null) return false;
     // The node read its clock at some moment of the round trip, so the middle is wrong by half a round trip at most.
     this.offsetMs = wholeMicroseconds(nodeTime - (wallAt + roundTripMs / 2));

@@ -3,6 +3,7 @@ import { isDenied } from "../connection/denial";
 import { MARKER_KEY } from "../scripts/keys";
 import type { ScriptInput } from "../scripts/script";
 import type { Admission } from "../scripts/votes";
+import { performance } from "../timers";
 import type { Guard } from "./guard";
 import type { ServerTime } from "./server-time";
 

@@ -1,6 +1,7 @@
 import type { Reply, Send } from "../connection/connection";
 import { DRY_RUN } from "../lua/scripts.generated";
 import { runScript } from "../scripts/script";
+import type { Guard } from "./guard";
 
 /** The rights are tried again with every 20th probe, since they can change while a connection is open. */
 const PROBES_PER_CHECK = 20;
@@ -10,11 +11,16 @@ export class Rights {
   #missing: string | null = null;
   #fairGrants: readonly string[] = [];
   #probes = 0;
-  readonly #isReadOnly: boolean;
+  #unavailable: readonly string[] = [];
+  readonly #guard: Pick<Guard, "mode" | "isReadOnly">;
 
-  /** @param isReadOnly no vote is requested, so the user does not need the permissions */
-  constructor(isReadOnly: boolean) {
-    this.#isReadOnly = isReadOnly;
+  constructor(guard: Pick<Guard, "mode" | "isReadOnly">) {
+    this.#guard = guard;
+  }
+
+  /** Commands that the lock scripts cannot run. */
+  get unavailable(): readonly string[] {
+    return this.#unavailable;
   }
 
   /** What is missing for a vote, with the next step for the operator; null when nothing is known to be missing. */
@@ -33,8 +39,9 @@ export class Rights {
   }
 
   async check(send: Send): Promise<void> {
-    if (this.#isReadOnly) return;
-    const { missing, fairGrants } = await missingRights(send);
+    if (this.#guard.isReadOnly) return;
+    const { missing, fairGrants, unavailable = [] } = await missingRights(send, this.#guard.mode !== "off");
+    this.#unavailable = unavailable;
     this.#missing = missing;
     this.#fairGrants = fairGrants;
   }
@@ -46,19 +53,26 @@ export class Rights {
 }
 
 interface Missing {
+  readonly unavailable?: readonly string[];
   readonly missing: string | null;
   readonly fairGrants: readonly string[];
 }
 
 /** Null where nothing is missing, or the check had no reply. */
-async function missingRights(send: Send): Promise<Missing> {
+async function missingRights(send: Send, isGuarded: boolean): Promise<Missing> {
   // By EVALSHA, as votes are, since it may be refused where EVAL is not. The script is loaded in the same write, which saves a round trip.
   void send("SCRIPT", "LOAD", DRY_RUN.source);
   const reply: Reply = await runScript(send, DRY_RUN, { keys: [], args: [] });
   if (reply.kind !== "answer")
     return { missing: reply.kind === "error" ? withoutScripts(reply.reason) : null, fairGrants: [] };
-  const [denied, grants, unknown] = (Array.isArray(reply.value) ? reply.value : []).map(wordsOf);
-  return { missing: unknownCommands(unknown) ?? deniedCommands(denied), fairGrants: [...new Set(grants)] };
+  const [denied = [], grants, unknown = []] = (Array.isArray(reply.value) ? reply.value : []).map(wordsOf);
+  // Without the guard, SET is enough to grant a lock.
+  const isRequired = (name: string): boolean => isGuarded || name === "set";
+  return {
+    missing: unknownCommands(unknown.filter(isRequired)) ?? deniedCommands(denied.filter(isRequired)),
+    unavailable: [...denied, ...unknown],
+    fairGrants: [...new Set(grants)],
+  };
 }
 
 function unknownCommands(names: readonly string[] = []): string | null {

@@ -6,6 +6,7 @@ import { isUndrainable, type Standing } from "../guard/node-guard";
 import type { MasterStatus } from "../master";
 import type { Facts } from "./facts";
 import { withNextStep } from "./next-step";
+import { mayEvict } from "./warnings";
 import { writeRefusal } from "./writes";
 
 /** All that is known of a node and its connections at one moment. */
@@ -17,6 +18,8 @@ export interface Outlook {
   /** On either connection; null when there never was one. */
   readonly lastAnswerMsAgo: number | null;
   readonly facts: Facts;
+  /** Without the restart guard, eviction and cluster mode are warnings. */
+  readonly isGuarded: boolean;
   /** The error message if the last vote was refused for a missing permission. */
   readonly denial: string | null;
   readonly roundTripMs: number | null;
@@ -103,18 +106,19 @@ function isVoting(outlook: Outlook): boolean {
 /** Why a vote of this node must not count, although it replies: its keys could be lost early, or it is not an independent master. */
 export function unsafeReason({
   facts,
+  isGuarded,
   twin,
   missingRights,
   sentinelDoubt,
-}: Pick<Outlook, "facts" | "twin" | "missingRights" | "sentinelDoubt">): string | null {
+}: Pick<Outlook, "facts" | "isGuarded" | "twin" | "missingRights" | "sentinelDoubt">): string | null {
   if (sentinelDoubt !== null) return withNextStep(sentinelDoubt);
   if (facts.role !== null && facts.role !== "master") {
     return `role is ${facts.role}, not master: name an independent master instead`;
   }
-  if (facts.isCluster) {
+  if (isGuarded && facts.isCluster) {
     return "cluster mode is on, so keys move between servers: name an independent master instead";
   }
-  if ((facts.memoryMax ?? 0) > 0 && facts.evictionPolicy !== null && facts.evictionPolicy !== "noeviction") {
+  if (isGuarded && mayEvict(facts)) {
     return `maxmemory-policy is ${facts.evictionPolicy}, so locks may be evicted: CONFIG SET maxmemory-policy noeviction, or your provider's setting of this name`;
   }
   if (twin !== null) {

@@ -32,6 +32,8 @@ export function factsFromInfo(info: string, hello: Reply | null = null) {
   const valkey = text("valkey_version");
   const uptimeSeconds = number("uptime_in_seconds");
   const appendOnly = text("aof_enabled");
+  const mode = text("redis_mode") ?? text("server_mode");
+  const policy = text("maxmemory_policy");
   const hasCalls = text("cmdstat_info") !== null;
   return {
     role: text("role"),
@@ -40,12 +42,17 @@ export function factsFromInfo(info: string, hello: Reply | null = null) {
     // Negative after the server's wall clock was set back.
     uptimeMs: uptimeSeconds === null ? null : Math.max(0, uptimeSeconds) * 1000,
     isLoading: text("loading") === "1" || text("async_loading") === "1",
-    isCluster: text("cluster_enabled") === "1" || text("redis_mode") === "cluster",
+    isCluster: text("cluster_enabled") === "1" || mode === "cluster",
+    isStandalone: mode === "standalone",
     /** Bytes; 0 = no limit. */
     memoryMax: number("maxmemory"),
     /** As counted for that limit, without the buffers of replicas. */
     memoryUsed: (number("used_memory") ?? 0) - (number("mem_not_counted_for_evict") ?? 0),
-    evictionPolicy: text("maxmemory_policy"),
+    evictionPolicy: policy,
+    /** The policy allows the server to evict some of its present keys. */
+    hasEvictableKeys: policy?.startsWith("volatile")
+      ? /,expires=[1-9]/.test(info)
+      : policy?.startsWith("allkeys") === true && /:keys=[1-9]/.test(info),
     isAppendOnly: appendOnly === null ? null : appendOnly === "1",
     /** The append-only file is being rewritten. Until that is done it may be incomplete or not synced. */
     isRewriting: text("aof_rewrite_in_progress") === "1" || text("aof_rewrite_scheduled") === "1",

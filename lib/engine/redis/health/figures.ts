@@ -2,6 +2,7 @@ import type { Connection, Reply, Send } from "../connection/connection";
 import { hasAnswered } from "../connection/connection-reason";
 import type { TimeLimits } from "../connection/node-limits";
 import type { ServerIdentity } from "../guard/node-guard";
+import { performance } from "../timers";
 import { durabilityOf, type Facts, persistenceWords } from "./facts";
 
 /** The replies to one probe. Each may be an error. */
@@ -34,14 +35,24 @@ export async function readInfoAndSettings(send: Send): Promise<Pick<Figures, "in
     send("CONFIG", "GET", "save"),
     send("CONFIG", "GET", "*-write*"),
   ]);
-  const hasRole = info.kind === "answer" && /^role:/m.test(String(info.value));
-  const hello = hasAnswered(info) && !hasRole ? await send("HELLO", 2) : null;
+  const hello = await readHello(send, info);
   if (info.kind !== "answer" || calls.kind !== "answer") return { info, hello, save };
   return {
     hello,
     info: { kind: "answer", value: `${info.value}${calls.value}${linesOf(save)}${linesOf(writes)}` },
     save,
   };
+}
+
+/** The least that must be known before a vote: the role and identity of the server. */
+export async function readInfo(send: Send): Promise<Pick<Figures, "info" | "hello">> {
+  const info = await send("INFO");
+  return { info, hello: await readHello(send, info) };
+}
+
+async function readHello(send: Send, info: Reply): Promise<Reply | null> {
+  const hasRole = info.kind === "answer" && /^role:/m.test(String(info.value));
+  return hasAnswered(info) && !hasRole ? send("HELLO", 2) : null;
 }
 
 /** Settings in the format of INFO; empty where CONFIG is refused. */

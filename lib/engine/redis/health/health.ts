@@ -1,7 +1,9 @@
 import type { Socket } from "node:net";
-import type { NodeId } from "@/lib/engine/core";
+import type { NodeId, NodeWarning } from "@/lib/engine/core";
 import { isDirect } from "../connection/address";
+import { serverCause } from "../connection/cause";
 import type { Connection, Reply, Send } from "../connection/connection";
+import { hasAnswered } from "../connection/connection-reason";
 import { Denial } from "../connection/denial";
 import type { NodeLimits } from "../connection/node-limits";
 import type { Sentinels } from "../connection/sentinels";
@@ -12,16 +14,21 @@ import type { Guard } from "../guard/guard";
 import { CHECK_WITHIN_MS, NodeGuard } from "../guard/node-guard";
 import { Rights } from "../guard/rights";
 import type { ServerIds } from "../guard/server-ids";
-import { ADMIT } from "../lua/scripts.generated";
+import { timeOf } from "../guard/server-time";
+import { ACQUIRE, ADMIT, RELEASE } from "../lua/scripts.generated";
 import type { MasterStatus } from "../master";
-import { runScript } from "../scripts/script";
+import { runScript, type Script } from "../scripts/script";
+import { LOCK_SCRIPTS } from "../scripts/verbs";
 import { admissionOf } from "../scripts/votes";
 import { systemClock } from "../system";
+import { performance } from "../timers";
 import { clockReason, faultsOf, grantRefusal, type Outlook, unsafeReason, votingStatus } from "./condition";
 import { type Facts, factsFromHello, factsFromInfo, NO_FACTS } from "./facts";
-import { KnownFigures, readFigures, readInfoAndSettings, sendHeartbeat } from "./figures";
+import { KnownFigures, readFigures, readInfo, readInfoAndSettings, sendHeartbeat } from "./figures";
 import type { Losses } from "./losses";
+import { ProxyFallback } from "./proxy-fallback";
 import { UnsafePeriods } from "./unsafe-periods";
+import { Warnings } from "./warnings";
 import { unknownsOf } from "./writes";
 
 export interface HealthOptions {
@@ -33,6 +40,8 @@ export interface HealthOptions {
   readonly clocks: Clocks;
   readonly guard: Guard;
   readonly sentinels?: Sentinels | undefined;
+  /** With the guard off, leaves to the first probe whatever the first lock does not need. */
+  readonly quickStart?: boolean | undefined;
 }
 
 /** No fence is issued further ahead of a clock than this, milliseconds. After that time the clocks have passed every lost fence. */
@@ -55,19 +64,26 @@ export class Health {
   /** The probe in flight. */
   #probing: Promise<void> | null = null;
   readonly #rights: Rights;
+  readonly #proxy = new ProxyFallback();
+  readonly #warnings = new Warnings();
+  readonly #isQuick: boolean;
+  /** The handshake left scripts and permissions to a probe. */
+  #isSetupDue = false;
   #lastSummary = "";
 
   constructor(options: HealthOptions) {
     this.#options = options;
+    this.#isQuick = options.quickStart === true && options.guard.mode === "off";
     this.#figures = new KnownFigures(options.sentinels !== undefined);
     this.clock = new ClockWatch({
       ...options,
       isGuarded: options.guard.mode !== "off",
+      needsFastReading: !this.#isQuick,
       // After the probe in flight, which may have checked the marker already.
       onFoundWrong: () => void (this.#probing ?? Promise.resolve()).then(() => this.probe()),
     });
     this.guard = new NodeGuard(options.guard, this.clock.time, () => this.#figures.identityOf(this.#facts));
-    this.#rights = new Rights(options.guard.isReadOnly);
+    this.#rights = new Rights(options.guard);
     this.#unsafePeriods = new UnsafePeriods(this.clock, this.guard);
     options.serverIds.register(options.id);
   }
@@ -82,7 +98,7 @@ export class Health {
   /** Why no vote may be requested of this node, although it replies; null when one may. */
   unsafeReason(): string | null {
     // Not by `#outlook`, which has more than needed: this runs for every vote.
-    const { deviationMs: clockDeviationMs } = this.clock;
+    const { barringDeviationMs: clockDeviationMs } = this.clock;
     // An unverified marker is checked by the vote itself, but not without the run_id.
     const isBlind = this.#facts.runId === null && this.guard.standing().kind === "unverified";
     return (
@@ -96,7 +112,7 @@ export class Health {
   /** Whether `unsafeReason` is a clock that is or was wrong, rather than one that is only in doubt. */
   get hasClockFault(): boolean {
     if (unsafeReason(this.#safety) !== null) return false;
-    const isWrong = Math.abs(this.clock.deviationMs) > this.#options.clocks.toleranceMs;
+    const isWrong = Math.abs(this.clock.barringDeviationMs) > this.#options.clocks.toleranceMs;
     return isWrong || this.clock.wasWrong || this.clock.time.doubt === "moved" || this.#unsafePeriods.cause === "clock";
   }
 
@@ -114,18 +130,39 @@ export class Health {
   }
 
   /** Reads the state of the server and the permissions of the user on a new connection of the votes, before the first vote. */
-  async onConnect(send: Send, socket: Socket): Promise<Reply> {
+  async onConnect(unadapted: Send, socket: Socket): Promise<Reply> {
+    const send = this.#proxy.adapt(unadapted);
     const sentAt = systemClock.now();
-    // Only the guard uses this.
-    const direct = this.guard.isOn && isDirect(send, socket);
-    const [{ info, hello }, isServer] = await Promise.all([
-      readInfoAndSettings(send),
-      direct,
-      this.#rights.check(send),
+    this.#isSetupDue = this.#isQuick || this.#proxy.isActive;
+    socket.cork();
+    const replies = Promise.all([
+      this.#readFirstTime(send),
+      this.#isSetupDue ? this.#loadScripts(send, [ACQUIRE, RELEASE]) : this.#setUp(send),
+      // Only the guard uses this.
+      this.guard.isOn && isDirect(send, socket),
+      this.#isQuick ? readInfo(send) : readInfoAndSettings(send),
     ]);
+    socket.uncork();
+    const [, , isServer, { info, hello }] = await replies;
     this.#learn(info, hello, sentAt);
     this.guard.connected(isServer ? this.#facts.runId : null);
-    return info;
+    if (this.guard.isOn) return info;
+    const isAnswered = hasAnswered(hello ?? info);
+    this.#proxy.noteHandshake(isAnswered);
+    // A server that turns a connection away sends one error. Several replies show that it only refuses INFO.
+    return isAnswered && !this.#proxy.isActive ? { kind: "answer", value: null } : info;
+  }
+
+  /** The first command on a new reading connection. */
+  onReadsConnect(send: Send): Promise<Reply> {
+    return send(this.#proxy.isActive ? "PING" : "TIME");
+  }
+
+  /** Whether all keys are known to be on one server, so that unrelated keys may share a script call. */
+  get isSingleServer(): boolean {
+    const { isStandalone, isCluster, runId } = this.#facts;
+    // Some proxies forward INFO to one of their servers, but refuse TIME.
+    return isStandalone && !isCluster && runId !== null && !this.#proxy.isActive && !this.clock.isUnavailable;
   }
 
   status(): MasterStatus {
@@ -145,7 +182,9 @@ export class Health {
       completeUntil: this.#options.losses.completeUntil,
       refusesGrants: grantRefusal(outlook) ?? this.#unsafePeriods.reason,
       faults: [...faultsOf(outlook), ...(this.guard.isOn ? [] : this.#options.losses.faults)],
-      ...unknownsOf(this.#facts, this.#figures.configRefusal),
+      warnings: this.#listWarnings(),
+      // Only the guard depends on the persistence settings.
+      ...unknownsOf(this.#facts, this.guard.isOn ? this.#figures.configRefusal : null),
       isCluster: this.#facts.isCluster,
       replicationId: this.#facts.replicationId,
     };
@@ -157,7 +196,7 @@ export class Health {
    * @param isRoutine leaves out the check of the marker if votes have shown since the last probe that it is fine
    */
   async probe(isRoutine = false): Promise<MasterStatus> {
-    const mayRunScripts = !this.#options.guard.isReadOnly && this.#rights.missing === null;
+    const mayRunScripts = !this.#options.guard.isReadOnly && this.#rights.missing === null && !this.#proxy.isActive;
     const heartbeat = this.#locks === null ? null : sendHeartbeat(this.#locks, this.#options.limits, mayRunScripts);
     this.#probing ??= this.#read(isRoutine).finally(() => {
       this.#probing = null;
@@ -173,7 +212,7 @@ export class Health {
     return () => this.#listeners.delete(entry);
   }
 
-  /** Notifies the listeners if the state or condition has changed, or whether the node votes. */
+  /** Notifies the listeners if the state or condition has changed, whether the node votes, or which warnings it has. */
   review(): void {
     const summary = this.#summary();
     if (summary === this.#lastSummary) return;
@@ -181,16 +220,58 @@ export class Health {
     for (const listener of [...this.#listeners]) listener();
   }
 
+  /** Every vote request contains a deadline on the server's clock. */
+  async #readFirstTime(send: Send): Promise<void> {
+    const sentAt = performance.now();
+    const reply = await send("TIME");
+    const time = reply.kind === "answer" ? timeOf(reply.value) : null;
+    if (hasAnswered(reply)) this.clock.isUnavailable = time === null;
+    if (time === null) return;
+    this.clock.time.learn(time, { sentAt, receivedAt: performance.now() });
+    // Now and not with the first probe: until then votes of a node with a wrong clock would count.
+    this.barred();
+  }
+
+  #loadScripts(send: Send, scripts: readonly Script[]): void {
+    if (!this.guard.isReadOnly) for (const { source } of scripts) void send("SCRIPT", "LOAD", source);
+  }
+
+  #setUp(send: Send): Promise<void> {
+    this.#isSetupDue = false;
+    this.#loadScripts(send, LOCK_SCRIPTS);
+    return this.#rights.check(send);
+  }
+
+  #listWarnings(): readonly NodeWarning[] {
+    if (this.guard.isOn || this.#facts === NO_FACTS) return [];
+    const { runId, evictionPolicy, refusal } = this.#facts;
+    const commands = this.#rights.unavailable.join(", ").toUpperCase();
+    const unavailable = [
+      runId === null && "restarts and duplicate servers (INFO)",
+      evictionPolicy === null && "eviction (INFO)",
+      this.clock.isUnavailable && "clock steps and late requests (TIME)",
+      this.#proxy.isConfirmed && "permissions, and all but one of the servers behind the proxy",
+      commands !== "" && `those that need ${commands} in scripts`,
+    ].filter((check) => check !== false);
+    // Such a server refuses commands that it does support.
+    const isRefusing = this.#facts.isLoading || ["busy", "login"].includes(serverCause(refusal ?? "").code);
+    const offsetMs = this.clock.isWrong && this.clock.barringDeviationMs === 0 ? this.clock.deviationMs : 0;
+    return this.#warnings.list(this.#facts, offsetMs, isRefusing ? [] : unavailable);
+  }
+
   async #read(isRoutine: boolean): Promise<void> {
     const reads = this.#reads;
     if (reads === null) return;
+    if (this.#proxy.isActive && this.#locks?.isOpen) await this.#proxy.verify(reads.send);
+    const send = this.#proxy.adapt(reads.send);
     // Written separately, or the other commands would count as part of its round trip.
-    const time = this.clock.read(reads.send);
+    const time = this.#proxy.isActive ? null : this.clock.read(send);
     const sentAt = systemClock.now();
-    const [figures] = await Promise.all([reads.together(() => readFigures(reads.send)), time]);
+    const [figures] = await Promise.all([reads.together(() => readFigures(send)), time]);
     this.#learn(figures.info, figures.hello, sentAt);
     this.#figures.learn(this.#facts, figures);
-    await this.#rights.checkSometimes(reads.send);
+    if (this.#isSetupDue && reads.isOpen && !this.#proxy.isActive) await this.#setUp(send);
+    else await this.#rights.checkSometimes(send);
     if (!isRoutine || this.#unsafePeriods.cause !== null || this.guard.isCheckDue()) await this.#checkMarker(reads);
     this.review();
   }
@@ -215,13 +296,21 @@ export class Health {
     const { id, serverIds, sentinels } = this.#options;
     // Without a connection the doubt is the reason for that.
     const sentinelDoubt = this.#locks?.isOpen ? (sentinels?.doubt ?? null) : null;
-    return { facts: this.#facts, twin: serverIds.twinOf(id), missingRights: this.#rights.missing, sentinelDoubt };
+    return {
+      facts: this.#facts,
+      isGuarded: this.guard.isOn,
+      twin: serverIds.twinOf(id),
+      missingRights: this.#rights.missing,
+      sentinelDoubt,
+    };
   }
 
   #learn(info: Reply, hello: Reply | null, sentAt: number): void {
+    const before = this.#facts;
     if (info.kind === "answer") this.#facts = factsFromInfo(String(info.value), hello);
     else if (info.kind === "error") this.#facts = { ...this.#facts, ...factsFromHello(hello), refusal: info.reason };
     else return;
+    this.#warnings.learn(before, this.#facts);
     this.#unsafePeriods.learn(this.#facts);
     this.#options.losses.learn(this.#facts, this.#figures.keys, sentAt);
     this.#options.serverIds.report(this.#options.id, this.#facts.runId);
@@ -241,7 +330,7 @@ export class Health {
       missingForFair: this.#rights.missingForFair,
       standing: this.guard.standing(),
       areFencesDoubtful: performance.now() - this.#fencesGuessedAt < FENCES_DOUBTFUL_MS,
-      clockDeviationMs: this.clock.deviationMs,
+      clockDeviationMs: this.clock.barringDeviationMs,
       clockToleranceMs: this.#options.clocks.toleranceMs,
     };
   }
@@ -249,6 +338,7 @@ export class Health {
   #summary(): string {
     const outlook = this.#outlook();
     const { state, condition, isVoting } = votingStatus(outlook);
-    return `${state} ${condition} ${isVoting} ${outlook.standing.kind} ${this.#options.sentinels?.address}`;
+    const warnings = this.#listWarnings().map(({ code }) => code);
+    return `${warnings} ${state} ${condition} ${isVoting} ${outlook.standing.kind} ${this.#options.sentinels?.address}`;
   }
 }

@@ -1,3 +1,4 @@
+import { performance } from "../timers";
 import type { Facts } from "./facts";
 
 /** How long a loss of keys is reported, milliseconds. */

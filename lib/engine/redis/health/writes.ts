@@ -22,8 +22,9 @@ export function writeRefusal(facts: Facts): string | null {
   return writesWaitFor === null ? null : `writes have to wait there (${writesWaitFor}): wait for its end`;
 }
 
-function isOutOfMemory({ memoryMax, memoryUsed }: Facts): boolean {
-  return (memoryMax ?? 0) > 0 && (memoryUsed ?? 0) > (memoryMax ?? 0);
+/** A full cache hovers around its limit, and accepts writes as long as it can evict. */
+function isOutOfMemory({ memoryMax, memoryUsed, hasEvictableKeys }: Facts): boolean {
+  return !hasEvictableKeys && (memoryMax ?? 0) > 0 && (memoryUsed ?? 0) > (memoryMax ?? 0);
 }
 
 function checksReplicasInScripts({ version }: Facts): boolean {

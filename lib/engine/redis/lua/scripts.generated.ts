@@ -2,14 +2,15 @@
 import { script } from "../scripts/script";
 
 export const ACQUIRE_FENCED = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -104,15 +105,22 @@ local function writeCounters(keys, first, last, fence)
   local text = string.format('%.0f', fence)
   for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function restoreExpiry(guard, key, kind)
   if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
@@ -166,14 +174,15 @@ flushHighWater(water)
 return reply`);
 
 export const ACQUIRE_QUEUED = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -241,15 +250,22 @@ local function recordTtl(guard, ttl)
   saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
   guard.longestTtl, guard.wasDurable = longest, verified
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function readWaiter(waiters, id)
   return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
@@ -362,14 +378,15 @@ answer[5] = redis.call('ZRANK', queue, id) or 0
 return answer`);
 
 export const ACQUIRE = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -437,15 +454,22 @@ local function recordTtl(guard, ttl)
   saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
   guard.longestTtl, guard.wasDurable = longest, verified
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function restoreExpiry(guard, key, kind)
   if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
@@ -478,14 +502,15 @@ if refusal then return refusal end
 return acquireKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
 
 export const ADMIT = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -569,14 +594,15 @@ recordTtl(guard, 0)
 return guardReply(guard, 'admitted', 0, '')`);
 
 export const BATCH = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -644,15 +670,22 @@ local function recordTtl(guard, ttl)
   saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
   guard.longestTtl, guard.wasDurable = longest, verified
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function restoreExpiry(guard, key, kind)
   if not guard.key or kind ~= 'string' or redis.call('STRLEN', key) ~= 40 then return end
@@ -693,7 +726,9 @@ local function extendKeys(guard, keys, first, last, token, ttl)
   if missing > 0 then return { missing } end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
-    if redis.call('PTTL', keys[index]) < tonumber(ttl) then redis.call('PEXPIRE', keys[index], ttl) end
+    if (tonumber(redis.pcall('PTTL', keys[index])) or -1) < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
+      redis.call('SET', keys[index], token, 'PX', ttl)
+    end
   end
   return 0
 end
@@ -875,14 +910,15 @@ for index = 1, count do replies[index] = replies[index] or 0 end
 return replies`);
 
 export const BOOTSTRAP = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -960,14 +996,15 @@ saveMarker(guard)
 return guardReply(guard, 'admitted', 0, '')`);
 
 export const DRAIN = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -1084,14 +1121,15 @@ need('publish', 'redlock:{guard}:handed:dry', '')
 return { denied, grants, missing }`);
 
 export const EXTEND = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -1159,15 +1197,22 @@ local function recordTtl(guard, ttl)
   saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
   guard.longestTtl, guard.wasDurable = longest, verified
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function extendKeys(guard, keys, first, last, token, ttl)
   local missing = 0
@@ -1182,7 +1227,9 @@ local function extendKeys(guard, keys, first, last, token, ttl)
   if missing > 0 then return { missing } end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
-    if redis.call('PTTL', keys[index]) < tonumber(ttl) then redis.call('PEXPIRE', keys[index], ttl) end
+    if (tonumber(redis.pcall('PTTL', keys[index])) or -1) < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
+      redis.call('SET', keys[index], token, 'PX', ttl)
+    end
   end
   return 0
 end
@@ -1192,19 +1239,27 @@ if refusal then return refusal end
 return extendKeys(guard, KEYS, 1, #KEYS, ARGV[1], ARGV[2])`);
 
 export const GRANT_NEXT_WAITER = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function readWaiter(waiters, id)
   return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
@@ -1235,14 +1290,15 @@ local head = firstLiveWaiter(queue, waiters, clockMs())
 return head and handOver(resource, queue, waiters, head) and 0 or 1`);
 
 export const HEAL = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -1310,15 +1366,22 @@ local function recordTtl(guard, ttl)
   saveMarker(guard, must and redis.call or redis.pcall, longest, verified)
   guard.longestTtl, guard.wasDurable = longest, verified
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function healKeys(guard, keys, first, last, token, ttl)
   for index = first, last do
@@ -1364,15 +1427,22 @@ local function writeCounters(keys, first, last, fence)
   local text = string.format('%.0f', fence)
   for index = first, last do redis.call('SET', keys[index], text, 'PX', RETENTION_MS) end
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local count = (#KEYS - 1) / 2
 local missing = 0
@@ -1395,14 +1465,15 @@ writeHighWater(KEYS[#KEYS], math.max(fence, high), floor)
 return 0`);
 
 export const READ_FENCE = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -1477,19 +1548,27 @@ local high = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+)|%d+$')
 return high and tonumber(high) or -1`);
 
 export const RELEASE_QUEUED = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function readWaiter(waiters, id)
   return string.match(redis.call('HGET', waiters, id) or '', '^(%x+)|(%d+)|(%d+)|(%d+)$')
@@ -1528,15 +1607,22 @@ export const RELEASE = script(`
 if #KEYS == 1 and redis.pcall('GETRANGE', KEYS[1], '0', '64') == ARGV[1] and redis.pcall('DEL', KEYS[1]) == 1 then
   return 0
 end
-local function keyType(key) return redis.call('TYPE', key).ok end
+local function keyType(key)
+  local kind = redis.pcall('TYPE', key).ok
+  if kind then return kind end
+  local value = redis.pcall('GET', key)
+  return not value and 'none' or type(value) == 'string' and 'string' or 'unknown'
+end
 local function holds(key, token)
-  return redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token) == token
+  local value = redis.pcall('GETRANGE', key, '0', #token < 64 and '64' or #token)
+  return value == token or type(value) == 'table' and redis.pcall('GET', key) == token
 end
 local function describeKey(key, kind)
   local VALUE_BYTES_MAX, LAST_BYTE = 1024, '1024'
-  local value = kind == 'string' and redis.call('GETRANGE', key, '0', LAST_BYTE)
+  local value = kind == 'string' and redis.pcall('GETRANGE', key, '0', LAST_BYTE)
+  if type(value) == 'table' then value = redis.call('GET', key) end
   if value and #value > VALUE_BYTES_MAX then value = false end
-  return kind, value, redis.call('PTTL', key)
+  return kind, value, tonumber(redis.pcall('PTTL', key)) or -2
 end
 local function releaseKeys(keys, first, last, token)
   local gone, other = 0, nil
@@ -1557,14 +1643,15 @@ end
 return releaseKeys(KEYS, 1, #KEYS, ARGV[1])`);
 
 export const RESTORE_FENCE = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }
@@ -1639,14 +1726,15 @@ redis.call('SET', KEYS[1], string.format('%.0f|%.0f', tonumber(ARGV[1]), tonumbe
 return 0`);
 
 export const UNDRAIN = script(`
-local function clockMs()
-  local time = redis.call('TIME')
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     runId = nil,
   }

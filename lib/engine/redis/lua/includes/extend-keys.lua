@@ -1,6 +1,7 @@
 --[[
   The work of extend.lua for keys[first..last]. An index in the result counts from `first`, starting at 1. PEXPIRE,
-  unlike SET, works on a server that is out of memory. A key that lost its TTL (PERSIST) gets one.
+  unlike SET, works on a server that is out of memory. A key that lost its TTL (PERSIST) gets one. Where PTTL is
+  refused the TTL is set as given, so the client must ask for no less than the validity it relies on.
 ]]
 --- @include "guard"
 --- @include "inspect-key"
@@ -18,7 +19,9 @@ local function extendKeys(guard, keys, first, last, token, ttl)
   if missing > 0 then return { missing } end
   recordTtl(guard, tonumber(ttl))
   for index = first, last do
-    if redis.call('PTTL', keys[index]) < tonumber(ttl) then redis.call('PEXPIRE', keys[index], ttl) end
+    if (tonumber(redis.pcall('PTTL', keys[index])) or -1) < tonumber(ttl) and redis.pcall('PEXPIRE', keys[index], ttl) ~= 1 then
+      redis.call('SET', keys[index], token, 'PX', ttl)
+    end
   end
   return 0
 end

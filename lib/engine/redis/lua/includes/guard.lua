@@ -36,7 +36,7 @@
 local function openGuard(keys, args)
   local key, deadline = args[4] ~= 'off' and table.remove(keys), tonumber(args[3])
   return {
-    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs() or 0,
+    key = key, deadline = deadline, now = (key or deadline > 0) and clockMs(not key) or 0,
     mode = args[4], clientRunId = args[5], clientMembership = args[6], clientTtl = args[7], durable = args[8],
     -- checkGuard adds the fields of the marker. Listing one reserves room for all.
     runId = nil,

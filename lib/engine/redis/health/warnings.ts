@@ -1,0 +1,58 @@
+import type { NodeWarning } from "@/lib/engine/core";
+import { performance } from "../timers";
+import type { Facts } from "./facts";
+
+/** How long an eviction is reported, milliseconds. */
+const REPORTED_FOR_MS = 10 * 60 * 1000;
+
+export function mayEvict({ memoryMax, evictionPolicy }: Facts): boolean {
+  return (memoryMax ?? 0) > 0 && evictionPolicy !== null && evictionPolicy !== "noeviction";
+}
+
+/** Risks of a node that votes because the restart guard is off. */
+export class Warnings {
+  #evictedAt = Number.NEGATIVE_INFINITY;
+
+  /** Compares two consecutive readings: the server's counter alone does not say when it evicted keys. */
+  learn(before: Facts, now: Facts): void {
+    if (before.evictedKeys === null || now.evictedKeys === null || before.runId !== now.runId) return;
+    if (now.evictedKeys > before.evictedKeys) this.#evictedAt = performance.now();
+  }
+
+  /**
+   * @param clockOffsetMs difference from the other nodes; 0 when it is within the tolerance
+   * @param unavailable the checks that cannot be made
+   */
+  list(facts: Facts, clockOffsetMs: number, unavailable: readonly string[]): readonly NodeWarning[] {
+    const warnings: NodeWarning[] = [];
+    if (mayEvict(facts)) {
+      warnings.push({
+        code: "eviction_policy",
+        message: `maxmemory-policy is ${facts.evictionPolicy}, so locks may be evicted when memory is full. Keep memory below maxmemory, or keep locks on a server with noeviction.`,
+      });
+    }
+    if (performance.now() - this.#evictedAt < REPORTED_FOR_MS) {
+      warnings.push({
+        code: "keys_evicted",
+        message: `The server recently evicted keys (evicted_keys: ${facts.evictedKeys}). If a lock was among them, two clients may hold it. Raise maxmemory or reduce memory use.`,
+      });
+    }
+    if (facts.isCluster) {
+      warnings.push({
+        code: "cluster_mode",
+        message:
+          "Cluster mode is on: this node can only lock resources in its own hash slots, and a failover may lose locks.",
+      });
+    }
+    if (clockOffsetMs !== 0) {
+      warnings.push({
+        code: "clock_offset",
+        message: `Its clock is ${(Math.abs(clockOffsetMs) / 1000).toFixed(2)} s ${clockOffsetMs > 0 ? "ahead of" : "behind"} the other nodes. Correct it gradually (NTP slew): a step changes when its locks expire.`,
+      });
+    }
+    if (unavailable.length > 0) {
+      warnings.push({ code: "check_unavailable", message: `Unavailable checks: ${unavailable.join("; ")}.` });
+    }
+    return warnings;
+  }
+}
