@@ -262,7 +262,7 @@ export class Health {
   async #read(isRoutine: boolean): Promise<void> {
     const reads = this.#reads;
     if (reads === null) return;
-    if (this.#proxy.isActive && this.#locks?.isOpen) await this.#proxy.verify(reads.send);
+    if (this.#proxy.isActive) await this.#proxy.verify(reads.send);
     const send = this.#proxy.adapt(reads.send);
     // Written separately, or the other commands would count as part of its round trip.
     const time = this.#proxy.isActive ? null : this.clock.read(send);

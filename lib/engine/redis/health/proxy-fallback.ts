@@ -34,7 +34,8 @@ export class ProxyFallback {
   }
 
   noteHandshake(isAnswered: boolean): void {
-    if (this.isActive) this.#state = isAnswered ? "suspected" : "off";
+    // Stays active after a loss too: two users of one socket would otherwise close it for each other in turn.
+    if (this.isActive) this.#state = "suspected";
     else {
       this.#lossesLeft = isAnswered ? LOSSES_AFTER_SUCCESS : this.#lossesLeft - 1;
       if (this.#lossesLeft <= 0) this.#state = "suspected";
@@ -51,5 +52,6 @@ export class ProxyFallback {
       send("EVAL", "return 1", 0),
     ]);
     this.#state = replies.every(hasAnswered) ? "off" : "confirmed";
+    this.#lossesLeft = LOSSES_AFTER_SUCCESS;
   }
 }
