@@ -2,7 +2,7 @@ import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Pool } from "pg";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import type { Redlock } from "@/lib/engine/package";
+import type { LockTransfer, Redlock } from "@/lib/engine/package";
 import { compileManual, type ManualPrograms } from "../../support/engine/manual-programs";
 import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
@@ -57,6 +57,19 @@ test("a job once per time slot: one of many calls runs it, and after a failure a
   const calls = Array.from({ length: 10 }, () => sendHourlyReport(async (hour) => void sent.push(hour)));
   expect((await Promise.all(calls)).filter(Boolean)).toHaveLength(1);
   expect(sent).toHaveLength(1);
+});
+
+test("a detached lock stays held until the worker releases it", async () => {
+  type Program = {
+    reserve(): Promise<LockTransfer>;
+    run(transfer: LockTransfer, work: () => Promise<void>): Promise<void>;
+  };
+  const { reserve, run } = await load<Program>("export-job");
+  const transfer = JSON.parse(JSON.stringify(await reserve()));
+  const { verdict, holder } = await redlock.inspect("export");
+  expect(verdict).toBe("held");
+  await run(transfer, async () => expect(await redlock.inspect("export")).toMatchObject({ verdict, holder }));
+  expect((await redlock.inspect("export")).verdict).toBe("free");
 });
 
 test("a request handler answers 409 while the order is being paid", async () => {
