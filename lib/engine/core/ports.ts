@@ -5,10 +5,10 @@ export interface Clock {
   /** Monotonic time in milliseconds; never the wall clock, which an administrator or NTP can set. */
   now(): MonotonicMs;
   /**
-   * Runs `callback` once after `delayMs`. The timer must not keep the process alive.
+   * Runs `callback` once after `delayMs`. The timer keeps the process alive only with `keepsAlive`, which is for timers that a pending call waits for.
    * @returns cancels the call; without effect when it has already run
    */
-  schedule(delayMs: number, callback: () => void): () => void;
+  schedule(delayMs: number, callback: () => void, keepsAlive?: boolean): () => void;
 }
 
 /** Random values, as the engine needs them. */
@@ -19,8 +19,13 @@ export interface Random {
   fraction(): number;
 }
 
+export interface TimedRequest {
+  /** How much longer the engine may wait for the vote, milliseconds. Null or left out: the node's own timeout applies. */
+  timeLeftMs?(): number | null;
+}
+
 /** Common to the requests for the keys of one lock. Each is sent at most once; the node applies it to all resources or to none. */
-interface KeysRequest {
+interface KeysRequest extends TimedRequest {
   readonly resources: readonly string[];
   readonly token: Token;
   readonly ttlMs: number;
@@ -81,7 +86,7 @@ export interface RestoreFenceRequest extends Pick<KeysRequest, "isCancelled"> {
 }
 
 /** Deletes the keys that still hold `token`. Must be executed after an acquire of the same token that was sent earlier. */
-export interface ReleaseRequest {
+export interface ReleaseRequest extends TimedRequest {
   readonly resources: readonly string[];
   readonly token: Token;
   /**
@@ -127,7 +132,15 @@ export interface Obstacle {
 /** Why there is no vote. `reason` of an error is the server's own message. */
 export type Fault =
   | { readonly kind: "timeout" }
-  | { readonly kind: "unreachable"; readonly reason: string }
+  | {
+ readonly kind: "unreachable"; readonly reason: string;
+ /**
+  * How long the node has been unavailable, if the engine may wait for it. An acquire or extension was not sent and may be offered again. A release gets
+  * a second vote if the node reconnects in time.
+  */
+ readonly downForMs?: number;
+ /** The request may have been executed, so it must not be sent again. */
+ readonly isReplyLost?: true }
   | { readonly kind: "quarantined"; readonly forMs: number; readonly reason: string }
   /** `lacksFence`: the node would have granted, but it has lost its fence counters, or never had any. */
   | { readonly kind: "error"; readonly reason: string; readonly lacksFence?: true; readonly code?: "clock" };
@@ -174,7 +187,7 @@ export interface VoteSink<Vote> {
 
 /**
  * The methods that decide the speed of a lock, with a callback instead of a promise: at ten requests per lock, promises were a large part of the client's
- * processor time. The same guarantees apply. Each request gets exactly one vote, at once or later.
+ * processor time. The same guarantees apply. Each request gets exactly one vote, at once or later, except as described for `downForMs`.
  */
 export interface DirectVerbs {
   acquire(request: AcquireRequest, sink: VoteSink<AcquireVote>, nodeIndex: number): void;
