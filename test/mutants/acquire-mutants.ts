@@ -107,6 +107,16 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     isSeenBy: RANDOM_FAULTS,
   },
   {
+    name: "a late request is sent again",
+    edits: [["engine/core/poll.ts", 'kind === "timeout" || node === undefined', "node === undefined"]],
+    caughtBy: "each request in a pause is sent once, and none after its attempt ended",
+  },
+  {
+    name: "a hung minority is awaited",
+    edits: [["engine/core/poll.ts", "voted < quorum && ", ""]],
+    caughtBy: "a split vote does not wait for a hung minority",
+  },
+  {
     name: "requests are never cancelled",
     seenIn: "the prototype of this engine",
     edits: [["engine/core/acquire.ts", "return this.isSettled || this.cancellation.isCancelled;", "return false;"]],

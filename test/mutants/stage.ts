@@ -10,6 +10,7 @@ import "../unit/engine/core/fair-clients.test";
 import "../unit/engine/core/fencing.test";
 import "../unit/engine/core/lock.test";
 import "../unit/engine/core/quorum.test";
+import "../unit/engine/core/quorum-wait.test";
 import "../unit/engine/core/random-faults.test";
 import "../unit/engine/core/release.test";
 import "../unit/engine/core/retry.test";

@@ -3,9 +3,9 @@ import type { BreakerNode } from "./breaker";
 import type { Cancellation, Engine } from "./engine";
 import { FairWaiter } from "./fair-waiter";
 import { agreeOnFence, attemptFenced, commonFence, recoverAfterWin } from "./fencing";
-import { answerMsMax, type Settings } from "./options";
+import { answerMsMax, NODE_TIMEOUT_MS, type Settings } from "./options";
 import type { Counted, Refusal } from "./outcomes";
-import { Poll, type VoteSoFar } from "./poll";
+import { needsPendingVotes, Poll, quorumWaitMs, type VoteSoFar } from "./poll";
 import type { AcquireRequest, AcquireVote, Fault, FenceProposal, ReleaseRequest } from "./ports";
 import type { MonotonicMs, Token } from "./units";
 import { pause, type Waiter } from "./waiting-line";
@@ -25,6 +25,8 @@ export interface AcquireCall {
   readonly waitUntil: number;
   /** Only for a fair lock. Its failed attempts leave it in the queues of the nodes. */
   readonly fairWaiter?: FairWaiter;
+  /** How often this attempt has started over, see `startOver`. */
+  readonly restarts?: number;
 }
 
 export interface WonAttempt {
@@ -59,7 +61,28 @@ export type Attempt = WonAttempt | LostAttempt;
 export function attempt(engine: Engine, call: AcquireCall): Promise<Attempt> {
   const fences = call.settings.fencing ? engine.fences : null;
   if (fences === null) return attemptOnce(engine, call);
-  return attemptFenced(engine, fences, (proposal) => attemptOnce(engine, call, proposal), call.signal);
+  const startedAt = engine.clock.now();
+  const fenced = attemptFenced(engine, fences, (proposal) => attemptOnce(engine, call, proposal), call.signal);
+  if (!engine.waitsForQuorum) return fenced;
+  return fenced.then((result) => {
+    if (result.kind === "won" || engine.clock.now() - startedAt < NODE_TIMEOUT_MS) return result;
+    // Requests about fence counters keep their short timeouts, because an old reading is unsafe. A new acquire waits for the end of the pause instead.
+    const wasPaused = result.ballots.some(({ vote }) => vote.kind === "timeout" || "lacksFence" in vote);
+    return wasPaused ? startOver(engine, call, result, startedAt + quorumWaitMs(call.ttlMs)) : result;
+  });
+}
+
+/**
+ * Replaces an interrupted attempt within its time, without using up a retry. Nothing is resent: the new request has its own token, and follows the release
+ * of the old one. Each node may have one stale connection, which limits the number of restarts.
+ */
+function startOver(engine: Engine, call: AcquireCall, last: Attempt, endsAt: number): Attempt | Promise<Attempt> {
+  const { restarts = 0 } = call;
+  const waitUntil = Math.min(call.waitUntil, endsAt);
+  if (last.kind === "won" || isStopped(engine, call)) return last;
+  const isOver = restarts >= engine.nodes.length || waitUntil - engine.clock.now() <= TIMER_ERROR_MS;
+  if (isOver || last.refusal !== "quorum_unreachable") return last;
+  return attempt(engine, { ...call, waitUntil, restarts: restarts + 1 });
 }
 
 /**
@@ -79,7 +102,9 @@ function attemptOnce(engine: Engine, call: AcquireCall, proposal?: FenceProposal
     if (onAbort) signal.removeEventListener("abort", onAbort);
     if (signal?.aborted) return finish(engine, call, poll, "aborted");
     const needsFence = decision === "won" && proposal !== undefined && poll.fence === null;
-    return needsFence ? agreeAndFinish(engine, call, poll) : finish(engine, call, poll, decision);
+    if (needsFence) return agreeAndFinish(engine, call, poll);
+    const result = finish(engine, call, poll, decision);
+    return poll.mayStartOver ? startOver(engine, call, result, poll.startedAt + poll.waitMs) : result;
   });
 }
 
@@ -130,8 +155,9 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
   fence: number | null = null;
   readonly #engine: Engine;
 
-  constructor(engine: Engine, { resources, ttlMs, fairWaiter }: AcquireCall, proposal: FenceProposal | undefined) {
-    super(engine, answerMsMax(ttlMs));
+  constructor(engine: Engine, { resources, ttlMs, fairWaiter, waitUntil }: AcquireCall, proposal: FenceProposal | undefined) {
+    const leftMs = Number.isFinite(waitUntil) ? waitUntil - engine.clock.now() : waitUntil;
+    super(engine, answerMsMax(ttlMs), Math.min(quorumWaitMs(ttlMs), leftMs));
     this.#engine = engine;
     this.resources = resources;
     this.token = engine.random.token();
@@ -147,6 +173,11 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
 
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {
     return node.acquire(this, this, nodeIndex);
+  }
+
+  protected override needsMoreVotes(votes: readonly VoteSoFar<AcquireVote>[]): boolean {
+    const { lines, quorum } = this.#engine;
+    return !this.isCancelled() && !lines.isShutDown && !lines.isClosed && needsPendingVotes(votes, quorum);
   }
 
   protected decide(votes: readonly VoteSoFar<AcquireVote>[]): Decision | null {

@@ -95,6 +95,8 @@ export class BreakerNode implements VoteSink<unknown> {
       this.#rememberUnsent(request);
       return fault;
     }
+    // An acquire that waited for the node needs its release after all.
+    if (this.#unsentTokens.size > 0) this.#unsentTokens.delete(request.token);
     try {
       this.#direct.acquire(request, sink, nodeIndex);
       return null;
@@ -154,10 +156,10 @@ export class BreakerNode implements VoteSink<unknown> {
       this.#lastTrialAt = now;
       return null;
     }
-    return this.#unreachable(this.#unresponsiveSince);
+    return { ...this.#unreachable(this.#unresponsiveSince), downForMs: now - this.#unresponsiveSince };
   }
 
-  #unreachable(since: MonotonicMs): Fault {
+  #unreachable(since: MonotonicMs): Extract<Fault, { kind: "unreachable" }> {
     return { kind: "unreachable", reason: `has not answered for ${Math.round(this.#clock.now() - since)} ms` };
   }
 

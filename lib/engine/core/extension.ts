@@ -5,7 +5,7 @@ import { extendError, LockLostError } from "./errors";
 import type { Holding } from "./lock";
 import { answerMsMax, type Settings } from "./options";
 import type { ExtendOutcome, LockKey, Pending } from "./outcomes";
-import { Poll, type VoteSoFar } from "./poll";
+import { Poll, quorumWaitMs, type VoteSoFar } from "./poll";
 import type { Ballot, ExtendRequest, ExtendVote, Fault } from "./ports";
 import type { NodeId, Token } from "./units";
 import { pause } from "./waiting-line";
@@ -30,8 +30,14 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
   if (holding !== null && isCapped(engine, holding, call)) return withoutRequest("capped");
   const cancellation = engine.cancellations.take(key.token);
   const isCancelled = (): boolean => cancellation.isCancelled || (holding?.cancellation.isCancelled ?? false);
-  const poll = new ExtendPoll(engine, call, isCancelled).start();
-  const decision = await poll.decision;
+  let poll = new ExtendPoll(engine, call, isCancelled, quorumWaitMs(ttlMs)).start();
+  let decision = await poll.decision;
+  // After a lost reply a new extension is safe: it only prolongs keys that still hold the token. Each node may have one stale connection.
+  for (let restarts = 0; decision === "unknown" && restarts < engine.nodes.length; restarts += 1) {
+    if (!poll.mayStartOver || isCancelled() || holding?.remaining() === 0) break;
+    poll = new ExtendPoll(engine, call, isCancelled, poll.timeLeftMs() ?? 0).start();
+    decision = await poll.decision;
+  }
 
   const counted = { ballots: poll.ballots(), settled: () => poll.settled() };
   const deadline = poll.startedAt + ttlMs - marginMs(ttlMs, settings);
@@ -146,8 +152,8 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
   readonly #quorum: number;
   readonly #isCancelled: () => boolean;
 
-  constructor(engine: Engine, { key, holding, ttlMs }: ExtendCall, isCancelled: () => boolean) {
-    super(engine, Math.min(answerMsMax(ttlMs), holding?.remaining() ?? ttlMs));
+  constructor(engine: Engine, { key, holding, ttlMs }: ExtendCall, isCancelled: () => boolean, waitMs: number) {
+    super(engine, Math.min(answerMsMax(ttlMs), holding?.remaining() ?? ttlMs), waitMs);
     this.#quorum = engine.quorum;
     this.#isCancelled = isCancelled;
     this.resources = key.resources;
@@ -161,6 +167,11 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
 
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {
     return node.extend(this, this, nodeIndex);
+  }
+
+  protected override needsMoreVotes(votes: readonly VoteSoFar<ExtendVote>[]): boolean {
+    const possible = votes.filter(({ kind }) => kind === "extended" || kind === "pending").length;
+    return possible >= this.#quorum && !this.isCancelled();
   }
 
   protected decide(votes: readonly VoteSoFar<ExtendVote>[]): Decision | null {

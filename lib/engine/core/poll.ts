@@ -10,6 +10,27 @@ const NOT_ANSWERED = -1;
 /** Finished polls are removed from the list of `TimeLimit` in groups of this size: removing one costs as much as removing many. */
 const REMOVED_TOGETHER = 256;
 
+const QUORUM_WAIT_MS_MAX = 5000;
+
+/** Shortest pause between two checks of the nodes that a poll waits for. It grows with the wait, since many polls may be waiting. */
+const RECHECK_MS_MIN = 5;
+
+/** How long a request for a lock with this TTL waits for votes that the quorum needs. */
+export function quorumWaitMs(ttlMs: number): number {
+  return Math.min(ttlMs / 10, QUORUM_WAIT_MS_MAX);
+}
+
+/** Whether fewer than a quorum have voted, and the pending nodes can make up for it. A split vote is no reason to wait for a hung minority. */
+export function needsPendingVotes(votes: readonly { readonly kind: string }[], quorum: number): boolean {
+  let voted = 0;
+  let pending = 0;
+  for (const { kind } of votes) {
+    if (kind === "pending") pending += 1;
+    else if (kind !== "timeout" && kind !== "unreachable" && kind !== "quarantined" && kind !== "error") voted += 1;
+  }
+  return voted < quorum && voted + pending >= quorum;
+}
+
 /** The vote of one node so far. */
 export type VoteSoFar<Vote> = Vote | Fault | Pending;
 
@@ -18,12 +39,15 @@ interface PollSetup {
   readonly nodes: readonly BreakerNode[];
   readonly clock: Clock;
   readonly timeLimit: TimeLimit;
+  readonly waitsForQuorum?: boolean;
 }
 
 /**
  * One request to all nodes at once. It is decided as soon as the votes allow.
  *
- * A vote after the decision is kept for `settled`. A vote after the time limit of its node never counts. A subclass is the request, receives the votes
+ * With `waitsForQuorum`, a node that is late or unavailable stays pending while its vote is needed, until the wait of the poll ends.
+ *
+ * A vote after the decision is kept for `settled`. A vote after its node has timed out never counts. A subclass is the request, receives the votes
  * and counts them: separate closures and promises for each node took most of the client's processor time per lock.
  */
 export abstract class Poll<Vote extends { readonly kind: string }, Decision> implements VoteSink<Vote | Fault> {
@@ -40,12 +64,23 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   #isSettled = false;
   #resolve: (decision: Decision) => void = nothing;
   #onSettled: (() => void)[] | null = null;
+  /** How long needed votes are awaited; 0 without `waitsForQuorum`. */
+  readonly waitMs: number;
+  /** By node index: the fault that becomes the vote when the wait ends. Null while all nodes are on time. */
+  #awaited: Map<number, Fault> | null = null;
+  #cancelRecheck: () => void = nothing;
+  #hasLostReply = false;
 
-  /** @param maxMs no node has longer than this, whatever its own limit is */
-  constructor({ nodes, clock, timeLimit }: PollSetup, maxMs?: number) {
+  /**
+   * @param maxMs no node has longer than this, whatever its own limit is
+   * @param waitMs see `quorumWaitMs`
+   */
+  constructor({ nodes, clock, timeLimit, waitsForQuorum }: PollSetup, maxMs = Number.POSITIVE_INFINITY, waitMs = 0) {
     this.#nodes = nodes;
     this.#clock = clock;
-    const isShorter = maxMs !== undefined && maxMs < timeLimit.longestMs;
+    const { longestMs } = timeLimit;
+    this.waitMs = waitsForQuorum ? Math.min(Math.max(waitMs, longestMs), maxMs) : 0;
+    const isShorter = maxMs < longestMs;
     this.#timeLimit = isShorter ? new TimeLimit(clock, nodes, maxMs) : timeLimit;
     this.#unanswered = nodes.length;
     this.#votes = new Array<VoteSoFar<Vote>>(nodes.length).fill(PENDING);
@@ -60,6 +95,16 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
 
   /** What the votes so far decide; null while they leave it open. Must decide once no vote is pending. */
   protected abstract decide(votes: readonly VoteSoFar<Vote>[]): Decision | null;
+
+  /** Whether late and unavailable nodes are still worth waiting for. */
+  protected needsMoreVotes(_votes: readonly VoteSoFar<Vote>[]): boolean {
+    return false;
+  }
+
+  /** As `send`, for a node that was unavailable and has not been sent the request. */
+  protected sendDeferred(node: BreakerNode, nodeIndex: number): Fault | null {
+    return this.send(node, nodeIndex);
+  }
 
   /** Called once, when every node has answered or its time limit has passed. */
   protected whenSettled(_votes: readonly VoteSoFar<Vote>[]): void {}
@@ -84,6 +129,15 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   /** True once every node has answered or timed out: no further vote counts. */
   get isSettled(): boolean {
     return this.#isSettled;
+  }
+
+  timeLeftMs(): number | null {
+    return this.waitMs === 0 ? null : this.#startedAt + this.waitMs - this.#clock.now();
+  }
+
+  /** A connection closed before its reply, and there is time for a new request on the next one. */
+  get mayStartOver(): boolean {
+    return this.#hasLostReply && (this.timeLeftMs() ?? 0) > 0;
   }
 
   vote(nodeIndex: number, vote: Vote | Fault, tookMs: number): void {
@@ -115,18 +169,20 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     if (this.#isDecided) return;
     this.#isDecided = true;
     this.#resolve(decision);
+    if (this.#awaited !== null) this.#update();
   }
 
+  /** For `TimeLimit`. Awaited nodes are on the poll's own timer. */
   isPending(nodeIndex: number): boolean {
-    return this.#votes[nodeIndex] === PENDING;
+    return this.#votes[nodeIndex] === PENDING && !this.#awaited?.has(nodeIndex);
   }
 
   /** For `TimeLimit`: nodes beyond their limit have timed out. @param now monotonic, milliseconds */
   expire(limitsMs: readonly number[], now: number): void {
-    for (const [index, vote] of this.#votes.entries()) {
-      if (vote !== PENDING || this.#startedAt + (limitsMs[index] ?? 0) > now) continue;
-      this.#votes[index] = TIMEOUT;
-      this.#unanswered -= 1;
+    for (const index of this.#votes.keys()) {
+      if (!this.isPending(index) || this.#startedAt + (limitsMs[index] ?? 0) > now) continue;
+      if (now < this.#startedAt + this.waitMs) this.#await(index, TIMEOUT);
+      else this.#setVote(index, TIMEOUT);
       this.#nodes[index]?.reportTimeout(this.#startedAt);
     }
     this.#update();
@@ -135,16 +191,66 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   /** Records a vote without taking it as a sign that the node is responsive. */
   protected record(nodeIndex: number, vote: Vote | Fault, tookMs: number): void {
     if (this.#isSettled || this.#votes[nodeIndex] !== PENDING) return;
-    this.#votes[nodeIndex] = vote;
     this.#tookUs[nodeIndex] = Math.round(tookMs * 1000);
-    this.#unanswered -= 1;
+    if (isUnreachable(vote)) this.#recordUnreachable(nodeIndex, vote);
+    else this.#setVote(nodeIndex, vote);
     this.#update();
   }
 
+  #recordUnreachable(nodeIndex: number, { kind, reason, downForMs, isReplyLost }: Unreachable): void {
+    if (isReplyLost) this.#hasLostReply = true;
+    const mayReturn = downForMs !== undefined && (downForMs < this.waitMs || this.#awaited?.has(nodeIndex));
+    if (mayReturn) this.#await(nodeIndex, { kind, reason });
+    else this.#setVote(nodeIndex, { kind, reason });
+  }
+
+  #setVote(nodeIndex: number, vote: Vote | Fault): void {
+    this.#votes[nodeIndex] = vote;
+    this.#unanswered -= 1;
+    this.#awaited?.delete(nodeIndex);
+  }
+
+  #await(nodeIndex: number, fault: Fault): void {
+    if (this.#awaited === null) this.#scheduleRecheck();
+    this.#awaited ??= new Map();
+    this.#awaited.set(nodeIndex, fault);
+  }
+
+  #scheduleRecheck(): void {
+    const leftMs = this.timeLeftMs() ?? 0;
+    const pauseMs = Math.max(RECHECK_MS_MIN, (this.waitMs - leftMs) / 20);
+    this.#cancelRecheck = this.#clock.schedule(Math.max(0, Math.min(pauseMs, leftMs)), () => {
+      // One more turn, as in `TimeLimit`.
+      this.#cancelRecheck = this.#clock.schedule(0, () => this.#recheck(leftMs <= pauseMs), true);
+    }, true);
+  }
+
+  #recheck(isLast: boolean): void {
+    if (isLast || (this.timeLeftMs() ?? 0) <= 0) this.#stopWaiting();
+    else this.#scheduleRecheck();
+    this.#update();
+    for (const [nodeIndex, { kind }] of this.#awaited ?? []) {
+      const node = this.#nodes[nodeIndex];
+      // A timeout means that the request is in flight.
+      if (kind === "timeout" || node === undefined) continue;
+      this.#await(nodeIndex, TIMEOUT);
+      this.#tookUs[nodeIndex] = NOT_ANSWERED;
+      const fault = this.sendDeferred(node, nodeIndex);
+      if (fault !== null) this.record(nodeIndex, fault, 0);
+    }
+  }
+
+  #stopWaiting(): void {
+    for (const [nodeIndex, fault] of this.#awaited ?? []) this.#setVote(nodeIndex, fault);
+    this.#awaited = null;
+    this.#cancelRecheck();
+  }
+
   #update(): void {
+    if (this.#awaited !== null && (this.#isDecided || !this.needsMoreVotes(this.#votes))) this.#stopWaiting();
     const decision = this.#isDecided ? null : this.decide(this.#votes);
     if (decision !== null) this.conclude(decision);
-    if (this.#unanswered > 0) return;
+    if (this.#unanswered > 0 || this.#isSettled) return;
     this.#isSettled = true;
     this.whenSettled(this.#votes);
     for (const resolve of this.#onSettled ?? []) resolve();
@@ -239,6 +345,12 @@ export class TimeLimit {
 
 /** Shared, so that a poll does not create a function that is never called. */
 function nothing(): void {}
+
+type Unreachable = Extract<Fault, { kind: "unreachable" }>;
+
+function isUnreachable(vote: { readonly kind: string }): vote is Unreachable {
+  return vote.kind === "unreachable";
+}
 
 function isAnswered<Vote extends { readonly kind: string }>(ballot: Ballot<Vote | Pending>): ballot is Ballot<Vote> {
   return ballot.vote.kind !== "pending";

@@ -3,7 +3,7 @@ import type { Engine } from "./engine";
 import type { Holding } from "./lock";
 import { TTL_MS_MAX } from "./options";
 import type { LockKey, ReleaseOutcome } from "./outcomes";
-import { Poll, type VoteSoFar } from "./poll";
+import { needsPendingVotes, Poll, quorumWaitMs, type VoteSoFar } from "./poll";
 import type { Fault, ReleaseRequest, ReleaseVote } from "./ports";
 import type { Token } from "./units";
 
@@ -41,7 +41,7 @@ class ReleasePoll extends Poll<ReleaseVote, ReleaseOutcome> implements ReleaseRe
   readonly #holding: Holding | null;
 
   constructor(engine: Engine, key: LockKey, holding: Holding | null, isValid: boolean) {
-    super(engine);
+    super(engine, undefined, quorumWaitMs(holding?.ttlMs ?? TTL_MS_MAX));
     this.#engine = engine;
     this.#holding = holding;
     this.resources = key.resources;
@@ -53,6 +53,15 @@ class ReleasePoll extends Poll<ReleaseVote, ReleaseOutcome> implements ReleaseRe
 
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {
     return node.release(this, this, nodeIndex);
+  }
+
+  /** The node itself sends the release when it reconnects, ahead of any acquire. */
+  protected override sendDeferred(): null {
+    return null;
+  }
+
+  protected override needsMoreVotes(votes: readonly VoteSoFar<ReleaseVote>[]): boolean {
+    return !this.#engine.lines.isClosed && needsPendingVotes(votes, this.#engine.quorum);
   }
 
   protected decide(votes: readonly VoteSoFar<ReleaseVote>[]): ReleaseOutcome | null {

@@ -114,7 +114,7 @@ export class World {
     const skewMs = random.fraction() * 30_000;
     const wallClock = () => WALL_START_MS + (this.#plan.fencing === "skewed" ? this.#clock.now() + skewMs : 0);
     const settings = { clockErrorMs: this.#plan.clockErrorMs };
-    const engine = new RedlockEngine(links, { clock, random, wallClock, settings });
+    const engine = new RedlockEngine(links, { clock, random, wallClock, settings, waitsForQuorum: index % 2 === 1 });
     const isFair = this.#plan.fair === "all" || (this.#plan.fair === "some" && index % 2 === 0);
     return { name: `client-${index}`, clock, engine, links, random, isFair };
   }

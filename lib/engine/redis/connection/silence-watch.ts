@@ -1,3 +1,5 @@
+import { clearTimeout, performance, setImmediate, setTimeout } from "../timers";
+
 /** Ages of the oldest command without a reply, milliseconds, and what is called when they are reached. */
 export interface SilenceWatchOptions {
   /** `onSilent` is called. May change. */

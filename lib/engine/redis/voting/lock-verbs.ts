@@ -12,7 +12,9 @@ import { type Exchange, timeOf } from "../guard/server-time";
 import { type AnyVote, LOCK_SCRIPTS, VERB, type Verb } from "../scripts/verbs";
 import { Batcher, type Item, itemOf } from "./batch";
 import { releaseResultOf } from "./clean-up";
-import { cannotVote, judge, type Queued, type ScriptVerbs, type VotingSetup } from "./script-verbs";
+import { AwaitedReleases } from "./awaited-releases";
+import { cannotVote, describeOutage, judge, type Queued, type ScriptVerbs, type VotingSetup } from "./script-verbs";
+import { performance } from "../timers";
 
 /**
  * Acquire, extend, heal and release on one connection.
@@ -25,6 +27,7 @@ export class LockVerbs implements DirectVerbs {
   readonly #scripts: ScriptVerbs;
   readonly #keyPrefix: string;
   readonly #batcher: Batcher;
+  readonly #releases: AwaitedReleases;
   /** The turn of the event loop in which `cannotVote` last returned null; -1 = none. */
   #checkedInTurn = -1;
 
@@ -35,6 +38,7 @@ export class LockVerbs implements DirectVerbs {
   constructor(setup: VotingSetup, scripts: ScriptVerbs, coalesce: boolean) {
     this.#setup = setup;
     this.#scripts = scripts;
+ this.#releases = new AwaitedReleases(setup);
     this.#keyPrefix = setup.connection.keyPrefix;
     this.#batcher = new Batcher({
       connection: setup.connection,
@@ -47,6 +51,7 @@ export class LockVerbs implements DirectVerbs {
 
   /** Sends unconfirmed releases, the scripts, and questions about the server, before any other command on a new connection. */
   onConnect(send: Send): void {
+    this.#releases.onConnect(send);
     this.#setup.cleanUp.repeatAll(send);
     if (!this.#setup.health.guard.isReadOnly)
       for (const { source } of LOCK_SCRIPTS) void send("SCRIPT", "LOAD", source);
@@ -83,7 +88,7 @@ export class LockVerbs implements DirectVerbs {
   /** Is sent on an unresponsive connection as well, where it waits behind its acquire. */
   release(request: ReleaseRequest, sink: VoteSink<AnyVote>, nodeIndex: number): void {
     const verb = request.isValid === true ? VERB.releaseValid : VERB.release;
-    if (isQueued(request)) pass(this.#scripts.release(request), sink, nodeIndex);
+    if (isQueued(request)) pass(this.#scripts.release(request), this.#releases.watch(request, sink), nodeIndex);
     else this.#batcher.add(itemOf(verb, request, sink, this.#keyPrefix), nodeIndex);
   }
 
@@ -91,7 +96,7 @@ export class LockVerbs implements DirectVerbs {
     const fault = this.#fault();
     if (fault !== null) {
       if (verb.isCreating && verb !== VERB.heal) this.#setup.cleanUp.noteUnsent(request.token);
-      sink.vote(nodeIndex, fault, 0);
+      sink.vote(nodeIndex, describeOutage(this.#setup, request, fault), 0);
       return;
     }
     if (verb.isCreating) this.#setup.cleanUp.noteSent(request.token);
@@ -99,8 +104,12 @@ export class LockVerbs implements DirectVerbs {
   }
 
   /** Counted from the request of the engine, not from when the batch is sent, since the engine's time limit is. */
-  readonly #notAfter = ({ verb, askedAt, ttlMs }: Item): number =>
-    verb.isVote ? this.#setup.health.clock.time.deadline(askedAt, Math.min(this.#setup.limits.voteMs, ttlMs / 2)) : 0;
+  readonly #notAfter = ({ verb, asked, askedAt, ttlMs }: Item): number => {
+    if (!verb.isVote) return 0;
+    const { health, limits } = this.#setup;
+    const leftMs = asked.timeLeftMs?.() ?? null;
+    return leftMs === null ? health.clock.time.deadline(askedAt, Math.min(limits.voteMs, ttlMs / 2)) : health.guard.notAfter(leftMs);
+  };
 
   /** `cannotVote`, checked once per turn of the event loop: until its end only a reply can change the result, and that resets it. */
   #fault(): Fault | null {
@@ -124,7 +133,9 @@ export class LockVerbs implements DirectVerbs {
     }
     if (verb.isVote && "reason" in judgement) this.#checkedInTurn = -1;
     const isDone = judgement.kind === "code" && judgement.code === 0;
-    sink.vote(nodeIndex, (isDone ? verb.done : null) ?? verb.voteOf(judgement, asked), receivedAt - sentAt);
+    const vote = (isDone ? verb.done : null) ?? describeOutage(this.#setup, asked, verb.voteOf(judgement, asked), reply);
+    const receiver = !isDone && "keepTryingForMs" in asked ? this.#releases.watch(asked, sink) : sink;
+    receiver.vote(nodeIndex, vote, receivedAt - sentAt);
   };
 }
 

@@ -21,6 +21,7 @@ import { runScript, type Script, type ScriptInput } from "../scripts/script";
 import { VERB } from "../scripts/verbs";
 import { fenceFault, type Judgement, UNEXPECTED, verdictOf, voteOf } from "../scripts/votes";
 import { type CleanUp, releaseResultOf, sendRelease } from "./clean-up";
+import { performance } from "../timers";
 
 /** What is needed to send a vote request and to decide whether its reply counts. */
 export interface VotingSetup {
@@ -37,6 +38,18 @@ export function cannotVote({ connection, health }: VotingSetup): Fault | null {
   const unsafe = health.unsafeReason();
   if (unsafe === null) return null;
   return { kind: "error", reason: unsafe, ...(health.hasClockFault && { code: "clock" }) };
+}
+
+/** Tells an engine that waits for its quorum whether an unreachable node was sent the request. @param reply left out when nothing was sent */
+export function describeOutage<Vote extends { readonly kind: string }>(
+  { connection }: VotingSetup,
+  request: Pick<AcquireRequest, "timeLeftMs">,
+  vote: Vote,
+  reply?: Reply,
+): Vote {
+  if (vote.kind !== "unreachable" || (request.timeLeftMs?.() ?? 0) <= 0) return vote;
+  if (reply?.kind === "lost") return { ...vote, isReplyLost: true };
+  return Number.isFinite(connection.downForMs) ? { ...vote, downForMs: connection.downForMs } : vote;
 }
 
 /** Reads the reply of a script. When the guard refused the vote, its state is updated and the fault returned. */
@@ -73,19 +86,20 @@ export class ScriptVerbs {
     const fault = cannotVote(this.#setup);
     if (fault !== null) {
       if (queue.round === 1) cleanUp.noteUnsent(queue.waiter);
-      return fault;
+      return describeOutage(this.#setup, request, fault);
     }
     cleanUp.noteSent(queue.waiter);
     const { guard } = health;
     const sentAt = performance.now();
-    const input = acquireInput(request, guard.wordsOfVote(guard.notAfter(Math.min(limits.voteMs, ttlMs / 2))));
+    const input = acquireInput(request, guard.wordsOfVote(guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2))));
     const reply = await runScript(connection.send, ACQUIRE_QUEUED, input, () => !request.isCancelled());
     if (reply.kind === "lost") cleanUp.doubt(queue.waiter, ttlMs);
     health.denial.note(reply);
     const judgement = judge(this.#setup, reply, resources, sentAt);
     if (reply.kind === "lost" || judgement.kind === "code") guard.noteTtl(ttlMs);
     if (judgement.kind === "code" || judgement.kind === "refused") guard.voted(sentAt);
-    return (proposal === undefined ? VERB.acquire : VERB.acquireFenced).voteOf(judgement, request) as AcquireVote;
+    const vote = (proposal === undefined ? VERB.acquire : VERB.acquireFenced).voteOf(judgement, request) as AcquireVote;
+ return describeOutage(this.#setup, request, vote, reply);
   }
 
   /** Is sent on an unresponsive connection as well, where it waits behind its acquires. */
@@ -93,7 +107,8 @@ export class ScriptVerbs {
     const sentAt = performance.now();
     const reply = await sendRelease(this.#setup.connection.send, request);
     this.#setup.cleanUp.add(request, releaseResultOf(reply));
-    return VERB.release.voteOf(judge(this.#setup, reply, request.resources, sentAt));
+    const vote = VERB.release.voteOf(judge(this.#setup, reply, request.resources, sentAt));
+ return describeOutage(this.#setup, request, vote, reply);
   }
 
   /** Hands a free key to the head of its queue, after a release that ignored the queue. Without this the head finds the key with its next attempt. */
