@@ -107,8 +107,8 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     isSeenBy: RANDOM_FAULTS,
   },
   {
-    name: "a late request is sent again",
-    edits: [["engine/core/poll.ts", 'kind === "timeout" || node === undefined', "node === undefined"]],
+    name: "a request is sent after its attempt ended",
+    edits: [["engine/core/poll.ts", "this.#isDecided || !this.needsMoreVotes(this.#votes)", "false"]],
     caughtBy: "each request in a pause is sent once, and none after its attempt ended",
   },
   {

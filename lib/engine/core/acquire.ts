@@ -155,7 +155,11 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
   fence: number | null = null;
   readonly #engine: Engine;
 
-  constructor(engine: Engine, { resources, ttlMs, fairWaiter, waitUntil }: AcquireCall, proposal: FenceProposal | undefined) {
+  constructor(
+    engine: Engine,
+    { resources, ttlMs, fairWaiter, waitUntil }: AcquireCall,
+    proposal: FenceProposal | undefined,
+  ) {
     const leftMs = Number.isFinite(waitUntil) ? waitUntil - engine.clock.now() : waitUntil;
     super(engine, answerMsMax(ttlMs), Math.min(quorumWaitMs(ttlMs), leftMs));
     this.#engine = engine;

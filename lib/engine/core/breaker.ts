@@ -70,6 +70,10 @@ export class BreakerNode implements VoteSink<unknown> {
     return this.#limits.voteMs;
   }
 
+  get runId(): string | null {
+    return this.#node.status?.().runId ?? null;
+  }
+
   /** A request sent at `sentAt` got no reply. Ignored when less than a whole time limit has passed since. */
   reportTimeout(sentAt: MonotonicMs): void {
     const now = this.#clock.now();

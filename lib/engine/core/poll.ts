@@ -219,10 +219,14 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
   #scheduleRecheck(): void {
     const leftMs = this.timeLeftMs() ?? 0;
     const pauseMs = Math.max(RECHECK_MS_MIN, (this.waitMs - leftMs) / 20);
-    this.#cancelRecheck = this.#clock.schedule(Math.max(0, Math.min(pauseMs, leftMs)), () => {
-      // One more turn, as in `TimeLimit`.
-      this.#cancelRecheck = this.#clock.schedule(0, () => this.#recheck(leftMs <= pauseMs), true);
-    }, true);
+    this.#cancelRecheck = this.#clock.schedule(
+      Math.max(0, Math.min(pauseMs, leftMs)),
+      () => {
+        // One more turn, as in `TimeLimit`.
+        this.#cancelRecheck = this.#clock.schedule(0, () => this.#recheck(leftMs <= pauseMs), true);
+      },
+      true,
+    );
   }
 
   #recheck(isLast: boolean): void {
@@ -232,12 +236,22 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     for (const [nodeIndex, { kind }] of this.#awaited ?? []) {
       const node = this.#nodes[nodeIndex];
       // A timeout means that the request is in flight.
-      if (kind === "timeout" || node === undefined) continue;
+      if (kind === "timeout" || node === undefined || this.#wasServerAsked(node)) continue;
       this.#await(nodeIndex, TIMEOUT);
       this.#tookUs[nodeIndex] = NOT_ANSWERED;
       const fault = this.sendDeferred(node, nodeIndex);
       if (fault !== null) this.record(nodeIndex, fault, 0);
     }
+  }
+
+  /** A node that connects during the poll may turn out to be a second name for a server that was already asked, which must not vote twice. */
+  #wasServerAsked(node: BreakerNode): boolean {
+    return this.#nodes.some((other, index) => {
+      const kind = (this.#awaited?.get(index) ?? this.#votes[index])?.kind;
+      if (kind === "unreachable" || kind === "error") return false;
+      const { runId } = other;
+      return runId !== null && runId === node.runId;
+    });
   }
 
   #stopWaiting(): void {

@@ -133,14 +133,16 @@ export interface Obstacle {
 export type Fault =
   | { readonly kind: "timeout" }
   | {
- readonly kind: "unreachable"; readonly reason: string;
- /**
-  * How long the node has been unavailable, if the engine may wait for it. An acquire or extension was not sent and may be offered again. A release gets
-  * a second vote if the node reconnects in time.
-  */
- readonly downForMs?: number;
- /** The request may have been executed, so it must not be sent again. */
- readonly isReplyLost?: true }
+      readonly kind: "unreachable";
+      readonly reason: string;
+      /**
+       * How long the node has been unavailable, if the engine may wait for it. An acquire or extension was not sent and may be offered again. A release gets
+       * a second vote if the node reconnects in time.
+       */
+      readonly downForMs?: number;
+      /** The request may have been executed, so it must not be sent again. */
+      readonly isReplyLost?: true;
+    }
   | { readonly kind: "quarantined"; readonly forMs: number; readonly reason: string }
   /** `lacksFence`: the node would have granted, but it has lost its fence counters, or never had any. */
   | { readonly kind: "error"; readonly reason: string; readonly lacksFence?: true; readonly code?: "clock" };
@@ -210,6 +212,8 @@ export interface LockNode {
   readonly limits?: { readonly voteMs: number } | undefined;
   /** Left out, the promise methods are used. */
   readonly direct?: DirectVerbs | undefined;
+  /** `runId` identifies the server, where it is known. */
+  status?(): { readonly isVoting: boolean; readonly runId?: string | null };
   acquire(request: AcquireRequest): Promise<AcquireVote>;
   extend(request: ExtendRequest): Promise<ExtendVote>;
   heal(request: HealRequest): Promise<HealVote>;

@@ -1,9 +1,9 @@
 import type { ReleaseRequest, VoteSink } from "@/lib/engine/core";
 import type { Send } from "../connection/connection";
 import { type AnyVote, VERB } from "../scripts/verbs";
+import { performance } from "../timers";
 import { sendRelease } from "./clean-up";
 import { judge, type VotingSetup } from "./script-verbs";
-import { performance } from "../timers";
 
 const RELEASES_MAX = 10_000;
 

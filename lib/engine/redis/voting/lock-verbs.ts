@@ -10,11 +10,11 @@ import type {
 import type { Reply, Send } from "../connection/connection";
 import { type Exchange, timeOf } from "../guard/server-time";
 import { type AnyVote, LOCK_SCRIPTS, VERB, type Verb } from "../scripts/verbs";
+import { performance } from "../timers";
+import { AwaitedReleases } from "./awaited-releases";
 import { Batcher, type Item, itemOf } from "./batch";
 import { releaseResultOf } from "./clean-up";
-import { AwaitedReleases } from "./awaited-releases";
 import { cannotVote, describeOutage, judge, type Queued, type ScriptVerbs, type VotingSetup } from "./script-verbs";
-import { performance } from "../timers";
 
 /**
  * Acquire, extend, heal and release on one connection.
@@ -38,7 +38,7 @@ export class LockVerbs implements DirectVerbs {
   constructor(setup: VotingSetup, scripts: ScriptVerbs, coalesce: boolean) {
     this.#setup = setup;
     this.#scripts = scripts;
- this.#releases = new AwaitedReleases(setup);
+    this.#releases = new AwaitedReleases(setup);
     this.#keyPrefix = setup.connection.keyPrefix;
     this.#batcher = new Batcher({
       connection: setup.connection,
@@ -108,7 +108,9 @@ export class LockVerbs implements DirectVerbs {
     if (!verb.isVote) return 0;
     const { health, limits } = this.#setup;
     const leftMs = asked.timeLeftMs?.() ?? null;
-    return leftMs === null ? health.clock.time.deadline(askedAt, Math.min(limits.voteMs, ttlMs / 2)) : health.guard.notAfter(leftMs);
+    return leftMs === null
+      ? health.clock.time.deadline(askedAt, Math.min(limits.voteMs, ttlMs / 2))
+      : health.guard.notAfter(leftMs);
   };
 
   /** `cannotVote`, checked once per turn of the event loop: until its end only a reply can change the result, and that resets it. */
@@ -133,7 +135,8 @@ export class LockVerbs implements DirectVerbs {
     }
     if (verb.isVote && "reason" in judgement) this.#checkedInTurn = -1;
     const isDone = judgement.kind === "code" && judgement.code === 0;
-    const vote = (isDone ? verb.done : null) ?? describeOutage(this.#setup, asked, verb.voteOf(judgement, asked), reply);
+    const vote =
+      (isDone ? verb.done : null) ?? describeOutage(this.#setup, asked, verb.voteOf(judgement, asked), reply);
     const receiver = !isDone && "keepTryingForMs" in asked ? this.#releases.watch(asked, sink) : sink;
     receiver.vote(nodeIndex, vote, receivedAt - sentAt);
   };

@@ -20,8 +20,8 @@ import { FENCE_KEY, fenceKeys, queueKeys } from "../scripts/keys";
 import { runScript, type Script, type ScriptInput } from "../scripts/script";
 import { VERB } from "../scripts/verbs";
 import { fenceFault, type Judgement, UNEXPECTED, verdictOf, voteOf } from "../scripts/votes";
-import { type CleanUp, releaseResultOf, sendRelease } from "./clean-up";
 import { performance } from "../timers";
+import { type CleanUp, releaseResultOf, sendRelease } from "./clean-up";
 
 /** What is needed to send a vote request and to decide whether its reply counts. */
 export interface VotingSetup {
@@ -47,7 +47,10 @@ export function describeOutage<Vote extends { readonly kind: string }>(
   vote: Vote,
   reply?: Reply,
 ): Vote {
-  if (vote.kind !== "unreachable" || (request.timeLeftMs?.() ?? 0) <= 0) return vote;
+  const leftMs = vote.kind === "unreachable" ? (request.timeLeftMs?.() ?? 0) : 0;
+  if (leftMs <= 0) return vote;
+  // The reconnect backoff may be longer than the wait.
+  if (!connection.isOpen && connection.downForMs < leftMs) void connection.whenOpen();
   if (reply?.kind === "lost") return { ...vote, isReplyLost: true };
   return Number.isFinite(connection.downForMs) ? { ...vote, downForMs: connection.downForMs } : vote;
 }
@@ -91,7 +94,10 @@ export class ScriptVerbs {
     cleanUp.noteSent(queue.waiter);
     const { guard } = health;
     const sentAt = performance.now();
-    const input = acquireInput(request, guard.wordsOfVote(guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2))));
+    const input = acquireInput(
+      request,
+      guard.wordsOfVote(guard.notAfter(request.timeLeftMs?.() ?? Math.min(limits.voteMs, ttlMs / 2))),
+    );
     const reply = await runScript(connection.send, ACQUIRE_QUEUED, input, () => !request.isCancelled());
     if (reply.kind === "lost") cleanUp.doubt(queue.waiter, ttlMs);
     health.denial.note(reply);
@@ -99,7 +105,7 @@ export class ScriptVerbs {
     if (reply.kind === "lost" || judgement.kind === "code") guard.noteTtl(ttlMs);
     if (judgement.kind === "code" || judgement.kind === "refused") guard.voted(sentAt);
     const vote = (proposal === undefined ? VERB.acquire : VERB.acquireFenced).voteOf(judgement, request) as AcquireVote;
- return describeOutage(this.#setup, request, vote, reply);
+    return describeOutage(this.#setup, request, vote, reply);
   }
 
   /** Is sent on an unresponsive connection as well, where it waits behind its acquires. */
@@ -108,7 +114,7 @@ export class ScriptVerbs {
     const reply = await sendRelease(this.#setup.connection.send, request);
     this.#setup.cleanUp.add(request, releaseResultOf(reply));
     const vote = VERB.release.voteOf(judge(this.#setup, reply, request.resources, sentAt));
- return describeOutage(this.#setup, request, vote, reply);
+    return describeOutage(this.#setup, request, vote, reply);
   }
 
   /** Hands a free key to the head of its queue, after a release that ignored the queue. Without this the head finds the key with its next attempt. */

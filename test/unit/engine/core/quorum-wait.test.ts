@@ -7,7 +7,13 @@ function createRig(size: number, settings: Partial<Settings> = {}): Rig & { paus
   const rig = makeRig(size);
   const { clock, links, servers } = rig;
   const wallClock = (): number => WALL_START_MS + clock.now();
-  const engine = new RedlockEngine(links, { clock, wallClock, random: new SeededRandom(99), settings, waitsForQuorum: true });
+  const engine = new RedlockEngine(links, {
+    clock,
+    wallClock,
+    random: new SeededRandom(99),
+    settings,
+    waitsForQuorum: true,
+  });
   const pause = (ms: number): void => {
     for (const server of servers) {
       server.hang();
