@@ -13,6 +13,16 @@
     { index, type, value or nil, PTTL }  KEYS[index] holds something else
     { 0, status, ... }                   refused by the guard, see includes/guard.lua
 ]]
+
+-- A free key without the guard comes before the includes: defining functions takes the server longer than calling them.
+if #KEYS == 1 and ARGV[4] == 'off' then
+  local time = ARGV[3] ~= '0' and redis.pcall('TIME')
+  if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= ARGV[3] + 0 then
+    local done = redis.pcall('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')
+    if done and done.ok then return 0 end
+  end
+end
+
 --- @include "includes/guard"
 --- @include "includes/acquire-keys"
 

@@ -24,6 +24,35 @@
     number of requests  every reply was 0; for f, 0 means the proposed fence
     { reply, ... }      per request the reply of its verb's script, or { -1, error message }
 ]]
+
+-- Releases keys[first..last] with two commands, if each holds its token.
+local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
+  local values = redis.pcall('MGET', unpack(keys, first, last))
+  for offset = 0, last - first do
+    if values[offset + 1] ~= tokens[firstToken + offset] then return false end
+  end
+  return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
+end
+
+-- The usual batch comes before the includes: no guard, and one group with one resource per request. Its arguments are
+-- ARGV[5..9]. The loop below continues after the keys that were granted here.
+local granted = 0
+if ARGV[4] == 'off' and ARGV[7] == '1' and #ARGV == 9 + ARGV[6] then
+  local keys, args, call = KEYS, ARGV, redis.pcall
+  if args[5] == 'v' and deleteIfAllHeld(keys, 1, #keys, args, 10) then return #keys end
+  if args[5] == 'a' then
+    local time = args[9] ~= '0' and call('TIME')
+    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= args[9] + 0 then
+      for index = 1, #keys do
+        local done = call('SET', keys[index], args[9 + index], 'PX', args[8], 'NX')
+        if not (done and done.ok) then break end
+        granted = index
+      end
+      if granted == #keys then return granted end
+    end
+  end
+end
+
 --- @include "includes/guard"
 --- @include "includes/inspect-key"
 --- @include "includes/restore-expiry"
@@ -52,21 +81,12 @@ local function toReply(isDone, result)
   return { -1, type(result) == 'table' and result.err or tostring(result) }
 end
 
--- Releases keys[first..last] with two commands, if each holds its token.
-local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
-  local values = redis.pcall('MGET', unpack(keys, first, last))
-  for offset = 0, last - first do
-    if values[offset + 1] ~= tokens[firstToken + offset] then return false end
-  end
-  return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
-end
-
 local guard = openGuard(KEYS, ARGV)
 local verbs, water, fencing, isGuardChecked, guardRefusal
 if ARGV[2] == '1' then water, fencing = loadFencing(table.remove(KEYS)) end
 
 -- `key` is an index into KEYS; `group`, `first`, `last` and `token` are indexes into ARGV.
-local count, replies, key, group = 0, {}, 1, tonumber(ARGV[1])
+local count, replies, key, group = granted, {}, granted + 1, tonumber(ARGV[1])
 while group < #ARGV do
   local verb, width, ttl, deadline = ARGV[group], tonumber(ARGV[group + 2]), ARGV[group + 3], tonumber(ARGV[group + 4])
   local isFenced, isRelease = verb == 'f', verb == 'r' or verb == 'v'
@@ -88,7 +108,7 @@ while group < #ARGV do
   if isFastRelease and verb == 'v' and deleteIfAllHeld(KEYS, key, key + size - 1, ARGV, first) then
     count, key = count + size, key + size
   else
-    for token = first, last do
+    for token = first + granted, last do
       local reply = refusal
       if counters then
         local counter = counters[token - first + 1]

@@ -378,6 +378,13 @@ answer[5] = redis.call('ZRANK', queue, id) or 0
 return answer`);
 
 export const ACQUIRE = script(`
+if #KEYS == 1 and ARGV[4] == 'off' then
+  local time = ARGV[3] ~= '0' and redis.pcall('TIME')
+  if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= ARGV[3] + 0 then
+    local done = redis.pcall('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')
+    if done and done.ok then return 0 end
+  end
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
@@ -594,6 +601,29 @@ recordTtl(guard, 0)
 return guardReply(guard, 'admitted', 0, '')`);
 
 export const BATCH = script(`
+local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
+  local values = redis.pcall('MGET', unpack(keys, first, last))
+  for offset = 0, last - first do
+    if values[offset + 1] ~= tokens[firstToken + offset] then return false end
+  end
+  return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
+end
+local granted = 0
+if ARGV[4] == 'off' and ARGV[7] == '1' and #ARGV == 9 + ARGV[6] then
+  local keys, args, call = KEYS, ARGV, redis.pcall
+  if args[5] == 'v' and deleteIfAllHeld(keys, 1, #keys, args, 10) then return #keys end
+  if args[5] == 'a' then
+    local time = args[9] ~= '0' and call('TIME')
+    if not time or time[1] and time[1] * 1000 + time[2] / 1000 <= args[9] + 0 then
+      for index = 1, #keys do
+        local done = call('SET', keys[index], args[9 + index], 'PX', args[8], 'NX')
+        if not (done and done.ok) then break end
+        granted = index
+      end
+      if granted == #keys then return granted end
+    end
+  end
+end
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
   if time.err then return 0 end
@@ -854,17 +884,10 @@ local function toReply(isDone, result)
   if isDone then return result end
   return { -1, type(result) == 'table' and result.err or tostring(result) }
 end
-local function deleteIfAllHeld(keys, first, last, tokens, firstToken)
-  local values = redis.pcall('MGET', unpack(keys, first, last))
-  for offset = 0, last - first do
-    if values[offset + 1] ~= tokens[firstToken + offset] then return false end
-  end
-  return type(redis.pcall('DEL', unpack(keys, first, last))) == 'number'
-end
 local guard = openGuard(KEYS, ARGV)
 local verbs, water, fencing, isGuardChecked, guardRefusal
 if ARGV[2] == '1' then water, fencing = loadFencing(table.remove(KEYS)) end
-local count, replies, key, group = 0, {}, 1, tonumber(ARGV[1])
+local count, replies, key, group = granted, {}, granted + 1, tonumber(ARGV[1])
 while group < #ARGV do
   local verb, width, ttl, deadline = ARGV[group], tonumber(ARGV[group + 2]), ARGV[group + 3], tonumber(ARGV[group + 4])
   local isFenced, isRelease = verb == 'f', verb == 'r' or verb == 'v'
@@ -883,7 +906,7 @@ while group < #ARGV do
   if isFastRelease and verb == 'v' and deleteIfAllHeld(KEYS, key, key + size - 1, ARGV, first) then
     count, key = count + size, key + size
   else
-    for token = first, last do
+    for token = first + granted, last do
       local reply = refusal
       if counters then
         local counter = counters[token - first + 1]

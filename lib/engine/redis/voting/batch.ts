@@ -9,6 +9,7 @@ import { counterKey, FENCE_KEY } from "../scripts/keys";
 import type { Script, ScriptInput } from "../scripts/script";
 import type { AnyVote, Request, Verb } from "../scripts/verbs";
 import { UNEXPECTED } from "../scripts/votes";
+import { nextTick, performance } from "../timers";
 
 /**
  * Keys per call at most. This limits how long the server is blocked: a key takes a few microseconds, whatever its value, since long values are never
@@ -20,20 +21,40 @@ const KEYS_MAX = 128;
 const CHARACTERS_MAX = 16_384;
 
 /** For a batch without votes: guard mode "off". */
-const NO_VOTES: ScriptInput = { keys: [], args: [0, "off"] };
+const NO_VOTES: WordsText = { keyCount: 0, keys: "", argCount: 2, args: bulk(0) + bulk("off") };
 const CANCELLED: Reply = { kind: "not_sent", reason: "given up before it was sent" };
 const NEVER: Exchange = { sentAt: 0, receivedAt: 0 };
 
+/** How sharded servers refuse a script with keys in several hash slots, before they run it. */
+const CROSS_SLOT = /CROSSSLOT|same (hash )?slot/i;
+
+/** One callback per node with requests in this turn. They share one `nextTick`. */
+let turnEnds: (() => void)[] = [];
+
+function endTurns(): void {
+  const callbacks = turnEnds;
+  turnEnds = [];
+  for (const endTurn of callbacks) endTurn();
+}
+
 export interface BatcherSetup {
-  readonly connection: Pick<Connection, "sendText" | "keyPrefix">;
+  readonly connection: Pick<Connection, "sendText" | "keyPrefix" | "together">;
   readonly guard: Pick<NodeGuard, "wordsOfVote">;
   /** Latest time of execution of a vote, on the server's clock; 0 = any. */
   notAfter(item: Item): number;
   /** False: each request is sent alone, at once. */
   readonly coalesce: boolean;
+  /**
+   * Whether all keys are known to be on one server. A sharding proxy routes a script by its first key, so a batch would set the others where no other
+   * client looks for them.
+   */
+  isSingleServer?(): boolean;
   /** Called once per request. */
   onReply(item: Item, nodeIndex: number, reply: Reply, exchange: Exchange): void;
 }
+
+/** The last command for a single request. Nodes share its text if their guard arguments are equal, as for every release. */
+let lastCommand: { item: Item; callText: string; args: string; text: string } | null = null;
 
 /** Requests that are sent together. */
 interface Call {
@@ -48,6 +69,8 @@ interface Call {
  *
  * No request waits for others that may not come: it is sent at once, unless there were several in the last turn that had any. Then it is sent at the
  * end of its turn. Each request has its own reply and its own error. If a call gets no reply, that holds for every request in it.
+ *
+ * Where the keys may be sharded, each request is a call of its own, and the calls of a turn share one write.
  */
 export class Batcher {
   readonly #setup: BatcherSetup;
@@ -62,6 +85,8 @@ export class Batcher {
   #count = 0;
   /** The last turn that had any request had several. */
   #isCrowded = false;
+  /** The server has refused a batch across hash slots. */
+  #isSharded = false;
   #turn = 0;
   readonly #endTurn = (): void => {
     this.#turn += 1;
@@ -89,7 +114,7 @@ export class Batcher {
     this.#count += 1;
     if (this.#count === 1) {
       // Not `setImmediate`, which is later: a caller whose attempt failed may rely on its releases having been sent.
-      process.nextTick(this.#endTurn);
+      if (turnEnds.push(this.#endTurn) === 1) nextTick(endTurns);
       if (!this.#isCrowded) {
         this.#send({ items: [item], nodeIndex });
         return;
@@ -121,7 +146,15 @@ export class Batcher {
   #send(call: Call): void {
     const [first] = call.items;
     if (first === undefined) return;
-    this.#call("evalsha", call.items.length > 1 ? BATCH : first.verb.script, call);
+    if (call.items.length === 1) this.#call("evalsha", first.verb.script, call);
+    else if (!this.#isSharded && this.#setup.isSingleServer?.() !== false) this.#call("evalsha", BATCH, call);
+    else this.#sendSeparately(call);
+  }
+
+  #sendSeparately({ items, nodeIndex }: Call): void {
+    this.#setup.connection.together(() => {
+      for (const item of items) this.#send({ items: [item], nodeIndex });
+    });
   }
 
   /** @param command in lower case, or ioredis would convert it several times per call */
@@ -132,23 +165,23 @@ export class Batcher {
     this.#inFlight.push(call);
     this.#setup.connection.sendText(command, text, (reply) => {
       this.#remove(call);
-      if (reply.kind === "error" && command !== "eval" && this.#sendAgain(script, reply.reason, call)) return;
+      if (reply.kind === "error" && this.#sendAgain(command, script, reply.reason, call)) return;
       const exchange = { sentAt, receivedAt: performance.now() };
       const { items, nodeIndex } = call;
-      const replies = script === BATCH ? repliesOf(reply, items.length) : [reply];
       for (let index = 0; index < items.length; index += 1) {
         const item = items[index];
-        const own = replies[index];
-        if (item !== undefined && own !== undefined) this.#setup.onReply(item, nodeIndex, own, exchange);
+        const own = script === BATCH ? pickReply(reply, index, items.length) : reply;
+        if (item !== undefined) this.#setup.onReply(item, nodeIndex, own, exchange);
       }
       // A list that survives a few garbage collections is moved to V8's old generation, where it keeps alive what it contains, even when it is dead
       // itself. Each lock of the last second was then copied at every collection: half of the time, and most of the longest waits.
-      items.length = 0;
+      while (items.length > 0) items.pop();
     });
   }
 
   #remove(call: Call): void {
-    this.#inFlight.splice(this.#inFlight.indexOf(call), 1);
+    if (this.#inFlight[0] === call) this.#inFlight.shift();
+    else this.#inFlight.splice(this.#inFlight.indexOf(call), 1);
   }
 
   #textOf(callText: string, items: readonly Item[], isBatch: boolean): string {
@@ -157,22 +190,29 @@ export class Batcher {
     if (first === undefined) return "";
     if (isBatch) {
       const requests = requestsOf(items);
-      const votes = requests.runs.flatMap((run) => (run.first.verb.isVote ? notAfter(run.first) : []));
-      const words = votes.length === 0 ? NO_VOTES : guard.wordsOfVote(Math.max(...votes));
-      return textOfBatch(callText, requests, this.#admission.of(words), notAfter);
+      let latest = -1;
+      for (const run of requests.runs) if (run.first.verb.isVote) latest = Math.max(latest, notAfter(run.first));
+      const admission = latest < 0 ? NO_VOTES : this.#admission.of(guard.wordsOfVote(latest));
+      return textOfBatch(callText, requests, admission, notAfter);
     }
     const admission = first.verb.isVote ? this.#admission.of(guard.wordsOfVote(notAfter(first))) : NO_TEXT;
-    return textOfOne(callText, first, admission);
+    const last = lastCommand;
+    if (last?.item === first && last.callText === callText && last.args === admission.args) return last.text;
+    const text = textOfOne(callText, first, admission);
+    lastCommand = { item: first, callText, args: admission.args, text };
+    return text;
   }
 
   /** After a call that the server refused as a whole. @returns false when that cannot be repaired */
-  #sendAgain(script: Script, reason: string, { items, nodeIndex }: Call): boolean {
-    const isUnknown = reason.startsWith("NOSCRIPT");
+  #sendAgain(command: "evalsha" | "eval", script: Script, reason: string, { items, nodeIndex }: Call): boolean {
+    const isUnknown = command === "evalsha" && reason.startsWith("NOSCRIPT");
     // A server checks the permission for every key before it runs anything, so one forbidden key fails the whole batch.
     const isDenied = script === BATCH && reason.startsWith("NOPERM");
-    if (!isUnknown && !isDenied) return false;
+    const isCrossSlot = script === BATCH && CROSS_SLOT.test(reason);
+    if (!isUnknown && !isDenied && !isCrossSlot) return false;
+    this.#isSharded ||= isCrossSlot;
     const left = items.filter((item) => this.#maySendAgain(item) || this.#cancel(item, nodeIndex));
-    if (isDenied) for (const item of left) this.#send({ items: [item], nodeIndex });
+    if (!isUnknown) this.#sendSeparately({ items: left, nodeIndex });
     else if (left.length > 0) this.#call("eval", script, { items: left, nodeIndex });
     return true;
   }
@@ -208,8 +248,8 @@ export class Item {
   readonly asked: Request;
   readonly sink: VoteSink<AnyVote>;
   readonly keyPrefix: string;
-  /** Monotonic, whole milliseconds, so that requests within one of them can share a latest time of execution. */
-  readonly askedAt = Math.floor(performance.now());
+  /** Monotonic, whole milliseconds, so that requests within one of them can share a latest time of execution. 0 for a release. */
+  readonly askedAt: number;
   /** 0 for a release. */
   readonly ttlMs: number;
   readonly keyCount: number;
@@ -225,6 +265,7 @@ export class Item {
     this.asked = asked;
     this.sink = sink;
     this.keyPrefix = keyPrefix;
+    this.askedAt = verb.isVote ? Math.floor(performance.now()) : 0;
     this.ttlMs = "ttlMs" in asked ? asked.ttlMs : 0;
     const { resources, token } = asked;
     const proposal = "proposal" in asked ? asked.proposal : undefined;
@@ -265,20 +306,29 @@ export function itemOf(verb: Verb, asked: Request, sink: VoteSink<AnyVote>, keyP
 /** The words that the restart guard adds to votes. Only the latest time of execution changes often, so the text of the others is kept. */
 class AdmissionText {
   readonly #keyPrefix: string;
-  #rest: readonly Argument[] = [];
+  #args: readonly Argument[] = [];
   #restText = "";
+  #text: WordsText = NO_TEXT;
 
   constructor(keyPrefix: string) {
     this.#keyPrefix = keyPrefix;
   }
 
-  of({ keys, args: [notAfter = 0, ...rest] }: ScriptInput): WordsText {
-    if (rest.length !== this.#rest.length || rest.some((word, index) => word !== this.#rest[index])) {
-      this.#rest = rest;
-      this.#restText = rest.map(bulk).join("");
-    }
-    const keyText = keys.map((key) => bulk(this.#keyPrefix + String(key))).join("");
-    return { keyCount: keys.length, keys: keyText, argCount: 1 + rest.length, args: bulk(notAfter) + this.#restText };
+  of({ keys, args }: ScriptInput): WordsText {
+    let isRestSame = args.length === this.#args.length;
+    for (let index = 1; isRestSame && index < args.length; index += 1) isRestSame = args[index] === this.#args[index];
+    if (isRestSame && args[0] === this.#args[0]) return this.#text;
+    if (!isRestSame) this.#restText = args.slice(1).map(bulk).join("");
+    // The keys depend only on the guard's mode, which is one of the arguments.
+    const keyText = isRestSame ? this.#text.keys : keys.map((key) => bulk(this.#keyPrefix + String(key))).join("");
+    this.#args = args;
+    this.#text = {
+      keyCount: keys.length,
+      keys: keyText,
+      argCount: args.length,
+      args: bulk(args[0] ?? 0) + this.#restText,
+    };
+    return this.#text;
   }
 }
 
@@ -361,7 +411,7 @@ function isAlike(a: Item, b: Item): boolean {
     a.ttlMs === b.ttlMs &&
     a.asked.resources.length === b.asked.resources.length &&
     a.proposal === b.proposal &&
-    (a.askedAt === b.askedAt || !a.verb.isVote)
+    a.askedAt === b.askedAt
   );
 }
 
@@ -394,12 +444,12 @@ const ZERO: Reply = { kind: "answer", value: 0 };
 const ONE: Reply = { kind: "answer", value: 1 };
 const UNEXPECTED_REPLY: Reply = { kind: "error", reason: UNEXPECTED.reason };
 
-/** The reply to each of `count` requests, from the reply to their batch. */
-function repliesOf(reply: Reply, count: number): readonly Reply[] {
-  const answers = reply.kind === "answer" ? reply.value : null;
-  if (answers === count) return Array<Reply>(count).fill(ZERO);
-  if (Array.isArray(answers) && answers.length === count) return answers.map(replyOf);
-  return Array<Reply>(count).fill(reply.kind === "answer" ? UNEXPECTED_REPLY : reply);
+/** The reply to one of `count` requests, from the reply to their batch. */
+function pickReply(reply: Reply, index: number, count: number): Reply {
+  if (reply.kind !== "answer") return reply;
+  const { value } = reply;
+  if (value === count) return ZERO;
+  return Array.isArray(value) && value.length === count ? replyOf(value[index]) : UNEXPECTED_REPLY;
 }
 
 function replyOf(answer: unknown): Reply {

@@ -4,6 +4,7 @@ import { keyArgument } from "../connection/key-bytes";
 import { RELEASE, RELEASE_QUEUED } from "../lua/scripts.generated";
 import { queueKeys } from "../scripts/keys";
 import { runScript } from "../scripts/script";
+import { clearTimeout, performance, setTimeout } from "../timers";
 
 /** Above this, the entry whose keys expire first is removed. */
 const ENTRIES_MAX = 1000;
