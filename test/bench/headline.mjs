@@ -1,9 +1,10 @@
 // The benchmark of throughput in one small table, for the documentation.
 
 const TITLES = {
-  engine: "**this engine**, restart guard on",
-  "engine-guards-off": "this engine, guard off",
-  "engine-fencing": "this engine, with fencing tokens",
+  "engine-default": "**this engine**, default settings",
+  "engine-released": "last release, default settings",
+  engine: "this engine, restart guard on",
+  "engine-fencing": "this engine, guard and fencing tokens",
   "redlock-5": "redlock 5 beta",
   "redlock-4": "redlock 4",
   sesamecare: "@sesamecare-oss/redlock",
@@ -12,14 +13,26 @@ const TITLES = {
 };
 
 /** The clients in the project's own README. */
-export const HEADLINE = ["engine", "redlock-5", "redlock-4", "sesamecare"];
+export const HEADLINE = ["engine-default", "engine", "redlock-5", "redis-kit"];
 
 /**
- * @param {readonly { subject: string, concurrency: number, cyclesPerSecond: number, clientCpuUsPerCycle: number }[]} rows of `throughput`
+ * @param {readonly { subject: string, masters: number, concurrency: number, cyclesPerSecond: number, clientCpuUsPerCycle: number }[]} rows of `throughput`
  * @param {readonly string[]} [subjects]
- * @returns {string} one row per client, one column per number of locks at a time, in Markdown
+ * @returns {string} per number of masters a table with one row per client and one column per number of locks at a time, in Markdown
  */
 export function headlineOf(rows, subjects = Object.keys(TITLES)) {
+  return [...new Set(rows.map(({ masters }) => masters))]
+    .map((masters) =>
+      formatTable(
+        rows.filter((row) => row.masters === masters),
+        subjects,
+        masters,
+      ),
+    )
+    .join("\n\n");
+}
+
+function formatTable(rows, subjects, masters) {
   const columns = [...new Set(rows.map(({ concurrency }) => concurrency))];
   const busiest = columns.includes(100) ? 100 : columns.at(-1);
   const lines = subjects.flatMap((subject) => {
@@ -29,7 +42,10 @@ export function headlineOf(rows, subjects = Object.keys(TITLES)) {
     const cpuUs = own.find((row) => row.concurrency === busiest)?.clientCpuUsPerCycle;
     return [`| ${[TITLES[subject], ...speeds, whole(cpuUs)].join(" | ")} |`];
   });
-  const head = ["Locks per second", ...columns.map((column) => `${whole(column)} at a time`)];
+  const head = [
+    `Locks per second, ${masters} ${masters === 1 ? "master" : "masters"}`,
+    ...columns.map((column) => `${whole(column)} at a time`),
+  ];
   return [
     `| ${head.join(" | ")} | client CPU per lock at ${busiest}, µs |`,
     `|---|${"---:|".repeat(columns.length + 1)}`,

@@ -26,7 +26,7 @@ interface Row {
 /** @returns a row per subject: medians of the rounds */
 export async function run(words: readonly string[]): Promise<readonly Row[]> {
   const given = benchWords(words, ["--seconds", "--rounds", "--subjects"]);
-  const names = listOf(given, "--subjects", ["engine", "engine-guards-off", "redlock-5", "redis-kit"]);
+  const names = listOf(given, "--subjects", ["engine-default", "engine", "redlock-5", "redis-kit"]);
   const rounds = numberOf(given, "--rounds", 9);
   const sliceMs = (numberOf(given, "--seconds", 40) * 1000) / rounds / (names.length + 1);
   const { servers, stop } = await startRedisServers(NODES);

@@ -1,6 +1,7 @@
-// Acquire and release of locks nobody else wants, on five real servers, all subjects in turn in one run:
-// `npm run bench -- throughput [--json FILE] [--seconds 80] [--rounds 3] [--subjects engine,redlock-5,…] [--concurrency 1,10,…]
-// [--cores busy]`: with another process on each core, as on a server that does other work, too
+// Acquire and release of locks nobody else wants, on one and on five real servers, all subjects in turn in one run:
+// `npm run bench -- throughput [--json FILE] [--seconds 80] [--rounds 7] [--subjects engine,redlock-5,…] [--concurrency 1,10,…]
+// [--masters 5,1] [--cores busy]`. The subject `engine-released` is the last release.
+// `--cores busy`: with another process on each core, as on a server that does other work, too
 
 import { occupyCores } from "../support/load/busy-cores";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
@@ -8,7 +9,8 @@ import { serverCpuSeconds } from "./support/bench";
 import { cycle, openSubject, SUBJECTS, type Subject } from "./support/bench-subjects";
 import { benchWords, listOf, numberOf } from "./support/bench-words";
 
-const NODES = 5;
+/** Of the run. Without it the first rounds would measure the compiler. */
+const WARM_UP_SHARE = 0.2;
 /** No attempt fails for a busy machine. */
 const NODE_TIMEOUT_MS = 5000;
 
@@ -23,27 +25,36 @@ interface Sample {
 
 interface Row extends Sample {
   readonly subject: string;
+  readonly masters: number;
   readonly concurrency: number;
   /** Figures of two runs on a shared machine cannot be compared, ratios within one can. Null without redlock-5 in it. */
   readonly timesRedlock5?: number | null;
 }
 
-/** @returns a row per subject and concurrency: medians of the rounds */
+/** @returns a row per number of masters, subject and concurrency: medians of the rounds */
 export async function run(words: readonly string[]): Promise<readonly Row[]> {
   const asked = askedFor(words);
-  const { servers, stop } = await startRedisServers(NODES);
+  const rows: Row[] = [];
+  for (const masters of asked.masters) rows.push(...(await compare(masters, asked)));
+  return rows;
+}
+
+async function compare(masters: number, asked: ReturnType<typeof askedFor>): Promise<readonly Row[]> {
+  const { servers, stop } = await startRedisServers(masters);
   const subjects: Subject[] = [];
   // Longer than the whole run; it is ended with it.
   const freeCores = asked.areCoresBusy ? occupyCores(2000 * asked.seconds + 60_000, 0) : () => 0;
   try {
     for (const name of asked.subjects)
       subjects.push(await openSubject(name, servers, { retries: false, nodeTimeoutMs: NODE_TIMEOUT_MS }));
-    const sliceMs = (asked.seconds * 1000) / (asked.rounds * asked.concurrencies.length + 1) / subjects.length;
-    // One round is not measured, so that no result contains the time of the compiler.
-    for (const subject of subjects) await measure(subject, servers, 10, sliceMs);
+    const cellMs = (asked.seconds * 1000) / asked.masters.length / asked.concurrencies.length / subjects.length;
+    const sliceMs = (cellMs * (1 - WARM_UP_SHARE)) / asked.rounds;
+    for (const concurrency of asked.concurrencies)
+      for (const subject of subjects) await measure(subject, servers, concurrency, cellMs * WARM_UP_SHARE);
     const samples = new Map<string, Sample[]>();
-    for (let round = 0; round < asked.rounds; round += 1) {
-      for (const concurrency of asked.concurrencies) {
+    // One concurrency after the other, or the first subject of each round would collect the garbage of the highest.
+    for (const concurrency of asked.concurrencies) {
+      for (let round = 0; round < asked.rounds; round += 1) {
         for (const subject of subjects) {
           const key = keyOf(subject.name, concurrency);
           samples.set(key, [...(samples.get(key) ?? []), await measure(subject, servers, concurrency, sliceMs)]);
@@ -53,6 +64,7 @@ export async function run(words: readonly string[]): Promise<readonly Row[]> {
     const rows = asked.concurrencies.flatMap((concurrency) =>
       asked.subjects.map((subject) => ({
         subject,
+        masters,
         concurrency,
         ...middle(samples.get(keyOf(subject, concurrency)) ?? []),
       })),
@@ -66,18 +78,18 @@ export async function run(words: readonly string[]): Promise<readonly Row[]> {
 }
 
 function askedFor(words: readonly string[]) {
-  const given = benchWords(words, ["--seconds", "--rounds", "--subjects", "--concurrency", "--cores"]);
+  const given = benchWords(words, ["--seconds", "--rounds", "--subjects", "--concurrency", "--masters", "--cores"]);
   const cores = given.get("--cores") ?? "idle";
   if (cores !== "idle" && cores !== "busy") throw new RangeError(`--cores must be idle or busy, got ${cores}`);
   return {
     areCoresBusy: cores === "busy",
     seconds: numberOf(given, "--seconds", 80),
-    rounds: numberOf(given, "--rounds", 3),
-    subjects: listOf(
-      given,
-      "--subjects",
-      SUBJECTS.filter((name) => !/one-by-one|fair|queue/.test(name)),
-    ),
+    rounds: numberOf(given, "--rounds", 7),
+    masters: listOf(given, "--masters", ["5", "1"]).map(Number),
+    subjects: listOf(given, "--subjects", [
+      "engine-default",
+      ...SUBJECTS.filter((name) => !/guards-off|one-by-one|fair|queue/.test(name)),
+    ]),
     concurrencies: listOf(given, "--concurrency", ["1", "10", "100", "1000"]).map(Number),
   };
 }

@@ -7,18 +7,21 @@ const read = (path: string): string => readFileSync(new URL(`../../${path}`, imp
 
 test("the headline has a row per client that was measured and a column per number of locks at a time", () => {
   const row = (subject: string, concurrency: number, cyclesPerSecond: number) => ({
-    ...{ subject, concurrency, cyclesPerSecond },
+    subject,
+    masters: 5,
+    concurrency,
+    cyclesPerSecond,
     clientCpuUsPerCycle: concurrency / 4,
   });
   const lines = headlineOf([row("engine", 1, 1234.5), row("engine", 100, 20_000), row("redlock-4", 1, 700)]).split(
     "\n",
   );
-  expect(lines[2]).toBe("| **this engine**, restart guard on | 1,235 | 20,000 | 25 |");
+  expect(lines[2]).toBe("| this engine, restart guard on | 1,235 | 20,000 | 25 |");
   expect(lines[3]).toBe("| redlock 4 | 700 | – | – |");
 });
 
 test("the project's README.md has the figures of the whole table", () => {
   const rows = markedText(read("README.md"), "throughput").split("\n");
-  expect(rows).toHaveLength(HEADLINE.length + 2);
+  for (const table of rows.join("\n").split("\n\n")) expect(table.split("\n")).toHaveLength(HEADLINE.length + 2);
   expect(markedText(read("test/bench/README.md"), "throughput").split("\n")).toEqual(expect.arrayContaining(rows));
 });

@@ -1,12 +1,16 @@
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { compileFunction } from "node:vm";
 import { Redlock as RedisKitRedlock } from "@redis-kit/lock";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { type CallSettings, RedlockEngine } from "@/lib/engine/core";
+import { Redlock } from "@/lib/engine/package";
 import { Guard, membersOf, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters } from "@/lib/masters";
+import { readRecording } from "../../support/released";
 import type { TestServer } from "../../support/servers/redis-server";
 import { RespBound } from "../../support/servers/resp-bound";
 import { until } from "../../support/until";
@@ -44,6 +48,8 @@ export interface Subject {
 type Open = (servers: readonly Server[], setup: SubjectSetup) => Promise<Omit<Subject, "name">>;
 
 const OPEN: Readonly<Record<string, Open>> = {
+  "engine-default": packaged(() => Redlock),
+  "engine-released": packaged(loadReleased),
   engine: engine({}),
   "engine-guards-off": engine({ isGuarded: false }),
   "engine-one-by-one": engine({ coalesce: false }),
@@ -57,12 +63,14 @@ const OPEN: Readonly<Record<string, Open>> = {
   "queue-alone": openQueue,
 };
 
-export const SUBJECTS = Object.keys(OPEN);
+/** The subjects that follow a `SubjectSetup`. */
+export const SUBJECTS = Object.keys(OPEN).filter((name) => name !== "engine-default" && name !== "engine-released");
 
-/** @throws RangeError for a name that is none of `SUBJECTS` */
+/** @throws RangeError for an unknown name */
 export async function openSubject(name: string, servers: readonly Server[], setup: SubjectSetup): Promise<Subject> {
   const open = OPEN[name];
-  if (open === undefined) throw new RangeError(`no subject is named ${name}; there are ${SUBJECTS.join(", ")}`);
+  if (open === undefined)
+    throw new RangeError(`no subject is named ${name}; there are ${Object.keys(OPEN).join(", ")}`);
   return { name, ...(await open(servers, setup)) };
 }
 
@@ -70,6 +78,42 @@ export async function openSubject(name: string, servers: readonly Server[], setu
 export async function cycle(subject: Subject, resource: string): Promise<void> {
   const release = await subject.take(resource);
   await release();
+}
+
+/** As an application uses the package: its own ioredis clients, and no settings at all. */
+function packaged(load: () => typeof Redlock): Open {
+  return async (servers) => {
+    const clients = servers.map(({ url }) => new Redis(url).on("error", ignore));
+    const redlock = new (load())(clients);
+    return {
+      async take(resource) {
+        const lock = await redlock.acquire([resource], TTL_MS);
+        return async () => {
+          // `unknown` is a timeout on a busy machine. The release is still executed before the next acquire.
+          const { kind } = await lock.release();
+          if (kind !== "released" && kind !== "unknown") throw new Error(`the release was answered with ${kind}`);
+        };
+      },
+      close: () => redlock.quit(),
+    };
+  };
+}
+
+let released: typeof Redlock | undefined;
+
+/** The engine of the last release, from its recorded bundle. */
+function loadReleased(): typeof Redlock {
+  if (released !== undefined) return released;
+  const sources = readRecording<Record<string, string>>("engine");
+  const load = (name: string): unknown => {
+    const source = sources[name];
+    if (source === undefined) return createRequire(import.meta.url)(name);
+    const exports = {};
+    compileFunction(source, ["exports", "require"])(exports, load);
+    return exports;
+  };
+  released = (load("./index.cjs") as { Redlock: typeof Redlock }).Redlock;
+  return released;
 }
 
 interface EngineSetup {
@@ -133,7 +177,7 @@ function peer(name: string): Open {
     if (Class === undefined) throw new Error(`${name} exports no Redlock`);
     const clients = servers.map(({ url }) => new Redis(url));
     for (const client of clients) client.on("error", ignore);
-    await until(() => clients.every(({ status }) => status === "ready"), "the clients to be connected", OPEN_MS_MAX);
+    await Promise.all(clients.map((client) => once(client, "ready", { signal: AbortSignal.timeout(OPEN_MS_MAX) })));
     const redlock = new Class(clients, retries ? {} : { retryCount: 0 });
     // Without a listener version 5 would end the process; what fails is rejected all the same.
     redlock.on("error", ignore);
