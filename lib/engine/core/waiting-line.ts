@@ -1,7 +1,9 @@
 import type { Clock } from "./ports";
 
 interface Line {
-  readonly waiters: Set<Waiter>;
+  first: Waiter | undefined;
+  /** In order. Created with the second waiter, which most lines never have. */
+  others: Set<Waiter> | null;
   /** When the last attempt for these resources began; monotonic. */
   triedAt: number;
 }
@@ -14,30 +16,42 @@ interface Line {
  */
 export class WaitingLines {
   readonly #lines = new Map<string, Line>();
+  readonly #fairLines = new Map<string, Line>();
   #isClosed = false;
   #isShutDown = false;
 
   /** Joins at the end. The caller must call `leave`, whatever happens. */
   join(resources: readonly string[], isFair: boolean): Waiter {
-    const name = lineName(resources, isFair);
-    const line = this.#lines.get(name) ?? { waiters: new Set(), triedAt: Number.NEGATIVE_INFINITY };
-    this.#lines.set(name, line);
-    const waiter = new Waiter(line, () => {
-      const wasFirst = waiter.isFirst();
-      line.waiters.delete(waiter);
-      if (line.waiters.size === 0) this.#lines.delete(name);
-      const next = wasFirst ? first(line) : undefined;
+    const lines = isFair ? this.#fairLines : this.#lines;
+    const name = lineName(resources);
+    const line: Line = lines.get(name) ?? { first: undefined, others: null, triedAt: Number.NEGATIVE_INFINITY };
+    const waiter: Waiter = new Waiter(line, () => {
+      if (line.first !== waiter) {
+        line.others?.delete(waiter);
+        return;
+      }
+      const next = line.others?.values().next().value;
+      line.first = next;
+      if (next === undefined) lines.delete(name);
+      else line.others?.delete(next);
       if (next?.wakesWhenFirst) next.wake();
     });
-    line.waiters.add(waiter);
+    if (line.first === undefined) {
+      line.first = waiter;
+      lines.set(name, line);
+    } else {
+      line.others ??= new Set();
+      line.others.add(waiter);
+    }
     return waiter;
   }
 
   /** Wakes the first waiters for these resources: they may be free. */
   wake(resources: readonly string[]): void {
-    if (this.#lines.size === 0) return;
-    for (const isFair of [false, true]) {
-      const waiter = first(this.#lines.get(lineName(resources, isFair)));
+    if (this.#lines.size === 0 && this.#fairLines.size === 0) return;
+    const name = lineName(resources);
+    for (const lines of [this.#lines, this.#fairLines]) {
+      const waiter = lines.get(name)?.first;
       if (waiter?.wakesOnRelease) waiter.wake();
     }
   }
@@ -45,7 +59,8 @@ export class WaitingLines {
   /** The connections are closed: every waiter makes one last attempt, however long it was prepared to wait. */
   close(): void {
     this.#isClosed = true;
-    for (const { waiters } of [...this.#lines.values()]) for (const waiter of [...waiters]) waiter.wake();
+    for (const { first, others } of [...this.#lines.values(), ...this.#fairLines.values()])
+      for (const waiter of [first, ...(others ?? [])]) waiter?.wake();
   }
 
   get isClosed(): boolean {
@@ -82,7 +97,7 @@ export class Waiter {
   }
 
   isFirst(): boolean {
-    return first(this.#line) === this;
+    return this.#line.first === this;
   }
 
   /** Whether it was woken since the last call. */
@@ -105,18 +120,14 @@ export class Waiter {
 
   /** Wakes the first waiter if there was no attempt for `idleMs`: its retry delay may be longer than that of the waiters behind it. @param now monotonic */
   wakeIdleFirst(now: number, idleMs: number): void {
-    if (now - this.#line.triedAt > idleMs) first(this.#line)?.wake();
+    if (now - this.#line.triedAt > idleMs) this.#line.first?.wake();
   }
 }
 
-function first(line: Line | undefined): Waiter | undefined {
-  for (const waiter of line?.waiters ?? []) return waiter;
-  return undefined;
-}
-
-/** JSON, because a resource may contain any separator. */
-function lineName(resources: readonly string[], isFair: boolean): string {
-  return `${isFair ? "fair" : ""}${JSON.stringify(resources)}`;
+/** JSON, because a resource may contain any separator. A single resource that cannot be mistaken for JSON is its own name. */
+function lineName(resources: readonly string[]): string {
+  const only = resources.length === 1 ? resources[0] : undefined;
+  return only === undefined || only.startsWith("[") ? JSON.stringify(resources) : only;
 }
 
 /** Resolves after `delayMs`, or earlier when the signal aborts or the waiter is woken. Removes its timer and its listeners. */
