@@ -1,12 +1,14 @@
 import { type BootstrapResult, type NodeId, type NodeStatus, nearestName, quorumOf } from "@/lib/engine/core";
+import { ApplicationNode } from "./application-node";
+import { type ClientLink, linkTo } from "./client-link";
 import { ClusterNode } from "./cluster-node";
 import { withinLimit } from "./connection/time-limit";
-import { type GivenClient, type IoredisClient, isIoredis, type Target } from "./given-clients";
+import { type GivenClient, type IoredisClient, isIoredis, type Target, withDatabase } from "./given-clients";
 import { Clocks } from "./guard/clocks";
 import { checkGuard, Guard, type GuardMode, memberOf, noGuard } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
 import type { RedlockSettings } from "./redlock";
-import { VotingNode } from "./voting-node";
+import { warnSelectedDatabase } from "./selected-database";
 
 /** Default of `guard.maxTtlMs`. */
 const GUARDED_TTL_MS = 60_000;
@@ -22,42 +24,60 @@ const MAJORITY_WITHIN_MS = 2000;
 /** How long `quit` waits for the reply to QUIT, milliseconds. */
 const QUIT_WITHIN_MS = 1000;
 
-type GivenNode = VotingNode | ClusterNode;
+/** How long the first call after a pause waits for the other nodes once a majority is back, milliseconds. */
+const STRAGGLERS_WITHIN_MS = 50;
+
+type GivenNode = ApplicationNode | ClusterNode;
+
+export type NodeObserver = (status: NodeStatus) => void;
 
 /** The nodes behind the clients and URLs that a program has given. */
 export class ClientNodes {
   readonly nodes: readonly GivenNode[];
   /** Null once it has resolved. */
-  #firstContact: Promise<readonly GivenNode[]> | null;
+  #contact: Promise<void> | null = null;
+  readonly #masters: readonly ApplicationNode[];
   /** The given ioredis clients. */
   readonly clients: ReadonlySet<IoredisClient>;
   readonly #given: readonly GivenClient[];
 
   /** @throws RangeError or TypeError for a bad URL or client, and for two clients with one address, even with different databases */
-  constructor(given: readonly GivenClient[], targets: readonly Target[], options: RedlockSettings) {
+  constructor(given: readonly GivenClient[], databases: readonly (number | undefined)[], options: RedlockSettings) {
     // node-redlock's message, which programs compare.
     if (given.length === 0) throw new RangeError("Redlock must be instantiated with at least one redis client.");
+    const members = given.map(linkTo).map((link, index) => ({ link, target: selectTarget(link, databases[index]) }));
+    const targets = members.map(({ target }) => target);
     checkAddresses(targets);
     const { nodeTimeoutMs, clockErrorMs, coalesce } = options;
     const guard = guardFor(targets, options);
     checkGuard(guard, targets);
     const shared = { nodeTimeoutMs, serverIds: new ServerIds(), clocks: new Clocks(clockErrorMs), guard, coalesce };
-    this.nodes = targets.map((target) =>
+    this.nodes = members.map(({ link, target }) =>
       target.kind === "cluster"
         ? new ClusterNode(target.id, target.cluster, nodeTimeoutMs)
-        : new VotingNode({ ...target, ...shared }),
+        : new ApplicationNode(
+            { ...target, ...shared, selectedDatabase: target === link.target ? undefined : target.database },
+            link,
+          ),
     );
     this.#given = given;
     this.clients = new Set(given.filter((client) => typeof client !== "string").filter(isIoredis));
-    this.#firstContact = this.#waitForContact().then(() => {
-      this.#firstContact = null;
-      return this.nodes;
-    });
+    this.#masters = this.nodes.filter((node) => node instanceof ApplicationNode);
+    this.#holdCalls(this.#waitForContact());
   }
 
-  /** The nodes, once they have connected or failed to. */
-  whenContacted(): readonly GivenNode[] | Promise<readonly GivenNode[]> {
-    return this.#firstContact ?? this.nodes;
+  /** Resolves when the nodes have connected or failed to. */
+  get firstContact(): Promise<void> {
+    return this.#contact ?? Promise.resolve();
+  }
+
+  /** Resumes idle nodes. @returns what a new call must wait for, if anything */
+  use(): Promise<void> | null {
+    let resuming = 0;
+    for (const node of this.#masters) if (node.use() !== null) resuming += 1;
+    if (this.#contact === null && this.nodes.length - resuming < quorumOf(this.nodes.length))
+      this.#holdCalls(this.#waitForResume());
+    return this.#contact;
   }
 
   /** What represents a node in `ExecutionError.attempts`. */
@@ -66,26 +86,19 @@ export class ClientNodes {
     return typeof client === "string" ? node : client;
   }
 
-  onFault(listener: (error: Error) => void): void {
-    for (const node of this.nodes) {
-      const report = () => {
-        const { isVoting, condition, faults, quarantinedForMs } = node.status();
-        if (isVoting || condition === "admitted" || condition === "degraded") return;
-        // The marker is still being read. The next change shows the result.
-        if (condition === "quarantined" && quarantinedForMs === 0) return;
-        listener(new Error(`Node ${node.id}: ${faults.join(" ")}`));
-      };
-      // A node that was never reached has no change to notify of.
-      void node.firstContact.then(report);
-      node.onChange(report);
-    }
+  /** Reports every change of a node. */
+  observe(observer: NodeObserver): void {
+    for (const node of this.nodes) node.onChange(() => observer(readStatus(node)));
+  }
+
+  /** Reports each node once it is known: a node that was never reached, or is already shared, has no change to notify of. */
+  replay(observer: NodeObserver): void {
+    for (const node of this.nodes) void node.firstContact.then(() => observer(readStatus(node)));
   }
 
   status(): readonly NodeStatus[] {
-    return this.nodes.map((node) => {
-      const { isVoting, condition, quarantinedForMs, faults } = node.status();
-      return { node: node.id, isVoting, condition, quarantinedForMs, faults };
-    });
+    for (const node of this.#masters) node.refreshFault();
+    return this.nodes.map(readStatus);
   }
 
   bootstrap(): Promise<readonly BootstrapResult[]> {
@@ -103,19 +116,42 @@ export class ClientNodes {
 
   /** Waits longer for a majority than for the rest: without one the first call would fail in any case. */
   async #waitForContact(): Promise<void> {
-    const contacts = this.nodes.map((node) => node.firstContact);
-    let missing = quorumOf(contacts.length);
-    const majority = new Promise<void>((resolve) => {
-      for (const contact of contacts) {
-        void contact.then(() => {
-          missing -= 1;
-          if (missing === 0) resolve();
-        });
-      }
-    });
-    await withinLimit(Promise.all(contacts), FIRST_CONTACT_WITHIN_MS);
-    await withinLimit(majority, MAJORITY_WITHIN_MS);
+    await withinLimit(Promise.all(this.nodes.map((node) => node.firstContact)), FIRST_CONTACT_WITHIN_MS);
+    const outcomes = this.nodes.map((node) =>
+      node instanceof ApplicationNode ? node.firstOutcome : node.firstContact,
+    );
+    await withinLimit(waitForMajority(outcomes), MAJORITY_WITHIN_MS);
   }
+
+  async #waitForResume(): Promise<void> {
+    const resumed = this.#masters.map(async (node) => node.use());
+    await waitForMajority(resumed);
+    await withinLimit(Promise.all(resumed), STRAGGLERS_WITHIN_MS);
+  }
+
+  #holdCalls(until: Promise<void>): void {
+    this.#contact = until.then(() => {
+      this.#contact = null;
+    });
+  }
+}
+
+function waitForMajority(events: readonly Promise<unknown>[]): Promise<void> {
+  let missing = quorumOf(events.length);
+  return new Promise((resolve) => {
+    for (const event of events) void event.then(() => --missing === 0 && resolve());
+  });
+}
+
+function readStatus(node: GivenNode): NodeStatus {
+  const { isVoting, condition, quarantinedForMs, faults, warnings = [] }: Omit<NodeStatus, "node"> = node.status();
+  return { node: node.id, isVoting, condition, quarantinedForMs, faults, warnings };
+}
+
+function selectTarget({ target }: ClientLink, database: number | undefined): Target {
+  if (target.kind === "cluster" || database === undefined || database === target.database) return target;
+  warnSelectedDatabase(target.address, target.database, database);
+  return withDatabase(target, database);
 }
 
 function guardFor(targets: readonly Target[], { guard }: RedlockSettings): Guard {

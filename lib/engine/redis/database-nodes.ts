@@ -1,34 +1,46 @@
-import type { BootstrapResult, LockNode, NodeGroup, NodeStatus } from "@/lib/engine/core";
-import { ClientNodes } from "./client-nodes";
-import { type GivenClient, type Target, targetOf, withDatabase } from "./given-clients";
+import type { BootstrapResult, LockNode, NodeGroup, NodeStatus, RedlockWarning } from "@/lib/engine/core";
+import { linkTo } from "./client-link";
+import type { ClientNodes, NodeObserver } from "./client-nodes";
+import type { GivenClient } from "./given-clients";
+import { NodeLease } from "./node-lease";
+import { findNodes } from "./node-pool";
 import type { RedlockSettings } from "./redlock";
-import { type SelectedDatabase, warnSelectedDatabase, watchDatabase } from "./selected-database";
+import { type SelectedDatabase, watchDatabase } from "./selected-database";
 
-/** The nodes in the databases that the given clients are using. Those of earlier databases stay connected, for the locks held there. */
+interface Membership {
+  readonly group: ClientNodes;
+  readonly nodes: readonly LockNode[];
+  /** The pool refers to it only weakly. */
+  readonly observer: NodeObserver;
+  leave(): Promise<void>;
+}
+
+/** One `Redlock`'s nodes, in the databases that the given clients are using. It keeps those of earlier databases, for the locks held there. */
 export class DatabaseNodes implements NodeGroup {
+  isClosed = false;
   readonly #given: readonly GivenClient[];
-  readonly #targets: readonly Target[];
   readonly #selected: readonly SelectedDatabase[];
   readonly #settings: RedlockSettings;
-  readonly #groups = new Map<string, ClientNodes>();
+  readonly #memberships = new Map<ClientNodes, Membership>();
   #databases: readonly (number | undefined)[] = [];
-  #current: ClientNodes;
+  #current: Membership;
   #onFault: (error: Error) => void = () => {};
-  #isClosed = false;
+  #onWarning: (warning: RedlockWarning) => void = () => {};
 
   /** @throws as `ClientNodes` */
   constructor(given: readonly GivenClient[], settings: RedlockSettings) {
     this.#given = given;
     this.#settings = settings;
-    this.#targets = given.map(targetOf);
+    // Rejects what is not a client, before it is watched.
+    for (const client of given) if (typeof client !== "string") linkTo(client);
     this.#selected = given.map(watchDatabase);
-    this.#current = this.#connect();
+    this.#current = this.#join();
   }
 
   get current(): ClientNodes {
     const hasMoved = this.#selected.some(({ database }, index) => database !== this.#databases[index]);
-    if (hasMoved && !this.#isClosed) this.#current = this.#connect();
-    return this.#current;
+    if (hasMoved && !this.isClosed) this.#current = this.#join();
+    return this.#current.group;
   }
 
   get nodes(): readonly LockNode[] {
@@ -36,50 +48,71 @@ export class DatabaseNodes implements NodeGroup {
   }
 
   get firstContact(): Promise<void> {
-    return Promise.resolve(this.currentNodes()).then(() => {});
+    return this.#whenSelected().then(() => this.current.firstContact);
   }
 
   currentNodes(): readonly LockNode[] | Promise<readonly LockNode[]> {
-    if (this.#selected.every(({ pending }) => pending === null)) return this.current.whenContacted();
-    return Promise.all(this.#selected.map(({ pending }) => pending)).then(() => this.current.whenContacted());
+    if (this.#selected.every(({ pending }) => pending === null)) return this.#use();
+    return this.#whenSelected().then(() => this.#use());
   }
 
   onFault(listener: (error: Error) => void): void {
     this.#onFault = listener;
   }
 
-  status(): readonly NodeStatus[] {
-    return this.current.status();
+  onWarning(listener: (warning: RedlockWarning) => void): void {
+    this.#onWarning = listener;
   }
 
-  bootstrap(): Promise<readonly BootstrapResult[]> {
+  status(): readonly NodeStatus[] {
+    const statuses = this.current.status();
+    if (!this.isClosed) return statuses;
+    return statuses.map((status) => ({ ...status, isVoting: false, condition: "unreachable", faults: ["Closed."] }));
+  }
+
+  async bootstrap(): Promise<readonly BootstrapResult[]> {
+    if (this.isClosed) return this.nodes.map(({ id }) => ({ node: id, kind: "unreachable", reason: "closed" }));
     return this.current.bootstrap();
   }
 
   async close(): Promise<void> {
     await this.disconnect();
-    await this.#current.quitClients();
+    await this.#current.group.quitClients();
   }
 
   async disconnect(): Promise<void> {
-    this.#isClosed = true;
-    await Promise.all([...this.#groups.values()].map((group) => group.disconnect()));
+    this.isClosed = true;
+    await Promise.all([...this.#memberships.values()].map(({ leave }) => leave()));
   }
 
-  #connect(): ClientNodes {
+  #whenSelected(): Promise<unknown> {
+    return Promise.all(this.#selected.map(({ pending }) => pending));
+  }
+
+  #use(): readonly LockNode[] | Promise<readonly LockNode[]> {
+    const contact = this.isClosed ? null : this.current.use();
+    const { nodes } = this.#current;
+    return contact === null ? nodes : contact.then(() => nodes);
+  }
+
+  #join(): Membership {
     this.#databases = this.#selected.map(({ database }) => database);
-    const targets = this.#targets.map((target, index) => {
-      const database = this.#databases[index];
-      if (target.kind === "cluster" || database === undefined || database === target.database) return target;
-      warnSelectedDatabase(target.address, target.database, database);
-      return withDatabase(target, database);
-    });
-    const key = targets.map(({ id }) => id).join();
-    const known = this.#groups.get(key);
+    const pooled = findNodes(this.#given, this.#databases, this.#settings);
+    const { group } = pooled;
+    const known = this.#memberships.get(group);
     if (known !== undefined) return known;
-    const group = new ClientNodes(this.#given, targets, this.#settings);
-    group.onFault((error) => group === this.current && this.#onFault(error));
-    this.#groups.set(key, group);
-    return group;
+    const observer: NodeObserver = (status) => !this.isClosed && group === this.current && this.#report(status);
+    const nodes = group.nodes.map((node) => new NodeLease(node, this));
+    const membership = { group, nodes, observer, leave: pooled.join(observer) };
+    this.#memberships.set(group, membership);
+    return membership;
+  }
+
+  #report({ node, isVoting, condition, faults, quarantinedForMs, warnings = [] }: NodeStatus): void {
+    for (const warning of warnings) this.#onWarning({ node, ...warning });
+    if (isVoting || condition === "admitted" || condition === "degraded") return;
+    // The marker is still being read. The next change shows the result.
+    if (condition === "quarantined" && quarantinedForMs === 0) return;
+    this.#onFault(new Error(`Node ${node}: ${faults.join(" ")}`));
   }
 }

@@ -19,7 +19,9 @@ import type {
 import { type ClientFactory, Connection } from "./connection/connection";
 import { NodeLimits } from "./connection/node-limits";
 import type { Sentinels } from "./connection/sentinels";
+import { Subscriber } from "./connection/subscriber";
 import { withinLimit } from "./connection/time-limit";
+import type { Transport } from "./connection/transport";
 import { Clocks } from "./guard/clocks";
 import { type Guard, noGuard } from "./guard/guard";
 import { bootstrap } from "./guard/operator-changes";
@@ -38,11 +40,23 @@ export const NODE_TIMEOUT_MS = 50;
 /** Default of `probeEveryMs`. */
 const PROBE_EVERY_MS = 1000;
 
+/** Sockets that several nodes of one server use together. */
+export interface SharedSockets {
+  readonly votes: Transport;
+  readonly reads: Transport;
+  readonly subscriber: Subscriber;
+}
+
 export interface MasterNodeOptions {
   readonly id: NodeId;
   readonly address: string;
   readonly database: number;
   readonly createClient: ClientFactory;
+  readonly sockets?: SharedSockets | undefined;
+  /** Set when `database` is not the one in which `sockets` connect. */
+  readonly selectedDatabase?: number | undefined;
+  /** With the guard off, leaves to the first probe whatever the first lock does not need, including the reading connection. */
+  readonly quickStart?: boolean;
   /** They know the address, which can change. */
   readonly sentinels?: Sentinels | undefined;
   /** Time limit of a vote, milliseconds; left out, it follows the node's round trips, see `NodeLimits`. */
@@ -71,6 +85,7 @@ export class VotingNode implements LockNode {
   readonly limits: NodeLimits;
   readonly direct: LockVerbs;
   readonly handOver: HandOverListener;
+  readonly subscriber: Subscriber;
   protected readonly health: Health;
   protected readonly locks: Connection;
   protected readonly reads: Connection;
@@ -79,6 +94,13 @@ export class VotingNode implements LockNode {
   readonly #probing: NodeJS.Timeout | null;
   readonly #address: string;
   readonly #sentinels: Sentinels | undefined;
+  readonly #hasLazyReads: boolean;
+  #isReadingOnVotes = false;
+  #onFirstOutcome: () => void = () => {};
+  /** As `firstContact`, but a handshake that is only slow does not resolve it. */
+  readonly firstOutcome = new Promise<void>((resolve) => {
+    this.#onFirstOutcome = resolve;
+  });
   #onFirstContact: () => void = () => {};
   /** Resolves when the first attempt to connect has succeeded or failed. Before that `status()` has no information. */
   readonly firstContact = new Promise<void>((resolve) => {
@@ -88,15 +110,19 @@ export class VotingNode implements LockNode {
   constructor(options: MasterNodeOptions, losses: Losses = new Losses()) {
     const { id, address, database, createClient, sentinels, coalesce = true, probeEveryMs = PROBE_EVERY_MS } = options;
     const { serverIds = new ServerIds(), clocks = new Clocks(), guard = noGuard() } = options;
+    const { sockets, selectedDatabase, quickStart = false } = options;
+    this.#hasLazyReads = quickStart && guard.mode === "off";
     this.id = id;
     this.#address = address;
     this.#sentinels = sentinels;
     this.database = database;
     const limits = new NodeLimits(options.nodeTimeoutMs);
     this.limits = limits;
-    this.health = new Health({ id, serverIds, clocks, guard, limits, losses, sentinels });
+    this.health = new Health({ id, serverIds, clocks, guard, limits, losses, sentinels, quickStart });
     sentinels?.start(() => this.health.review());
     this.locks = new Connection({
+      transport: sockets?.votes,
+      database: selectedDatabase,
       createClient,
       silentAfterMs: () => limits.voteMs,
       onRoundTrip: (roundTripMs, now) => limits.measured(roundTripMs, now),
@@ -106,17 +132,22 @@ export class VotingNode implements LockNode {
       },
       onChange: () => {
         this.#onFirstContact();
+        if (this.locks.isOpen || this.locks.cause.code !== "silent") this.#onFirstOutcome();
         if (this.locks.isOpen) this.#cleanUp.repeatWaiting();
         this.health.review();
       },
       beforeSend: () => this.direct.flush(),
     });
     this.reads = new Connection({
+      transport: sockets?.reads,
+      database: selectedDatabase,
+      isLazy: this.#hasLazyReads,
       createClient,
       silentAfterMs: () => limits.readMs,
-      onConnect: (send) => send("TIME"),
+      onConnect: (send) => this.health.onReadsConnect(send),
       onChange: () => {
         this.health.review();
+        if (this.reads.isOpen && this.#isReadingOnVotes) this.#watch(false);
         if (this.reads.isOpen && !this.reads.hasUnanswered) void this.health.probe();
       },
     });
@@ -124,8 +155,9 @@ export class VotingNode implements LockNode {
     const setup = { connection: this.locks, limits, health: this.health, cleanUp: this.#cleanUp };
     this.scripts = new ScriptVerbs(setup);
     this.direct = new LockVerbs(setup, this.scripts, coalesce);
-    this.handOver = new HandOverListener({ createClient, limits, time: this.health.clock.time });
-    this.health.watch(this.locks, this.reads);
+    this.subscriber = sockets?.subscriber ?? new Subscriber(createClient);
+    this.handOver = new HandOverListener(this.subscriber, this.health.clock.time);
+    this.#watch(this.#hasLazyReads);
     this.#probing = probeEveryMs > 0 ? setInterval(() => void this.health.probe(true), probeEveryMs) : null;
     this.#probing?.unref();
   }
@@ -192,6 +224,17 @@ export class VotingNode implements LockNode {
     return answer;
   }
 
+  protected suspendReads(): void {
+    this.reads.suspend();
+    this.#watch(this.#hasLazyReads);
+  }
+
+  /** Until a lazy reading connection is open, that of the votes takes its place. */
+  #watch(isReadingOnVotes: boolean): void {
+    this.#isReadingOnVotes = isReadingOnVotes;
+    this.health.watch(this.locks, isReadingOnVotes ? this.locks : this.reads);
+  }
+
   /** For an operator's changes to the restart guard. */
   protected get guarded(): Parameters<typeof bootstrap>[0] {
     return { connection: this.locks, guard: this.health.guard, limits: this.limits };
@@ -204,6 +247,8 @@ export class VotingNode implements LockNode {
     // Replies come in order, so all others are here when that to PING is.
     if (this.locks.isUsable && this.locks.hasUnanswered) await withinLimit(this.locks.send("PING"), this.limits.voteMs);
     this.#cleanUp.stop();
+    this.#onFirstContact();
+    this.#onFirstOutcome();
     await Promise.all([this.#sentinels?.close(), this.locks.close(), this.reads.close(), this.handOver.close()]);
   }
 }

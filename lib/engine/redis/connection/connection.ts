@@ -22,6 +22,8 @@ export interface ConnectionSetup {
   readonly transport?: Transport | undefined;
   /** The database of its commands, if it differs from that in the options of the transport's client. */
   readonly database?: number | undefined;
+  /** It connects with the first `whenOpen` or `resume`. */
+  readonly isLazy?: boolean;
   /** When a command has no reply after this time, the connection counts as silent, milliseconds. */
   silentAfterMs(): number;
   /** Called for each reply, with the round trip and the monotonic time, milliseconds. */
@@ -103,7 +105,8 @@ export class Connection {
       onGiveUp: (silentMs) => this.#drop({ code: "silent", text: `silent for ${silentMs} ms` }),
     });
     this.#transport = setup.transport ?? new Transport(setup.createClient);
-    this.#activate();
+    if (setup.isLazy) this.#state = "suspended";
+    else this.#activate();
   }
 
   get #client(): Redis {
@@ -124,14 +127,13 @@ export class Connection {
         resolve(isOpen);
       };
     });
-    if (this.#state === "suspended") this.#activate();
-    else this.#transport.connectNow();
+    if (!this.resume()) this.#transport.connectNow();
     return this.#opening;
   }
 
-  /** Sends nothing and does not reconnect until `whenOpen`, which repeats `onConnect` even if the socket is still there. */
+  /** Sends nothing and does not reconnect until `whenOpen` or `resume`, which repeat `onConnect` even if the socket is still there. */
   suspend(): void {
-    if (this.#state === "closed") return;
+    if (this.#state === "closed" || this.#state === "suspended") return;
     // Nobody would watch the silence any more.
     if (this.silentForMs >= DOWN_AFTER_MS) this.#drop(this.cause);
     this.#state = "suspended";
@@ -140,6 +142,13 @@ export class Connection {
     this.#silence.stop();
     this.#settleOpening?.(false);
     this.#transport.suspend(this.#user);
+  }
+
+  /** @returns whether it was suspended */
+  resume(): boolean {
+    if (this.#state !== "suspended") return false;
+    this.#activate();
+    return true;
   }
 
   #activate(): void {
@@ -226,6 +235,7 @@ export class Connection {
 
   /** Everything that `sends` sends is written to the socket at once. */
   together<Result>(sends: () => Result): Result {
+    if (!this.isOpen) return sends();
     const { stream } = this.#client;
     stream?.cork();
     try {

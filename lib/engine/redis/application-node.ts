@@ -1,0 +1,148 @@
+import type { ClientLink } from "./client-link";
+import { withinLimit } from "./connection/time-limit";
+import type { BootstrapAnswer, MasterStatus } from "./master";
+import { type MasterNodeOptions, VotingNode } from "./voting-node";
+
+const TICK_MS = 1000;
+
+/** Ticks without a request until probing stops, with the guard off. */
+const IDLE_TICKS = 25;
+
+/** The same once the application has closed its client, also with the guard on. */
+const CLOSED_TICKS = 2;
+
+/** How long requests are held back for a node that is resuming, milliseconds. */
+const RESUME_WITHIN_MS = 3000;
+
+/**
+ * A master as an application uses it. It is probed while there are locks, and gets no commands while it is idle. The first request after that waits
+ * for a new handshake, so that no vote relies on an old role, clock reading or run_id.
+ */
+export class ApplicationNode extends VotingNode {
+  readonly #link: ClientLink;
+  readonly #isGuarded: boolean;
+  readonly #onResume = new Set<() => void>();
+  #timer: NodeJS.Timeout | null = null;
+  #quietTicks = 0;
+  /** The last status, while the connections are suspended or resuming. */
+  #lastStatus: MasterStatus | null = null;
+  #resuming: Promise<void> | null = null;
+  #isClosed = false;
+
+  constructor(options: MasterNodeOptions, link: ClientLink) {
+    super({ ...options, sockets: link.sockets, probeEveryMs: 0, quickStart: true });
+    this.#link = link;
+    this.#isGuarded = this.health.guard.isOn;
+    this.#startTimer();
+  }
+
+  /** To be called before each request. @returns what the request must wait for, if the node was idle. Never rejects. */
+  use(): Promise<void> | null {
+    this.#quietTicks = 0;
+    return this.#lastStatus === null ? null : this.#resume();
+  }
+
+  override status(): MasterStatus {
+    return this.#lastStatus ?? super.status();
+  }
+
+  /** Checks an idle node again if its last status was a fault: a readiness check would otherwise never see it recover. */
+  refreshFault(): void {
+    if (this.#lastStatus?.isVoting === false && !this.#link.isClosed) void this.#resume();
+  }
+
+  override onChange(listener: () => void): () => void {
+    this.#onResume.add(listener);
+    const stop = super.onChange(() => this.#lastStatus === null && listener());
+    return () => {
+      this.#onResume.delete(listener);
+      stop();
+    };
+  }
+
+  override async bootstrap(): Promise<BootstrapAnswer> {
+    await this.use();
+    return super.bootstrap();
+  }
+
+  override close(): Promise<void> {
+    this.#isClosed = true;
+    this.#lastStatus = null;
+    this.#stopTimer();
+    return super.close();
+  }
+
+  #tick(): void {
+    this.#quietTicks += 1;
+    if (this.#resuming !== null) return;
+    if (this.#quietTicks >= CLOSED_TICKS && this.#link.isClosed && !this.#hasWork) this.#disconnect();
+    else if (this.#lastStatus !== null) return;
+    else if (this.#quietTicks >= IDLE_TICKS && !this.#isGuarded && !this.#hasWork) this.#suspend();
+    else void this.#probe();
+  }
+
+  /** A vote may still be awaited, or a release has yet to reach the server. The latter is given up with the client. */
+  get #hasWork(): boolean {
+    return (this.locks.isOpen && this.locks.hasUnanswered) || (this.outstandingReleases > 0 && !this.#link.isClosed);
+  }
+
+  async #probe(): Promise<void> {
+    // A reading connection that opens starts a probe itself.
+    if (!this.reads.resume()) await this.health.probe(true);
+    if (this.#lastStatus !== null || !this.#isReplica) return;
+    this.#suspend();
+    this.#link.reconnect();
+    await this.#resume();
+  }
+
+  /** After a failover the address leads to the new primary, while old sockets stay with the demoted one. Sentinels report that themselves. */
+  get #isReplica(): boolean {
+    const { role } = this.health.status();
+    return this.locks.isOpen && this.sentinelName === null && (role === "slave" || role === "replica");
+  }
+
+  #suspend(): void {
+    this.#lastStatus ??= super.status();
+    this.locks.suspend();
+    this.suspendReads();
+  }
+
+  #disconnect(): void {
+    this.#suspend();
+    this.#stopTimer();
+    this.#link.sockets?.votes.dropIfUnused();
+    this.#link.sockets?.reads.dropIfUnused();
+    void this.subscriber.closeIfUnused();
+  }
+
+  #resume(): Promise<void> {
+    this.#startTimer();
+    this.#resuming ??= withinLimit(this.#reopen(), RESUME_WITHIN_MS).then(() => {
+      const before = this.status();
+      this.#lastStatus = null;
+      this.#resuming = null;
+      const { condition, warnings } = this.status();
+      if (this.#isClosed || (condition === before.condition && warnings?.length === before.warnings?.length)) return;
+      for (const listener of [...this.#onResume]) listener();
+    });
+    return this.#resuming;
+  }
+
+  async #reopen(): Promise<void> {
+    const isOldSocket = this.#link.sockets?.votes.isReady === true;
+    if (this.#isGuarded) this.reads.resume();
+    const isOpen = await this.locks.whenOpen();
+    if (!isOldSocket || (isOpen && !this.#isReplica)) return;
+    if (isOpen) this.#link.reconnect();
+    await this.locks.whenOpen();
+  }
+
+  #startTimer(): void {
+    if (!this.#isClosed) this.#timer ??= setInterval(() => this.#tick(), TICK_MS).unref();
+  }
+
+  #stopTimer(): void {
+    if (this.#timer !== null) clearInterval(this.#timer);
+    this.#timer = null;
+  }
+}
