@@ -96,6 +96,11 @@ export class Redlock extends EventEmitter {
       { driftFactor, guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs },
       scripts,
     );
+    // The engine emits each warning once, so subscribe only when the application listens.
+    const forward = (warning: unknown): void => void this.emit("warning", warning);
+    this.on("newListener", (event) => {
+      if (event === "warning") this.#engine.off("warning", forward).on("warning", forward);
+    });
   }
 
   async acquire(resources: string[], duration: number, settings?: Partial<Settings>): Promise<Lock> {

@@ -96,3 +96,14 @@ describe.each([
     await expect(redlock.using(["a"], TTL_MS, {})).rejects.toThrow("INVARIANT: routine is not a function.");
   });
 });
+
+test("compat emits the engine's warnings", async () => {
+  const client = new Redis(Number(servers.servers[0]?.port));
+  await client.config("SET", "maxmemory", "1gb");
+  await client.config("SET", "maxmemory-policy", "volatile-lru");
+  const redlock = new compat.Redlock([client]);
+  const warned = new Promise<Error>((resolve) => redlock.on("warning", resolve));
+  const [warning] = await Promise.all([warned, redlock.acquire(["warned"], TTL_MS)]);
+  await redlock.quit();
+  expect(warning.message).toContain("volatile-lru");
+});
