@@ -12,12 +12,12 @@ import type {
   ReleaseRequest,
   ReleaseVote,
 } from "@/lib/engine/core";
-import { SAFE_OPTIONS } from "./connection/client-options";
 import type { Reply, Send } from "./connection/connection";
 import { connectionCause, isServerError, serverWords } from "./connection/connection-reason";
 import { keyArgument } from "./connection/key-bytes";
 import { NodeLimits } from "./connection/node-limits";
 import { fingerprintOf } from "./fingerprint";
+import { SharedCluster } from "./follow/shared-cluster";
 import type { BootstrapAnswer, MasterStatus } from "./master";
 import { runScript, type Script } from "./scripts/script";
 import { VERB } from "./scripts/verbs";
@@ -30,9 +30,6 @@ const NO_FENCES = { kind: "error", reason: "a Redis Cluster issues no fencing to
 /** After the token and the ttl: no latest time of execution, since each master of a cluster has its own clock, and no restart guard. */
 const UNGUARDED = [0, "off"] as const;
 
-/** Between two attempts to connect to the cluster, milliseconds. */
-const RECONNECT_MS = 500;
-
 /**
  * A whole Redis Cluster as one node, as in node-redlock.
  *
@@ -43,34 +40,24 @@ export class ClusterNode implements LockNode {
   readonly id: NodeId;
   readonly limits: NodeLimits;
   readonly firstContact: Promise<void>;
-  readonly #cluster: Cluster;
+  readonly #cluster: SharedCluster;
   readonly #cleanUp: CleanUp;
-  #reason = "connecting";
+  readonly #listeners = new Set<() => void>();
+  readonly #notify = (): void => {
+    for (const listener of this.#listeners) listener();
+  };
+  #isClosed = false;
 
   constructor(id: NodeId, cluster: Cluster, nodeTimeoutMs?: number) {
     this.id = id;
     this.limits = new NodeLimits(nodeTimeoutMs);
-    // The cluster itself connects to its masters when it needs them.
-    const { enableOfflineQueue: _queue, lazyConnect: _lazy, readOnly: _role, ...redisOptions } = SAFE_OPTIONS;
-    this.#cluster = cluster.duplicate([], {
-      redisOptions,
-      enableOfflineQueue: false,
-      enableAutoPipelining: false,
-      lazyConnect: false,
-      scaleReads: "master",
-      clusterRetryStrategy: () => RECONNECT_MS,
-    });
+    this.#cluster = SharedCluster.join(cluster, this.#notify);
     this.#cleanUp = new CleanUp(async (release) => {
       const reply = await sendRelease(this.#send, release);
       // Repeated after a pause in any case: a cluster has no single connection whose opening could be awaited.
       return reply.kind === "answer" ? "confirmed" : "failed";
     });
-    this.#cluster.on("error", (error: unknown) => {
-      this.#reason = connectionCause(error).text;
-    });
-    this.firstContact = new Promise((resolve) => {
-      for (const event of ["ready", "close"]) this.#cluster.once(event, () => resolve());
-    });
+    this.firstContact = this.#cluster.firstContact;
   }
 
   async acquire(request: AcquireRequest): Promise<AcquireVote> {
@@ -108,13 +95,13 @@ export class ClusterNode implements LockNode {
   }
 
   status(): Pick<MasterStatus, "condition" | "isVoting" | "quarantinedForMs" | "faults"> {
-    const isVoting = this.#cluster.status === "ready";
-    const faults = isVoting ? [] : [`The cluster is not reachable: ${this.#reason}.`];
+    const isVoting = this.#cluster.isReady && !this.#isClosed;
+    const faults = isVoting ? [] : [`The cluster is not reachable: ${this.#cluster.reason}.`];
     return { condition: isVoting ? "admitted" : "unreachable", isVoting, quarantinedForMs: 0, faults };
   }
 
   onChange(listener: () => void): void {
-    for (const event of ["ready", "close"]) this.#cluster.on(event, listener);
+    this.#listeners.add(listener);
   }
 
   async bootstrap(): Promise<BootstrapAnswer> {
@@ -123,7 +110,8 @@ export class ClusterNode implements LockNode {
 
   async close(): Promise<void> {
     this.#cleanUp.stop();
-    this.#cluster.disconnect();
+    this.#isClosed = true;
+    this.#cluster.leave(this.#notify);
   }
 
   async #vote(script: Script, request: ExtendRequest): Promise<Judgement> {
@@ -134,10 +122,11 @@ export class ClusterNode implements LockNode {
   }
 
   readonly #send: Send = async (command, ...args) => {
-    if (this.#cluster.status !== "ready") return { kind: "not_sent", reason: this.#reason };
+    if (this.#isClosed) return { kind: "not_sent", reason: "closed" };
+    if (!this.#cluster.isReady) return { kind: "not_sent", reason: this.#cluster.reason };
     const sentAt = performance.now();
     try {
-      const value = await this.#cluster.callBuffer(command, ...args);
+      const value = await this.#cluster.call(command, args);
       const now = performance.now();
       this.limits.measured(now - sentAt, now);
       return { kind: "answer", value };

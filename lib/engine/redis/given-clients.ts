@@ -1,8 +1,12 @@
-import { type Cluster, Redis, type RedisOptions } from "ioredis";
+import type { Cluster, Redis, RedisOptions } from "ioredis";
 import { type NodeId, nodeId } from "@/lib/engine/core";
-import { addressOf, serverName } from "./connection/address";
+import { addressOf } from "./connection/address";
 import type { ClientFactory } from "./connection/connection";
 import { maskUrl, type NodeEndpoint, nodeOf, parseNodeUrl } from "./connection/node-url";
+import type { FollowedClient } from "./follow/followed-client";
+import { followIoredis } from "./follow/ioredis";
+import { followNodeRedis, type NodeRedis } from "./follow/node-redis";
+import { runInRealTime, startConnecting } from "./follow/real-time";
 
 /**
  * A client of ioredis 5 or 6, of one master or of a Redis Cluster. Has only members that are public in every version, so that TypeScript accepts a client of
@@ -29,20 +33,7 @@ export type Target =
   | ({ readonly kind: "master" } & Pick<NodeEndpoint, "place"> & ReturnType<typeof nodeOf>)
   | { readonly kind: "cluster"; readonly id: NodeId; readonly place: string; readonly cluster: Cluster };
 
-/** What locks need of the options of node-redis. The other socket options are those of TLS. */
-interface NodeRedisOptions {
-  readonly username?: string;
-  readonly password?: string;
-  readonly database?: number;
-  readonly credentialsProvider?: { readonly type?: string };
-  readonly socket?: {
-    readonly host?: string;
-    readonly port?: number;
-    readonly path?: string;
-    readonly family?: number;
-    readonly tls?: boolean;
-  };
-}
+const followedClients = new WeakMap<object, FollowedClient>();
 
 type Place = Pick<RedisOptions, "host" | "port">;
 
@@ -52,7 +43,14 @@ const EXPECTED = "each client must be an ioredis client, a client of the package
 export function targetOf(client: GivenClient): Target {
   if (typeof client === "string") {
     const endpoint = parseNodeUrl(client);
-    return { kind: "master", place: endpoint.place, ...nodeOf(endpoint) };
+    const node = nodeOf(endpoint);
+    const createClient: ClientFactory = (safe) => {
+      const own = node.createClient({ ...safe, lazyConnect: true });
+      runInRealTime(own);
+      if (!safe.lazyConnect) startConnecting(own);
+      return own;
+    };
+    return { kind: "master", place: endpoint.place, ...node, createClient };
   }
   if (typeof client !== "object" || client === null) throw new TypeError(`${EXPECTED}, got ${typeof client}`);
   if (!("sendCommand" in client) && "duplicate" in client) {
@@ -74,39 +72,23 @@ export function isIoredis(client: Exclude<GivenClient, string>): client is Iored
 }
 
 function ofIoredis(client: Redis): Target {
-  const { path, host = "localhost", port = 6379, db = 0, sentinels, name } = client.options;
-  const createClient = endingWith(client, (safe) => client.duplicate(safe));
+  const { path, host = "localhost", port = 6379, db = 0, keyPrefix, sentinels, name } = client.options;
+  const createClient = createFactory(client, followIoredis, { db, keyPrefix });
   // Clients of several groups have no host of their own to tell them apart.
   const group = sentinels?.map((sentinel) => `${sentinel.host}:${sentinel.port ?? 26_379}`).sort();
   const address = group === undefined ? (path ?? `${host}:${port}`) : `${name} of ${group}`;
   return { kind: "master", ...named(address, db), createClient };
 }
 
-/**
- * node-redlock has no connections of its own, so a program may end by closing its clients. Once `client` has ended, the connections made for it go on, but no
- * longer keep the process alive.
- */
-function endingWith(client: Redis, create: ClientFactory): ClientFactory {
-  const open = new Set<Redis>();
-  client.on("end", () => {
-    for (const own of open) unref(own);
-  });
-  return (safe) => {
-    const own = create(safe);
-    open.add(own);
-    own.once("end", () => open.delete(own));
-    return own;
-  };
-}
-
-function unref(client: Redis): void {
-  client.stream?.unref();
-  client.on("connect", () => client.stream.unref());
-  client.on("reconnecting", () => {
-    // Private in the types of ioredis.
-    const { reconnectTimeout } = client as unknown as { readonly reconnectTimeout: NodeJS.Timeout | null };
-    reconnectTimeout?.unref();
-  });
+/** @param keyspace fixed for all connections of a node, so that a held lock stays where it was acquired */
+function createFactory<Client extends object>(
+  client: Client,
+  follow: (client: Client) => FollowedClient,
+  keyspace: RedisOptions,
+): ClientFactory {
+  const followed = followedClients.get(client) ?? follow(client);
+  followedClients.set(client, followed);
+  return (safe) => followed.createClient({ ...keyspace, ...safe });
 }
 
 /** Named after its first startup node. */
@@ -120,24 +102,13 @@ function ofCluster(cluster: Cluster): Target {
 
 function ofNodeRedis(client: NodeRedisClient): Target {
   if ("masters" in client) throw new TypeError(`${EXPECTED}; of a cluster, an ioredis Cluster`);
-  const {
-    username,
-    password,
-    database = 0,
-    credentialsProvider,
-    socket = {},
-  } = (client.options ?? {}) as NodeRedisOptions;
-  if (credentialsProvider !== undefined && password === undefined) {
-    throw new TypeError("a client of the package redis needs its password in the options, not a credentialsProvider");
-  }
-  const { host = "localhost", port = 6379, path, family = 0, tls, ...ofTls } = socket;
-  const place: RedisOptions = path === undefined ? { host, port, family } : { path };
-  const secure = tls ? { tls: { ...serverName(host), ...ofTls } } : {};
-  const connect = { ...place, ...secure, username, password, db: database };
+  const given = client as unknown as NodeRedis;
+  const { database = 0, socket = {} } = given.options ?? {};
+  const { host = "localhost", port = 6379, path } = socket;
   return {
     kind: "master",
     ...named(path ?? addressOf(host, port), database),
-    createClient: (safe) => new Redis({ ...connect, ...safe }),
+    createClient: createFactory(given, followNodeRedis, { db: database }),
   };
 }
 

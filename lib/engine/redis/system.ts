@@ -66,12 +66,12 @@ export function awakeClock({ monotonic, wall, sinceBoot }: TimeSources): () => n
 
 const awakeNow = awakeClock({ monotonic: () => performance.now(), wall: wallNow, sinceBoot: () => uptime() * 1000 });
 
-/** The clock of this process. It also counts the time for which the machine sleeps. Its timers do not keep the process alive. */
+/** The clock of this process. It also counts the time for which the machine sleeps. Its timers keep the process alive only on request. */
 export const systemClock: Clock = {
   now: () => monotonicMs(awakeNow()),
-  schedule(delayMs, callback) {
+  schedule(delayMs, callback, keepsAlive = false) {
     const timer = setTimeout(callback, Math.min(delayMs, TIMER_MS_MAX));
-    timer.unref();
+    if (!keepsAlive) timer.unref();
     return () => clearTimeout(timer);
   },
 };

@@ -86,7 +86,6 @@ describe("a node-redis client with TLS", () => {
 });
 
 describe("refuses, with the way to go on,", () => {
-  const provider = { type: "async-credentials-provider", credentials: async () => ({ password: "secret" }) } as const;
   test.each<[string, () => unknown, string]>([
     [
       "ioredis-mock",
@@ -95,11 +94,6 @@ describe("refuses, with the way to go on,", () => {
     ],
     ["a mocked Cluster", () => new RedisMock.Cluster([]), "use createTestRedlock"],
     ["a cluster of node-redis", () => createCluster({ rootNodes: [] }), "of a cluster, an ioredis Cluster"],
-    [
-      "a credentials provider",
-      () => createClient({ credentialsProvider: provider }),
-      "needs its password in the options",
-    ],
     [
       "null",
       () => null,

@@ -4,7 +4,7 @@ import type { RedisOptions } from "ioredis";
  * A lost SYN is sent again after one second, and this allows for one. No vote waits for it: without a connection a node answers `unreachable` at
  * once.
  */
-const CONNECT_TIMEOUT_MS = 2000;
+export const CONNECT_TIMEOUT_MS = 2000;
 
 /** A connection that is closed has this long to pass its last bytes to the kernel, milliseconds. */
 const DISCONNECT_TIMEOUT_MS = 500;

@@ -61,3 +61,6 @@ export class WireCommand extends Command {
 
 // The constructor of ioredis creates a promise for every command, which is not used here. If a later version renames this method, only speed is lost.
 Object.defineProperty(WireCommand.prototype, "initPromise", { value: () => {} });
+
+// A client of ioredis 6 calls this on every command, also when the engine has loaded ioredis 5, whose commands lack it. Replies are not converted here.
+Object.defineProperty(WireCommand.prototype, "setReplyContext", { value: () => {} });

@@ -1,0 +1,71 @@
+import type { Command, Redis, RedisOptions } from "ioredis";
+import { FollowedClient, parseLogin } from "./followed-client";
+
+const SENTINEL_OPTIONS: RedisOptions = {
+  // Would open a connection to each Sentinel. The application's client detects the failover, and the engine follows it.
+  failoverDetector: false,
+  // One full round of the Sentinels per attempt. The endless retries of ioredis would keep the process alive.
+  sentinelRetryStrategy: () => null,
+};
+
+/** Call once per client: it adds a listener and observes its AUTH commands. */
+export function followIoredis(client: Redis): FollowedClient {
+  const followed = new FollowedClient({
+    options() {
+      const { username, password, connectTimeout } = client.options;
+      return { username, password, connectTimeout };
+    },
+    create(options) {
+      // Includes the Sentinels that the client has discovered since it was configured.
+      const sentinels = Reflect.get(client, "connector")?.sentinelIterator?.sentinels ?? client.options.sentinels;
+      return client.duplicate({ ...SENTINEL_OPTIONS, sentinels, ...options });
+    },
+  });
+  observeLogins(client, followed);
+  let peer = describePeer(client);
+  client.on("ready", () => {
+    const previous = peer;
+    peer = describePeer(client);
+    if (peer !== previous) {
+      // A first connection is no move: one name may have several addresses.
+      const locate = previous === undefined ? describeAddress : describePeer;
+      followed.reconnectWhere((own) => locate(own) !== locate(client));
+    }
+  });
+  return followed;
+}
+
+function describeAddress({ options }: Redis): string {
+  return options.path || `${options.host}:${options.port}`;
+}
+
+function describePeer({ stream, options }: Redis): string | undefined {
+  return stream?.remoteAddress === undefined ? options.path : `${stream.remoteAddress}:${stream.remotePort}`;
+}
+
+/** ioredis does not remember the arguments of `auth()`, and emits no event for it. */
+function observeLogins(client: Redis, followed: FollowedClient): void {
+  const observe = ({ name, args, promise }: Command): void => {
+    const login = parseLogin(name, args);
+    if (login === null) return;
+    const isHandshake = client.status === "connect" && login.password === [client.condition?.auth].flat().at(-1);
+    if (isHandshake)
+      promise.then(
+        () => followed.forgetAuth(),
+        () => {},
+      );
+    else followed.observeAuth(login, promise);
+  };
+  for (const name of ["commandQueue", "offlineQueue"]) {
+    const queue: { toArray(): { command: Command }[] } | undefined = Reflect.get(client, name);
+    for (const { command } of queue?.toArray() ?? []) observe(command);
+  }
+  // Looked up for each call, so that instrumentation that patches the prototype later still sees the commands.
+  const owner: Pick<Redis, "sendCommand"> = Object.hasOwn(client, "sendCommand")
+    ? { sendCommand: client.sendCommand }
+    : Object.getPrototypeOf(client);
+  client.sendCommand = function (this: Redis, command, stream): unknown {
+    observe(command);
+    return owner.sendCommand.call(this, command, stream);
+  };
+}

@@ -1,0 +1,110 @@
+import type { Cluster, Redis, RedisOptions } from "ioredis";
+import { CONNECT_TIMEOUT_MS, SAFE_OPTIONS } from "../connection/client-options";
+import { connectionCause } from "../connection/connection-reason";
+import type { Argument } from "../connection/wire";
+import { clearTimeout, setTimeout } from "../timers";
+import { runInRealTime, startConnecting } from "./real-time";
+
+/** How long an unanswered command keeps the process alive, milliseconds. */
+const KEEP_ALIVE_MS = 5000;
+
+/** Between two attempts to connect to the cluster, milliseconds. */
+const RECONNECT_MS = 500;
+
+const shared = new WeakMap<Cluster, SharedCluster>();
+
+/** The engine's one duplicate of an application's Cluster. While idle, it does not keep the process alive. */
+export class SharedCluster {
+  readonly firstContact: Promise<void>;
+  /** Why the cluster is not ready. */
+  reason = "connecting";
+  readonly #given: Cluster;
+  readonly #own: Cluster;
+  readonly #users = new Set<() => void>();
+  readonly #keepAlive = setTimeout(() => {}, KEEP_ALIVE_MS).unref();
+  #unanswered = 0;
+
+  /** @param onChange called when the cluster connects or closes; also identifies the user in `leave` */
+  static join(given: Cluster, onChange: () => void): SharedCluster {
+    const cluster = shared.get(given) ?? new SharedCluster(given);
+    shared.set(given, cluster);
+    cluster.#users.add(onChange);
+    return cluster;
+  }
+
+  private constructor(given: Cluster) {
+    this.#given = given;
+    const { enableOfflineQueue: _queue, readOnly: _role, ...safe } = SAFE_OPTIONS;
+    const configured = { ...given.options.redisOptions };
+    const connectTimeout = Math.max(configured.connectTimeout ?? 0, CONNECT_TIMEOUT_MS);
+    const own = given.duplicate([], {
+      // ioredis 5 replaces these options instead of merging them. The cluster connects to a master when it needs it.
+      redisOptions: { ...configured, ...safe, connectTimeout, lazyConnect: true },
+      enableOfflineQueue: false,
+      enableAutoPipelining: false,
+      lazyConnect: true,
+      scaleReads: "master",
+      shardedSubscribers: false,
+      // Slots are read again after a redirection or a lost connection.
+      slotsRefreshInterval: 0,
+      clusterNodeRetryStrategy: null,
+      clusterRetryStrategy: () => null,
+    });
+    this.#own = own;
+    runInRealTime(own);
+    own.on("+node", (node: Redis) => this.#adopt(node, configured));
+    // Not through `clusterRetryStrategy`, whose timer would keep the process alive and stop under fake timers.
+    own.on("end", () => setTimeout(() => this.#users.size > 0 && startConnecting(own), RECONNECT_MS).unref());
+    own.on("error", (error: unknown) => {
+      this.reason = connectionCause(error).text;
+    });
+    this.firstContact = new Promise((resolve) => {
+      const notify = (): void => {
+        resolve();
+        for (const onChange of this.#users) onChange();
+      };
+      own.on("ready", notify).on("close", notify);
+    });
+    startConnecting(own);
+  }
+
+  get isReady(): boolean {
+    return this.#own.status === "ready";
+  }
+
+  async call(command: string, args: readonly Argument[]): Promise<unknown> {
+    this.#unanswered += 1;
+    this.#keepAlive.refresh().ref();
+    try {
+      return await this.#own.callBuffer(command, ...args);
+    } finally {
+      this.#unanswered -= 1;
+      if (this.#unanswered === 0) this.#keepAlive.unref();
+    }
+  }
+
+  leave(onChange: () => void): void {
+    if (!this.#users.delete(onChange) || this.#users.size > 0) return;
+    shared.delete(this.#given);
+    clearTimeout(this.#keepAlive);
+    this.#own.disconnect();
+  }
+
+  #adopt(node: Redis, configured: RedisOptions): void {
+    for (const name of ["username", "password", "tls"] as const) {
+      // A startup node may have a value of its own.
+      if ((node.options[name] ?? null) !== (configured[name] ?? null)) continue;
+      const get = (): unknown => this.#given.options.redisOptions?.[name];
+      Object.defineProperty(node.options, name, { get, enumerable: true });
+    }
+    runInRealTime(node);
+    node.on("connect", () => node.stream.unref());
+    // ioredis reads the slots on a short-lived duplicate.
+    const duplicate = node.duplicate.bind(node);
+    Reflect.set(node, "duplicate", (options: RedisOptions): Redis => {
+      const reader = duplicate(options) as Redis;
+      runInRealTime(reader);
+      return reader;
+    });
+  }
+}

@@ -1,0 +1,128 @@
+import { connect, type Socket } from "node:net";
+import { AbstractConnector, Redis as Redis5 } from "ioredis-5";
+import { createClient } from "redis";
+import { createClient as createClient4 } from "redis-4";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { type GivenClient, Redlock } from "@/lib/engine/redis";
+import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+
+// The engine loads ioredis 5 here. All other tests run it with ioredis 6.
+vi.mock("ioredis", () => import("ioredis-5"));
+const { Redis: Redis6 } = await vi.importActual<typeof import("ioredis")>("ioredis");
+
+let servers: TestServers;
+let port: number;
+const admin = (command: string, ...args: string[]) => servers.servers[0]?.client.call(command, ...args);
+const setPassword = (password: string) =>
+  admin("ACL", "SETUSER", "app", "on", "resetpass", `>${password}`, "~*", "+@all");
+const dropConnections = () => admin("CLIENT", "KILL", "USER", "app");
+const LOGIN = { username: "app", password: "first" };
+
+beforeAll(async () => {
+  servers = await startRedisServers(2);
+  port = servers.servers[0]?.port ?? 0;
+});
+afterAll(() => servers.stop());
+beforeEach(async () => {
+  await setPassword("first");
+});
+
+function start(client: GivenClient): Redlock {
+  const redlock = new Redlock([client], { retryCount: 200, retryDelay: 20, retryJitter: 0, nodeTimeoutMs: 5000 });
+  onTestFinished(() => redlock.quit());
+  return redlock;
+}
+
+async function expectLock(redlock: Redlock, server = 0): Promise<void> {
+  const key = crypto.randomUUID();
+  expect(await redlock.using([key], 30_000, async () => servers.servers[server]?.client.exists(key))).toBe(1);
+}
+
+describe.each([
+  ["ioredis 5", Redis5],
+  ["ioredis 6", Redis6 as unknown as typeof Redis5],
+])("with %s, the engine follows", (_, Redis) => {
+  test.each(["options", "auth"])("a password rotated through %s", async (way) => {
+    const client = new Redis({ port, ...LOGIN }).on("error", () => {});
+    const redlock = start(client);
+    await expectLock(redlock);
+    await setPassword("second");
+    if (way === "auth") await client.auth("app", "second");
+    else client.options.password = "second";
+    await expect(client.auth("app", "wrong")).rejects.toThrow("WRONGPASS");
+    await client.call("CLIENT", "KILL", "USER", "app");
+    await expectLock(redlock);
+  });
+
+  test("a move to another server while the old one stays up", async () => {
+    const client = new Redis({ port });
+    const redlock = start(client);
+    await Promise.all([expectLock(redlock), client.ping()]);
+    client.options.port = servers.servers[1]?.port;
+    client.disconnect(true);
+    await new Promise((resolve) => client.once("ready", resolve));
+    await expectLock(redlock, 1);
+  });
+
+  test("a custom connector that fails at first", async () => {
+    let failures = 2;
+    class Connector extends AbstractConnector {
+      constructor() {
+        super(100);
+      }
+      async connect(): Promise<Socket> {
+        if (failures-- > 0) throw new Error("discovery failed");
+        this.stream = connect(port);
+        return this.stream;
+      }
+    }
+    await expectLock(start(new Redis({ Connector, lazyConnect: true })));
+  });
+});
+
+describe("with node-redis, the engine follows", () => {
+  test("auth()", async () => {
+    const client = await createClient4({ socket: { port }, ...LOGIN }).connect();
+    const redlock = start(client);
+    await expectLock(redlock);
+    await setPassword("second");
+    await client.auth({ username: "app", password: "second" });
+    await client.sendCommand(["CLIENT", "KILL", "USER", "app"]);
+    await expectLock(redlock);
+  });
+
+  test("a credentials provider, also after it failed", async () => {
+    const credentials = vi.fn(async () => LOGIN);
+    const credentialsProvider = { type: "async-credentials-provider", credentials } as const;
+    const redlock = start(createClient({ socket: { port }, credentialsProvider }));
+    await expectLock(redlock);
+    await setPassword("second");
+    credentials.mockRejectedValueOnce(new Error("unavailable")).mockResolvedValue({ ...LOGIN, password: "second" });
+    expect(await dropConnections()).toBeGreaterThan(0);
+    await expectLock(redlock);
+  });
+
+  test("a streaming provider, and unsubscribes at the end", async () => {
+    const listeners = new Set<{ onNext(login: typeof LOGIN): void }>();
+    const client = createClient({
+      socket: { port },
+      credentialsProvider: {
+        type: "streaming-credentials-provider",
+        onReAuthenticationError: () => {},
+        async subscribe(listener) {
+          listeners.add(listener);
+          return [LOGIN, { dispose: () => listeners.delete(listener) }];
+        },
+      },
+    });
+    const redlock = start(client);
+    await expectLock(redlock);
+    await setPassword("second");
+    await admin("CONFIG", "RESETSTAT");
+    for (const listener of listeners) listener.onNext({ ...LOGIN, password: "second" });
+    await until(async () => /cmdstat_auth:.*failed_calls=0/.test(String(await admin("INFO", "commandstats"))), "AUTH");
+    await redlock.quit();
+    await until(() => listeners.size === 0, "the subscriptions to end");
+  });
+});
