@@ -102,7 +102,8 @@ export class SharedCluster {
     // ioredis reads the slots on a short-lived duplicate.
     const duplicate = node.duplicate.bind(node);
     Reflect.set(node, "duplicate", (options: RedisOptions): Redis => {
-      const reader = duplicate(options) as Redis;
+      // While the cluster is down, the disconnect timers of successive attempts would keep the process alive.
+      const reader = duplicate({ ...options, disconnectTimeout: 0 }) as Redis;
       runInRealTime(reader);
       return reader;
     });
