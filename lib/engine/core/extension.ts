@@ -30,12 +30,22 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
   if (holding !== null && isCapped(engine, holding, call)) return withoutRequest("capped");
   const cancellation = engine.cancellations.take(key.token);
   const isCancelled = (): boolean => cancellation.isCancelled || (holding?.cancellation.isCancelled ?? false);
-  let poll = new ExtendPoll(engine, call, isCancelled, quorumWaitMs(ttlMs)).start();
+  let poll = new ExtendPoll(
+    engine,
+    { ...call, ttlMs: coveringTtlMs(engine, call) },
+    isCancelled,
+    quorumWaitMs(ttlMs),
+  ).start();
   let decision = await poll.decision;
   // After a lost reply a new extension is safe: it only prolongs keys that still hold the token. Each node may have one stale connection.
   for (let restarts = 0; decision === "unknown" && restarts < engine.nodes.length; restarts += 1) {
     if (!poll.mayStartOver || isCancelled() || holding?.remaining() === 0) break;
-    poll = new ExtendPoll(engine, call, isCancelled, poll.timeLeftMs() ?? 0).start();
+    poll = new ExtendPoll(
+      engine,
+      { ...call, ttlMs: coveringTtlMs(engine, call) },
+      isCancelled,
+      poll.timeLeftMs() ?? 0,
+    ).start();
     decision = await poll.decision;
   }
 
@@ -57,6 +67,19 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
   const outcome = { kind: "lost", ...counted } as const;
   holding?.lose(new LockLostError(extendError(key.resources, outcome).message, outcome));
   return outcome;
+}
+
+/** The latest expiry that an extension of each lock has requested, monotonic. Such an extension may still be in flight. */
+const requestedUntil = new WeakMap<Holding, number>();
+
+/** A node that may not run PTTL sets the TTL as given, so the request must cover all validity that the holder relies on. */
+function coveringTtlMs({ clock }: Engine, { holding, ttlMs, settings }: ExtendCall): number {
+  if (holding === null) return ttlMs;
+  const now = clock.now();
+  const leftMs = holding.remaining();
+  const until = requestedUntil.get(holding) ?? now;
+  requestedUntil.set(holding, Math.max(until, now + ttlMs));
+  return Math.max(ttlMs, Math.floor(until - now), Math.floor(leftMs + marginMs(leftMs, settings)));
 }
 
 /** Tries again while too few nodes answer and there is validity left. @param isStopped when true, the current try is the last */

@@ -8,8 +8,8 @@ import type {
   VoteSink,
 } from "@/lib/engine/core";
 import type { Reply, Send } from "../connection/connection";
-import { type Exchange, timeOf } from "../guard/server-time";
-import { type AnyVote, LOCK_SCRIPTS, VERB, type Verb } from "../scripts/verbs";
+import type { Exchange } from "../guard/server-time";
+import { type AnyVote, VERB, type Verb } from "../scripts/verbs";
 import { performance } from "../timers";
 import { AwaitedReleases } from "./awaited-releases";
 import { Batcher, type Item, itemOf } from "./batch";
@@ -44,26 +44,16 @@ export class LockVerbs implements DirectVerbs {
       connection: setup.connection,
       guard: setup.health.guard,
       coalesce,
+      isSingleServer: () => setup.health.isSingleServer,
       notAfter: this.#notAfter,
       onReply: this.#onReply,
     });
   }
 
-  /** Sends unconfirmed releases, the scripts, and questions about the server, before any other command on a new connection. */
+  /** Sends unconfirmed releases before any other command on a new connection. */
   onConnect(send: Send): void {
     this.#releases.onConnect(send);
     this.#setup.cleanUp.repeatAll(send);
-    if (!this.#setup.health.guard.isReadOnly)
-      for (const { source } of LOCK_SCRIPTS) void send("SCRIPT", "LOAD", source);
-    // The connection opens after this reply, since every vote request contains a latest time of execution on the server's clock.
-    const sentAt = performance.now();
-    void send("TIME").then((reply) => {
-      const time = reply.kind === "answer" ? timeOf(reply.value) : null;
-      if (time === null) return;
-      this.#setup.health.clock.time.learn(time, { sentAt, receivedAt: performance.now() });
-      // Now and not with the first probe: until then votes of a node with a wrong clock would count.
-      this.#setup.health.barred();
-    });
   }
 
   /** Sends the requests that wait for the end of the turn. */
