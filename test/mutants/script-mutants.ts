@@ -135,7 +135,7 @@ export const SCRIPT_MUTANTS: readonly ScriptMutant[] = [
     name: "extension by SET",
     edit: [
       "engine/redis/lua/includes/extend-keys.lua",
-      "redis.call('PEXPIRE', keys[index], ttl)",
+      "redis.pcall('PEXPIRE', keys[index], ttl)",
       "redis.call('SET', keys[index], token, 'PX', ttl)",
     ],
     caughtBy: "a node out of memory extends what it has",
