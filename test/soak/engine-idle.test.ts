@@ -1,3 +1,4 @@
+// biome-ignore lint/style/noRestrictedImports: the test is about a period in which nothing happens
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";

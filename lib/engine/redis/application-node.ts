@@ -1,6 +1,7 @@
 import type { ClientLink } from "./client-link";
 import { withinLimit } from "./connection/time-limit";
 import type { BootstrapAnswer, MasterStatus } from "./master";
+import { clearInterval, setInterval } from "./timers";
 import { type MasterNodeOptions, VotingNode } from "./voting-node";
 
 const TICK_MS = 1000;

@@ -30,6 +30,7 @@ export class NodeLease implements LockNode, Record<keyof LockNode, unknown> {
   readonly id: NodeId;
   readonly limits: LockNode["limits"];
   readonly handOver: LockNode["handOver"];
+  readonly status: LockNode["status"];
   readonly direct: DirectVerbs | undefined;
   readonly #node: SharedNode;
   readonly #owner: { readonly isClosed: boolean };
@@ -41,6 +42,7 @@ export class NodeLease implements LockNode, Record<keyof LockNode, unknown> {
     this.id = node.id;
     this.limits = node.limits;
     this.handOver = node.handOver;
+    this.status = node.status?.bind(node);
     this.direct = direct && {
       acquire: this.#gate<AcquireRequest, AcquireVote>(direct.acquire.bind(direct)),
       extend: this.#gate<ExtendRequest, ExtendVote>(direct.extend.bind(direct)),

@@ -4,6 +4,7 @@ import { linkTo } from "./client-link";
 import { ClientNodes, type NodeObserver } from "./client-nodes";
 import type { GivenClient } from "./given-clients";
 import type { RedlockSettings } from "./redlock";
+import { clearTimeout, setTimeout } from "./timers";
 
 /** Nodes outlive their last garbage-collected instance by this long, for the next one, milliseconds. */
 const LINGER_MS = 30_000;

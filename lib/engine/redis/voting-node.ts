@@ -29,6 +29,7 @@ import { ServerIds } from "./guard/server-ids";
 import { Health } from "./health/health";
 import { Losses } from "./health/losses";
 import type { BootstrapAnswer, MasterStatus } from "./master";
+import { clearInterval, setInterval } from "./timers";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
 import { HandOverListener } from "./voting/hand-over-listener";
 import { LockVerbs } from "./voting/lock-verbs";

@@ -1,3 +1,4 @@
+import { clearInterval, performance, setInterval } from "../timers";
 import { type ClientFactory, Connection, DOWN_AFTER_MS } from "./connection";
 import { Transport } from "./transport";
 

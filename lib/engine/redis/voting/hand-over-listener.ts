@@ -2,6 +2,7 @@ import type { HandOver } from "@/lib/engine/core";
 import type { Subscriber } from "../connection/subscriber";
 import type { ServerTime } from "../guard/server-time";
 import { HANDED_CHANNEL } from "../scripts/keys";
+import { performance } from "../timers";
 
 type OnHandOver = (round: number | null) => void;
 
