@@ -144,7 +144,7 @@ export function pause(
       if (waiter !== undefined) waiter.onWake = null;
       resolve();
     };
-    const cancelTimer = clock.schedule(delayMs, finish);
+    const cancelTimer = clock.schedule(delayMs, finish, true);
     signal?.addEventListener("abort", finish, { once: true });
     if (waiter !== undefined) waiter.onWake = finish;
   });

@@ -252,6 +252,8 @@ export class Item {
   readonly askedAt: number;
   /** 0 for a release. */
   readonly ttlMs: number;
+  /** How long the engine may wait for the vote, which decides its deadline on the server. */
+  readonly waitMs: number;
   readonly keyCount: number;
   /** With fencing, the keys of the counters come after those of the resources. */
   readonly keys: string;
@@ -267,6 +269,7 @@ export class Item {
     this.keyPrefix = keyPrefix;
     this.askedAt = verb.isVote ? Math.floor(performance.now()) : 0;
     this.ttlMs = "ttlMs" in asked ? asked.ttlMs : 0;
+    this.waitMs = "waitMs" in asked && typeof asked.waitMs === "number" ? asked.waitMs : 0;
     const { resources, token } = asked;
     const proposal = "proposal" in asked ? asked.proposal : undefined;
     let keys = "";
@@ -409,6 +412,7 @@ function isAlike(a: Item, b: Item): boolean {
   return (
     a.verb === b.verb &&
     a.ttlMs === b.ttlMs &&
+    a.waitMs === b.waitMs &&
     a.asked.resources.length === b.asked.resources.length &&
     a.proposal === b.proposal &&
     a.askedAt === b.askedAt
