@@ -48,7 +48,7 @@ export interface BatcherSetup {
    * Whether all keys are known to be on one server. A sharding proxy routes a script by its first key, so a batch would set the others where no other
    * client looks for them.
    */
-  isSingleServer?(): boolean;
+  isSingleServer(): boolean;
   /** Called once per request. */
   onReply(item: Item, nodeIndex: number, reply: Reply, exchange: Exchange): void;
 }
@@ -147,7 +147,7 @@ export class Batcher {
     const [first] = call.items;
     if (first === undefined) return;
     if (call.items.length === 1) this.#call("evalsha", first.verb.script, call);
-    else if (!this.#isSharded && this.#setup.isSingleServer?.() !== false) this.#call("evalsha", BATCH, call);
+    else if (!this.#isSharded && this.#setup.isSingleServer()) this.#call("evalsha", BATCH, call);
     else this.#sendSeparately(call);
   }
 
