@@ -75,7 +75,7 @@ export async function endLocks(engine: Engine, graceMs: number): Promise<void> {
   lines.shutDown();
   let stopWaiting = () => {};
   const limit = new Promise<void>((resolve) => {
-    stopWaiting = clock.schedule(graceMs, resolve);
+    stopWaiting = clock.schedule(graceMs, resolve, true);
   });
   const reason = new ShutdownError();
   await Promise.race([running.stop(reason), limit]);
