@@ -90,9 +90,12 @@ export class ApplicationNode extends VotingNode {
   async #probe(): Promise<void> {
     // A reading connection that opens starts a probe itself.
     if (!this.reads.resume()) await this.health.probe(true);
-    if (this.#lastStatus !== null || !this.#isReplica) return;
+    if (this.#lastStatus !== null || !this.locks.isOpen) return;
+    const isReplica = this.#isReplica;
+    if (!isReplica && this.health.status().runId === this.votingRunId) return;
+    // After a probe of another server, the handshake reads the role of the one that votes.
     this.#suspend();
-    this.#link.reconnect();
+    if (isReplica) this.#link.reconnect();
     await this.#resume();
   }
 

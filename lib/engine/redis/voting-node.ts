@@ -91,6 +91,8 @@ export class VotingNode implements LockNode {
   protected readonly locks: Connection;
   protected readonly reads: Connection;
   protected readonly scripts: ScriptVerbs;
+  /** Of the server that receives the votes. Probes reach another one if the address moved before their connection opened. */
+  protected votingRunId: string | null = null;
   readonly #cleanUp: CleanUp;
   readonly #probing: NodeJS.Timeout | null;
   readonly #address: string;
@@ -127,9 +129,11 @@ export class VotingNode implements LockNode {
       createClient,
       silentAfterMs: () => limits.voteMs,
       onRoundTrip: (roundTripMs, now) => limits.measured(roundTripMs, now),
-      onConnect: (send, socket) => {
+      onConnect: async (send, socket) => {
         this.direct.onConnect(send);
-        return this.health.onConnect(send, socket);
+        const reply = await this.health.onConnect(send, socket);
+        this.votingRunId = this.health.status().runId;
+        return reply;
       },
       onChange: () => {
         this.#onFirstContact();
