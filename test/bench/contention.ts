@@ -2,8 +2,9 @@
 // In one process, in five processes, and as fifty clients with connections of their own.
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
+import { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
-import { startRedisServers, type TestServer } from "../support/servers/redis-server";
+import { startRedisServers } from "../support/servers/redis-server";
 import { percentile, rounded, sleep } from "./support/bench";
 import { openSubject, SUBJECTS } from "./support/bench-subjects";
 import { benchWords, listOf, numberOf } from "./support/bench-words";
@@ -13,8 +14,8 @@ const CLIENTS = 50;
 const HOLD_MS = 5;
 const NODE_TIMEOUT_MS = 50;
 const RESOURCE = "bench:contended";
-/** Script calls a grant needs on each node, unless they are two, to take it and to give it back: one more for a place in the queue. */
-const CALLS_NEEDED: Readonly<Record<string, number>> = { "engine-fair": 3, "queue-alone": 0 };
+/** Requests that a grant needs on each node: one to acquire and one to release. */
+const REQUESTS_NEEDED = 2;
 /** Clients that have just connected are not compared with each other: they begin together, so long after the last of them, milliseconds. */
 const SETTLE_MS = 1000;
 /** A worker that has not ended so long after its time is stuck, milliseconds: its clients wait for a minute at most. */
@@ -47,7 +48,7 @@ interface Row {
   readonly p99WaitMs: number;
   /** Acquires that gave up. */
   readonly failed: number;
-  /** Script calls beyond those that are needed to be granted the lock and give it back. */
+  /** Requests for the resource, over all nodes, beyond one acquire and one release per node. Joining a queue counts. */
   readonly wastedPerGrant: number;
 }
 
@@ -67,6 +68,12 @@ interface Result {
   readonly failed: number;
   /** Granted and given back when the time was over. */
   readonly late: number;
+}
+
+/** What a worker process prints. */
+interface Report {
+  readonly results: readonly Result[];
+  readonly requests: number;
 }
 
 /** @returns a row per subject and setting */
@@ -98,10 +105,10 @@ async function play(subject: string, setting: Setting, forMs: number): Promise<R
     const workers = Array.from({ length: processes }, () => new Worker(task));
     await Promise.all(workers.map((worker) => worker.isReady));
     await sleep(SETTLE_MS);
-    const before = await requestsOf(servers);
-    const results = (await Promise.all(workers.map((worker) => worker.contend()))).flat();
-    const requests = (await requestsOf(servers)) - before;
-    const needed = CALLS_NEEDED[subject] ?? 2;
+    const reports = await Promise.all(workers.map((worker) => worker.contend()));
+    const results = reports.flatMap((report) => report.results);
+    const requests = reports.reduce((all, report) => all + report.requests, 0);
+    const needed = subject === "queue-alone" ? 0 : REQUESTS_NEEDED;
     const grants = results.map((result) => result.grants);
     const sum = grants.reduce((all, each) => all + each, 0);
     // Clients that wait at the end still get the lock, and their calls are counted.
@@ -130,11 +137,21 @@ async function play(subject: string, setting: Setting, forMs: number): Promise<R
   }
 }
 
-/** Script calls; every subject here takes and gives back by scripts. */
-async function requestsOf(servers: readonly TestServer[]): Promise<number> {
-  const stats = await Promise.all(servers.map(({ client }) => client.info("commandstats")));
-  const calls = stats.flatMap((text) => [...text.matchAll(/^cmdstat_(?:eval|evalsha):calls=(\d+)/gm)]);
-  return calls.reduce((sum, [, count]) => sum + Number(count), 0);
+/**
+ * Counts how often this process sends the resource's key to a server. That is the same for a plain command,
+ * a script and an entry of a batch, and leaves out health checks.
+ *
+ * @returns reads the count
+ */
+function countRequests(): () => number {
+  const argument = `\r\n${RESOURCE}\r\n`;
+  const { write } = Socket.prototype;
+  let count = 0;
+  Socket.prototype.write = function (this: Socket, ...args: unknown[]): boolean {
+    count += String(args[0]).split(argument).length - 1;
+    return Reflect.apply(write, this, args);
+  };
+  return () => count;
 }
 
 /** `work` of this very file in a process of its own. */
@@ -157,14 +174,14 @@ class Worker {
     });
   }
 
-  async contend(): Promise<readonly Result[]> {
+  async contend(): Promise<Report> {
     const deadline = setTimeout(() => this.#child.kill("SIGKILL"), this.#task.forMs + GRACE_MS);
     this.#child.stdin.end("begin\n");
     await new Promise((resolve) => this.#child.once("close", resolve));
     clearTimeout(deadline);
     const [, results] = this.#printed.split("\n");
     if (!results) throw new Error(`a worker with ${this.#task.subject} never ended`);
-    return JSON.parse(results) as Result[];
+    return JSON.parse(results) as Report;
   }
 }
 
@@ -176,6 +193,7 @@ export async function work({ subject, servers, clients, clientsPerEngine, forMs 
   );
   process.stdout.write("ready\n");
   await new Promise((resolve) => process.stdin.once("data", resolve));
+  const requests = countRequests();
   const startedAt = performance.now();
   const contend = async (index: number): Promise<Result> => {
     const { take } = engines[Math.floor(index / clientsPerEngine)] ?? { take: () => Promise.reject(new Error("none")) };
@@ -199,5 +217,5 @@ export async function work({ subject, servers, clients, clientsPerEngine, forMs 
     return { grants: waitsMs.length, waitsMs, failed, late };
   };
   const results = await Promise.all(Array.from({ length: clients }, (_, index) => contend(index)));
-  process.stdout.write(JSON.stringify(results), () => process.exit());
+  process.stdout.write(JSON.stringify({ results, requests: requests() } satisfies Report), () => process.exit());
 }
