@@ -6,8 +6,8 @@ import { Guard, Redlock, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters } from "@/lib/masters";
 import { watchFences } from "./fence-watch";
 
-/** This project's engine, and three libraries to compare it with and to show that the checker sees. */
-export const CLIENTS = ["engine", "redlock-5", "redlock-4", "sesamecare"] as const;
+/** The engine as a run configures it, the engine with its default guard (off) and timeouts, and three libraries to compare with. */
+export const CLIENTS = ["engine", "engine-default", "redlock-5", "redlock-4", "sesamecare"] as const;
 
 export type ClientKind = (typeof CLIENTS)[number];
 
@@ -69,11 +69,13 @@ export interface ClientOptions {
 }
 
 export function createClient(options: ClientOptions): LockClient {
-  return options.kind === "engine" ? engineClient(options) : peerClient(options, PACKAGES[options.kind]);
+  const { kind } = options;
+  return kind === "engine" || kind === "engine-default" ? engineClient(options) : peerClient(options, PACKAGES[kind]);
 }
 
 /** The engine over the connections of one worker, and what ends these. */
 function engineOf({
+  kind,
   urls,
   guard,
   fences,
@@ -81,8 +83,9 @@ function engineOf({
   retryDelayMs,
   nodeTimeoutMs,
 }: ClientOptions): [RedlockEngine, () => void] {
-  const settings = { retryCount, retryDelay: retryDelayMs, retryJitter: retryDelayMs / 2, nodeTimeoutMs };
-  if (guard === null) {
+  const retries = { retryCount, retryDelay: retryDelayMs, retryJitter: retryDelayMs / 2 };
+  const settings = kind === "engine-default" ? retries : { ...retries, nodeTimeoutMs };
+  if (guard === null || kind === "engine-default") {
     const redlock = new Redlock(urls, settings);
     return [redlock, () => void redlock.quit()];
   }

@@ -7,7 +7,8 @@ import { type Scenario, type ScenarioOutcome, shown } from "./scenario";
 import type { ScenarioCell } from "./scenario-run";
 
 const TITLES: Readonly<Record<ClientKind, string>> = {
-  engine: "this engine",
+  engine: "this engine, guard on",
+  "engine-default": "this engine, default (guard off)",
   "redlock-5": "redlock 5",
   "redlock-4": "redlock 4",
   sesamecare: "sesamecare",

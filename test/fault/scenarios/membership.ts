@@ -2,7 +2,7 @@
 
 import { setTimeout as pauseMs } from "node:timers/promises";
 import { nowMs } from "@/lib/lab";
-import { exclusion, notLive, ok, RESOURCE, refusedWith, type Scenario, shown, violated } from "../scenario";
+import { exclusion, notLive, ok, RESOURCE, refusedWith, type Scenario, type ScenarioOutcome, shown, violated } from "../scenario";
 import { acquireSoon, block, keysOn, nodeAt, settledWithin, tryUntilGranted, unblock } from "../scenario-steps";
 
 /** Scripted faults of the list of masters. */
@@ -35,10 +35,7 @@ export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
       if (first === undefined || second === undefined || third === undefined) throw new RangeError("too few nodes");
       const opened = await settledWithin(open([first, first, first, second, third], { isFirst: true }), 5000);
       if (opened === null) return notLive("no answer in 5 s");
-      if (opened.kind === "rejected") {
-        const words = /two nodes are named|same server/.exec(opened.reason)?.[0];
-        return words === undefined ? notLive(opened.reason) : { kind: "refused", note: `at start: ${words}` };
-      }
+      if (opened.kind === "rejected") return refusedAtStart(opened.reason);
       await (await acquireSoon(opened.value, ttlMs, 5000))?.release();
       await nodeAt(nodes, 0).server.kill();
       const { lock, tookMs } = await tryUntilGranted(opened.value, ttlMs, 3000);
@@ -54,7 +51,10 @@ export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
       if (first === undefined) throw new RangeError("too few nodes");
       const list = [0, 1, 2].map((database) => `${first.server.url}/${database}#database-${database}`);
       list.push(...others.map(({ server }) => server.url));
-      const a = await open(list, { isFirst: true });
+      const opened = await settledWithin(open(list, { isFirst: true }), 30_000);
+      if (opened === null) return notLive("no answer in 30 s");
+      if (opened.kind === "rejected") return refusedAtStart(opened.reason);
+      const a = opened.value;
       const b = await open(list);
       await (await acquireSoon(a, ttlMs, 3000))?.release();
       await (await acquireSoon(b, ttlMs, 3000))?.release();
@@ -102,3 +102,9 @@ export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+/** Rejecting a list is correct if the error names the repeated server as the cause. */
+function refusedAtStart(reason: string): ScenarioOutcome {
+  const cause = /two nodes are named|same server|must be different servers/.exec(reason)?.[0];
+  return cause === undefined ? notLive(reason) : { kind: "refused", note: `at start: ${cause}` };
+}

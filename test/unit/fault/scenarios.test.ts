@@ -33,7 +33,7 @@ describe("the table in test/bench/README.md", () => {
     }
   });
 
-  test("has nothing red for this engine", () => {
+  test("has nothing red for this engine with the guard on", () => {
     for (const [, name, engine] of rowsOf(table)) expect(engine, name).toMatch(/^(ok|refuses)/);
   });
 
@@ -45,7 +45,7 @@ describe("the table in test/bench/README.md", () => {
 describe("a table", () => {
   test("has a column for each client that was played, and marks what is red", () => {
     const table = scenarioTable([cellOf({ kind: "ok", note: "" }), cellOf(violated("12 ms"), "redlock-4")]);
-    expect(table.split("\n")[0]).toBe("| Scenario | this engine | redlock 4 |");
+    expect(table.split("\n")[0]).toBe("| Scenario | this engine, guard on | redlock 4 |");
     expect(table).toContain("| ok | **V** 12 ms |");
   });
 
