@@ -1,4 +1,5 @@
+import { bundleEngine } from "@/lib/setup/package/engine.mjs";
 import { testSetups } from "../support/parity/rig";
 import { SETUPS } from "../support/parity/setups";
 
-testSetups(SETUPS);
+testSetups(SETUPS, bundleEngine);

@@ -2,7 +2,17 @@
 
 import { setTimeout as pauseMs } from "node:timers/promises";
 import { nowMs } from "@/lib/lab";
-import { exclusion, notLive, ok, RESOURCE, refusedWith, type Scenario, type ScenarioOutcome, shown, violated } from "../scenario";
+import {
+  exclusion,
+  notLive,
+  ok,
+  RESOURCE,
+  refusedWith,
+  type Scenario,
+  type ScenarioOutcome,
+  shown,
+  violated,
+} from "../scenario";
 import { acquireSoon, block, keysOn, nodeAt, settledWithin, tryUntilGranted, unblock } from "../scenario-steps";
 
 /** Scripted faults of the list of masters. */

@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, test } from "vitest";
-import { bundleEngine } from "@/lib/setup/package/engine.mjs";
 import { findTwemproxy } from "@/lib/setup/twemproxy.mjs";
 import { freePort, startRedisServers, type TestServer } from "../servers/redis-server";
 import { until } from "../until";
@@ -23,13 +22,13 @@ export interface Setup {
 }
 
 /** Runs each set-up with each library; the other library is its rival. */
-export function testSetups(setups: readonly Setup[]): void {
+export function testSetups(setups: readonly Setup[], bundle: (root: string, target: string) => Promise<void>): void {
   const folder = join(tmpdir(), `redlock-parity-${crypto.randomUUID()}`);
   const engine = join(folder, "engine/index.cjs");
   beforeAll(async () => {
     mkdirSync(join(folder, "node_modules"), { recursive: true });
     symlinkSync(resolve("node_modules/ioredis-5"), join(folder, "node_modules/ioredis"));
-    await bundleEngine(process.cwd(), join(folder, "engine"));
+    await bundle(process.cwd(), join(folder, "engine"));
   }, 180_000);
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
   for (const { name, skip = false, runsAlone = false, run } of setups) {
