@@ -1,6 +1,7 @@
 import type { Cluster, Redis, RedisOptions } from "ioredis";
 import { CONNECT_TIMEOUT_MS, SAFE_OPTIONS } from "../connection/client-options";
 import { connectionCause } from "../connection/connection-reason";
+import { withinLimit } from "../connection/time-limit";
 import type { Argument } from "../connection/wire";
 import { clearTimeout, setTimeout } from "../timers";
 import { runInRealTime, startConnecting } from "./real-time";
@@ -38,7 +39,7 @@ export class SharedCluster {
     const configured = { ...given.options.redisOptions };
     const connectTimeout = Math.max(configured.connectTimeout ?? 0, CONNECT_TIMEOUT_MS);
     const own = given.duplicate([], {
-      // ioredis 5 replaces these options instead of merging them. The cluster connects to a master when it needs it.
+      // ioredis 5 replaces these options instead of merging them.
       redisOptions: { ...configured, ...safe, connectTimeout, lazyConnect: true },
       enableOfflineQueue: false,
       enableAutoPipelining: false,
@@ -60,7 +61,9 @@ export class SharedCluster {
     });
     this.firstContact = new Promise((resolve) => {
       const notify = (): void => {
-        resolve();
+        // Connects to the masters now, so that the first vote does not spend its timeout on that.
+        const pings = this.isReady ? own.nodes("master").map((node) => node.ping()) : [];
+        void withinLimit(Promise.allSettled(pings), CONNECT_TIMEOUT_MS).then(() => resolve());
         for (const onChange of this.#users) onChange();
       };
       own.on("ready", notify).on("close", notify);
