@@ -107,8 +107,9 @@ export class SilenceWatch {
   }
 
   #setTimer(): void {
+    if (this.#timer !== null || !this.hasUnanswered) return;
     const threshold = this.#thresholdsMs[this.#passed];
-    if (this.#timer !== null || !this.hasUnanswered || threshold === undefined) return;
+    if (threshold === undefined) return;
     this.#timer = setTimeout(() => setImmediate(() => this.#check()), Math.max(1, threshold - this.#oldestAgeMs()));
     this.#timer.unref();
   }
