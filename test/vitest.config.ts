@@ -22,6 +22,13 @@ const SLOW = [
   "test/unit/setup/package.test.ts",
 ];
 
+/** Files that use `vi.mock`, which needs modules of their own. */
+const ISOLATED = [
+  "test/integration/engine/engine-follow.test.ts",
+  "test/unit/engine/redis/clean-up.test.ts",
+  "test/unit/engine/redis/silence-watch.test.ts",
+];
+
 /** Files that mostly wait for fixed periods of the product. */
 const WAITING = /(api-sentinel|master-hung|alerts|verdict-replica)\.test/;
 
@@ -47,9 +54,20 @@ export default defineConfig({
       {
         resolve: { alias },
         test: {
+          name: "isolated",
+          include: ISOLATED,
+          testTimeout: 120_000,
+          hookTimeout: 60_000,
+          maxWorkers: 3,
+          sequence: { groupOrder: 4 },
+        },
+      },
+      {
+        resolve: { alias },
+        test: {
           name: "unit",
           include: ["test/unit/**/*.test.ts"],
-          exclude: SLOW,
+          exclude: [...SLOW, ...ISOLATED],
           environment: "node",
           testTimeout: 60_000,
           isolate: false,
@@ -76,7 +94,7 @@ export default defineConfig({
         test: {
           name: "integration",
           include: ["test/integration/**/*.test.ts"],
-          exclude: SLOW,
+          exclude: [...SLOW, ...ISOLATED],
           environment: "node",
           // On a machine that does ten other things the longest take half a minute.
           testTimeout: 120_000,

@@ -40,7 +40,7 @@ export function runTests(root, prepareBrowser) {
     types(tools),
     unusedCode(tools),
     vitest(tools, "unit, component", ["unit", "component"]),
-    vitest(tools, "integration", ["integration"]),
+    vitest(tools, "integration", ["integration", "isolated"]),
     browserTests(tools, "browser", problem),
   ]);
 }

@@ -68,22 +68,23 @@ test.each([
   await until(() => node.status().condition === "quarantined", "the clock to be right again");
 });
 
-test("a wrong clock is known from the first contact on, before anything but the way for votes is open", async () => {
+test("with the guard, a wrong clock is known from the first contact on, before anything but the way for votes is open", async () => {
   const server = await world.server();
   const clocks = new Clocks();
   othersOf(clocks)(10_000);
   const dead = await world.server();
   await dead.kill();
-  const ports = [server.port, dead.port];
+  const ports = [server.port];
   const node = new MasterNode({
     id: nodeId("a"),
     address: "a",
     database: 0,
     // The first connection is that of the votes; the other could tell the time, but is never there.
-    createClient: (safe) => new Redis({ port: ports.shift(), ...safe }),
+    createClient: (safe) => new Redis({ port: ports.shift() ?? dead.port, ...safe }),
     nodeTimeoutMs: 5000,
     probeEveryMs: 0,
     clocks,
+    guard: new Guard({ mode: "full", maxTtlMs: 60_000, members: ["a", "b", "c"] }),
   });
   world.adopt(node);
   await node.firstContact;
