@@ -37,9 +37,10 @@ export class ApplicationNode extends VotingNode {
     this.#startTimer();
   }
 
-  /** To be called before each request. @returns what the request must wait for, if the node was idle. Never rejects. */
+  /** To be called before each request. @returns what the request must wait for, if the node was idle or its client is reconnecting. Never rejects. */
   use(): Promise<void> | null {
     this.#quietTicks = 0;
+    if (this.#link.isInDoubt && this.#resuming === null && !this.#isClosed) this.#suspend();
     return this.#lastStatus === null ? null : this.#resume();
   }
 
@@ -133,6 +134,7 @@ export class ApplicationNode extends VotingNode {
   }
 
   async #reopen(): Promise<void> {
+    if (this.#link.isInDoubt) await this.#link.verify();
     const isOldSocket = this.#link.sockets?.votes.isReady === true;
     if (this.#isGuarded) this.reads.resume();
     const isOpen = await this.locks.whenOpen();

@@ -1,8 +1,12 @@
 import type { Redis } from "ioredis";
 import { Subscriber } from "./connection/subscriber";
+import { withinLimit } from "./connection/time-limit";
 import { Transport } from "./connection/transport";
 import { type GivenClient, isIoredis, type Target, targetOf } from "./given-clients";
 import type { SharedSockets } from "./voting-node";
+
+/** How long a request waits for a reconnecting client before the engine resolves the address itself, milliseconds. */
+const CLIENT_TIMEOUT_MS = 250;
 
 const links = new WeakMap<object, ClientLink>();
 let linkCount = 0;
@@ -28,6 +32,10 @@ export class ClientLink {
   readonly #client: GivenClient;
   #wasOpen = false;
   #peer: string | null = null;
+  /** The sockets were replaced after the client lost its connection. */
+  #isReplaced = false;
+  #verifying: Promise<void> | null = null;
+  #onReady: (() => void) | null = null;
 
   constructor(client: GivenClient) {
     this.#client = client;
@@ -44,7 +52,8 @@ export class ClientLink {
     if (typeof client === "string") return;
     this.#wasOpen = !isIoredis(client) && client.isOpen;
     this.#peer = readPeer(client);
-    (client as Partial<Redis>).on?.("ready", () => this.#followReconnect());
+    // Before the application's listeners, which may acquire a lock.
+    (client as Partial<Redis>).prependListener?.("ready", () => this.#followReconnect());
   }
 
   /** Whether the application has closed its client. One that has yet to connect is not closed. */
@@ -56,6 +65,32 @@ export class ClientLink {
     return (
       client.status === "end" || (client.status === "reconnecting" && Reflect.get(client, "manuallyClosing") === true)
     );
+  }
+
+  /** The client is between two connections, so the engine's socket may lead to a server that the client has left. */
+  get isInDoubt(): boolean {
+    const client = this.#client;
+    if (typeof client === "string" || this.#isReplaced || !this.sockets?.votes.isReady) return false;
+    if (!isIoredis(client)) return this.#wasOpen && client.isOpen && Reflect.get(client, "isReady") === false;
+    if (client.status === "ready" && (client as Partial<Redis>).stream?.writable) return false;
+    return this.#peer !== null && client.status !== "end" && Reflect.get(client, "manuallyClosing") !== true;
+  }
+
+  /** Waits briefly for the client, and replaces the sockets unless it has returned to the same server. Never rejects. */
+  verify(): Promise<void> {
+    this.#verifying ??= this.#waitForClient().then((isReady) => {
+      this.#verifying = null;
+      this.#isReplaced = !isReady;
+      if (!isReady || this.#peer === null) this.reconnect();
+    });
+    return this.#verifying;
+  }
+
+  async #waitForClient(): Promise<boolean> {
+    const ready = new Promise<boolean>((resolve) => {
+      this.#onReady = () => resolve(true);
+    });
+    return (await withinLimit(ready, CLIENT_TIMEOUT_MS)) === true;
   }
 
   /** Replaces all sockets, since the address may lead to another server now. */
@@ -72,6 +107,8 @@ export class ClientLink {
     const peer = readPeer(this.#client);
     if (this.#peer !== null && peer !== this.#peer) this.reconnect();
     this.#peer = peer;
+    this.#isReplaced = false;
+    this.#onReady?.();
     votes.connectNow();
     reads.connectNow();
   }

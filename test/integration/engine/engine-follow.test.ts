@@ -65,6 +65,19 @@ describe.each([
     await expectLock(redlock, 1);
   });
 
+  test.each([20, 60_000])("a move while the client waits %i ms to reconnect", async (delayMs) => {
+    const client = new Redis({ port, retryStrategy: () => delayMs });
+    const redlock = start(client);
+    await Promise.all([expectLock(redlock), client.ping()]);
+    client.options.port = servers.servers[1]?.port;
+    client.disconnect(true);
+    await new Promise((resolve) =>
+      client.once("reconnecting", () => resolve(redlock.acquire(["moved"], 30_000, { retryCount: 0 }))),
+    );
+    client.disconnect();
+    expect(await Promise.all(servers.servers.map((server) => server.client.del("moved")))).toEqual([0, 1]);
+  });
+
   test("a custom connector that fails at first", async () => {
     let failures = 2;
     class Connector extends AbstractConnector {
