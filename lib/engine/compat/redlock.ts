@@ -40,6 +40,9 @@ const DEFAULTS: Settings = {
 /** Bounds the memory of a call with unlimited retries. */
 const ATTEMPTS_KEPT = 1000;
 
+/** The pause between attempts during an outage, milliseconds. */
+const OUTAGE_DELAY_MS = 100;
+
 export class Lock {
   readonly redlock: Redlock;
   readonly resources: string[];
@@ -125,8 +128,11 @@ export class Redlock extends EventEmitter {
     if (existing.expiration < Date.now()) throw new ExecutionError(ALREADY_EXPIRED, []);
     const merged = mergeSettings(this.settings, settings);
     const requestedEnd = Date.now() + duration - Math.round(duration * merged.driftFactor) - 2;
-    const { outcome, attempts } = await this.#retry(existing.resources, merged, () =>
-      this.#engine.tryExtend(findKey(existing), duration),
+    const { outcome, attempts } = await this.#retry(
+      existing.resources,
+      merged,
+      () => this.#engine.tryExtend(findKey(existing), duration),
+      existing.expiration,
     );
     if (outcome.kind !== "extended") throw new ExecutionError(NO_QUORUM, attempts);
     const expiration = Math.min(requestedEnd, Math.floor(Date.now() + outcome.validityMs));
@@ -142,8 +148,11 @@ export class Redlock extends EventEmitter {
     const entry = handles.get(lock);
     const validUntil = entry?.handle.expiration ?? lock.expiration;
     lock.expiration = 0;
-    const { outcome, attempts } = await this.#retry(lock.resources, mergeSettings(this.settings, settings), () =>
-      this.#engine.release(findKey(lock)),
+    const { outcome, attempts } = await this.#retry(
+      lock.resources,
+      mergeSettings(this.settings, settings),
+      () => this.#engine.release(findKey(lock)),
+      validUntil,
     );
     // An attempt that timed out still deletes the keys, so the next one does not find them.
     const wasReleasedLate = attempts.length > 1 && outcome.kind !== "unknown" && Date.now() < validUntil;
@@ -216,22 +225,40 @@ export class Redlock extends EventEmitter {
     return Object.defineProperty(signal, "aborted", { get: () => handle.signal.aborted });
   }
 
-  /** Repeats an operation while another attempt could change its outcome. */
+  /**
+   * Repeats an operation while another attempt could change its outcome.
+   *
+   * @param validUntil until this Unix time an outage uses up no retries: node-redlock's command would wait in the client's offline queue
+   */
   async #retry<Outcome extends Counted<Vote> & { readonly kind: string }>(
     resources: string[],
     { retryCount, retryDelay, retryJitter }: Settings,
     attempt: () => Promise<Outcome>,
+    validUntil = 0,
   ): Promise<{ outcome: Outcome; attempts: Attempts }> {
     const attempts: Promise<ExecutionStats>[] = [];
-    for (let retries = 0; ; retries += 1) {
+    for (let retries = 0; ; ) {
       const outcome = await attempt();
       if (attempts.push(this.#countVotes(outcome, resources)) > ATTEMPTS_KEPT) void attempts.shift();
       const isFinal = outcome.kind !== "not_acquired" && outcome.kind !== "unknown";
-      const mayRetry = retryCount === -1 || retries < retryCount;
+      const isOutage = !isFinal && Date.now() < validUntil && this.#isOutage(outcome);
+      const mayRetry = isOutage || retryCount === -1 || retries++ < retryCount;
       if (isFinal || !mayRetry || this.#hasQuit) return { outcome, attempts };
-      const delayMs = retryDelay - retryJitter + Math.random() * 2 * retryJitter;
+      const delayMs = isOutage ? OUTAGE_DELAY_MS : retryDelay - retryJitter + Math.random() * 2 * retryJitter;
       await new Promise((resolve) => setTimeout(resolve, Math.max(0, delayMs)));
     }
+  }
+
+  /** Whether a quorum is possible once the unavailable nodes are back. Nobody waits for the node of a closed client. */
+  #isOutage({ ballots }: Counted<Vote>): boolean {
+    const possible = ballots.filter(({ vote }, index) => {
+      const client = this.#voters[index];
+      if (vote.kind === "extended" || vote.kind === "released") return true;
+      if (client === undefined || isClosed(client)) return false;
+      if (vote.kind === "error") return vote.reason.includes("LOADING");
+      return vote.kind === "unreachable" || vote.kind === "timeout" || vote.kind === "pending";
+    });
+    return possible.length >= this.#engine.settings.quorum;
   }
 
   /** Emits `error` for each vote against: at once for the known votes, then for the late ones. */
@@ -283,4 +310,10 @@ function mergeSettings(base: Settings, given: Partial<Settings> | undefined): Se
 
 function checkDuration(duration: number): void {
   if (!Number.isInteger(duration)) throw new Error("Duration must be an integer value in milliseconds.");
+}
+
+/** Accepts a client of ioredis or node-redis, or a URL. */
+function isClosed(client: Client): boolean {
+  const { status, manuallyClosing, isOpen }: Record<string, unknown> = Object(client);
+  return status === "end" || manuallyClosing === true || isOpen === false;
 }

@@ -125,7 +125,7 @@ const warnedMoves = new Set<string>();
 export function warnSelectedDatabase(address: string, configured: number, selected: number): void {
   const message =
     `Redlock locks in database ${selected} of ${address}, which its client chose with select(). ` +
-    `Earlier versions locked in database ${configured} and do not exclude this one: stop all old processes and wait out their TTLs. ` +
+    `Earlier versions of this engine (not node-redlock) locked in database ${configured} and do not exclude this one: if any are running, stop them and wait out their TTLs. ` +
     "Set the database in the client's options to remove this warning.";
   if (warnedMoves.has(message)) return;
   warnedMoves.add(message);

@@ -97,6 +97,21 @@ describe.each([
   });
 });
 
+test("compat extends and releases through an outage that outlasts its retries", async () => {
+  const client = new Redis(Number(servers.servers[0]?.port));
+  const redlock = new compat.Redlock([client], { retryCount: 0, nodeTimeoutMs: 100 });
+  const patient = { retryCount: 50 };
+  const lock = await redlock.acquire(["extended"], TTL_MS, patient);
+  let extending: Promise<compat.Lock> | undefined;
+  await redlock.using(["released"], TTL_MS, patient, async () => {
+    await client.call("CLIENT", "PAUSE", "500");
+    extending = lock.extend(3 * TTL_MS);
+  });
+  expect((await extending)?.expiration).toBeGreaterThan(Date.now() + TTL_MS);
+  expect(await client.exists("released")).toBe(0);
+  await redlock.quit();
+});
+
 test("compat emits the engine's warnings", async () => {
   const client = new Redis(Number(servers.servers[0]?.port));
   await client.config("SET", "maxmemory", "1gb");
