@@ -167,8 +167,8 @@ export class Health {
 
   status(): MasterStatus {
     const outlook = this.#outlook();
-    return {
-      ...votingStatus(outlook),
+    // Node 20 is slow to add properties to an object that starts with a spread.
+    return Object.assign(votingStatus(outlook), {
       role: this.#facts.role,
       version: this.#facts.version,
       runId: this.#facts.runId,
@@ -187,7 +187,7 @@ export class Health {
       ...unknownsOf(this.#facts, this.guard.isOn ? this.#figures.configRefusal : null),
       isCluster: this.#facts.isCluster,
       replicationId: this.#facts.replicationId,
-    };
+    });
   }
 
   /**
