@@ -8,6 +8,8 @@ export type ActionName =
   | "lock.released"
   | "lock.force_expired"
   | "lock.revoked"
+  | "lock.release_requested"
+  | "lock.traced"
   | "node.faulted"
   | "node.healed"
   | "node.drained"
