@@ -1,6 +1,7 @@
 import { type MonotonicMs, quorumOf } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
+import type { ClientDirectory } from "./clients/directory";
 
 /** What the states of all nodes add to the keys of one lock. */
 export interface ViewContext {
@@ -20,6 +21,7 @@ export interface ViewContext {
   readonly readUntil?: (node: string) => number;
   /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: (fingerprint: string) => string | null;
+  readonly clients?: ClientDirectory;
 }
 
 /** What a node is that is no independent master. */

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { adviceSchema } from "./advice";
+import { holderClientSchema, holdingSchema, waitingClientSchema } from "./clients";
 import { nodeScanSchema } from "./cluster-answer";
 import { VERDICTS } from "./inputs";
 import { evidenceSchema, lockEventSchema, usualSchema } from "./past";
@@ -45,7 +46,13 @@ export const lockSchema = z.strictObject({
   readAt: epochMs,
   layout: layoutSchema.nullable(),
   verdict: z.enum(VERDICTS),
-  holder: z.strictObject({ fingerprint: z.string(), label: z.string().nullable() }).nullable(),
+  holder: z
+    .strictObject({
+      fingerprint: z.string(),
+      label: z.string().nullable(),
+      client: holderClientSchema.nullable().optional(),
+    })
+    .nullable(),
   /** Nodes that hold the holder's token. */
   votes: z.number().int().nonnegative(),
   margin: z.number().int().nullable(),
@@ -89,6 +96,10 @@ export const lockListSchema = z.strictObject({
 
 export const lockDetailSchema = lockSchema.extend({
   advice: adviceSchema,
+  /** Null without `holder.client`. */
+  holding: holdingSchema.nullable().optional(),
+  /** What the console cannot find out about holder and waiters, and how to grant it. */
+  identityNote: z.string().nullable().optional(),
   /** See `isStuck`. */
   stuck: z.boolean(),
   /** When the console last saw the current token renewed; null if it never did. */
@@ -133,6 +144,8 @@ export const lockDetailSchema = lockSchema.extend({
     atMost: z.boolean(),
     order: z.array(z.string()).nullable(),
     note: z.string(),
+    /** Waiting calls that clients of the engine report, longest wait first. */
+    clients: z.array(waitingClientSchema).optional(),
   }),
   /** The lock of this name that this console holds itself, without the token. */
   ownedByConsole: z

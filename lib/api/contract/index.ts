@@ -4,6 +4,7 @@ export * from "./advice";
 export * from "./alerts";
 export * from "./answers";
 export * from "./causes";
+export * from "./clients";
 export * from "./cluster-answer";
 export * from "./discovery";
 export * from "./duration";

@@ -1,4 +1,12 @@
-import { type Evidence, isProblem, type LockState, nodeMeant, SEVERITY, type Searched } from "@/lib/api/contract";
+import {
+  type Evidence,
+  type HolderClient,
+  isProblem,
+  type LockState,
+  nodeMeant,
+  SEVERITY,
+  type Searched,
+} from "@/lib/api/contract";
 import type { Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import { membershipOf, type ViewContext } from "../context";
@@ -35,6 +43,7 @@ export class LockRow implements Searched<Moment> {
   readonly verdict: LockState["verdict"];
   readonly severity: number;
   readonly fingerprint: string | null;
+  readonly client: HolderClient | null;
   readonly votes: number;
   readonly noExpiry: boolean;
   readonly freeFromMs: number | null;
@@ -76,6 +85,7 @@ export class LockRow implements Searched<Moment> {
     this.verdict = verdict.kind;
     this.severity = SEVERITY.indexOf(verdict.kind);
     this.fingerprint = verdict.fingerprint;
+    this.client = context.clients?.findHolder(verdict.fingerprint, states)?.client ?? null;
     this.votes = verdict.votes;
     this.noExpiry = verdict.noExpiry;
     this.freeFromMs = verdict.freeFromMs;
@@ -114,7 +124,7 @@ export class LockRow implements Searched<Moment> {
 
   get holder(): LockState["holder"] {
     const { fingerprint, recognition } = this;
-    return fingerprint === null ? null : { fingerprint, label: recognition?.holderLabel ?? null };
+    return fingerprint === null ? null : { fingerprint, label: recognition?.holderLabel ?? null, client: this.client };
   }
 
   /** The part of the holder's name that its locks have in common. */

@@ -1,0 +1,66 @@
+import * as z from "zod";
+
+// A client is a process that uses the engine. Names, hosts and labels are reported by the client itself.
+
+const epochMs = z.number().int().nonnegative();
+const count = z.number().int().nonnegative();
+
+const identitySchema = z.strictObject({ id: z.string(), name: z.string(), host: z.string(), pid: count });
+
+export const holderClientSchema = identitySchema.extend({
+  status: z.enum(["responsive", "unresponsive", "disconnected", "unknown"]),
+  /** When this console first observed the status. It may have begun earlier. */
+  statusSince: epochMs,
+});
+
+export const waitingClientSchema = identitySchema.extend({
+  waitingMs: z.number().nonnegative(),
+  label: z.string().nullable().optional(),
+  /** Unless `responsive`, the wait is the last one that the client reported. */
+  status: holderClientSchema.shape.status.optional(),
+});
+
+export const holdingSchema = z.strictObject({
+  /** Label and acquire time are null unless the holder has reported this lock. */
+  label: z.string().nullable(),
+  acquiredAt: epochMs.nullable(),
+  /** `leader`: held indefinitely while others wait. `expire`: left to expire on purpose. */
+  intent: z.enum(["leader", "expire"]).nullable(),
+  /** The holder is responsive and runs a routine that can be asked to stop. */
+  canRequestRelease: z.boolean(),
+  releaseRequestedAt: epochMs.nullable(),
+});
+
+const clientSchema = holderClientSchema.extend({
+  /** Why the status is `unknown`. */
+  statusReason: z.string().nullable(),
+  startedAt: epochMs,
+  version: z.string(),
+  holds: count,
+  waits: count,
+});
+
+export const clientListSchema = z.strictObject({
+  readAt: epochMs,
+  clients: z.array(clientSchema),
+  /** What the console cannot read, and how to grant it. */
+  notes: z.array(z.string()),
+});
+
+const lockNameSchema = z.strictObject({ id: z.string(), resource: z.string() });
+
+export const clientDetailSchema = clientSchema.extend({
+  readAt: epochMs,
+  /** The first 1,000 of `holds`. */
+  held: z.array(lockNameSchema.extend({ fingerprint: z.string(), ...holdingSchema.shape })),
+  awaited: z.array(lockNameSchema.extend({ label: z.string().nullable(), waitingMs: z.number().nonnegative() })),
+  notes: z.array(z.string()),
+});
+
+export type HolderClient = z.infer<typeof holderClientSchema>;
+export type ClientStatus = HolderClient["status"];
+export type WaitingClient = z.infer<typeof waitingClientSchema>;
+export type LockHolding = z.infer<typeof holdingSchema>;
+export type ClientSummary = z.infer<typeof clientSchema>;
+export type ClientList = z.infer<typeof clientListSchema>;
+export type ClientDetail = z.infer<typeof clientDetailSchema>;

@@ -1,0 +1,18 @@
+import type { HolderClient, LockHolding, WaitingClient } from "@/lib/api/contract";
+import type { NodeKeyState } from "../mirror/key-state";
+
+/** The client that holds one lock. */
+export interface HolderFacts {
+  readonly client: HolderClient;
+  readonly holding: LockHolding;
+}
+
+/** What is known about clients. Every method answers from memory. */
+export interface ClientDirectory {
+  /** @param states the lock's keys, whose token names the client */
+  findHolder(fingerprint: string | null, states: readonly NodeKeyState[]): HolderFacts | null;
+  /** One entry per waiting call, longest wait first. A disconnected client waits for nothing. */
+  listWaiters(resource: string): readonly WaitingClient[];
+  /** Every resource that has waiters. */
+  listAwaited(): Iterable<string>;
+}
