@@ -2,6 +2,7 @@
 
 // biome-ignore-all lint/style/noDefaultExport: node-redlock has a default export
 
+export { ReleaseRequestedError } from "@/lib/engine/core";
 export { Lock, Redlock, Redlock as default, type RedlockAbortSignal, type Settings } from "./redlock";
 export {
   type ClientExecutionResult,

@@ -1,6 +1,14 @@
 import { EventEmitter } from "node:events";
-import type { Counted, Lock as EngineLock, LockKey, NodeStatus, Token } from "@/lib/engine/core";
-import { Redlock as Engine, type RedlockSettings } from "@/lib/engine/redis";
+import {
+  type CallSettings,
+  type Counted,
+  type Lock as EngineLock,
+  type LockKey,
+  type NodeStatus,
+  ReleaseRequestedError,
+  type Token,
+} from "@/lib/engine/core";
+import { Redlock as MainRedlock, type RedlockSettings } from "@/lib/engine/redis";
 import {
   ALREADY_EXPIRED,
   type Attempts,
@@ -24,7 +32,11 @@ export interface Settings {
 export type RedlockAbortSignal = AbortSignal & { error?: Error };
 
 type Routine<Result> = (signal: RedlockAbortSignal) => Promise<Result>;
-type NodeSettings = Pick<RedlockSettings, "guard" | "nodeTimeoutMs" | "clockErrorMs" | "quorum" | "maxTtlMs">;
+type NodeSettings = Pick<
+  RedlockSettings,
+  "guard" | "nodeTimeoutMs" | "clockErrorMs" | "quorum" | "maxTtlMs" | "clientName" | "identify"
+>;
+type AcquireSettings = Partial<Settings> & Pick<CallSettings, "label" | "intent">;
 type Scripts = {
   readonly [Name in "acquireScript" | "extendScript" | "releaseScript"]?: string | ((script: string) => string);
 };
@@ -42,6 +54,13 @@ const ATTEMPTS_KEPT = 1000;
 
 /** The pause between attempts during an outage, milliseconds. */
 const OUTAGE_DELAY_MS = 100;
+
+/** Makes `beginWait` available to the retry loop below. */
+class Engine extends MainRedlock {
+  override beginWait(resources: readonly string[], settings: CallSettings): Promise<() => void> {
+    return super.beginWait(resources, settings);
+  }
+}
 
 export class Lock {
   readonly redlock: Redlock;
@@ -81,7 +100,7 @@ export class Redlock extends EventEmitter {
   #hasQuit = false;
 
   constructor(
-    clients: ConstructorParameters<typeof Engine>[0],
+    clients: ConstructorParameters<typeof MainRedlock>[0],
     settings: Partial<Settings> & NodeSettings = {},
     scripts: Scripts = {},
   ) {
@@ -92,11 +111,11 @@ export class Redlock extends EventEmitter {
     if (this.clients.size === 0) throw new Error("Redlock must be instantiated with at least one redis client.");
     this.settings = mergeSettings(DEFAULTS, settings);
     this.#voters = [...this.clients];
-    const { guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs } = settings;
+    const { guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs, clientName, identify } = settings;
     const { driftFactor } = this.settings;
     this.#engine = new Engine(
       this.#voters,
-      { driftFactor, guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs },
+      { driftFactor, guard, nodeTimeoutMs, clockErrorMs, quorum, maxTtlMs, clientName, identify },
       scripts,
     );
     // The engine emits each warning once, so subscribe only when the application listens.
@@ -106,16 +125,23 @@ export class Redlock extends EventEmitter {
     });
   }
 
-  async acquire(resources: string[], duration: number, settings?: Partial<Settings>): Promise<Lock> {
+  async acquire(resources: string[], duration: number, settings?: AcquireSettings): Promise<Lock> {
     checkDuration(duration);
     const merged = mergeSettings(this.settings, settings);
     const options = {
       driftFactor: merged.driftFactor,
       automaticExtensionThreshold: Math.max(0, merged.automaticExtensionThreshold),
+      label: settings?.label,
+      intent: settings?.intent,
     };
-    const { outcome, attempts } = await this.#retry(resources, merged, () =>
-      this.#engine.tryAcquire(toKeys(resources), duration, options),
-    );
+    const keys = toKeys(resources);
+    let endWait: (() => void) | undefined;
+    const { outcome, attempts } = await this.#retry(resources, merged, async () => {
+      const attempt = await this.#engine.tryAcquire(keys, duration, options);
+      const willWait = attempt.kind === "not_acquired" && merged.retryCount !== 0;
+      if (willWait) endWait ??= await this.#engine.beginWait(keys, options);
+      return attempt;
+    }).finally(() => endWait?.());
     if (outcome.kind !== "acquired") throw new ExecutionError(NO_QUORUM, attempts);
     const lock = new Lock(this, resources, outcome.lock.token, attempts, outcome.lock.expiration);
     handles.set(lock, { handle: outcome.lock, isReleased: false });
@@ -165,20 +191,21 @@ export class Redlock extends EventEmitter {
   using<Result>(
     resources: string[],
     duration: number,
-    settings: Partial<Settings>,
+    settings: AcquireSettings,
     routine?: Routine<Result>,
   ): Promise<Result>;
   using<Result>(resources: string[], duration: number, routine: Routine<Result>): Promise<Result>;
   async using<Result>(
     resources: string[],
     duration: number,
-    third: Partial<Settings> | Routine<Result>,
+    third: AcquireSettings | Routine<Result>,
     fourth?: Routine<Result>,
   ): Promise<Result> {
     checkDuration(duration);
     const routine = fourth ?? third;
     if (typeof routine !== "function") throw new Error("INVARIANT: routine is not a function.");
-    const settings = mergeSettings(this.settings, typeof third === "function" ? {} : third);
+    const given = typeof third === "function" ? {} : third;
+    const settings = { ...given, ...mergeSettings(this.settings, given) };
     if (duration - settings.automaticExtensionThreshold < 100) {
       throw new Error(
         "A lock `duration` must be at least 100ms greater than the `automaticExtensionThreshold` setting.",
@@ -203,7 +230,7 @@ export class Redlock extends EventEmitter {
     return this.#engine.quit();
   }
 
-  /** Extends the lock until it is released. @returns a signal that aborts when it is lost */
+  /** Extends the lock until it is released. @returns a signal that aborts when it is lost or its release is requested */
   #keepAlive(lock: Lock, duration: number): RedlockAbortSignal {
     const controller = new AbortController();
     const signal: RedlockAbortSignal = controller.signal;
@@ -220,6 +247,12 @@ export class Redlock extends EventEmitter {
             : new ExecutionError(NO_QUORUM, [this.#countVotes(outcome, lock.resources)]);
         controller.abort();
       },
+    });
+    handle.signal.addEventListener("abort", () => {
+      const { error } = handle.signal;
+      if (!(error instanceof ReleaseRequestedError)) return;
+      signal.error = error;
+      controller.abort(error);
     });
     // The engine's signal reads the clock, so it detects an expiry before a delayed timer does.
     return Object.defineProperty(signal, "aborted", { get: () => handle.signal.aborted });

@@ -1,3 +1,4 @@
+import { trackWait } from "./activity";
 import { marginMs, tally } from "./arithmetic";
 import type { BreakerNode } from "./breaker";
 import type { Cancellation, Engine } from "./engine";
@@ -157,14 +158,14 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
 
   constructor(
     engine: Engine,
-    { resources, ttlMs, fairWaiter, waitUntil }: AcquireCall,
+    { resources, ttlMs, settings, fairWaiter, waitUntil }: AcquireCall,
     proposal: FenceProposal | undefined,
   ) {
     const leftMs = Number.isFinite(waitUntil) ? waitUntil - engine.clock.now() : waitUntil;
     super(engine, answerMsMax(ttlMs), Math.min(quorumWaitMs(ttlMs), leftMs));
     this.#engine = engine;
     this.resources = resources;
-    this.token = engine.random.token();
+    this.token = engine.identity?.token(settings.intent) ?? engine.random.token();
     this.ttlMs = ttlMs;
     this.cancellation = engine.cancellations.take(this.token);
     this.proposal = proposal;
@@ -235,11 +236,13 @@ export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<A
 /** @param first the attempt that has already failed */
 async function waitInLine(engine: Engine, call: AcquireCall, waiter: Waiter, first: LostAttempt | null) {
   const fairWaiter = call.settings.fair ? new FairWaiter(engine, call, waiter) : undefined;
+  const endWait = trackWait(engine, call.resources, call.settings);
   let last: Attempt | null = null;
   try {
     last = await retry(engine, { ...call, fairWaiter }, waiter, first);
     return last;
   } finally {
+    endWait();
     if (last?.kind === "won") fairWaiter?.stopListening();
     else fairWaiter?.leave();
     waiter.leave();

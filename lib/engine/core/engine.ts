@@ -1,7 +1,9 @@
+import type { Wait } from "./activity";
 import type { BreakerNode } from "./breaker";
 import type { Events } from "./events";
 import type { WaiterNames } from "./fair-waiter";
 import type { FenceClock } from "./fence-clock";
+import type { Identity } from "./identity";
 import type { Holding } from "./lock";
 import type { Settings } from "./options";
 import type { AcquireOutcome, ExtendOutcome, ReleaseOutcome } from "./outcomes";
@@ -46,6 +48,8 @@ export interface EngineOptions {
   readonly clientOf?: (node: NodeId) => unknown;
   /** Waits beyond the node timeout for votes that the quorum needs, unless `nodeTimeoutMs` is set. */
   readonly waitsForQuorum?: boolean;
+  /** Without it, tokens are fully random and nothing reports this engine's locks. */
+  readonly identity?: Identity;
   /** The first requests wait for this. Left out, they are sent at once. */
   readonly firstContact?: Promise<void>;
   /** The nodes for a new lock, where they can change: the same list object for the same nodes. A held lock stays on its own. */
@@ -55,6 +59,11 @@ export interface EngineOptions {
 /** What the operations of one engine share. */
 export interface Engine {
   readonly nodes: readonly BreakerNode[];
+  /** The list from which `nodes` was made. */
+  readonly lockNodes: readonly LockNode[];
+  readonly identity: Identity | undefined;
+  /** Calls that wait for a lock, oldest first. */
+  readonly waits: Set<Wait>;
   readonly clock: Clock;
   readonly random: Random;
   readonly quorum: number;
@@ -140,7 +149,9 @@ export class Cancellations {
 
   /** The locks that were not released. */
   held(): readonly Holding[] {
-    return [...this.#byToken.values()].flatMap(({ holding }) => holding ?? []);
+    const held: Holding[] = [];
+    for (const { holding } of this.#byToken.values()) if (holding !== null) held.push(holding);
+    return held;
   }
 
   /** Resolves when no request is in flight and no lock is held. Each request has a time limit. */

@@ -59,6 +59,18 @@ export class ShutdownError extends Error {
   }
 }
 
+/** An operator asks the holder to finish and release. The lock is still held. */
+export class ReleaseRequestedError extends Error {
+  override readonly name = "ReleaseRequestedError";
+  /** The operator's reason, if one was given. */
+  readonly reason: string | null;
+
+  constructor(resources: readonly string[], reason?: string) {
+    super(`an operator requested the release of ${resources.join(", ")}${reason ? `: ${reason}` : ""}`);
+    this.reason = reason || null;
+  }
+}
+
 const FIRST_START = ". If no client can hold a lock now, as before the first start, call bootstrap()";
 
 /** @param details with the reason of the caller's signal as cause, when that ended the wait */

@@ -19,11 +19,13 @@ export {
   ExecutionError,
   type ExecutionStats,
   LockLostError,
+  ReleaseRequestedError,
   ResourceLockedError,
   ShutdownError,
 } from "./errors";
 export type { RedlockEvents, RedlockWarning } from "./events";
 export type { KeepAlive, KeepAliveOptions } from "./extension";
+export type * from "./identity";
 export type { Inspection, LockHolder } from "./inspect";
 export type { LockSignal, LockTransfer } from "./lock";
 export { Lock } from "./lock";

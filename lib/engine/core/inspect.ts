@@ -1,16 +1,22 @@
 import type { Engine } from "./engine";
 import { describeVote } from "./errors";
 import { extendOnce } from "./extension";
+import type { HolderClient } from "./identity";
 import type { Settings } from "./options";
 import type { Ballot, ExtendVote } from "./ports";
+import { asFingerprint } from "./units";
 import { type NodeReading, verdictOf } from "./verdict";
 
 /** Never applied to a key. It only determines the request's timeout. */
 const PROBE_TTL_MS = 10_000;
 
+const HOLDER_TIMEOUT_MS = 1000;
+
 export interface LockHolder {
   /** Identifies the token without revealing it. The console shows the same value. */
   readonly fingerprint: string;
+  /** Absent for another library, with `identify: false`, or when the record cannot be read. */
+  readonly client?: HolderClient;
 }
 
 /** A snapshot of one resource. It may be outdated on arrival, so it never replaces an acquire. */
@@ -26,24 +32,47 @@ export type Inspection =
  * Reads a resource by extending it with a new token. No key has that token, so each node changes nothing and reports what it has instead. Unlike a plain
  * read, this follows the rules of a vote: a replica or a quarantined node cannot make a resource look free.
  */
-export async function inspectResource(engine: Engine, resource: string, settings: Settings): Promise<Inspection> {
-  const { clock, nodes, quorum, random } = engine;
-  const key = { resources: [resource], token: random.token() };
-  const startedAt = clock.now();
+export async function probeResource(
+  engine: Engine,
+  resource: string,
+  settings: Settings,
+): Promise<readonly Ballot<ExtendVote>[]> {
+  const key = { resources: [resource], token: engine.random.token() };
   const ttlMs = Math.min(PROBE_TTL_MS, settings.maxTtlMs);
   const outcome = await extendOnce(engine, { key, holding: null, ttlMs, settings });
-  const ballots = await outcome.settled();
+  return outcome.settled();
+}
+
+export async function inspectResource(engine: Engine, resource: string, settings: Settings): Promise<Inspection> {
+  const { clock, nodes, quorum } = engine;
+  const startedAt = clock.now();
+  const ballots = await probeResource(engine, resource, settings);
 
   const { kind, fingerprint, heldForAtLeastMs } = verdictOf(ballots.map(toReading));
   if ((kind === "held" || kind === "at_risk") && fingerprint !== null) {
+    const client = await findClient(engine, resource, fingerprint);
     const deductedMs = clock.now() - startedAt + 2 * settings.clockErrorMs;
     const remainingMs = heldForAtLeastMs === null ? null : Math.max(0, Math.floor(heldForAtLeastMs - deductedMs));
-    return { verdict: "held", remainingMs, holder: { fingerprint } };
+    return { verdict: "held", remainingMs, holder: client === null ? { fingerprint } : { fingerprint, client } };
   }
   const count = (wanted: ExtendVote["kind"]): number => ballots.filter(({ vote }) => vote.kind === wanted).length;
   if (count("missing") >= quorum) return { verdict: "free", remainingMs: 0, holder: null };
   const isBlocked = kind !== "possibly_held" && count("refused") > nodes.length - quorum;
   return { verdict: isBlocked ? "blocked" : "unknown", remainingMs: null, holder: null };
+}
+
+/** Best effort: the verdict does not depend on it. */
+function findClient(
+  { identity, lockNodes, clock }: Engine,
+  resource: string,
+  fingerprint: string,
+): Promise<HolderClient | null> {
+  if (identity === undefined) return Promise.resolve(null);
+  return new Promise((resolve) => {
+    const giveUp = (): void => resolve(null);
+    const cancelTimer = clock.schedule(HOLDER_TIMEOUT_MS, giveUp, true);
+    void identity.findHolder(resource, asFingerprint(fingerprint), lockNodes).then(resolve, giveUp).then(cancelTimer);
+  });
 }
 
 function toReading({ vote }: Ballot<ExtendVote>): NodeReading {

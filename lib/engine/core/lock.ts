@@ -4,7 +4,7 @@ import { LockLostError } from "./errors";
 import { checkResources, type Settings } from "./options";
 import type { LockKey, ReleaseOutcome } from "./outcomes";
 import type { Clock, ReleaseRequest } from "./ports";
-import type { MonotonicMs, Token } from "./units";
+import type { Fingerprint, MonotonicMs, Token } from "./units";
 
 /** The engine as a lock uses it. */
 export interface LockOperations {
@@ -60,7 +60,7 @@ export class Lock implements LockKey, AsyncDisposable {
 
   /**
    * Aborts when the lock is lost: its validity has ended, or a majority of the nodes no longer has it. Does not abort on a release. Reading `aborted`
-   * reads the clock.
+   * reads the clock. Once this property has been read, an operator can also abort it with a `ReleaseRequestedError`; the lock is still held then.
    */
   get signal(): LockSignal {
     return this.#holding.signal;
@@ -171,6 +171,11 @@ export class Holding implements LockKey {
   readonly queue: ReleaseRequest["queue"];
   /** The last release, in flight or done. Set back to null when another call of `release` should try again. */
   releasing: Promise<ReleaseOutcome> | null = null;
+  /** Its token may name another client. */
+  isTakenOver = false;
+  /** Computed when the lock is first reported. */
+  fingerprint: Fingerprint | null = null;
+  releaseRequestedAt: MonotonicMs | null = null;
   readonly #clock: Clock;
   #deadline: number;
   #ttlMs: number;
@@ -232,6 +237,11 @@ export class Holding implements LockKey {
     return this.#signal.signal;
   }
 
+  /** Whether the holder has taken the signal, and so can notice `askToStop`. */
+  get hasSignal(): boolean {
+    return this.#signal !== null;
+  }
+
   /** Sets a timer for the end of the validity, which works without any reply from a node. */
   watch(): void {
     if (this.#cancelTimer !== null || this.remaining() === 0) return;
@@ -260,7 +270,8 @@ export class Holding implements LockKey {
     this.#deadline = Math.max(this.#deadline, deadline);
     this.#ttlMs = Math.max(this.#ttlMs, ttlMs);
     this.#extensions += 1;
-    const { events } = this.engine;
+    const { events, identity, lockNodes } = this.engine;
+    if (this.isTakenOver) identity?.recordTakeover(this, this.#ttlMs, lockNodes);
     if (events.has("extended"))
       events.emit("extended", { resources: [...this.resources], validityMs: this.remaining() });
   }

@@ -1,4 +1,5 @@
 import { DRIFT_FACTOR, marginMs, quorumOf } from "./arithmetic";
+import type { LockIntent } from "./identity";
 import { nearestName } from "./near-names";
 import { isGuardKey, isKeyLongerThan, KEY_BYTES_MAX } from "./resource-key";
 
@@ -10,6 +11,9 @@ export const TTL_MS_MAX = 24 * 60 * 60 * 1000;
 
 /** Time limit of a node that does not measure its round trips, milliseconds. */
 export const NODE_TIMEOUT_MS = 50;
+
+/** Longest `clientName` and `label`, in UTF-16 units. */
+const TEXT_LENGTH_MAX = 200;
 
 /** How an engine behaves. The first five have the names of node-redlock 5, so that only imports change for its users. */
 export interface Settings {
@@ -64,10 +68,25 @@ export interface Settings {
   readonly handOverMs: number;
   /** `using` rejects with a LockLostError when the lock was lost before its routine ended. Default false. */
   readonly rejectOnLost?: boolean;
+  /** The name of this process in the console. */
+  readonly clientName?: string;
+  /** With false there is no client record and no subscription, and tokens are fully random. Default true. */
+  readonly identify?: boolean;
+  /** Free text shown with the lock and its wait, such as a job ID. Truncated to 200 characters. */
+  readonly label?: string;
+  /** Tells the console that a long hold, or a lock that outlives its process, is expected. Does not affect locking. */
+  readonly intent?: LockIntent;
 }
 
 /** Settings that must be the same for all calls of an engine. */
-const SHARED = ["nodeTimeoutMs", "quorum", "clockErrorMs", "maxTtlMs"] as const satisfies readonly (keyof Settings)[];
+const SHARED = [
+  "nodeTimeoutMs",
+  "quorum",
+  "clockErrorMs",
+  "maxTtlMs",
+  "clientName",
+  "identify",
+] as const satisfies readonly (keyof Settings)[];
 
 /** Settings of one call that differ from the engine's. */
 export interface CallSettings extends Partial<Omit<Settings, (typeof SHARED)[number]>> {
@@ -94,8 +113,12 @@ const RULES = {
   clockErrorMs: { least: 0, most: 60_000 },
   maxTtlMs: { least: TTL_MS_MIN, most: Number.MAX_SAFE_INTEGER, isInteger: true },
   handOverMs: { least: 1, most: TTL_MS_MAX, isInteger: true },
-} as const satisfies Record<Exclude<keyof Settings, "fencing" | "fair" | "rejectOnLost">, Range>;
+} as const satisfies Record<
+  Exclude<keyof Settings, "fencing" | "fair" | "rejectOnLost" | "clientName" | "identify" | "label" | "intent">,
+  Range
+>;
 
+/** Without `label` and `intent`: unrelated options such as `level` would count as misspellings. */
 const SETTING_NAMES = [
   ...Object.keys(RULES),
   "fencing",
@@ -105,6 +128,8 @@ const SETTING_NAMES = [
   "waitMs",
   "guard",
   "coalesce",
+  "clientName",
+  "identify",
 ];
 
 /** Default of `handOverMs` in multiples of the node time limit: enough for the notification to arrive and the acquire to be sent. */
@@ -226,9 +251,15 @@ function merge(base: Settings, given: Partial<Settings>): Settings {
   for (const key of Object.keys(given) as (keyof Settings)[]) {
     const value = given[key];
     if (value === undefined) continue;
-    if (key === "fencing" || key === "fair" || key === "rejectOnLost") {
+    if (key === "fencing" || key === "fair" || key === "rejectOnLost" || key === "identify") {
       checkFlag(key, value);
       merged[key] = value as boolean;
+    } else if (key === "label") {
+      merged.label = parseLabel(value);
+    } else if (key === "intent") {
+      merged.intent = parseIntent(value);
+    } else if (key === "clientName") {
+      merged.clientName = parseClientName(value);
     } else if (RULES[key] !== undefined) {
       checkRange(key, value, RULES[key]);
       merged[key] = value as number;
@@ -244,6 +275,26 @@ function merge(base: Settings, given: Partial<Settings>): Settings {
 function checkUnknown(name: string): void {
   const nearest = nearestName(name, SETTING_NAMES);
   if (nearest !== null) throw new TypeError(`there is no setting ${name}: did you mean ${nearest}?`);
+}
+
+/** A label often comes from job data, so a missing, numeric or long one must not fail the acquire. */
+function parseLabel(value: unknown): string | undefined {
+  if (value === null || value === "") return undefined;
+  if (typeof value === "number" || typeof value === "bigint") return parseLabel(String(value));
+  if (typeof value !== "string") throw new TypeError(`label must be a string, got ${typeof value}`);
+  if (value.length <= TEXT_LENGTH_MAX) return value;
+  return `${value.slice(0, TEXT_LENGTH_MAX - 1).replace(/[\uD800-\uDBFF]$/, "")}…`;
+}
+
+function parseIntent(value: unknown): LockIntent {
+  if (value === "leader" || value === "expire") return value;
+  throw new TypeError(`intent must be "leader" or "expire", got ${typeof value === "string" ? value : typeof value}`);
+}
+
+function parseClientName(value: unknown): string {
+  if (typeof value !== "string") throw new TypeError(`clientName must be a string, got ${typeof value}`);
+  if (value.length >= 1 && value.length <= TEXT_LENGTH_MAX) return value;
+  throw new RangeError(`clientName must have 1 to ${TEXT_LENGTH_MAX} characters, got ${value.length}`);
 }
 
 function checkFlag(name: string, value: unknown): void {

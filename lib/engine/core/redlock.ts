@@ -1,4 +1,5 @@
 import { type AcquireCall, type Attempt, acquireWithRetries, type LostAttempt, type WonAttempt } from "./acquire";
+import { EngineActivity, trackWait } from "./activity";
 import { BreakerNode } from "./breaker";
 import { Cancellations, type Engine, type EngineOptions, notify } from "./engine";
 import { acquireError, extendError, ShutdownError, statsOf } from "./errors";
@@ -43,7 +44,7 @@ export class RedlockEngine implements LockOperations {
 
   /** @throws RangeError or TypeError for a bad setting, no node, or two nodes of one name */
   constructor(nodes: readonly LockNode[], options: EngineOptions) {
-    const { clock, random, wallClock, settings, onEvent } = options;
+    const { clock, random, wallClock, settings, onEvent, identity } = options;
     this.nodes = nodes.map((node) => node.id);
     if (nodes.length === 0) throw new RangeError("nodes must name at least one node, got an empty list");
     const twice = this.nodes.find((id, index) => this.nodes.indexOf(id) !== index);
@@ -60,6 +61,8 @@ export class RedlockEngine implements LockOperations {
       ...this.#wrapNodes(nodes),
       clock,
       random,
+      identity,
+      waits: new Set(),
       quorum: this.settings.quorum,
       waitsForQuorum: options.waitsForQuorum === true && settings?.nodeTimeoutMs === undefined,
       cancellations: new Cancellations(),
@@ -72,6 +75,7 @@ export class RedlockEngine implements LockOperations {
     };
     this.#engines.set(nodes, this.#engine);
     this.#checkFencing(this.settings);
+    identity?.attach(new EngineActivity(this.#engine, identity));
   }
 
   /** Tries to lock all of `resources` as one lock; once, unless `options` have a `retryCount` or `waitMs`. Rejects only for a bad argument. */
@@ -211,8 +215,9 @@ export class RedlockEngine implements LockOperations {
    *
    * @throws LockLostError when no quorum has the token; ExecutionError when too few nodes responded, and the call can be repeated
    */
-  async takeOver(transfer: LockTransfer, ttlMs: number): Promise<Lock> {
-    const holding = await takeOverLock(await this.#findEngine(), transfer, ttlMs, this.settings);
+  async takeOver(transfer: LockTransfer, ttlMs: number, { label }: Pick<CallSettings, "label"> = NONE): Promise<Lock> {
+    const settings = settingsOfCall(this.settings, { label });
+    const holding = await takeOverLock(await this.#findEngine(), transfer, ttlMs, settings);
     reportAcquired(holding, true);
     return new Lock(holding, this);
   }
@@ -228,6 +233,11 @@ export class RedlockEngine implements LockOperations {
     // Locks have no expiry timer until something observes their end.
     if (event === "lost") for (const holding of this.#engine.cancellations.held()) holding.watch();
     return this;
+  }
+
+  /** For a subclass that retries by itself: reports a call as waiting. @returns ends the wait */
+  protected async beginWait(resources: readonly string[], settings: CallSettings): Promise<() => void> {
+    return trackWait(await this.#findEngine(), checkResources(resources), settingsOfCall(this.settings, settings));
   }
 
   /** For a subclass that is about to close its nodes, see `endLocks`. */
@@ -255,10 +265,10 @@ export class RedlockEngine implements LockOperations {
     return engine;
   }
 
-  #wrapNodes(nodes: readonly LockNode[]): Pick<Engine, "nodes" | "timeLimit"> {
+  #wrapNodes(nodes: readonly LockNode[]): Pick<Engine, "nodes" | "lockNodes" | "timeLimit"> {
     const { clock, settings } = this.#options;
     const breakers = nodes.map((node) => new BreakerNode(node, clock, settings?.nodeTimeoutMs));
-    return { nodes: breakers, timeLimit: new TimeLimit(clock, breakers) };
+    return { nodes: breakers, lockNodes: nodes, timeLimit: new TimeLimit(clock, breakers) };
   }
 
   /** @throws RangeError or TypeError for a bad argument */

@@ -38,6 +38,8 @@ export async function takeOverLock(
     const grant = { token, cancellation, startedAt, deadline, fence, attempts: 1, queue: undefined };
     const holding = new Holding(engine, { resources, ttlMs, settings }, grant);
     cancellations.hold(holding);
+    holding.isTakenOver = true;
+    engine.identity?.recordTakeover(holding, ttlMs, engine.lockNodes);
     return holding;
   } finally {
     cancellations.drop(token);

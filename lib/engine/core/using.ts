@@ -10,7 +10,7 @@ export interface UsingContext {
   readonly extensions: number;
 }
 
-/** Work to be done under a lock. `signal` aborts when the lock is lost; `signal.error` is the reason. */
+/** Work to be done under a lock. `signal` aborts when the lock is lost or its release is requested; `signal.error` is the reason. */
 export type Routine<Result> = (signal: LockSignal, context: UsingContext) => Promise<Result>;
 
 /** Runs `routine` and releases the lock afterwards. Only `rejectOnLost` can change its result, and never replaces its error. */

@@ -106,8 +106,8 @@ export class TestRedlock extends RedlockClient {
     return keepAliveFor(super.inspect(resource));
   }
 
-  override takeOver(transfer: LockTransfer, ttlMs: number): Promise<Lock> {
-    return keepAliveFor(super.takeOver(transfer, ttlMs));
+  override takeOver(transfer: LockTransfer, ttlMs: number, settings?: Pick<CallSettings, "label">): Promise<Lock> {
+    return keepAliveFor(super.takeOver(transfer, ttlMs, settings));
   }
 
   override acquire(resources: readonly string[], ttlMs: number, settings?: CallSettings): Promise<Lock> {

@@ -1,0 +1,81 @@
+import type { Engine } from "./engine";
+import { ReleaseRequestedError } from "./errors";
+import type { Activity, HoldReport, Identity, WaitReport } from "./identity";
+import type { Holding } from "./lock";
+import type { Settings } from "./options";
+import type { Fingerprint, MonotonicMs } from "./units";
+import { verifyLock } from "./verify";
+
+export type Wait = Omit<WaitReport, "waitingMs"> & { readonly since: MonotonicMs };
+
+/** Lists a call as waiting. @returns ends the wait */
+export function trackWait(engine: Engine, resources: readonly string[], settings: Settings): () => void {
+  const { label = null, intent = null, fair } = settings;
+  const wait = { nodes: engine.lockNodes, resources, label, intent, isFair: fair, since: engine.clock.now() };
+  engine.waits.add(wait);
+  return () => void engine.waits.delete(wait);
+}
+
+/** Builds reports on request from lists that the engine already has, so that a lock pays nothing for them. */
+export class EngineActivity implements Activity {
+  readonly #engine: Engine;
+  readonly #identity: Identity;
+
+  constructor(engine: Engine, identity: Identity) {
+    this.#engine = engine;
+    this.#identity = identity;
+  }
+
+  holds(): readonly HoldReport[] {
+    const { clock, cancellations } = this.#engine;
+    const now = clock.now();
+    return cancellations
+      .held()
+      .filter((holding) => holding.remaining() > 0)
+      .map((holding) => ({
+        nodes: holding.engine.lockNodes,
+        resources: holding.resources,
+        label: holding.settings.label ?? null,
+        intent: holding.settings.intent ?? null,
+        fingerprint: this.#fingerprint(holding),
+        heldMs: Math.round(now - holding.startedAt),
+        canRequestRelease: holding.hasSignal,
+        releaseRequestedMsAgo:
+          holding.releaseRequestedAt === null ? null : Math.round(now - holding.releaseRequestedAt),
+      }));
+  }
+
+  waits(): readonly WaitReport[] {
+    const now = this.#engine.clock.now();
+    return Array.from(this.#engine.waits, ({ since, ...wait }) => ({ waitingMs: Math.round(now - since), ...wait }));
+  }
+
+  requestRelease(
+    fingerprint: string,
+    { reason, resource }: Parameters<Activity["requestRelease"]>[1] = {},
+  ): ReturnType<Activity["requestRelease"]> {
+    const holding = this.#find(fingerprint).find(
+      ({ resources }) => resource === undefined || resources.includes(resource),
+    );
+    if (holding === undefined) return "not_held";
+    if (!holding.hasSignal) return "not_listening";
+    holding.releaseRequestedAt ??= this.#engine.clock.now();
+    holding.askToStop(new ReleaseRequestedError(holding.resources, reason));
+    return "requested";
+  }
+
+  async verify(fingerprint: string): ReturnType<Activity["verify"]> {
+    const results = await Promise.all(this.#find(fingerprint).map((holding) => verifyLock(holding, fingerprint)));
+    return results.includes("lost") ? "lost" : (results[0] ?? "not_held");
+  }
+
+  #find(fingerprint: string): readonly Holding[] {
+    const held = this.#engine.cancellations.held();
+    return held.filter((holding) => this.#fingerprint(holding) === fingerprint && holding.remaining() > 0);
+  }
+
+  #fingerprint(holding: Holding): Fingerprint {
+    holding.fingerprint ??= this.#identity.fingerprint(holding.token);
+    return holding.fingerprint;
+  }
+}

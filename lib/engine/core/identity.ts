@@ -1,0 +1,66 @@
+// The ports between the engine and whatever announces its process on the nodes. Locking never depends on them.
+
+import type { LockKey } from "./outcomes";
+import type { LockNode } from "./ports";
+import type { Fingerprint, Token } from "./units";
+
+/** leader: held indefinitely while others wait. expire: left to expire on purpose. */
+export type LockIntent = "leader" | "expire";
+
+/** The process that holds a lock. */
+export interface HolderClient {
+  readonly id: string;
+  readonly name: string;
+  readonly host: string;
+  readonly pid: number;
+}
+
+/** Given to the engine. `nodes` is always the list object from its constructor or from `currentNodes`, so it tells databases apart. */
+export interface Identity {
+  /** A new lock token that names this client. Called once per acquire attempt. */
+  token(intent: LockIntent | undefined): Token;
+  fingerprint(token: Token): Fingerprint;
+  /** Called once, at the end of the engine's constructor. */
+  attach(activity: Activity): void;
+  /** This client now holds a lock whose token may name another one. Called after `takeOver` and each later extension. Must not throw. */
+  recordTakeover(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
+  /** Null when the holder is not identified. */
+  findHolder(resource: string, fingerprint: Fingerprint, nodes: readonly LockNode[]): Promise<HolderClient | null>;
+}
+
+interface CallReport {
+  readonly nodes: readonly LockNode[];
+  /** As the application named them, without a key prefix. */
+  readonly resources: readonly string[];
+  readonly label: string | null;
+  readonly intent: LockIntent | null;
+}
+
+export interface HoldReport extends CallReport {
+  readonly fingerprint: Fingerprint;
+  readonly heldMs: number;
+  /** The holder has the lock's signal, so a release request reaches it. */
+  readonly canRequestRelease: boolean;
+  /** Time since the first release request; null without one. */
+  readonly releaseRequestedMsAgo: number | null;
+}
+
+/** One waiting call. */
+export interface WaitReport extends CallReport {
+  readonly waitingMs: number;
+  readonly isFair: boolean;
+}
+
+/** Offered by the engine: its current locks and waits, and what an operator can ask of them. */
+export interface Activity {
+  holds(): readonly HoldReport[];
+  /** Longest wait first. */
+  waits(): readonly WaitReport[];
+  /** Aborts the holder's signal, and releases nothing. `resource` guards against two tokens with one fingerprint. */
+  requestRelease(
+    fingerprint: string,
+    details?: { readonly reason?: string; readonly resource?: string },
+  ): "requested" | "not_listening" | "not_held";
+  /** Reads the lock on the nodes, and ends it if no quorum can have it. Never rejects. */
+  verify(fingerprint: string): Promise<"lost" | "held" | "unknown" | "not_held">;
+}

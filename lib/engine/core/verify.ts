@@ -1,0 +1,74 @@
+import { describeBallots, LockLostError } from "./errors";
+import { probeResource } from "./inspect";
+import type { Holding } from "./lock";
+import type { Ballot, ExtendVote } from "./ports";
+
+/** Readings per notice while too few nodes respond. After that, the next extension or the end of the validity decides. */
+const READINGS_MAX = 4;
+const RETRY_DELAY_MS = 200;
+
+type Result = "lost" | "held" | "unknown" | "not_held";
+
+interface Notices {
+  /** One arrived after the current reading began, so that reading may predate the action. */
+  hasNew: boolean;
+}
+
+const running = new WeakMap<Holding, { readonly notices: Notices; readonly result: Promise<Result> }>();
+
+/**
+ * Ends a lock if the nodes show that no quorum can have it. A notice alone proves nothing: the action may have reached only a minority. An extension would
+ * give the same answer, but would also prolong or restore the keys that the operator wants gone. Concurrent notices share their readings.
+ */
+export function verifyLock(holding: Holding, fingerprint: string): Promise<Result> {
+  const current = running.get(holding);
+  if (current !== undefined) {
+    current.notices.hasNew = true;
+    return current.result;
+  }
+  const notices = { hasNew: false };
+  const result = readUntilKnown(holding, fingerprint, notices);
+  running.set(holding, { notices, result });
+  return result;
+}
+
+async function readUntilKnown(holding: Holding, fingerprint: string, notices: Notices): Promise<Result> {
+  const { clock, lines } = holding.engine;
+  try {
+    for (let readings = 1; ; readings += 1) {
+      const result = await readOnce(holding, fingerprint);
+      if (result === "lost" || result === "not_held" || lines.isClosed) return result;
+      if (notices.hasNew) readings = 0;
+      else if (result === "held" || readings >= READINGS_MAX) return result;
+      else await new Promise<void>((resolve) => clock.schedule(RETRY_DELAY_MS, resolve));
+      notices.hasNew = false;
+    }
+  } catch {
+    // The holder's `onLost` callback may throw.
+    return holding.loss === null ? "unknown" : "lost";
+  } finally {
+    running.delete(holding);
+  }
+}
+
+async function readOnce(holding: Holding, fingerprint: string): Promise<Result> {
+  const { engine, resources, settings } = holding;
+  const readings = await Promise.all(resources.map((resource) => probeResource(engine, resource, settings)));
+  if (holding.remaining() === 0) return "not_held";
+
+  const isOwn = ({ vote }: Ballot<ExtendVote>): boolean => vote.kind === "refused" && vote.holder === fingerprint;
+  const isDenial = (ballot: Ballot<ExtendVote>): boolean =>
+    ballot.vote.kind === "missing" || (ballot.vote.kind === "refused" && !isOwn(ballot));
+  // The votes that an extension would get: a node counts only if it has every resource.
+  const ballots = engine.nodes.map(({ id }, index): Ballot<ExtendVote> => {
+    const against = readings.flatMap((reading) => reading[index] ?? []).filter((ballot) => !isOwn(ballot));
+    return against.find(isDenial) ?? against[0] ?? { node: id, vote: { kind: "extended" }, roundTripMs: null };
+  });
+  const denials = ballots.filter(isDenial);
+  if (denials.length <= ballots.length - engine.quorum) {
+    return ballots.filter(({ vote }) => vote.kind === "extended").length >= engine.quorum ? "held" : "unknown";
+  }
+  const outcome = { kind: "lost", ballots, settled: () => Promise.resolve(ballots) } as const;
+  holding.lose(new LockLostError(`lost ${resources.join(", ")} (${describeBallots(denials)})`, outcome));
+  return "lost";
+}
