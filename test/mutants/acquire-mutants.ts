@@ -75,7 +75,7 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
     edits: [
       [
         "engine/core/acquire.ts",
-        "this.token = engine.random.token();",
+        "this.token = engine.identity?.token(settings.intent) ?? engine.random.token();",
         "this.token = (engine as { token?: Token }).token ??= engine.random.token();",
       ],
     ],
