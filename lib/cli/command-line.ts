@@ -31,7 +31,12 @@ async function dispatch(args: readonly string[], host: Host): Promise<number> {
   const request = parseArguments(args);
   if (host.installed) {
     const { platform, env } = process;
-    setLauncherDefaults({ dataDir: systemDataFolder({ platform, home: homedir(), env }) });
+    setLauncherDefaults({
+      // Only when needed: `homedir` throws for a container's user without a home folder.
+      get dataDir(): string {
+        return systemDataFolder({ platform, home: homedir(), env });
+      },
+    });
   }
   switch (request.kind) {
     case "invalid":
