@@ -77,7 +77,9 @@ export class ApplicationNode extends VotingNode {
   #tick(): void {
     this.#quietTicks += 1;
     if (this.#resuming !== null) return;
-    if (this.#quietTicks >= CLOSED_TICKS && this.#link.isClosed && !this.#hasWork) this.#disconnect();
+    const isAbandoned = this.#quietTicks >= CLOSED_TICKS && this.#link.isClosed;
+    if (isAbandoned) void this.presences.withdraw();
+    if (isAbandoned && !this.aside?.isBusy && !this.#hasWork) this.#disconnect();
     else if (this.#lastStatus !== null) return;
     else if (this.#quietTicks >= IDLE_TICKS && !this.#isGuarded && !this.#hasWork) this.#suspend();
     else void this.#probe();

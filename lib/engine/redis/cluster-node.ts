@@ -16,8 +16,10 @@ import type { Reply, Send } from "./connection/connection";
 import { connectionCause, isServerError, serverWords } from "./connection/connection-reason";
 import { keyArgument } from "./connection/key-bytes";
 import { NodeLimits } from "./connection/node-limits";
+import { withinLimit } from "./connection/time-limit";
 import { fingerprintOf } from "./fingerprint";
 import { SharedCluster } from "./follow/shared-cluster";
+import { Presences } from "./identity/presence";
 import type { BootstrapAnswer, MasterStatus } from "./master";
 import { runScript, type Script } from "./scripts/script";
 import { VERB } from "./scripts/verbs";
@@ -40,10 +42,12 @@ export class ClusterNode implements LockNode {
   readonly id: NodeId;
   readonly limits: NodeLimits;
   readonly firstContact: Promise<void>;
+  readonly presences: Presences;
   readonly #cluster: SharedCluster;
   readonly #cleanUp: CleanUp;
   readonly #listeners = new Set<() => void>();
   readonly #notify = (): void => {
+    if (this.#cluster.isReady) this.presences.restore();
     for (const listener of this.#listeners) listener();
   };
   #isClosed = false;
@@ -56,6 +60,15 @@ export class ClusterNode implements LockNode {
       const reply = await sendRelease(this.#send, release);
       // Repeated after a pause in any case: a cluster has no single connection whose opening could be awaited.
       return reply.kind === "answer" ? "confirmed" : "failed";
+    });
+    this.presences = new Presences({
+      database: 0,
+      keyPrefix: String(cluster.options.keyPrefix ?? ""),
+      subscriber: this.#cluster.subscriber,
+      send: this.#send,
+      sendAside: this.#send,
+      server: () => id,
+      isBehindProxy: () => false,
     });
     this.firstContact = this.#cluster.firstContact;
   }
@@ -110,7 +123,9 @@ export class ClusterNode implements LockNode {
 
   async close(): Promise<void> {
     this.#cleanUp.stop();
+    const withdrawn = withinLimit(this.presences.close(), this.limits.voteMs);
     this.#isClosed = true;
+    await Promise.all([withdrawn, this.#cluster.subscriber.closeIfUnused()]);
     this.#cluster.leave(this.#notify);
   }
 

@@ -2,6 +2,7 @@ import type { BootstrapResult, LockNode, NodeGroup, NodeStatus, RedlockWarning }
 import { linkTo } from "./client-link";
 import type { ClientNodes, NodeObserver } from "./client-nodes";
 import type { GivenClient } from "./given-clients";
+import type { ProcessClient } from "./identity/process-client";
 import { NodeLease } from "./node-lease";
 import { findNodes } from "./node-pool";
 import type { RedlockSettings } from "./redlock";
@@ -21,6 +22,7 @@ export class DatabaseNodes implements NodeGroup {
   readonly #given: readonly GivenClient[];
   readonly #selected: readonly SelectedDatabase[];
   readonly #settings: RedlockSettings;
+  readonly #client: ProcessClient | undefined;
   readonly #memberships = new Map<ClientNodes, Membership>();
   #databases: readonly (number | undefined)[] = [];
   #current: Membership;
@@ -28,7 +30,8 @@ export class DatabaseNodes implements NodeGroup {
   #onWarning: (warning: RedlockWarning) => void = () => {};
 
   /** @throws as `ClientNodes` */
-  constructor(given: readonly GivenClient[], settings: RedlockSettings) {
+  constructor(given: readonly GivenClient[], settings: RedlockSettings, client?: ProcessClient) {
+    this.#client = client;
     this.#given = given;
     this.#settings = settings;
     // Rejects what is not a client, before it is watched.
@@ -102,7 +105,7 @@ export class DatabaseNodes implements NodeGroup {
     const known = this.#memberships.get(group);
     if (known !== undefined) return known;
     const observer: NodeObserver = (status) => !this.isClosed && group === this.current && this.#report(status);
-    const nodes = group.nodes.map((node) => new NodeLease(node, this));
+    const nodes = group.nodes.map((node) => new NodeLease(node, this, this.#client));
     const membership = { group, nodes, observer, leave: pooled.join(observer) };
     this.#memberships.set(group, membership);
     return membership;

@@ -9,6 +9,7 @@ export { fingerprintOf, fingerprintOfBytes } from "./fingerprint";
 export type { GivenClient, IoredisClient, NodeRedisClient } from "./given-clients";
 export { Guard, type GuardMode, type GuardOptions, membersOf, noGuard } from "./guard/guard";
 export { type Duplicate, duplicatesOf } from "./guard/server-ids";
+export { EngineIdentity } from "./identity/engine-identity";
 export * from "./identity/protocol";
 export type {
   BootstrapAnswer,

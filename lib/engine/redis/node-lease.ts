@@ -18,11 +18,13 @@ import type {
   RestoreFenceVote,
   VoteSink,
 } from "@/lib/engine/core";
+import type { Presences } from "./identity/presence";
+import type { ProcessClient } from "./identity/process-client";
 
 const CLOSED: Fault = { kind: "unreachable", reason: "closed" };
 const CANCELLED: Fault = { kind: "unreachable", reason: "given up before it was sent" };
 
-type SharedNode = LockNode & { use?(): Promise<void> | null };
+type SharedNode = LockNode & { readonly presences?: Presences; use?(): Promise<void> | null };
 type Verb<Request, Vote> = (request: Request, sink: VoteSink<Vote | Fault>, nodeIndex: number) => void;
 
 /** One `Redlock`'s access to a shared node. It resumes an idle node before a request, and ends with `quit()` while other instances go on. */
@@ -32,11 +34,16 @@ export class NodeLease implements LockNode, Record<keyof LockNode, unknown> {
   readonly handOver: LockNode["handOver"];
   readonly status: LockNode["status"];
   readonly direct: DirectVerbs | undefined;
+  readonly presences: Presences | undefined;
+  readonly #client: ProcessClient | undefined;
   readonly #node: SharedNode;
   readonly #owner: { readonly isClosed: boolean };
 
-  constructor(node: SharedNode, owner: { readonly isClosed: boolean }) {
+  /** @param client announced beside its acquires and extensions */
+  constructor(node: SharedNode, owner: { readonly isClosed: boolean }, client?: ProcessClient) {
     const { direct } = node;
+    this.presences = node.presences;
+    this.#client = client;
     this.#node = node;
     this.#owner = owner;
     this.id = node.id;
@@ -44,18 +51,22 @@ export class NodeLease implements LockNode, Record<keyof LockNode, unknown> {
     this.handOver = node.handOver;
     this.status = node.status?.bind(node);
     this.direct = direct && {
-      acquire: this.#gate<AcquireRequest, AcquireVote>(direct.acquire.bind(direct)),
-      extend: this.#gate<ExtendRequest, ExtendVote>(direct.extend.bind(direct)),
+      acquire: this.#gate<AcquireRequest, AcquireVote>((request, sink, index) =>
+        direct.acquire(this.#announce(request), sink, index),
+      ),
+      extend: this.#gate<ExtendRequest, ExtendVote>((request, sink, index) =>
+        direct.extend(this.#announceIfOwn(request), sink, index),
+      ),
       release: this.#gate<ReleaseRequest, ReleaseVote>(direct.release.bind(direct)),
     };
   }
 
   acquire(request: AcquireRequest): Promise<AcquireVote> {
-    return this.#ask(() => this.#node.acquire(request), request);
+    return this.#ask(() => this.#node.acquire(this.#announce(request)), request);
   }
 
   extend(request: ExtendRequest): Promise<ExtendVote> {
-    return this.#ask(() => this.#node.extend(request), request);
+    return this.#ask(() => this.#node.extend(this.#announceIfOwn(request)), request);
   }
 
   heal(request: HealRequest): Promise<HealVote> {
@@ -76,6 +87,19 @@ export class NodeLease implements LockNode, Record<keyof LockNode, unknown> {
 
   readFence(): Promise<FenceReading> {
     return this.#ask(() => this.#node.readFence());
+  }
+
+  /** The record is pipelined before the request, so it exists once the lock does. */
+  #announce(request: AcquireRequest): AcquireRequest {
+    if (this.#client !== undefined) this.presences?.cover(this.#client, request.ttlMs);
+    return request;
+  }
+
+  /** `inspect` extends with a random token, and must write nothing. */
+  #announceIfOwn(request: ExtendRequest): ExtendRequest {
+    return this.#client !== undefined && request.token.startsWith(this.#client.info.id)
+      ? this.#announce(request)
+      : request;
   }
 
   #gate<Request extends object, Vote>(send: Verb<Request, Vote>): Verb<Request, Vote> {

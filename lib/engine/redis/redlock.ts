@@ -2,6 +2,7 @@ import { RedlockClient, type Settings, TTL_MS_MAX } from "@/lib/engine/core";
 import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
 import type { GuardMode } from "./guard/guard";
+import { EngineIdentity } from "./identity/engine-identity";
 import { systemClock, systemRandom } from "./system";
 
 export interface RedlockSettings extends Partial<Settings> {
@@ -48,11 +49,13 @@ export class Redlock extends RedlockClient {
     const changed = Object.entries(scripts).find(([, script]) => typeof script === "function");
     if (changed !== undefined)
       throw new TypeError(`${changed[0]} cannot be changed: remove it from the third argument`);
-    const nodes = new DatabaseNodes([...given], settings);
+    const identity = settings.identify === false ? undefined : new EngineIdentity(settings.clientName);
+    const nodes = new DatabaseNodes([...given], settings, identity?.client);
     try {
       super(nodes, {
         clock: systemClock,
         random: systemRandom,
+        identity,
         waitsForQuorum: true,
         wallClock: Date.now,
         settings: { ...settings, maxTtlMs: maxTtlOf(settings) },

@@ -86,9 +86,9 @@ let pool = Buffer.alloc(0);
 let poolAt = 0;
 
 /** Takes bytes from the pool and overwrites them there, so that no token in use remains in it. */
-function nextHex(bytes: number): string {
+export function nextHex(bytes: number): string {
   if (poolAt + bytes > pool.length) {
-    pool = randomBytes(POOL_TOKENS * bytes);
+    pool = randomBytes(POOL_TOKENS * TOKEN_BYTES);
     poolAt = 0;
   }
   const hex = pool.toString("hex", poolAt, poolAt + bytes);

@@ -18,6 +18,7 @@ import type {
 } from "@/lib/engine/core";
 import { type ClientFactory, Connection } from "./connection/connection";
 import { NodeLimits } from "./connection/node-limits";
+import { OnDemandConnection } from "./connection/on-demand";
 import type { Sentinels } from "./connection/sentinels";
 import { Subscriber } from "./connection/subscriber";
 import { withinLimit } from "./connection/time-limit";
@@ -28,6 +29,7 @@ import { bootstrap } from "./guard/operator-changes";
 import { ServerIds } from "./guard/server-ids";
 import { Health } from "./health/health";
 import { Losses } from "./health/losses";
+import { Presences } from "./identity/presence";
 import type { BootstrapAnswer, MasterStatus } from "./master";
 import { clearInterval, setInterval } from "./timers";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
@@ -40,6 +42,9 @@ export const NODE_TIMEOUT_MS = 50;
 
 /** Default of `probeEveryMs`. */
 const PROBE_EVERY_MS = 1000;
+
+/** How long `close` waits to record that an idle client has closed. */
+const WITHDRAW_TIMEOUT_MS = 250;
 
 /** Sockets that several nodes of one server use together. */
 export interface SharedSockets {
@@ -87,6 +92,9 @@ export class VotingNode implements LockNode {
   readonly direct: LockVerbs;
   readonly handOver: HandOverListener;
   readonly subscriber: Subscriber;
+  readonly presences: Presences;
+  /** For nodes with shared sockets, whose other connections are suspended while idle. */
+  protected readonly aside: OnDemandConnection | undefined;
   protected readonly health: Health;
   protected readonly locks: Connection;
   protected readonly reads: Connection;
@@ -98,6 +106,7 @@ export class VotingNode implements LockNode {
   readonly #address: string;
   readonly #sentinels: Sentinels | undefined;
   readonly #hasLazyReads: boolean;
+  #wasOpen = false;
   #isReadingOnVotes = false;
   #onFirstOutcome: () => void = () => {};
   /** As `firstContact`, but a handshake that is only slow does not resolve it. */
@@ -130,6 +139,7 @@ export class VotingNode implements LockNode {
       silentAfterMs: () => limits.voteMs,
       onRoundTrip: (roundTripMs, now) => limits.measured(roundTripMs, now),
       onConnect: async (send, socket) => {
+        this.#wasOpen = false;
         this.direct.onConnect(send);
         const reply = await this.health.onConnect(send, socket);
         this.votingRunId = this.health.status().runId;
@@ -139,6 +149,7 @@ export class VotingNode implements LockNode {
         this.#onFirstContact();
         if (this.locks.isOpen || this.locks.cause.code !== "silent") this.#onFirstOutcome();
         if (this.locks.isOpen) this.#cleanUp.repeatWaiting();
+        if (this.locks.isOpen && !this.#wasOpen) this.#onOpen();
         this.health.review();
       },
       beforeSend: () => this.direct.flush(),
@@ -162,6 +173,18 @@ export class VotingNode implements LockNode {
     this.direct = new LockVerbs(setup, this.scripts, coalesce);
     this.subscriber = sockets?.subscriber ?? new Subscriber(createClient);
     this.handOver = new HandOverListener(this.subscriber, this.health.clock.time);
+    const aside =
+      sockets && new OnDemandConnection({ createClient, transport: sockets.reads, database: selectedDatabase });
+    this.aside = aside;
+    this.presences = new Presences({
+      database,
+      keyPrefix: this.locks.keyPrefix,
+      subscriber: this.subscriber,
+      send: (...words) => (aside && !this.locks.isOpen && this.subscriber.isOpen ? aside : this.locks).send(...words),
+      sendAside: (aside ?? this.reads).send,
+      server: () => this.subscriber.runId ?? this.votingRunId ?? this.address,
+      isBehindProxy: () => this.health.isBehindProxy,
+    });
     this.#watch(this.#hasLazyReads);
     this.#probing = probeEveryMs > 0 ? setInterval(() => void this.health.probe(true), probeEveryMs) : null;
     this.#probing?.unref();
@@ -229,6 +252,15 @@ export class VotingNode implements LockNode {
     return answer;
   }
 
+  #onOpen(): void {
+    this.#wasOpen = true;
+    const { isOpen, runId } = this.subscriber;
+    // After a failover the subscription may have stayed with the old primary.
+    if (isOpen && runId !== null && this.votingRunId !== null && runId !== this.votingRunId)
+      this.subscriber.reconnect();
+    this.presences.restore();
+  }
+
   protected suspendReads(): void {
     this.reads.suspend();
     this.#watch(this.#hasLazyReads);
@@ -249,12 +281,20 @@ export class VotingNode implements LockNode {
   async close(): Promise<void> {
     if (this.#probing !== null) clearInterval(this.#probing);
     this.direct.flush();
+    const withdrawn = this.presences.close();
+    if (this.aside?.isBusy) await withinLimit(withdrawn, WITHDRAW_TIMEOUT_MS);
     // Replies come in order, so all others are here when that to PING is.
     if (this.locks.isUsable && this.locks.hasUnanswered) await withinLimit(this.locks.send("PING"), this.limits.voteMs);
     this.#cleanUp.stop();
     this.#onFirstContact();
     this.#onFirstOutcome();
-    await Promise.all([this.#sentinels?.close(), this.locks.close(), this.reads.close(), this.handOver.close()]);
+    await Promise.all([
+      this.#sentinels?.close(),
+      this.locks.close(),
+      this.reads.close(),
+      this.aside?.close(),
+      this.handOver.close(),
+    ]);
   }
 }
 

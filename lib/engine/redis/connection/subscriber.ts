@@ -1,5 +1,6 @@
 import { clearInterval, performance, setInterval } from "../timers";
-import { type ClientFactory, Connection, DOWN_AFTER_MS } from "./connection";
+import { type ClientFactory, Connection, DOWN_AFTER_MS, type Reply, type Send } from "./connection";
+import { hasAnswered } from "./connection-reason";
 import { Transport } from "./transport";
 
 /** Null: the subscription has begun or resumed, and messages before it are lost. */
@@ -11,17 +12,27 @@ const QUIET_MS = 1000;
 /** Channels without listeners stay subscribed for the next one, and are removed at this interval, milliseconds. */
 const LINGER_MS = 10_000;
 
+/** No call waits for a subscription, so even an unanswered command does not keep the process alive. */
+class UnreferencedTransport extends Transport {
+  override hold(): void {}
+  override release(): void {}
+}
+
 /**
  * All subscriptions on one server. The connection exists only while there are any, and does not keep the process alive.
  *
  * Commands are in lower case, because ioredis allows no other spelling on a subscribed connection.
  */
 export class Subscriber {
+  /** Of the server of the last handshake; null when unknown. */
+  runId: string | null = null;
   readonly #createClient: ClientFactory;
   readonly #transport: Transport;
   readonly #channels = new Map<string, Set<Listener>>();
   /** Channels requested on the current socket. */
   #requested = new Set<string>();
+  readonly #replies = new Map<string, Reply>();
+  readonly #onLostHandshake = new Set<() => void>();
   #connection: Connection | null = null;
   #wasOpen = false;
   #messageAt = Number.NEGATIVE_INFINITY;
@@ -34,7 +45,7 @@ export class Subscriber {
         this.#messageAt = performance.now();
         this.#notify(String(channel), String(message));
       });
-    this.#transport = new Transport(this.#createClient, true);
+    this.#transport = new UnreferencedTransport(this.#createClient, true);
   }
 
   /** @returns removes the listener */
@@ -45,6 +56,21 @@ export class Subscriber {
     this.#connection ??= this.#open();
     if (!this.#requested.has(channel)) this.#request(channel);
     return () => void listeners.delete(listener);
+  }
+
+  get isOpen(): boolean {
+    return this.#connection?.isOpen ?? false;
+  }
+
+  /** The reply to SUBSCRIBE on the open connection, if it has arrived. */
+  findReply(channel: string): Reply | undefined {
+    return this.isOpen ? this.#replies.get(channel) : undefined;
+  }
+
+  /** Calls back when a server accepted the connection and closed it instead of replying. @returns removes the listener */
+  onLostHandshake(listener: () => void): () => void {
+    this.#onLostHandshake.add(listener);
+    return () => void this.#onLostHandshake.delete(listener);
   }
 
   reconnect(): void {
@@ -59,6 +85,7 @@ export class Subscriber {
     this.#wasOpen = false;
     this.#channels.clear();
     this.#requested.clear();
+    this.runId = null;
     await connection?.close();
   }
 
@@ -70,18 +97,33 @@ export class Subscriber {
       silentAfterMs: () => DOWN_AFTER_MS,
       onConnect: async (send) => {
         this.#requested = new Set(this.#channels.keys());
+        this.#replies.clear();
+        const info = send("info", "server");
         // One per command, so that a channel that the ACL denies does not fail the others.
-        const replies = await Promise.all([...this.#requested].map((channel) => send("subscribe", channel)));
-        return replies.at(-1) ?? send("ping");
+        const replies = await Promise.all([...this.#requested].map((channel) => this.#sendSubscribe(send, channel)));
+        const server = await info;
+        const lost = [server, ...replies].find((reply) => !hasAnswered(reply));
+        if (lost !== undefined) for (const listener of [...this.#onLostHandshake]) listener();
+        else
+          this.runId =
+            server.kind === "answer" ? (/^run_id:(\w{1,64})/m.exec(String(server.value))?.[1] ?? null) : null;
+        return lost ?? { kind: "answer", value: null };
       },
       onChange: () => this.#onChange(),
     });
   }
 
+  async #sendSubscribe(send: Send, channel: string): Promise<Reply> {
+    this.#replies.delete(channel);
+    const reply = await send("subscribe", channel);
+    if (hasAnswered(reply)) this.#replies.set(channel, reply);
+    return reply;
+  }
+
   #request(channel: string): void {
     if (!this.#connection?.isOpen) return;
     this.#requested.add(channel);
-    void this.#connection.send("subscribe", channel).then(() => this.#notify(channel, null));
+    void this.#sendSubscribe(this.#connection.send, channel).then(() => this.#notify(channel, null));
   }
 
   #onChange(): void {
@@ -96,10 +138,13 @@ export class Subscriber {
 
   #removeUnused(): void {
     if (performance.now() - this.#usedAt > LINGER_MS) void this.closeIfUnused();
+    // The next listener tries a refused channel again.
+    for (const [channel, { kind }] of this.#replies) if (kind === "error") this.#requested.delete(channel);
     // The newest channel stays, so that the connection never leaves subscriber mode.
     const unused = [...this.#channels].slice(0, -1).flatMap(([channel, { size }]) => (size === 0 ? [channel] : []));
     for (const channel of unused) {
       this.#channels.delete(channel);
+      this.#replies.delete(channel);
       // One per command: the server replies once per channel.
       if (this.#requested.delete(channel)) void this.#connection?.send("unsubscribe", channel);
     }

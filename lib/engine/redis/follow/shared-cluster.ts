@@ -1,6 +1,7 @@
 import type { Cluster, Redis, RedisOptions } from "ioredis";
 import { CONNECT_TIMEOUT_MS, SAFE_OPTIONS } from "../connection/client-options";
 import { connectionCause } from "../connection/connection-reason";
+import { Subscriber } from "../connection/subscriber";
 import { withinLimit } from "../connection/time-limit";
 import type { Argument } from "../connection/wire";
 import { clearTimeout, setTimeout } from "../timers";
@@ -19,11 +20,14 @@ export class SharedCluster {
   readonly firstContact: Promise<void>;
   /** Why the cluster is not ready. */
   reason = "connecting";
+  /** On any one master: a Cluster delivers messages to all members. */
+  readonly subscriber = new Subscriber((options) => this.#connectToMaster(options));
   readonly #given: Cluster;
   readonly #own: Cluster;
   readonly #users = new Set<() => void>();
   readonly #keepAlive = setTimeout(() => {}, KEEP_ALIVE_MS).unref();
   #unanswered = 0;
+  #lastMember: Redis | undefined;
 
   /** @param onChange called when the cluster connects or closes; also identifies the user in `leave` */
   static join(given: Cluster, onChange: () => void): SharedCluster {
@@ -93,7 +97,17 @@ export class SharedCluster {
     this.#own.disconnect();
   }
 
+  #connectToMaster(options: RedisOptions): Redis {
+    const masters = this.#own.nodes("master");
+    // Subscriptions start after a reply, so a member is known even while the cluster is down.
+    const member = (masters[Math.floor(Math.random() * masters.length)] ?? this.#lastMember) as Redis;
+    const client = member.duplicate({ ...options, lazyConnect: true }) as Redis;
+    startConnecting(client);
+    return client;
+  }
+
   #adopt(node: Redis, configured: RedisOptions): void {
+    this.#lastMember = node;
     for (const name of ["username", "password", "tls"] as const) {
       // A startup node may have a value of its own.
       if ((node.options[name] ?? null) !== (configured[name] ?? null)) continue;

@@ -158,6 +158,10 @@ export class Health {
     return send(this.#proxy.isActive ? "PING" : "TIME");
   }
 
+  get isBehindProxy(): boolean {
+    return this.#proxy.isActive;
+  }
+
   /** Whether all keys are known to be on one server, so that unrelated keys may share a script call. */
   get isSingleServer(): boolean {
     const { isStandalone, isCluster, runId } = this.#facts;

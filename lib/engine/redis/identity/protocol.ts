@@ -90,7 +90,7 @@ export interface Keyspace {
   readonly keyPrefix: string;
 }
 
-interface ReportedCall {
+export interface ReportedCall {
   readonly database: number;
   /** Full key names, including the key prefix. */
   readonly resources: readonly string[];

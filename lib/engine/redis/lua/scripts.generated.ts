@@ -1487,6 +1487,10 @@ end
 writeHighWater(KEYS[#KEYS], math.max(fence, high), floor)
 return 0`);
 
+export const READ_BOUNDED = script(`
+local value = redis.pcall('GET', KEYS[1])
+return type(value) == 'string' and #value <= tonumber(ARGV[1]) and value`);
+
 export const READ_FENCE = script(`
 local function clockMs(isOptional)
   local time = (isOptional and redis.pcall or redis.call)('TIME')
@@ -1840,3 +1844,25 @@ end
 saveMarker(guard)
 if guard.now < guard.untilMs then return guardReply(guard, 'quarantined', guard.untilMs - guard.now, guard.cause) end
 return guardReply(guard, 'admitted', 0, '')`);
+
+export const WRITE_CLIENT = script(`
+local function clockMs(isOptional)
+  local time = (isOptional and redis.pcall or redis.call)('TIME')
+  if time.err then return 0 end
+  return time[1] * 1000 + math.floor(time[2] / 1000)
+end
+local ttl = math.max(tonumber(ARGV[3]), tonumber(redis.pcall('PTTL', KEYS[1])) or 0)
+redis.call('SET', KEYS[1], ARGV[2], 'PX', string.format('%.0f', ttl))
+pcall(function()
+  local indexTtl = string.format('%.0f', math.max(ttl, redis.call('PTTL', KEYS[2])))
+  redis.call('PEXPIRE', KEYS[2], indexTtl)
+  local now = clockMs(true)
+  if now == 0 then now = tonumber(ARGV[4]) end
+  local oldest = redis.call('ZRANGE', KEYS[2], 0, 15, 'WITHSCORES')
+  for i = 1, #oldest, 2 do
+    if tonumber(oldest[i + 1]) < now then redis.call('ZREM', KEYS[2], oldest[i]) end
+  end
+  redis.call('ZADD', KEYS[2], string.format('%.0f', now + ttl), ARGV[1])
+  redis.call('PEXPIRE', KEYS[2], indexTtl)
+end)
+return ttl`);

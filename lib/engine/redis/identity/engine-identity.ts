@@ -1,0 +1,87 @@
+import {
+  type Activity,
+  asToken,
+  type Fingerprint,
+  type HolderClient,
+  type Identity,
+  type LockIntent,
+  type LockKey,
+  type LockNode,
+  type Token,
+} from "@/lib/engine/core";
+import { keyArgument } from "../connection/key-bytes";
+import { withinLimit } from "../connection/time-limit";
+import { fingerprintOf } from "../fingerprint";
+import { READ_BOUNDED } from "../lua/scripts.generated";
+import { NodeLease } from "../node-lease";
+import { nextHex } from "../system";
+import type { IdentityHost } from "./host";
+import { RECORD_MARGIN_MS } from "./presence";
+import { findPresences, ProcessClient } from "./process-client";
+import { isClientId, ownerKey, parseRecord, parseToken, RECORD_LENGTH_MAX, recordKey, tokenPrefix } from "./protocol";
+
+const READ_TIMEOUT_MS = 500;
+
+/** Identifies one engine as this process: `new RedlockEngine(identity.announceOn(nodes), { ...options, identity })`. */
+export class EngineIdentity implements Identity {
+  readonly client: ProcessClient;
+  /** Kept here for the engine's lifetime, since the client refers to it weakly. */
+  #activity: Activity | null = null;
+
+  constructor(clientName?: string) {
+    // The engine's constructor reports a bad name.
+    this.client = ProcessClient.named(typeof clientName === "string" ? clientName : undefined);
+  }
+
+  /** @returns the same nodes, on which acquires and extensions also maintain the client's record */
+  announceOn(nodes: readonly LockNode[]): readonly LockNode[] {
+    return nodes.map((node) => (findPresences(node) ? new NodeLease(node, { isClosed: false }, this.client) : node));
+  }
+
+  token(intent: LockIntent | undefined): Token {
+    return asToken(tokenPrefix(this.client.info.id, intent) + nextHex(14).slice(1));
+  }
+
+  fingerprint(token: Token): Fingerprint {
+    return fingerprintOf(token);
+  }
+
+  attach(activity: Activity): void {
+    this.#activity = activity;
+    this.client.add(this.#activity);
+  }
+
+  recordTakeover({ token }: LockKey, ttlMs: number, nodes: readonly LockNode[]): void {
+    const key = ownerKey(fingerprintOf(token));
+    for (const presences of nodes.map(findPresences)) {
+      presences?.cover(this.client, ttlMs);
+      void presences?.host.send("SET", key, this.client.info.id, "PX", Math.ceil(ttlMs) + RECORD_MARGIN_MS);
+    }
+  }
+
+  async findHolder(
+    resource: string,
+    fingerprint: Fingerprint,
+    nodes: readonly LockNode[],
+  ): Promise<HolderClient | null> {
+    const hosts = nodes.filter((node) => node.status?.().isVoting).flatMap((node) => findPresences(node)?.host ?? []);
+    const [tokens, owners] = await Promise.all([readAll(hosts, resource), readAll(hosts, ownerKey(fingerprint))]);
+    // A node has missed a takeover, and it is not known which.
+    if (new Set(owners).size > 1) return null;
+    const id = owners[0] ?? parseToken(tokens.find((token) => fingerprintOf(token) === fingerprint) ?? "")?.clientId;
+    if (!isClientId(id)) return null;
+    const [record] = (await readAll(hosts, recordKey(id))).flatMap((json) => parseRecord(json, id) ?? []);
+    return record === undefined ? null : { id, name: record.name, host: record.host, pid: record.pid };
+  }
+}
+
+/** The values of the nodes that have the key and respond in time. */
+async function readAll(hosts: readonly IdentityHost[], key: string): Promise<string[]> {
+  const values: string[] = [];
+  const reads = hosts.map(async ({ send }) => {
+    const reply = await send("EVAL", READ_BOUNDED.source, 1, keyArgument(key), RECORD_LENGTH_MAX);
+    if (reply.kind === "answer" && reply.value !== null) values.push(String(reply.value));
+  });
+  await withinLimit(Promise.all(reads), READ_TIMEOUT_MS);
+  return values;
+}

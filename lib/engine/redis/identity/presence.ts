@@ -1,0 +1,215 @@
+import { hasAnswered } from "../connection/connection-reason";
+import { isDenied } from "../connection/denial";
+import { WRITE_CLIENT } from "../lua/scripts.generated";
+import { clearInterval, performance, setImmediate, setInterval, wallNow } from "../timers";
+import type { IdentityHost } from "./host";
+import type { ProcessClient } from "./process-client";
+import {
+  type ClientRecord,
+  clientChannel,
+  INDEX_KEY,
+  parseRequest,
+  ROLL_CALL_CHANNEL,
+  recordKey,
+  replyChannel,
+} from "./protocol";
+
+/** A client that uses locks writes its record at this interval. */
+const REFRESH_MS = 60_000;
+
+/** Added to a lock's TTL for that of the record. */
+export const RECORD_MARGIN_MS = 5 * REFRESH_MS;
+
+/** A first subscription is given up after this many lost handshakes. */
+const LOSSES_MAX = 2;
+
+const RETRY_TICKS_MAX = 8;
+
+/** The clients of this process that are announced on one node. */
+export class Presences {
+  readonly host: IdentityHost;
+  readonly #byClient = new Map<ProcessClient, Presence>();
+  #isClosed = false;
+
+  constructor(host: IdentityHost) {
+    this.host = host;
+  }
+
+  /** Makes the client's record outlive a lock with this TTL. Usually sends nothing. */
+  cover(client: ProcessClient, ttlMs: number): void {
+    if (!this.#isClosed) (this.#byClient.get(client) ?? this.#add(client)).cover(ttlMs);
+  }
+
+  /** After a reconnect: the server may have lost the records. */
+  restore(): void {
+    for (const presence of this.#byClient.values()) void presence.announce();
+  }
+
+  /** Withdraws all clients. Their next lock announces them again. */
+  async withdraw(): Promise<void> {
+    await Promise.all([...this.#byClient.values()].map((presence) => presence.close()));
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.withdraw();
+  }
+
+  #add(client: ProcessClient): Presence {
+    const presence = new Presence(this.host, client, () => this.#byClient.delete(client));
+    this.#byClient.set(client, presence);
+    return presence;
+  }
+}
+
+/** One client's record and subscription on one node. It ends after the record has expired. */
+export class Presence {
+  readonly host: IdentityHost;
+  readonly #client: ProcessClient;
+  readonly #onEnd: () => void;
+  readonly #timer = setInterval(() => this.#tick(), REFRESH_MS).unref();
+  /** Locks up to this TTL need no write until the next tick, so that an acquire does not even read the clock. */
+  #coveredTtlMs = 0;
+  #expiresAt = 0;
+  #subscription: ClientRecord["subscription"] = "pending";
+  #runId: string | null = null;
+  #unsubscribes: (() => void)[] = [];
+  #refusals = 0;
+  #retryInTicks = 0;
+  #hasEnded = false;
+
+  constructor(host: IdentityHost, client: ProcessClient, onEnd: () => void) {
+    this.host = host;
+    this.#client = client;
+    this.#onEnd = onEnd;
+    client.presences.add(this);
+  }
+
+  cover(ttlMs: number): void {
+    if (ttlMs <= this.#coveredTtlMs) return;
+    this.#coveredTtlMs = ttlMs + REFRESH_MS;
+    this.#keepUntil(performance.now() + ttlMs + RECORD_MARGIN_MS);
+    void this.announce();
+  }
+
+  /** Subscribes only after the reply, so that the first vote does not share its time with a new connection. */
+  async announce(): Promise<void> {
+    if (await this.#write(null)) setImmediate(() => this.#subscribe());
+  }
+
+  async close(): Promise<void> {
+    const siblings = this.#findSiblings();
+    for (const sibling of siblings) sibling.#keepUntil(this.#expiresAt);
+    const writing = siblings.length === 0 && this.#write(wallNow());
+    this.#end();
+    await writing;
+  }
+
+  #keepUntil(time: number): void {
+    this.#expiresAt = Math.max(this.#expiresAt, time);
+  }
+
+  /** Those that write the same record, for `Redlock` instances that do not share their nodes. */
+  #findSiblings(): Presence[] {
+    const { database, keyPrefix } = this.host;
+    const server = this.host.server();
+    return [...this.#client.presences].filter(
+      ({ host }) =>
+        host !== this.host && host.database === database && host.keyPrefix === keyPrefix && host.server() === server,
+    );
+  }
+
+  /** @returns whether the server responded and permits the record */
+  async #write(closedAt: number | null): Promise<boolean> {
+    const ttlMs = Math.ceil(this.#expiresAt - performance.now());
+    if (ttlMs <= 0) return false;
+    const source = [this, ...this.#findSiblings()].find((one) => one.#subscription === "subscribed") ?? this;
+    const { info } = this.#client;
+    const record: ClientRecord = { ...info, subscription: source.#subscription, runId: source.#runId, closedAt };
+    // Not EVALSHA: the process may be gone before it can react to NOSCRIPT.
+    const reply = await this.host.send(
+      "EVAL",
+      WRITE_CLIENT.source,
+      2,
+      recordKey(info.id),
+      INDEX_KEY,
+      info.id,
+      JSON.stringify(record),
+      ttlMs,
+      wallNow(),
+    );
+    if (reply.kind === "answer" && typeof reply.value === "number") this.#keepUntil(performance.now() + reply.value);
+    return reply.kind === "error" ? !isDenied(reply.reason) : hasAnswered(reply);
+  }
+
+  #subscribe(): void {
+    if (this.#hasEnded || this.#unsubscribes.length > 0 || this.#retryInTicks > 0) return;
+    if (this.host.isBehindProxy()) {
+      this.#record("unavailable");
+      return;
+    }
+    const { subscriber } = this.host;
+    let losses = 0;
+    this.#unsubscribes = [
+      subscriber.subscribe(ROLL_CALL_CHANNEL, (message) => message !== null && this.#receive(message, true)),
+      subscriber.subscribe(clientChannel(this.#client.info.id), (message) =>
+        message === null ? this.#checkSubscription() : this.#receive(message, false),
+      ),
+      subscriber.onLostHandshake(() => {
+        if (this.#subscription !== "subscribed" && ++losses >= LOSSES_MAX) this.#giveUp("unavailable");
+      }),
+    ];
+    this.#checkSubscription();
+  }
+
+  #checkSubscription(): void {
+    const { subscriber } = this.host;
+    const reply = subscriber.findReply(clientChannel(this.#client.info.id));
+    if (reply?.kind === "error") this.#giveUp(isDenied(reply.reason) ? "denied" : "unavailable");
+    else if (reply?.kind === "answer") this.#record("subscribed", subscriber.runId);
+  }
+
+  #record(subscription: ClientRecord["subscription"], runId: string | null = null): void {
+    // Without a run_id, every new subscription may follow a restart.
+    const mayBeLost = subscription === "subscribed" && runId === null;
+    if (subscription === this.#subscription && runId === this.#runId && !mayBeLost) return;
+    this.#subscription = subscription;
+    this.#runId = runId;
+    void this.#write(null);
+  }
+
+  #giveUp(subscription: "denied" | "unavailable"): void {
+    this.#retryInTicks = Math.min(2 ** this.#refusals++, RETRY_TICKS_MAX);
+    this.#record(subscription);
+    this.#unsubscribe();
+    void this.host.subscriber.closeIfUnused();
+  }
+
+  #receive(message: string, isRollCall: boolean): void {
+    const request = parseRequest(message);
+    if (request === null || (isRollCall && request.kind !== "report")) return;
+    const reply = this.#client.handle(request, this.host.server());
+    if (reply !== null && request.replyTo !== undefined)
+      void this.host.sendAside("PUBLISH", replyChannel(request.replyTo), JSON.stringify(reply));
+  }
+
+  #tick(): void {
+    this.#coveredTtlMs = 0;
+    this.#retryInTicks -= 1;
+    if (performance.now() > this.#expiresAt) this.#end();
+    // Other clients try again with their next lock.
+    else if (this.#subscription === "unavailable" && this.#client.isHolding(this.host)) this.#subscribe();
+  }
+
+  #unsubscribe(): void {
+    for (const unsubscribe of this.#unsubscribes.splice(0)) unsubscribe();
+  }
+
+  #end(): void {
+    this.#hasEnded = true;
+    clearInterval(this.#timer);
+    this.#unsubscribe();
+    this.#client.presences.delete(this);
+    this.#onEnd();
+  }
+}

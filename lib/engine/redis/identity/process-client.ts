@@ -1,0 +1,189 @@
+import { hash, randomUUID } from "node:crypto";
+import { hostname } from "node:os";
+import { basename, dirname, isAbsolute, sep } from "node:path";
+import type { Activity, HoldReport, LockNode, WaitReport } from "@/lib/engine/core";
+import { performance } from "../timers";
+import type { IdentityHost } from "./host";
+import type { Presence, Presences } from "./presence";
+import {
+  type ClientInfo,
+  type ClientReply,
+  type ClientReport,
+  type ClientRequest,
+  ENTRIES_MAX,
+  MESSAGE_LENGTH_MAX,
+  PROTOCOL_VERSION,
+  REASON_LENGTH_MAX,
+  type ReleaseReply,
+  type ReportedCall,
+  TEXT_LENGTH_MAX,
+} from "./protocol";
+
+/** Handled requests are remembered, since each of the client's connections to a server delivers them. */
+const HANDLED_MAX = 256;
+
+const PROCESS_SEED = randomUUID();
+
+const clients = new Map<string, WeakRef<ProcessClient>>();
+const droppedClients = new FinalizationRegistry<string>((name) => {
+  if (clients.get(name)?.deref() === undefined) clients.delete(name);
+});
+
+export function findPresences(node: LockNode & { readonly presences?: Presences | undefined }): Presences | undefined {
+  return node.presences;
+}
+
+/** This process under one name. It replies for all engines of that name, and keeps none of them from being collected. */
+export class ProcessClient {
+  readonly info: ClientInfo;
+  readonly presences = new Set<Presence>();
+  readonly #engines = new Set<WeakRef<Activity>>();
+  readonly #dropped = new FinalizationRegistry<WeakRef<Activity>>((engine) => this.#engines.delete(engine));
+  readonly #handled = new Set<string>();
+
+  static named(name: string = defaultName()): ProcessClient {
+    return clients.get(name)?.deref() ?? new ProcessClient(name);
+  }
+
+  private constructor(name: string) {
+    this.info = {
+      id: hash("sha256", PROCESS_SEED + name, "hex").slice(0, 12),
+      name: name.slice(0, TEXT_LENGTH_MAX),
+      host: hostname().slice(0, TEXT_LENGTH_MAX),
+      pid: process.pid,
+      startedAt: Math.round(performance.timeOrigin),
+      version: PROTOCOL_VERSION,
+    };
+    clients.set(name, new WeakRef(this));
+    droppedClients.register(this, name);
+  }
+
+  add(activity: Activity): void {
+    const engine = new WeakRef(activity);
+    this.#engines.add(engine);
+    this.#dropped.register(activity, engine);
+  }
+
+  isHolding(host: IdentityHost): boolean {
+    return this.#listEngines().some((engine) =>
+      engine
+        .holds()
+        .some(({ nodes, intent }) => intent !== "expire" && nodes.some((node) => findPresences(node)?.host === host)),
+    );
+  }
+
+  /** @returns null when no reply is due */
+  handle(request: ClientRequest, server: string): ClientReply | null {
+    const delivery = `${request.id} ${server}`;
+    if (this.#handled.has(delivery)) return null;
+    const [oldest = ""] = this.#handled.add(delivery);
+    if (this.#handled.size > HANDLED_MAX) this.#handled.delete(oldest);
+    if (request.kind === "report") return this.#report(request.id, server, request.resource);
+    if (request.kind === "release")
+      return { kind: "release", id: request.id, client: this.info, outcome: this.#requestRelease(request, server) };
+    for (const engine of this.#listEngines()) void engine.verify(request.fingerprint);
+    return null;
+  }
+
+  #listEngines(): Activity[] {
+    return [...this.#engines].flatMap((engine) => engine.deref() ?? []);
+  }
+
+  #requestRelease(
+    { fingerprint, resource, reason }: Extract<ClientRequest, { kind: "release" }>,
+    server: string,
+  ): ReleaseReply["outcome"] {
+    const outcomes = this.#listEngines().flatMap((engine) =>
+      locate(engine.holds(), server, resource)
+        .filter(({ call }) => call.fingerprint === fingerprint)
+        .map(({ call }) =>
+          engine.requestRelease(fingerprint, {
+            reason: reason?.slice(0, REASON_LENGTH_MAX),
+            resource: call.resources[0],
+          }),
+        ),
+    );
+    return outcomes.includes("requested") ? "requested" : (outcomes[0] ?? "not_held");
+  }
+
+  #report(id: string, server: string, resource: string | undefined): ClientReport {
+    const engines = this.#listEngines();
+    const holds = engines.flatMap((engine) => locate(engine.holds(), server, resource));
+    const waits = engines.flatMap((engine) => locate(engine.waits(), server, resource));
+    holds.sort((a, b) => b.call.heldMs - a.call.heldMs);
+    waits.sort((a, b) => b.call.waitingMs - a.call.waitingMs);
+    const hosts = [...this.presences].map(({ host }) => host).filter((host) => host.server() === server);
+    const keyspaces = new Map(hosts.map((host) => [`${host.database} ${host.keyPrefix}`, host]));
+    return {
+      kind: "report",
+      id,
+      client: this.info,
+      keyspaces: truncate([...keyspaces.values()], ({ database, keyPrefix }) => ({ database, keyPrefix })),
+      holds: truncate(holds, ({ call, host }) => ({
+        ...describeCall(call, host),
+        fingerprint: call.fingerprint,
+        heldMs: Math.round(call.heldMs),
+        canRequestRelease: call.canRequestRelease,
+        releaseRequestedMsAgo: call.releaseRequestedMsAgo && Math.round(call.releaseRequestedMsAgo),
+      })),
+      waits: truncate(waits, ({ call, host }) => ({
+        ...describeCall(call, host),
+        waitingMs: Math.round(call.waitingMs),
+        isFair: call.isFair,
+      })),
+      holdCount: holds.length,
+      waitCount: waits.length,
+    };
+  }
+}
+
+/** Selects the calls that use `server` and, if given, `key`. Locks on other servers are not disclosed to this one. */
+function locate<Call extends HoldReport | WaitReport>(
+  calls: readonly Call[],
+  server: string,
+  key: string | undefined,
+): { call: Call; host: IdentityHost }[] {
+  return calls.flatMap((call) => {
+    const host = call.nodes.map((node) => findPresences(node)?.host).find((one) => one?.server() === server);
+    if (host === undefined) return [];
+    return key === undefined || call.resources.some((name) => host.keyPrefix + name === key) ? [{ call, host }] : [];
+  });
+}
+
+function describeCall(
+  { resources, label, intent }: HoldReport | WaitReport,
+  { database, keyPrefix }: IdentityHost,
+): ReportedCall {
+  return {
+    database,
+    resources: resources.map((name) => keyPrefix + name),
+    label: label?.slice(0, TEXT_LENGTH_MAX) ?? null,
+    intent,
+  };
+}
+
+/** Keeps the entries that fit into one of a report's three lists. */
+function truncate<Item, Entry>(items: readonly Item[], describe: (item: Item) => Entry): Entry[] {
+  let bytesLeft = MESSAGE_LENGTH_MAX * 0.32;
+  return items
+    .slice(0, ENTRIES_MAX)
+    .map(describe)
+    .filter((entry) => {
+      const bytes = Buffer.byteLength(JSON.stringify(entry)) + 1;
+      if (bytes > bytesLeft) return false;
+      bytesLeft -= bytes;
+      return true;
+    });
+}
+
+/** The script's file name, with its project folder if the name is generic. With `node -e`, argv[1] is an argument and may be a secret. */
+function defaultName(): string {
+  const [, script = ""] = process.argv;
+  if (!isAbsolute(script)) return "node";
+  const file = basename(script);
+  if (!/^(index|main|server|app|cli)(\.|$)/.test(file)) return file;
+  const folder = dirname(script)
+    .split(sep)
+    .findLast((name) => !/^(dist|build|out|src|lib|bin)$/.test(name));
+  return folder ? `${folder}/${file}` : file;
+}
