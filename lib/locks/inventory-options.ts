@@ -31,6 +31,8 @@ export interface InventoryOptions extends LockStoreOptions {
   readonly layouts: Layouts;
   /** Between two scans for missed changes, milliseconds; 30 s by default. */
   readonly verifyEveryMs?: number;
+  /** For a one-shot command: reads wait until the status of their clients is decided. */
+  readonly waitsForStatus?: boolean;
   /** See `KeyTable`. */
   readonly rowsMax?: number;
   /** What this console holds under a name. */

@@ -1,5 +1,7 @@
 import {
   type AuditEntry,
+  type ClientDetail,
+  type ClientList,
   type Cluster,
   type LockDetail,
   type LockList,
@@ -11,13 +13,16 @@ import {
 } from "@/lib/api/contract";
 import type { NodeId } from "@/lib/engine/core";
 import { mayNotBeLock } from "@/lib/masters/layouts";
+import type { HolderFacts } from "./clients/directory";
+import { describeClient, listClients } from "./clients/listing";
+import { ClientRegistry } from "./clients/registry";
 import { detailOf } from "./detail/detail";
-import { createQueueReader } from "./detail/waiters";
+import { addWaitingClients, createQueueReader } from "./detail/waiters";
 import type { InventoryOptions } from "./inventory-options";
 import { PageFeed, type PageView, pageOf } from "./list/page";
 import { LockStore } from "./lock-store";
 import type { ColumnListener } from "./mirror/column";
-import { earliestEnd } from "./mirror/key-state";
+import { earliestEnd, type NodeKeyState } from "./mirror/key-state";
 import { KeyTable } from "./mirror/key-table";
 import { Patterns } from "./mirror/patterns";
 import { PollScheduler } from "./mirror/poll-scheduler";
@@ -32,6 +37,8 @@ import { entriesByLock } from "./timeline/operator-actions";
 const FIRST_READING_MS_MAX = 2000;
 /** How long a list, and the start, waits for locks to be judged, milliseconds. */
 const SETTLE_MS_MAX = 1000;
+/** How long a read waits for the names of new clients, so that a slow node does not delay it. */
+const CLIENTS_MS_MAX = 300;
 /** A list checks so often whether to go on waiting, milliseconds. */
 const STEP_MS = 100;
 /** Between two scans for missed changes, milliseconds. */
@@ -39,6 +46,7 @@ const VERIFY_EVERY_MS = 30_000;
 
 /** All locks on all nodes, kept current by one loop for each node. */
 export class Inventory {
+  readonly clients: ClientRegistry;
   readonly #options: InventoryOptions;
   readonly #table: KeyTable;
   readonly #watches: readonly NodeWatch[];
@@ -59,7 +67,17 @@ export class Inventory {
     this.#store = new LockStore(options);
     this.#queueReader = createQueueReader(masters, layouts);
     this.#causes = new Causes(this.#store);
+    this.clients = new ClientRegistry({
+      masters,
+      clock,
+      wallClock: options.wallClock,
+      rows: this.#store.rows.all,
+      isVisible: (resource) => this.#patterns.keeps(resource, false),
+      readLocks: (resources) => this.#scheduler.readNow(resources, this.#watches),
+      onChange: (resource) => this.#publisher.keyChanged(resource),
+    });
     const listener: ColumnListener = {
+      keySkipped: (key) => this.clients.records.noteKey(key),
       keyChanged: (resource) => this.#publisher.keyChanged(resource),
       scanChanged: () => this.#publisher.scanChanged(),
       reachabilityChanged: () => this.#publisher.reachabilityChanged(),
@@ -75,7 +93,7 @@ export class Inventory {
     this.#watches = masters.map((master, nodeIndex) => new NodeWatch({ ...common, master, nodeIndex }));
     this.#scheduler = new PollScheduler(clock, this.#watches, () => this.#sweep());
     const mirror = { table: this.#table, watches: this.#watches, scheduler: this.#scheduler };
-    this.#publisher = new Publisher(mirror, this.#store, options);
+    this.#publisher = new Publisher(mirror, this.#store, { ...options, clients: this.clients });
   }
 
   /**
@@ -88,10 +106,12 @@ export class Inventory {
     }
     await this.#scheduler.soon(this.#begin(), FIRST_READING_MS_MAX);
     await this.#scheduler.soon(this.#publisher.settle(), SETTLE_MS_MAX);
+    await this.#scheduler.soon(this.clients.start(), CLIENTS_MS_MAX);
   }
 
   stop(): void {
     this.#isStopped = true;
+    this.clients.stop();
     this.#scheduler.stop();
     this.#publisher.stop();
     for (const unsubscribe of this.#unsubscribes.splice(0)) unsubscribe();
@@ -109,6 +129,7 @@ export class Inventory {
 
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery): Promise<LockList> {
+    if (this.#options.waitsForStatus) await this.clients.decide((client) => client.hasLocks);
     await this.#freshen();
     const context = this.#publisher.context();
     const page = pageOf(this.#store, query, context);
@@ -140,10 +161,55 @@ export class Inventory {
   /** One lock, read from every node now; also when it is free. */
   async detail(resource: string): Promise<LockDetail> {
     this.#scheduler.noteRequest();
-    const states = (await this.#scheduler.readNow([resource], this.#watches)).get(resource) ?? [];
+    let states = await this.#readLock(resource);
+    const fingerprint = this.#store.viewOf(resource, states, this.#publisher.context()).holder?.fingerprint;
+    if (fingerprint !== undefined) await this.#identify(resource, fingerprint, states);
+    if (this.#options.waitsForStatus) {
+      await this.clients.decide((client) => client.view === this.clients.findClient(fingerprint ?? null, states));
+      // That can take seconds, in which the lock may have been renewed or released.
+      if (this.clients.records.clients.size > 0) states = await this.#readLock(resource);
+    }
     if (this.#publisher.isOpen && this.#patterns.keeps(resource, false)) this.#publisher.publish([resource], false);
     const lock = this.#store.viewOf(resource, states, this.#publisher.context());
-    return detailOf(this.#addAdviceFacts(lock), this.#store.history, this.#options);
+    const holder = this.clients.findHolder(lock.holder?.fingerprint ?? null, states);
+    const statusReason = this.clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
+    const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
+    const notes = mayHaveClient ? [statusReason ?? [], this.clients.listNotes()].flat() : [];
+    const detail = await detailOf(this.#addAdviceFacts(lock), this.#store.history, this.#options);
+    return {
+      ...detail,
+      holding: holder?.holding ?? null,
+      identityNote: notes.join(" ") || null,
+      waiters: addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
+    };
+  }
+
+  /** The client that holds a lock under this fingerprint now. */
+  async findHolder(resource: string, fingerprint: string): Promise<HolderFacts | null> {
+    const listed = this.#store.statesOf(resource);
+    const states = listed.some(({ key }) => key?.fingerprint === fingerprint) ? listed : await this.#readLock(resource);
+    await this.#identify(resource, fingerprint, states);
+    return this.clients.findHolder(fingerprint, states);
+  }
+
+  async listClients(): Promise<ClientList> {
+    if (this.#options.waitsForStatus) await this.clients.decide(() => true);
+    return listClients(this.clients, this.#store.rows.all.values(), Math.round(this.#options.wallClock()));
+  }
+
+  /** @throws AppError not_found */
+  async readClient(id: string): Promise<ClientDetail> {
+    if (this.#options.waitsForStatus) await this.clients.decide(({ info }) => info.id === id);
+    return describeClient(this.clients, this.#store.rows.all.values(), Math.round(this.#options.wallClock()), id);
+  }
+
+  async #readLock(resource: string): Promise<readonly NodeKeyState[]> {
+    return (await this.#scheduler.readNow([resource], this.#watches)).get(resource) ?? [];
+  }
+
+  #identify(resource: string, fingerprint: string, states: readonly NodeKeyState[]): Promise<void> {
+    const done = this.clients.identify(resource, fingerprint, states);
+    return this.#options.waitsForStatus ? done : this.#scheduler.soon(done, CLIENTS_MS_MAX);
   }
 
   /** Whether nothing confirms that the key is a lock. */
@@ -199,7 +265,12 @@ export class Inventory {
 
   async #begin(): Promise<void> {
     await this.#scheduler.start();
+    await this.#nameNewClients();
     if (!this.#isStopped) this.#publisher.open();
+  }
+
+  async #nameNewClients(): Promise<void> {
+    if (this.clients.records.hasUnread) await this.#scheduler.soon(this.clients.catchUp(), CLIENTS_MS_MAX);
   }
 
   async #freshen(): Promise<void> {
@@ -220,6 +291,7 @@ export class Inventory {
 
   async #settled(): Promise<void> {
     await this.#scheduler.freshen();
+    await this.#nameNewClients();
     await this.#publisher.settle();
     // Else the list would lack locks that wait for a second reading.
     await this.#publisher.confirmVerdicts();

@@ -15,7 +15,8 @@ const CHUNK = 500;
 
 export type LockDifference = StreamEvents["locks"];
 
-type PublisherOptions = Pick<InventoryOptions, "masters" | "clock" | "wallClock" | "ownerOf">;
+type PublisherOptions = Pick<InventoryOptions, "masters" | "clock" | "wallClock" | "ownerOf"> &
+  Pick<ViewContext, "clients">;
 
 /** The local copy of the nodes' keys, and the readers that keep it current. */
 interface Mirror {
@@ -89,10 +90,15 @@ export class Publisher implements ColumnListener {
 
   /** The current time and node states, which every verdict depends on. */
   context(): ViewContext {
-    const { masters, clock, wallClock, ownerOf } = this.#options;
+    const { masters, clock, wallClock, ownerOf, clients } = this.#options;
     const asOf = new Map<string, number | null>(this.#columns.map((column) => [column.master.id, column.asOf]));
     const readUntil = (node: string) => asOf.get(node) ?? Number.NEGATIVE_INFINITY;
-    return { ...contextOf(masters, { now: clock.now(), readAt: Math.round(wallClock()) }), ownerOf, readUntil };
+    return {
+      ...contextOf(masters, { now: clock.now(), readAt: Math.round(wallClock()) }),
+      ownerOf,
+      readUntil,
+      clients,
+    };
   }
 
   open(): void {

@@ -17,6 +17,7 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { ReleaseRecipe, WaiterSource } from "@/lib/masters/layouts";
+import { ClientAccess } from "./client-access";
 import { COMPARE_AND_SWAP, READ_EXPIRY, RELEASE_BY_RECIPE } from "./lua/scripts.generated";
 import type {
   ChangeAnswer,
@@ -37,6 +38,7 @@ import { recipeInput } from "./scripts";
 
 /** One Redis or Valkey master with everything that a console reads and changes on it. */
 export class MasterNode extends VotingNode implements Master {
+  readonly clients: ClientAccess = new ClientAccess(this.reads, this.subscriber);
   readonly #createClient: ClientFactory;
   readonly #keys: KeyReader;
   readonly #losses: KeyLosses;
@@ -58,6 +60,11 @@ export class MasterNode extends VotingNode implements Master {
   override async probe(): Promise<MasterStatus> {
     await super.probe();
     return this.status();
+  }
+
+  override close(): Promise<void> {
+    this.clients.close();
+    return super.close();
   }
 
   async read(resources: readonly string[]): Promise<ReadAnswer> {

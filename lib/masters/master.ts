@@ -1,5 +1,6 @@
 import type { Fault, LockNode, NodeId } from "@/lib/engine/core";
 import type { BootstrapAnswer, DrainAnswer, MasterStatus, TimeLimits } from "@/lib/engine/redis";
+import type { ClientAccess } from "./client-access";
 import type { Bytes, ReleaseRecipe, WaiterSource } from "./layouts";
 
 /** Limits for the content that is read of one key. */
@@ -108,6 +109,8 @@ export interface Master extends LockNode {
   /** Logical database. */
   readonly database: number;
   readonly limits: TimeLimits;
+  /** Without it, no holder is identified through this node. */
+  readonly clients?: ClientAccess;
   status(): MasterStatus;
   /** Reads the state of the node and updates `status()`. */
   probe(): Promise<MasterStatus>;

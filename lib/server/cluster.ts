@@ -60,7 +60,16 @@ export function openCluster(
   const layouts = layoutsWith(config.layouts);
   const nodeTimeoutMs = fixedTimeoutMs(config);
   const demonstration = embedded === null ? null : new Demonstration({ urls, guard, nodeTimeoutMs });
-  const inventory = inventoryOf(config, { masters, embedded, holdings, demonstration, incidents, layouts, holdTimes });
+  const inventory = inventoryOf(config, {
+    masters,
+    embedded,
+    holdings,
+    demonstration,
+    incidents,
+    layouts,
+    holdTimes,
+    waitsForStatus: !measures,
+  });
   const cluster = (): Cluster => clusterOf({ config, guard, masters, embedded, demonstration, scan: inventory.scan() });
   const onClusterChange = (listener: () => void) => onAnyChange([...masters, embedded, demonstration], listener);
   const events = new EventHub({ inventory, cluster, incidents, onClusterChange });

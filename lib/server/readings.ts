@@ -13,6 +13,7 @@ type InventoryParts = Pick<
   "masters" | "embedded" | "holdings" | "demonstration" | "incidents" | "layouts"
 > & {
   readonly holdTimes: HoldTimes;
+  readonly waitsForStatus: boolean;
 };
 
 /** The list of locks on the masters. */
@@ -32,6 +33,7 @@ export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
     },
     maxTtlMs: config.refusesLongerTtl ? config.maxTtlMs : null,
     incidents: parts.incidents,
+    waitsForStatus: parts.waitsForStatus,
     holdTimes: parts.holdTimes,
   });
 }

@@ -1,6 +1,9 @@
+import * as z from "zod";
 import {
   auditListSchema,
   auditQuerySchema,
+  clientDetailSchema,
+  clientListSchema,
   clusterListSchema,
   clusterSchema,
   discoverySchema,
@@ -51,6 +54,19 @@ export const readLock = endpoint("GET /locks/{id}", {
   params: lockParamsSchema,
   answer: lockDetailSchema,
   run: async ({ params }, { cluster: { inventory } }: ActionContext) => inventory.detail(params.resource),
+});
+
+export const listClients = endpoint("GET /clients", {
+  summary: "Processes that use the engine, with their status",
+  answer: clientListSchema,
+  run: async (_, { cluster: { inventory } }: ActionContext) => inventory.listClients(),
+});
+
+export const readClient = endpoint("GET /clients/{id}", {
+  summary: "One client with the locks that it holds and waits for",
+  params: z.object({ id: z.string().max(64) }),
+  answer: clientDetailSchema,
+  run: async ({ params }, { cluster: { inventory } }: ActionContext) => inventory.readClient(params.id),
 });
 
 export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { adviceSchema } from "./advice";
+import { blockingSchema } from "./blocking";
 import { holderClientSchema, holdingSchema, waitingClientSchema } from "./clients";
 import { nodeScanSchema } from "./cluster-answer";
 import { VERDICTS } from "./inputs";
@@ -96,6 +97,8 @@ export const lockListSchema = z.strictObject({
 
 export const lockDetailSchema = lockSchema.extend({
   advice: adviceSchema,
+  /** What the holder waits for, down to the root blocker. */
+  blocking: blockingSchema.nullable().optional(),
   /** Null without `holder.client`. */
   holding: holdingSchema.nullable().optional(),
   /** What the console cannot find out about holder and waiters, and how to grant it. */

@@ -3,6 +3,7 @@
 export * from "./advice";
 export * from "./alerts";
 export * from "./answers";
+export * from "./blocking";
 export * from "./causes";
 export * from "./clients";
 export * from "./cluster-answer";

@@ -45,7 +45,8 @@ export const SEVERITY = [
  * The test that a search text means: all of its words must fit.
  *
  * `verdict:held,at_risk` (or as the page shows them: `verdict:at risk`), `holder:8f3a` (beginning of a fingerprint, or part of a
- * holder's name), `node:c` (that node has the key), `client:redisson`, `ttl<5s` and `ttl>5s` (longest remaining time), `age>1h` and
+ * holder's name), `node:c` (that node has the key), `client:redisson` (the library), `process:billing` (part of a client's name, or its
+ * ID or PID), `host:web-1`, `ttl<5s` and `ttl>5s` (longest remaining time), `age>1h` and
  * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck`; everything else, also
  * in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
  */
@@ -84,7 +85,19 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
     }
     case "holder:":
       return (lock) =>
-        lock.holder !== null && (startsWith(lock.holder.fingerprint, value) || contains(lock.holder.label, value));
+        lock.holder !== null &&
+        (startsWith(lock.holder.fingerprint, value) ||
+          contains(lock.holder.label ?? lock.holder.client?.name ?? null, value));
+    case "process:":
+      return orName(word, ({ holder }) => {
+        const client = holder?.client;
+        return (
+          client != null &&
+          (contains(client.name, value) || client.id === value.toLowerCase() || String(client.pid) === value)
+        );
+      });
+    case "host:":
+      return orName(word, ({ holder }) => contains(holder?.client?.host ?? null, value));
     case "node:":
       return (lock) => lock.hasKeyOn(value);
     case "client:":
@@ -107,6 +120,12 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
     default:
       return flagTest(word);
   }
+}
+
+/** `host:db-1` and `process:42` are also common in the names of locks. */
+function orName(word: string, test: Test): Test {
+  const hasName = nameTest(word);
+  return (lock, at) => test(lock, at) || hasName(lock, at);
 }
 
 function flagTest(word: string): Test {

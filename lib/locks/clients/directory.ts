@@ -11,6 +11,10 @@ export interface HolderFacts {
 export interface ClientDirectory {
   /** @param states the lock's keys, whose token names the client */
   findHolder(fingerprint: string | null, states: readonly NodeKeyState[]): HolderFacts | null;
+  /** The same object until the client's status changes. */
+  findClient(fingerprint: string | null, states: readonly NodeKeyState[]): HolderClient | null;
+  /** A number that changes with the count of a lock's waiters, and with what its holder reports of it. */
+  summarizeActivity(resource: string, fingerprint: string | null, client: HolderClient | null): number;
   /** One entry per waiting call, longest wait first. A disconnected client waits for nothing. */
   listWaiters(resource: string): readonly WaitingClient[];
   /** Every resource that has waiters. */

@@ -1,4 +1,4 @@
-import type { LockDetail, LockState } from "@/lib/api/contract";
+import type { HolderClient, LockDetail, LockState, WaitingClient } from "@/lib/api/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { Master, WaiterAnswer } from "@/lib/masters";
 import type { Layouts, WaiterProbe } from "@/lib/masters/layouts";
@@ -9,6 +9,10 @@ type Waiters = LockDetail["waiters"];
 type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;
 
 const NOT_VISIBLE = "Not known: this client leaves no trace of who is waiting.";
+
+const REPORTED = "Reported by clients of this engine. Other clients may be waiting too.";
+const NONE_REPORTED = "No client has reported a wait. Clients that do not identify themselves may be waiting.";
+const CLIENTS_MAX = 1000;
 
 const NOBODY = { visible: false, count: null, atMost: false, order: null } as const;
 
@@ -33,6 +37,20 @@ export async function waitersOf(
   }
   if (!hasAnswer) return hidden("No node says who waits: none answered, or the login of the console may not ask.");
   return probe.isComplete ? { ...NOBODY, visible: true, count: 0, note: probe.note } : hidden(NOT_VISIBLE);
+}
+
+/** Adds the waits that clients report. A fair waiter is also in the queue, so the counts are not added up. */
+export function addWaitingClients(
+  queued: Waiters,
+  waiting: readonly WaitingClient[],
+  holder: HolderClient | undefined,
+): Waiters {
+  const clients = waiting.slice(0, CLIENTS_MAX);
+  if (waiting.length > (queued.count ?? 0)) {
+    return { visible: true, count: waiting.length, atMost: false, order: queued.order, note: REPORTED, clients };
+  }
+  const wasAsked = holder !== undefined && holder.status !== "unknown" && queued.note === NOT_VISIBLE;
+  return { ...queued, note: wasAsked ? NONE_REPORTED : queued.note, clients };
 }
 
 /** Reads only queues: subscribers and blocked clients may be waiting for another lock. */

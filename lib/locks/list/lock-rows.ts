@@ -212,7 +212,8 @@ export interface Order {
 const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
   verdict: ({ severity }) => severity,
   resource: ({ resource }) => resource,
-  holder: ({ fingerprint, recognition }) => (fingerprint === null ? "" : (recognition?.holderLabel ?? fingerprint)),
+  holder: ({ fingerprint, recognition, client }) =>
+    fingerprint === null ? "" : (client?.name ?? recognition?.holderLabel ?? fingerprint),
   remaining: ({ endAt }) => endAt,
   since: ({ firstSeenAt }) => firstSeenAt ?? 0,
   client: ({ recognition }) => recognition?.label ?? "",

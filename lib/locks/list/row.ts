@@ -9,6 +9,7 @@ import {
 } from "@/lib/api/contract";
 import type { Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
+import type { ClientDirectory } from "../clients/directory";
 import { membershipOf, type ViewContext } from "../context";
 import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
 import { withoutFigures } from "../mirror/scan-reasons";
@@ -71,6 +72,7 @@ export class LockRow implements Searched<Moment> {
   readonly asRead: LockRow;
   /** `endAt` on the nodes that are reachable. */
   readonly #heardEndAt: number;
+  readonly #activity: number;
   readonly #membership: number;
   /** Whose the token is, as far as this process knows itself. */
   readonly #owner: string | null;
@@ -85,7 +87,8 @@ export class LockRow implements Searched<Moment> {
     this.verdict = verdict.kind;
     this.severity = SEVERITY.indexOf(verdict.kind);
     this.fingerprint = verdict.fingerprint;
-    this.client = context.clients?.findHolder(verdict.fingerprint, states)?.client ?? null;
+    this.client = context.clients?.findClient(verdict.fingerprint, states) ?? null;
+    this.#activity = context.clients?.summarizeActivity(this.resource, this.fingerprint, this.client) ?? 0;
     this.votes = verdict.votes;
     this.noExpiry = verdict.noExpiry;
     this.freeFromMs = verdict.freeFromMs;
@@ -153,11 +156,22 @@ export class LockRow implements Searched<Moment> {
     return this.firstSeenAt === null ? 0 : Math.max(0, readAt - this.firstSeenAt);
   }
 
+  /** Whether its holder and waiters are still as in this row. */
+  hasSameClients(clients: ClientDirectory): boolean {
+    const { resource, fingerprint, client } = this;
+    return (
+      client === clients.findClient(fingerprint, this.states) &&
+      this.#activity === clients.summarizeActivity(resource, fingerprint, client)
+    );
+  }
+
   /** Whether a page would show both alike but for the countdown. */
   isShownLike(other: LockRow): boolean {
     return (
       this.verdict === other.verdict &&
       this.fingerprint === other.fingerprint &&
+      this.client === other.client &&
+      this.#activity === other.#activity &&
       this.votes === other.votes &&
       this.noExpiry === other.noExpiry &&
       this.recognition?.id === other.recognition?.id &&
@@ -180,6 +194,7 @@ export class LockRow implements Searched<Moment> {
   isUntouched(states: readonly NodeKeyState[], context: ViewContext): boolean {
     if (this.states.length !== states.length || this.#membership !== membershipOf(states, context)) return false;
     if (this.#owner !== ownerIn(context, this.fingerprint)) return false;
+    if (context.clients !== undefined && !this.hasSameClients(context.clients)) return false;
     return states.every(({ key, silent }, index) => {
       const known = this.states[index];
       if (known === undefined || known.key !== key || known.silent !== silent) return false;

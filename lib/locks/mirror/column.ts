@@ -30,6 +30,8 @@ export type ColumnScan = Pick<Scan["nodes"][number], "state" | "reason" | "probl
 
 /** Told when what is known of a node changes: see `Publisher`. */
 export interface ColumnListener {
+  /** A key that is not mirrored was found or has changed. */
+  keySkipped?(key: string): void;
   /** The key differs from the last reading by more than the time that passed. */
   keyChanged(resource: string): void;
   /** The node became unreachable or reachable. */
@@ -216,7 +218,9 @@ export class NodeColumn {
   /** Whether the inventory keeps a key. One that is stored with the same type was checked before. */
   #belongs(resource: string, type: string, row: Row | undefined): boolean {
     if (row?.content?.type === type) return true;
-    return this.#setup.patterns.keeps(resource, type !== "none") && !isHelperKey(resource, type);
+    const isKept = this.#setup.patterns.keeps(resource, type !== "none") && !isHelperKey(resource, type);
+    if (!isKept) this.#setup.listener.keySkipped?.(resource);
+    return isKept;
   }
 
   /** @param row what is known of it so far */

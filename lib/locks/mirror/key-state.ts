@@ -1,5 +1,5 @@
 import type { MonotonicMs, NodeId } from "@/lib/engine/core";
-import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
 import { asSighting, type KeyReading } from "@/lib/masters";
 import type { Bytes, Layouts, Recognition } from "@/lib/masters/layouts";
 
@@ -8,7 +8,7 @@ export const JUMP_MS = 50;
 
 /** One key on one node, as it was last read. Holds the fingerprint, never the token. */
 export interface KeyState
-  extends Pick<KeyContent, "type" | "fingerprint" | "recognition">,
+  extends Pick<KeyContent, "type" | "fingerprint" | "recognition" | "clientTag">,
     Pick<ReplyTimes, "sentAt" | "receivedAt" | "isFound"> {
   /** The node's own fingerprint, where `unifyFingerprints` replaced it. */
   readonly ownFingerprint?: string;
@@ -79,6 +79,10 @@ export class StoredKey implements KeyState {
     return this.content.recognition;
   }
 
+  get clientTag(): ClientTag | null | undefined {
+    return this.content.clientTag;
+  }
+
   get sentAt(): MonotonicMs {
     return this.times.sentAt;
   }
@@ -135,12 +139,16 @@ export function isChanged(before: KeyState | null, after: KeyState | null): bool
   return isShortened || isRenewed(before, after);
 }
 
+/** The client and intent that a token names, if it is one of the engine's. */
+export type ClientTag = NonNullable<ReturnType<typeof parseToken>>;
+
 /** The content of a key, shared by all nodes that have the same. Holds the fingerprint, never the token. */
 export interface KeyContent {
   readonly type: string;
   /** Of the value that identifies the holder. Null where there is none: a key of an unknown layout that is no string, or is too long. */
   readonly fingerprint: string | null;
   readonly recognition: Recognition | null;
+  readonly clientTag?: ClientTag | null | undefined;
   /** Of a short string: a hash of its value and of whether it expires; null for other keys. */
   readonly mark: number | null;
   /** The key is there, but the console's user may not read what is in it. */
@@ -165,7 +173,8 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const identity = layouts.identify(key);
   const owner = identity?.owner ?? value;
   const fingerprint = owner === null ? null : fingerprintOfBytes(owner);
-  return { type, fingerprint, recognition: sharedRecognition(identity?.recognition ?? null), mark, isForbidden };
+  const recognition = sharedRecognition(identity?.recognition ?? null);
+  return { type, fingerprint, recognition, clientTag: value === null ? null : parseToken(value), mark, isForbidden };
 }
 
 const RECOGNITION_FIELDS = Object.keys({

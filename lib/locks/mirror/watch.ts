@@ -399,7 +399,12 @@ export class Follower {
     this.#toldAt = this.#setup.clock.now();
     this.#count(resources.length);
     if (this.#missed.size > 0) for (const resource of resources) this.#missed.delete(resource);
-    this.#queue.add(resources.filter((resource) => this.#setup.patterns.keeps(resource, false)));
+    const kept: string[] = [];
+    for (const resource of resources) {
+      if (this.#setup.patterns.keeps(resource, false)) kept.push(resource);
+      else this.#setup.listener.keySkipped?.(resource);
+    }
+    this.#queue.add(kept);
   }
 
   #lost(reason: string, isRefused: boolean): void {

@@ -52,13 +52,22 @@ function notCountedFor({ node }: NodeKeyState, { notCounted }: ViewContext): str
   return notCounted?.(node) ?? null;
 }
 
+/** A client record confirms both that the key is a lock and which library wrote it. */
+const IDENTIFIED: Recognition = {
+  id: "redlock4j",
+  label: "this engine",
+  confidence: "certain",
+  holderLabel: null,
+  locksOn: "majority",
+};
+
 /** Whose lock it is: what this process knows, then the layout of the holder's key, then of any key, then what the nodes agree on. */
 function recognitionOf(
   states: readonly NodeKeyState[],
   fingerprint: string | null,
-  ownerOf: ViewContext["ownerOf"],
+  { ownerOf, clients }: ViewContext,
 ): Recognition | null {
-  const recognition = recognitionByForm(states, fingerprint);
+  const recognition = clients?.findClient(fingerprint, states) ? IDENTIFIED : recognitionByForm(states, fingerprint);
   if (recognition === null || fingerprint === null) return recognition;
   // What the form of a token cannot say: other clients' tokens look the same as ours.
   const label = ownerOf?.(fingerprint) ?? null;
@@ -101,7 +110,7 @@ export interface Judged {
 
 export function judgedAt(states: readonly NodeKeyState[], context: ViewContext, known: Known): Judged {
   const verdict = verdictAt(states, context, known);
-  return { verdict, known, recognition: recognitionOf(states, verdict.fingerprint, context.ownerOf) };
+  return { verdict, known, recognition: recognitionOf(states, verdict.fingerprint, context) };
 }
 
 /** One lock as the API answers it. @param states as `unifyFingerprints` returned them */
@@ -121,7 +130,11 @@ export function lockStateOf(
     holder:
       verdict.fingerprint === null
         ? null
-        : { fingerprint: verdict.fingerprint, label: recognition?.holderLabel ?? null },
+        : {
+            fingerprint: verdict.fingerprint,
+            label: recognition?.holderLabel ?? null,
+            client: context.clients?.findClient(verdict.fingerprint, states) ?? null,
+          },
     votes: verdict.votes,
     margin: verdict.margin,
     heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
@@ -302,8 +315,8 @@ function withHoldersEnd(
 
 /** Written out: `StoredKey` has these as getters, which a spread leaves out. */
 function fieldsOf(key: KeyState): KeyState {
-  const { type, fingerprint, ownFingerprint, remainingMs, sentAt, receivedAt, recognition, isFound } = key;
-  return { type, fingerprint, ownFingerprint, remainingMs, sentAt, receivedAt, recognition, isFound };
+  const { type, fingerprint, ownFingerprint, remainingMs, sentAt, receivedAt, recognition, isFound, clientTag } = key;
+  return { type, fingerprint, ownFingerprint, remainingMs, sentAt, receivedAt, recognition, isFound, clientTag };
 }
 
 /**

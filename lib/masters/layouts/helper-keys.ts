@@ -5,6 +5,8 @@ export const TELLING_NAME = /(?<![bc])lock|mutex|(?<!re)lease|semaphore|leader(?
 
 /** Keys that clients store in addition to their locks. They are not locks, and deleting them would do harm. */
 const HELPER_KEYS: readonly RegExp[] = [
+  // The engine's client records, under the key prefix of an application.
+  /redlock:\{guard\}:(?:clients$|client:|owner:)/,
   /^redisson_/,
   /:rwlock_timeout:/,
   /:stalled(-check)?$/,

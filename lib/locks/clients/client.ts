@@ -1,0 +1,134 @@
+import type { ClientStatus, HolderClient } from "@/lib/api/contract";
+import type { ClientInfo, ClientRecord, ReportedHold, ReportedWait } from "@/lib/engine/redis";
+
+/** A client whose connections were only reset has subscribed again within this time. */
+const DISCONNECTED_AFTER_MS = 750;
+const UNRESPONSIVE_AFTER_MS = 2000;
+/** Time alone is not enough: a pause of the whole machine stops console and client together. */
+const UNRESPONSIVE_AFTER_REQUESTS = 3;
+
+const CHECKING = "The console is still checking this client.";
+
+/** What one node shows of a client that did not reply. */
+export interface Presence {
+  readonly node: string;
+  readonly runId: string | null;
+  /** Null when the node cannot tell. */
+  readonly isSubscribed: boolean | null;
+  /** A request was delivered, and a reply would have arrived. */
+  readonly wasAsked: boolean;
+}
+
+/** With the Unix time in milliseconds at which it was reported. */
+export type Hold = ReportedHold & { readonly reportedAt: number };
+
+/** One process, and the rules for its status. Times are monotonic milliseconds unless noted. */
+export class Client {
+  readonly info: ClientInfo;
+  /** Under which its record is. */
+  keyPrefix: string;
+  /** By node. */
+  readonly records = new Map<string, ClientRecord>();
+  /** When its record expires according to the index, Unix time in milliseconds. */
+  expiresAt = 0;
+  /** Replaced when the status changes, and shared by all of its locks. */
+  view: HolderClient;
+  statusReason: string | null = CHECKING;
+  /** By fingerprint. */
+  holds = new Map<string, Hold>();
+  waits: readonly ReportedWait[] = [];
+  /** Waits that did not fit into its report. */
+  omittedWaits = 0;
+  reportedAt = Number.NEGATIVE_INFINITY;
+  /** Since when no node shows its subscription. */
+  absentSince: number | null = null;
+  hasLocks = false;
+  /** One of its locks was renewed during its absence. */
+  isRenewedWhileAbsent = false;
+  readonly #wallClock: () => number;
+  #unanswered: { readonly since: number; count: number } | null = null;
+  #disconnectedSince: number | null = null;
+
+  constructor(info: ClientInfo, keyPrefix: string, wallClock: () => number) {
+    const { id, name, host, pid } = info;
+    this.info = info;
+    this.keyPrefix = keyPrefix;
+    this.#wallClock = wallClock;
+    this.view = { id, name, host, pid, status: "unknown", statusSince: Math.round(wallClock()) };
+  }
+
+  get isUndecided(): boolean {
+    return this.statusReason === CHECKING;
+  }
+
+  /** It closed its connections on purpose. */
+  get isClosed(): boolean {
+    return this.absentSince !== null && [...this.records.values()].some(({ closedAt }) => closedAt !== null);
+  }
+
+  noteReport(now: number): void {
+    this.reportedAt = now;
+    this.absentSince = null;
+    this.#unanswered = null;
+    this.#disconnectedSince = null;
+    this.#setStatus("responsive");
+  }
+
+  /** @param from, until the nodes were asked between these times */
+  noteSilence(nodes: readonly Presence[], from: number, until: number): void {
+    const wasAsked = nodes.some((node) => node.wasAsked);
+    if (!wasAsked) this.#unanswered = null;
+    if (!nodes.some(({ isSubscribed }) => isSubscribed) && !wasAsked) {
+      this.#noteAbsence(nodes, from, until);
+      return;
+    }
+    this.absentSince = null;
+    this.#disconnectedSince = null;
+    if (!wasAsked) {
+      this.#setStatus("unknown", "The client is connected, but the console cannot exchange messages with it.");
+      return;
+    }
+    this.#unanswered ??= { since: from, count: 0 };
+    this.#unanswered.count += 1;
+    const { since, count } = this.#unanswered;
+    if (count >= UNRESPONSIVE_AFTER_REQUESTS && until - since >= UNRESPONSIVE_AFTER_MS) this.#setStatus("unresponsive");
+    else if (this.view.status === "disconnected") this.#setStatus("unknown", CHECKING);
+  }
+
+  #noteAbsence(nodes: readonly Presence[], from: number, until: number): void {
+    this.absentSince ??= until;
+    const doubt = this.#findDoubt(nodes);
+    if (doubt !== null) {
+      this.#disconnectedSince = null;
+      this.#setStatus("unknown", doubt);
+      return;
+    }
+    this.#disconnectedSince ??= until;
+    if (this.isClosed || from - this.#disconnectedSince >= DISCONNECTED_AFTER_MS) this.#setStatus("disconnected");
+  }
+
+  /** Why a missing subscription does not show that the client is disconnected. */
+  #findDoubt(nodes: readonly Presence[]): string | null {
+    const unread = nodes.filter(({ isSubscribed }) => isSubscribed === null).map(({ node }) => node);
+    if (unread.length > 0) return `Subscriptions cannot be counted on ${unread.join(", ")}.`;
+    if (this.isRenewedWhileAbsent) return "The client has no subscription, but one of its locks was renewed since.";
+    const subscribed = nodes.filter(({ node }) => this.records.get(node)?.subscription === "subscribed");
+    if (subscribed.some(({ node, runId }) => runId !== null && runId === this.records.get(node)?.runId)) return null;
+    if (subscribed.length > 0) return "The server may have restarted or failed over since the client subscribed.";
+    const outcomes = [...this.records.values()].map(({ subscription }) => subscription);
+    if (outcomes.includes("denied")) {
+      return "The client may not subscribe. Grant its Redis user +subscribe +publish &redlock:{guard}:handed:*.";
+    }
+    if (outcomes.includes("unavailable")) return "The client cannot subscribe, for example because of a proxy.";
+    return "No subscription of the client is recorded.";
+  }
+
+  #setStatus(status: ClientStatus, reason: string | null = null): void {
+    this.statusReason = reason;
+    if (status === "disconnected" || status === "unknown") {
+      this.waits = [];
+      this.omittedWaits = 0;
+    }
+    if (status !== this.view.status) this.view = { ...this.view, status, statusSince: Math.round(this.#wallClock()) };
+  }
+}

@@ -1,0 +1,58 @@
+import {
+  AppError,
+  type ClientDetail,
+  type ClientList,
+  type ClientStatus,
+  type ClientSummary,
+  resourceIdOf,
+} from "@/lib/api/contract";
+import type { LockRow } from "../list/row";
+import type { Client } from "./client";
+import type { ClientRegistry } from "./registry";
+
+const HELD_MAX = 1000;
+const WORST_FIRST: readonly ClientStatus[] = ["disconnected", "unresponsive", "unknown", "responsive"];
+
+/** Clients that hold or wait come first, by status. A client that has closed and left no lock is omitted. */
+export function listClients(registry: ClientRegistry, rows: Iterable<LockRow>, readAt: number): ClientList {
+  const holds = new Map<string, number>();
+  for (const { fingerprint, states } of rows) {
+    const id = registry.findClient(fingerprint, states)?.id;
+    if (id !== undefined) holds.set(id, (holds.get(id) ?? 0) + 1);
+  }
+  const clients = [...registry.records.clients.values()]
+    .filter((client) => !client.isClosed || holds.has(client.info.id))
+    .map((client) => summarize(client, holds.get(client.info.id) ?? 0))
+    .sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name) || a.id.localeCompare(b.id));
+  return { readAt, clients, notes: registry.listNotes() };
+}
+
+/** @throws AppError not_found */
+export function describeClient(
+  registry: ClientRegistry,
+  rows: Iterable<LockRow>,
+  readAt: number,
+  id: string,
+): ClientDetail {
+  const client = registry.records.clients.get(id);
+  if (client === undefined) throw new AppError("not_found", "No client has this ID. Its record may have expired.");
+  const own = [...rows].filter(({ fingerprint, states }) => registry.findClient(fingerprint, states)?.id === id);
+  const held = own.slice(0, HELD_MAX).flatMap(({ resource, fingerprint, states }) => {
+    const holding = registry.findHolder(fingerprint, states)?.holding;
+    return holding && fingerprint !== null ? { id: resourceIdOf(resource), resource, fingerprint, ...holding } : [];
+  });
+  const awaited = client.waits.flatMap(({ resources, label, waitingMs }) =>
+    resources.map((resource) => ({ id: resourceIdOf(resource), resource, label, waitingMs })),
+  );
+  return { ...summarize(client, own.length), readAt, held, awaited, notes: registry.listNotes() };
+}
+
+function summarize({ view, info, statusReason, waits, omittedWaits }: Client, holds: number): ClientSummary {
+  const waitCount = waits.reduce((sum, { resources }) => sum + resources.length, omittedWaits);
+  return { ...view, statusReason, startedAt: info.startedAt, version: String(info.version), holds, waits: waitCount };
+}
+
+function rank({ status, holds, waits }: ClientSummary): number {
+  const place = WORST_FIRST.indexOf(status);
+  return holds + waits > 0 ? place : 2 * WORST_FIRST.length - place;
+}

@@ -1,0 +1,164 @@
+import { type ClientInfo, INDEX_KEY, isClientId, ownerKey, parseRecord, recordKey } from "@/lib/engine/redis";
+import { type ClientAccess, INDEX_ENTRIES_MAX, type Master } from "@/lib/masters";
+import { Client } from "./client";
+
+const CLIENTS_MAX = 10_000;
+const PREFIXES_MAX = 100;
+/** Longest key prefix that is guessed from the name of a lock. */
+const PREFIX_LENGTH_MAX = 64;
+
+export type ClientNode = Master & { readonly clients: ClientAccess };
+
+/** Sets an entry, and removes the oldest one beyond `max`. */
+export function setBounded<Value>(map: Map<string, Value>, key: string, value: Value, max: number = CLIENTS_MAX): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > max) map.delete(map.keys().next().value ?? "");
+}
+
+/** The known clients, and what they have stored on the nodes. */
+export class ClientRecords {
+  readonly clients = new Map<string, Client>();
+  /** By fingerprint: the client that took the lock over. */
+  readonly owners = new Map<string, string>();
+  /** There may be more clients than are known. */
+  isTruncated = false;
+  readonly #nodes: readonly ClientNode[];
+  readonly #wallClock: () => number;
+  /** Key prefixes that have an index. */
+  readonly #prefixes = new Set<string>([""]);
+  /** Keys still to be read: the key prefix by client ID, and by fingerprint. */
+  readonly #unreadRecords = new Map<string, string>();
+  readonly #unreadOwners = new Map<string, string>();
+  /** Scores of index entries, by node and client. An entry without a record is read again only when its score changes. */
+  readonly #triedScores = new Map<string, number>();
+
+  constructor(nodes: readonly ClientNode[], wallClock: () => number) {
+    this.#nodes = nodes;
+    this.#wallClock = wallClock;
+  }
+
+  /** Takes note of a key that a scan or change notification has shown. */
+  noteKey(key: string): void {
+    if (key.endsWith(INDEX_KEY)) this.#notePrefix(key.slice(0, -INDEX_KEY.length));
+    if (!key.includes("{guard}")) return;
+    const name = key.slice(key.lastIndexOf(":") + 1);
+    if (key.endsWith(ownerKey(name))) this.wantOwner(name, key.slice(0, -ownerKey(name).length));
+    else if (key.endsWith(recordKey(name))) this.#wantRecord(name, key.slice(0, -recordKey(name).length));
+  }
+
+  wantOwner(fingerprint: string, keyPrefix: string): void {
+    setBounded(this.#unreadOwners, fingerprint, keyPrefix);
+  }
+
+  /** The client of this ID, added if it is new. Null when there is no room. */
+  add(info: ClientInfo, keyPrefix: string): Client | null {
+    const known = this.clients.get(info.id);
+    if (known !== undefined) return known;
+    if (this.clients.size >= CLIENTS_MAX && !this.#evict()) return null;
+    const client = new Client(info, keyPrefix, this.#wallClock);
+    this.clients.set(info.id, client);
+    this.#notePrefix(keyPrefix);
+    return client;
+  }
+
+  async readIndexes(nodes: readonly ClientNode[]): Promise<void> {
+    let isTruncated = this.clients.size >= CLIENTS_MAX;
+    const used = new Set([...this.clients.values()].map(({ keyPrefix }) => keyPrefix)).add("");
+    const read = async (node: ClientNode, prefix: string): Promise<void> => {
+      const entries = await node.clients.readIndex(prefix + INDEX_KEY, prefix !== "");
+      if (entries?.size === 0 && !used.has(prefix)) this.#prefixes.delete(prefix);
+      isTruncated ||= entries?.size === INDEX_ENTRIES_MAX;
+      for (const [id, score] of entries ?? []) {
+        const client = this.clients.get(id);
+        if (client !== undefined) client.expiresAt = score;
+        else if (isClientId(id) && this.#triedScores.get(node.id + id) !== score) {
+          setBounded(this.#triedScores, node.id + id, score);
+          this.#wantRecord(id, prefix);
+        }
+      }
+    };
+    await Promise.all(nodes.flatMap((node) => [...this.#prefixes].map((prefix) => read(node, prefix))));
+    this.isTruncated = isTruncated;
+  }
+
+  get hasUnread(): boolean {
+    return this.#unreadOwners.size + this.#unreadRecords.size > 0;
+  }
+
+  async readUnread(): Promise<void> {
+    await this.#readOwners(drain(this.#unreadOwners));
+    await this.#readRecords(drain(this.#unreadRecords));
+  }
+
+  /** Reads the keys that name the holder of one lock. An unknown client's key prefix can be any beginning of the lock's name. */
+  async lookUp(resource: string, fingerprint: string, clientId: string | undefined): Promise<void> {
+    const isNew = clientId !== undefined && !this.clients.has(clientId);
+    const listKnown = (): string[] => [...this.#prefixes].filter((prefix) => resource.startsWith(prefix));
+    if (isNew) await this.#readRecords(listKnown().map((prefix) => [clientId, prefix]));
+    if (isNew && !this.clients.has(clientId)) {
+      const length = Math.min(resource.length - 1, PREFIX_LENGTH_MAX);
+      await this.#readRecords(Array.from({ length }, (_, index) => [clientId, resource.slice(0, index + 1)]));
+    }
+    await this.#readOwners(listKnown().map((prefix) => [fingerprint, prefix]));
+    await this.#readRecords(drain(this.#unreadRecords));
+  }
+
+  reread(clients: readonly Client[]): Promise<void> {
+    return this.#readRecords(clients.map(({ info, keyPrefix }) => [info.id, keyPrefix]));
+  }
+
+  async #readRecords(wanted: readonly (readonly [id: string, prefix: string])[]): Promise<void> {
+    const keys = wanted.map(([id, prefix]) => prefix + recordKey(id));
+    const read = async (node: ClientNode): Promise<void> => {
+      const values = await node.clients.readStrings(keys);
+      for (const [index, [id, prefix]] of wanted.entries()) {
+        if (values[index] === null) this.#triedScores.delete(node.id + id);
+        const record = values[index] ? parseRecord(values[index], id) : null;
+        const client = record === null ? this.clients.get(id) : this.add(record, prefix);
+        if (record !== null) client?.records.set(node.id, record);
+        // What an evicted record said stays true until it would have expired.
+        else if (client?.keyPrefix === prefix && (!client.hasLocks || client.expiresAt < this.#wallClock())) {
+          client.records.delete(node.id);
+          this.#triedScores.delete(node.id + id);
+        }
+      }
+    };
+    await Promise.all(this.#nodes.map(read));
+  }
+
+  async #readOwners(wanted: readonly (readonly [fingerprint: string, prefix: string])[]): Promise<void> {
+    const keys = wanted.map(([fingerprint, prefix]) => prefix + ownerKey(fingerprint));
+    const replies = await Promise.all(this.#nodes.map((node) => node.clients.readStrings(keys)));
+    for (const [index, [fingerprint, prefix]] of wanted.entries()) {
+      // A node that missed the last takeover still names the owner before it.
+      const ids = replies.map((values) => values[index]).filter(isClientId);
+      const count = (id: string): number => ids.filter((other) => other === id).length;
+      const [owner] = [...ids].sort((a, b) => count(b) - count(a));
+      if (owner === undefined) continue;
+      setBounded(this.owners, fingerprint, owner);
+      this.#wantRecord(owner, prefix);
+    }
+  }
+
+  #wantRecord(id: string, keyPrefix: string): void {
+    if (isClientId(id) && !this.clients.has(id)) setBounded(this.#unreadRecords, id, keyPrefix);
+  }
+
+  #notePrefix(prefix: string): void {
+    if (this.#prefixes.size < PREFIXES_MAX) this.#prefixes.add(prefix);
+  }
+
+  #evict(): boolean {
+    for (const [id, client] of this.clients) {
+      if (client.absentSince !== null && !client.hasLocks) return this.clients.delete(id);
+    }
+    return false;
+  }
+}
+
+function drain(map: Map<string, string>): [string, string][] {
+  const entries = [...map];
+  map.clear();
+  return entries;
+}

@@ -1,0 +1,351 @@
+import type { HolderClient, LockHolding, WaitingClient } from "@/lib/api/contract";
+import type { Clock } from "@/lib/engine/core";
+import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
+import type { ClientCapability, Master } from "@/lib/masters";
+import type { LockRow } from "../list/row";
+import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
+import type { Client, Presence } from "./client";
+import type { ClientDirectory, HolderFacts } from "./directory";
+import { Messenger, type SendResult } from "./messenger";
+import { type ClientNode, ClientRecords, setBounded } from "./records";
+
+const POLL_EVERY_MS = 1000;
+const PAUSE_MS_MIN = 200;
+/** Checks whose result rarely changes run in one of this many polls. */
+const SLOW_POLLS = 10;
+/** After this time without a subscription, a client's record is no longer expected to change. */
+const LONG_ABSENT_MS = 3000;
+/** How long a one-shot command waits for a status. */
+const DECIDE_MS_MAX = 4000;
+/** Locks that one poll reads for each purpose. */
+const LOCK_READS_MAX = 200;
+
+const REFUSALS: readonly (readonly [ClientCapability, effect: string, grant: string])[] = [
+  ["records", "Client records cannot be listed", "+zrange +getrange ~redlock:{guard}:*"],
+  ["subscribers", "Disconnected clients cannot be detected", "+pubsub|numsub"],
+  [
+    "messages",
+    "Clients cannot be asked for their status, labels and waits",
+    "+publish +subscribe &redlock:{guard}:handed:*",
+  ],
+];
+
+interface RegistrySetup {
+  readonly masters: readonly Master[];
+  readonly clock: Clock;
+  readonly wallClock: () => number;
+  readonly rows: ReadonlyMap<string, LockRow>;
+  /** Whether the key patterns allow showing this name. */
+  isVisible(resource: string): boolean;
+  readLocks(resources: readonly string[]): Promise<ReadonlyMap<string, readonly NodeKeyState[]>>;
+  /** The holder or the waiters of a listed lock have changed. */
+  onChange(resource: string): void;
+}
+
+/** Joins the engine's clients to the listed locks. One poll per second serves every reader. */
+export class ClientRegistry implements ClientDirectory {
+  readonly records: ClientRecords;
+  readonly #setup: RegistrySetup;
+  readonly #nodes: readonly ClientNode[];
+  readonly #messenger: Messenger;
+  #waiters = new Map<string, { readonly client: Client; readonly wait: ReportedWait }[]>();
+  /** By resource: the keys of an absent client's lock, read after its absence began. */
+  #baselines = new Map<string, { readonly fingerprint: string | null; readonly states: readonly NodeKeyState[] }>();
+  /** Recent lookups of single locks, shared by all pages that show them. */
+  readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
+  #polls = 0;
+  #polling: Promise<void> | null = null;
+  #cancelPoll: (() => void) | null = null;
+  #isStopped = false;
+
+  constructor(setup: RegistrySetup) {
+    this.#setup = setup;
+    this.#nodes = setup.masters.filter((master): master is ClientNode => master.clients !== undefined);
+    this.records = new ClientRecords(this.#nodes, setup.wallClock);
+    this.#messenger = new Messenger(this.#nodes, setup.clock, (...report) => this.#noteReport(...report));
+  }
+
+  /** Polls until `stop`. Resolves after the first poll. */
+  async start(): Promise<void> {
+    if (this.#nodes.length === 0 || this.#isStopped) return;
+    const { clock } = this.#setup;
+    const nextAt = clock.now() + POLL_EVERY_MS;
+    await this.poll();
+    if (this.#isStopped) return;
+    this.#cancelPoll = clock.schedule(Math.max(PAUSE_MS_MIN, nextAt - clock.now()), () => void this.start());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelPoll?.();
+    this.#messenger.stopListening();
+  }
+
+  findClient(fingerprint: string | null, states: readonly NodeKeyState[]): HolderClient | null {
+    return this.#find(fingerprint, states)?.view ?? null;
+  }
+
+  findHolder(fingerprint: string | null, states: readonly NodeKeyState[]): HolderFacts | null {
+    const client = this.#find(fingerprint, states);
+    if (client === undefined || fingerprint === null) return null;
+    const hold = client.holds.get(fingerprint);
+    const toTime = (msAgo: number | null = null): number | null =>
+      hold === undefined || msAgo === null ? null : Math.max(0, hold.reportedAt - msAgo);
+    const tag = findTag(fingerprint, states);
+    const holding: LockHolding = {
+      label: hold?.label ?? null,
+      acquiredAt: toTime(hold?.heldMs),
+      intent: hold?.intent ?? (tag?.clientId === client.info.id ? tag.intent : null),
+      canRequestRelease: hold?.canRequestRelease === true && client.view.status === "responsive",
+      releaseRequestedAt: toTime(hold?.releaseRequestedMsAgo),
+    };
+    return { client: client.view, holding };
+  }
+
+  listWaiters(resource: string): readonly WaitingClient[] {
+    const waiters = (this.#waiters.get(resource) ?? []).map(({ client, wait }) => {
+      const { id, name, host, pid, status } = client.view;
+      return { id, name, host, pid, status, label: wait.label, waitingMs: wait.waitingMs };
+    });
+    return waiters.sort((a, b) => b.waitingMs - a.waitingMs);
+  }
+
+  listAwaited(): Iterable<string> {
+    return this.#waiters.keys();
+  }
+
+  summarizeActivity(resource: string, fingerprint: string | null, client: HolderClient | null): number {
+    const hold = client === null ? undefined : this.records.clients.get(client.id)?.holds.get(fingerprint ?? "");
+    const stage = hold === undefined ? 0 : hold.releaseRequestedMsAgo !== null ? 3 : hold.canRequestRelease ? 2 : 1;
+    return 4 * (this.#waiters.get(resource)?.length ?? 0) + stage;
+  }
+
+  /** What the console cannot find out, and how to grant it. */
+  listNotes(): string[] {
+    const notes = REFUSALS.flatMap(([capability, effect, grant]) => {
+      const nodes = this.#nodes.filter((node) => node.clients.isRefused(capability)).map(({ id }) => id);
+      if (nodes.length === 0) return [];
+      return `${effect} on ${nodes.join(", ")}: an ACL or proxy refuses it. The console's Redis user needs ${grant}.`;
+    });
+    const down = this.#nodes.filter((node) => node.status().state === "down").map(({ id }) => id);
+    if (down.length > 0) notes.push(`Clients cannot be checked on unreachable nodes: ${down.join(", ")}.`);
+    if (this.records.isTruncated) notes.push("There are more clients than the console tracks, so some may be missing.");
+    return notes;
+  }
+
+  async send(clientId: string, command: ClientCommand): Promise<SendResult> {
+    const result = await this.#messenger.send(clientId, command);
+    const isRequested = command.kind === "release" && result.kind === "sent" && result.outcome === "requested";
+    if (isRequested) await this.#messenger.send(clientId, { kind: "report", resource: command.resource });
+    return result;
+  }
+
+  /** Looks up the holder of one lock, unless the last poll has confirmed it. */
+  async identify(resource: string, fingerprint: string, states: readonly NodeKeyState[]): Promise<void> {
+    const now = this.#setup.clock.now();
+    const known = this.#find(fingerprint, states);
+    const reportedAt = known?.holds.get(fingerprint)?.reportedAt ?? 0;
+    if (this.#setup.wallClock() - reportedAt < 2 * POLL_EVERY_MS) return;
+    const recent = this.#lookups.get(fingerprint + resource);
+    if (recent !== undefined && now - recent.at < POLL_EVERY_MS) return recent.done;
+    const done = this.records.lookUp(resource, fingerprint, findTag(fingerprint, states)?.clientId).then(async () => {
+      const client = this.#find(fingerprint, states);
+      const mayReply = client !== undefined && (client.isUndecided || client.view.status === "responsive");
+      if (mayReply) await this.#messenger.send(client.info.id, { kind: "report", resource });
+    });
+    setBounded(this.#lookups, fingerprint + resource, { at: now, done }, LOCK_READS_MAX);
+    return done;
+  }
+
+  /** Names the clients that have appeared since the last poll. */
+  async catchUp(): Promise<void> {
+    await this.records.readUnread();
+    this.#publish();
+  }
+
+  /** Polls until these clients have a status, for a command that cannot look again later. */
+  async decide(isWanted: (client: Client) => boolean): Promise<void> {
+    const { clock } = this.#setup;
+    const deadline = clock.now() + DECIDE_MS_MAX;
+    while (!this.#isStopped && clock.now() < deadline) {
+      await this.poll();
+      if (![...this.records.clients.values()].some((client) => client.isUndecided && isWanted(client))) return;
+      await new Promise<void>((resolve) => clock.schedule(PAUSE_MS_MIN, resolve));
+    }
+  }
+
+  poll(): Promise<void> {
+    this.#polling ??= this.#poll().finally(() => {
+      this.#polls += 1;
+      this.#polling = null;
+    });
+    return this.#polling;
+  }
+
+  async #poll(): Promise<void> {
+    const { records } = this;
+    const startedAt = this.#setup.clock.now();
+    const isThorough = this.#polls % SLOW_POLLS === 0;
+    await records.readIndexes(this.#polls === 0 ? this.#nodes : rotate(this.#nodes, this.#polls, 1));
+    await records.readUnread();
+    if (isThorough) await this.#findKeyPrefix();
+    if (records.clients.size === 0 || this.#isStopped) this.#messenger.stopListening();
+    else {
+      await this.#messenger.callRoll();
+      await this.#checkLocks();
+      await this.#checkSilent(startedAt, isThorough);
+      this.#indexWaiters();
+      this.#publish();
+    }
+  }
+
+  /** Key patterns can hide a key prefix from the scan. One unidentified lock at a time is tried, as most have random tokens. */
+  async #findKeyPrefix(): Promise<void> {
+    const rows = [...this.#setup.rows.values()].filter(
+      ({ fingerprint, states }) => findTag(fingerprint, states) !== null && !this.#find(fingerprint, states),
+    );
+    const [row] = rotate(rows, this.#polls / SLOW_POLLS, 1);
+    if (row?.fingerprint == null) return;
+    await this.records.lookUp(row.resource, row.fingerprint, findTag(row.fingerprint, row.states)?.clientId);
+  }
+
+  /** Finds locks that have another holder than their token names: taken over, or renewed although the client is absent. */
+  async #checkLocks(): Promise<void> {
+    const { rows } = this.#setup;
+    const doubtful: [fingerprint: string, keyPrefix: string][] = [];
+    for (const client of this.records.clients.values()) {
+      client.hasLocks = false;
+      client.isRenewedWhileAbsent = false;
+      for (const { fingerprint, resources } of client.holds.values()) {
+        const row = rows.get(resources[0] ?? "");
+        const isOthers = row?.fingerprint === fingerprint && this.#find(fingerprint, row.states) !== client;
+        if (isOthers) doubtful.push([fingerprint, client.keyPrefix]);
+      }
+    }
+    const before = this.#baselines;
+    this.#baselines = new Map();
+    const unread = new Map<string, string>();
+    for (const { resource, fingerprint, states } of rows.values()) {
+      const client = this.#find(fingerprint, states);
+      if (client === undefined || fingerprint === null) continue;
+      client.hasLocks = true;
+      const isConfirmed = client.view.status === "responsive" && client.holds.has(fingerprint);
+      if (!isConfirmed || client.absentSince !== null) doubtful.push([fingerprint, client.keyPrefix]);
+      if (client.absentSince === null) continue;
+      const baseline = before.get(resource);
+      if (baseline?.fingerprint === fingerprint) {
+        this.#baselines.set(resource, baseline);
+        client.isRenewedWhileAbsent ||= isRenewedSince(baseline.states, states, fingerprint);
+      } else if (unread.size < LOCK_READS_MAX) unread.set(resource, fingerprint);
+    }
+    for (const owner of rotate(doubtful, this.#polls, LOCK_READS_MAX)) this.records.wantOwner(...owner);
+    await this.records.readUnread();
+    if (unread.size === 0) return;
+    // Read anew: the mirror may not have seen the client's own last renewal yet.
+    for (const [resource, states] of await this.#setup.readLocks([...unread.keys()])) {
+      this.#baselines.set(resource, { fingerprint: unread.get(resource) ?? null, states });
+    }
+  }
+
+  /** Decides the status of the clients that have not replied since `since`. */
+  async #checkSilent(since: number, isThorough: boolean): Promise<void> {
+    const { clock } = this.#setup;
+    const isDue = ({ absentSince }: Client): boolean =>
+      isThorough || absentSince === null || since - absentSince < LONG_ABSENT_MS;
+    const silent = [...this.records.clients.values()].filter(
+      (client) => client.reportedAt < since && (client.hasLocks || isDue(client)),
+    );
+    if (silent.length === 0) return;
+    const ids = silent.map(({ info }) => info.id);
+    const from = clock.now();
+    const checks = await Promise.all(
+      this.#nodes.map(async (node) => {
+        const subscribed = await node.clients.findSubscribed(ids);
+        const asked = await this.#messenger.ask(node, subscribed === null ? ids : [...subscribed]);
+        return { node: node.id, status: node.status(), subscribed, asked };
+      }),
+    );
+    const until = clock.now();
+    const isAbsent = ({ info }: Client): boolean => !checks.some(({ subscribed }) => subscribed?.has(info.id));
+    await this.records.reread(silent.filter((client) => isDue(client) && isAbsent(client)));
+    for (const client of silent) {
+      if (client.reportedAt >= since) continue;
+      const { id } = client.info;
+      const presence = checks.map(({ node, status, subscribed, asked }): Presence => {
+        // NUMSUB counts one member of a Cluster.
+        const isCounted = subscribed !== null && status.isCluster !== true;
+        const isSubscribed = subscribed?.has(id) || (isCounted ? false : null);
+        return { node, runId: status.runId, isSubscribed, wasAsked: asked.has(id) };
+      });
+      client.noteSilence(presence, from, until);
+      if (client.absentSince === null || client.hasLocks) continue;
+      client.holds.clear();
+      if (client.records.size === 0) this.records.clients.delete(id);
+    }
+  }
+
+  #noteReport(report: ClientReport, { database }: ClientNode, isPartial: boolean): void {
+    // Channels are shared by all databases of a server.
+    const keyspace = report.keyspaces.find((one) => one.database === database);
+    const client = keyspace
+      ? this.records.add(report.client, keyspace.keyPrefix)
+      : this.records.clients.get(report.client.id);
+    if (!client) return;
+    client.noteReport(this.#setup.clock.now());
+    const reportedAt = Math.round(this.#setup.wallClock());
+    if (!isPartial && report.holdCount <= report.holds.length) client.holds.clear();
+    for (const hold of report.holds) {
+      if (hold.database === database)
+        setBounded(client.holds, hold.fingerprint, { ...hold, reportedAt }, 2 * ENTRIES_MAX);
+    }
+    if (isPartial) return;
+    client.omittedWaits = Math.max(0, report.waitCount - report.waits.length);
+    client.waits = report.waits
+      .filter((wait) => wait.database === database)
+      .map((wait) => ({ ...wait, resources: wait.resources.filter((resource) => this.#setup.isVisible(resource)) }));
+  }
+
+  #indexWaiters(): void {
+    this.#waiters = new Map();
+    for (const client of this.records.clients.values()) {
+      for (const wait of client.waits) {
+        for (const resource of wait.resources) {
+          const waiters = this.#waiters.get(resource) ?? [];
+          waiters.push({ client, wait });
+          this.#waiters.set(resource, waiters);
+        }
+      }
+    }
+  }
+
+  #publish(): void {
+    for (const { asRead } of this.#setup.rows.values()) {
+      if (!asRead.hasSameClients(this)) this.#setup.onChange(asRead.resource);
+    }
+  }
+
+  #find(fingerprint: string | null, states: readonly NodeKeyState[]): Client | undefined {
+    const { clients, owners } = this.records;
+    if (fingerprint === null || clients.size === 0) return undefined;
+    return clients.get(owners.get(fingerprint) ?? findTag(fingerprint, states)?.clientId ?? "");
+  }
+}
+
+function findTag(fingerprint: string | null, states: readonly NodeKeyState[]): ClientTag | null {
+  for (const { key } of states) if (key !== null && key.fingerprint === fingerprint) return key.clientTag ?? null;
+  return null;
+}
+
+function isRenewedSince(before: readonly NodeKeyState[], after: readonly NodeKeyState[], fingerprint: string): boolean {
+  return before.some(({ key, silent }, index) => {
+    const later = after[index]?.key;
+    if (silent !== null || key?.fingerprint !== fingerprint || later?.fingerprint !== fingerprint) return false;
+    return later.sentAt > key.sentAt && isRenewed(key, later);
+  });
+}
+
+/** Up to `size` items, others in each turn. */
+function rotate<Item>(items: readonly Item[], turn: number, size: number): readonly Item[] {
+  const start = (turn % Math.max(1, Math.ceil(items.length / size))) * size;
+  return items.slice(start, start + size);
+}
