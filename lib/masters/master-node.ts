@@ -35,6 +35,7 @@ import { RecentChanges } from "./reading/recent-changes";
 import { Tracking } from "./reading/tracking";
 import { readWaiters } from "./reading/waiter-reader";
 import { recipeInput } from "./scripts";
+import { type TraceAnswer, type TraceRequest, traceKey } from "./trace/trace-key";
 
 /** One Redis or Valkey master with everything that a console reads and changes on it. */
 export class MasterNode extends VotingNode implements Master {
@@ -153,6 +154,10 @@ export class MasterNode extends VotingNode implements Master {
 
   waiters(source: WaiterSource): Promise<WaiterAnswer> {
     return withinLimit(readWaiters(this.reads, source), this.limits.readMs);
+  }
+
+  trace(request: TraceRequest): Promise<TraceAnswer> {
+    return traceKey(this, this.#createClient, request);
   }
 
   drain(): Promise<DrainAnswer> {

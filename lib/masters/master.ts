@@ -2,6 +2,7 @@ import type { Fault, LockNode, NodeId } from "@/lib/engine/core";
 import type { BootstrapAnswer, DrainAnswer, MasterStatus, TimeLimits } from "@/lib/engine/redis";
 import type { ClientAccess } from "./client-access";
 import type { Bytes, ReleaseRecipe, WaiterSource } from "./layouts";
+import type { TraceAnswer, TraceRequest } from "./trace/trace-key";
 
 /** Limits for the content that is read of one key. */
 export const ELEMENTS_MAX = 16;
@@ -149,6 +150,8 @@ export interface Master extends LockNode {
   readExpiry?(resource: string): Promise<number | null>;
   /** Reads who waits for a lock, where its client stores that. */
   waiters(source: WaiterSource): Promise<WaiterAnswer>;
+  /** Finds the connections that use a key, with MONITOR. */
+  trace?(request: TraceRequest): Promise<TraceAnswer>;
   /** Ends a quarantine at once, after an operator has confirmed that no lock can be held now. Only with a restart guard. */
   bootstrap(): Promise<BootstrapAnswer>;
   /** Excludes the node from votes for a planned restart. Only with a restart guard, and only while it votes. */

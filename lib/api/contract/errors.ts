@@ -13,6 +13,8 @@ export const ERROR_STATUS = {
   guard_off: 409,
   lab_busy: 409,
   lab_unavailable: 409,
+  trace_busy: 409,
+  trace_unavailable: 409,
   too_many_requests: 429,
   internal: 500,
   not_recorded: 500,

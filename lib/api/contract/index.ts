@@ -33,4 +33,5 @@ export * from "./resource-id";
 export * from "./search";
 export * from "./search-words";
 export * from "./stuck";
+export * from "./trace";
 export * from "./verdict-words";

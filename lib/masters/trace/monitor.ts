@@ -1,0 +1,77 @@
+import type { Socket } from "node:net";
+
+export interface MonitorLimits {
+  readonly durationMs: number;
+  readonly maxBytes: number;
+  readonly signal: AbortSignal;
+}
+
+export type MonitorEnd = "duration" | "byte_limit" | "cancelled" | "connection_lost";
+
+type MonitorResult =
+  | { readonly kind: "ended"; readonly endedBy: MonitorEnd; readonly durationMs: number }
+  | { readonly kind: "refused"; readonly reason: string };
+
+const START_TIMEOUT_MS = 3000;
+/** The rest of a longer line is dropped: it is a large value. */
+const LINE_BYTES_MAX = 256 * 1024;
+
+/**
+ * Takes over an idle, authenticated socket, runs MONITOR on it and destroys it at the end.
+ *
+ * ioredis' monitor mode is not used: it buffers lines of any size, and it puts a line that arrives together with the OK into an error message.
+ */
+export function monitor(socket: Socket, limits: MonitorLimits, onLine: (line: string) => void): Promise<MonitorResult> {
+  return new Promise((resolve) => {
+    let startedAt: number | null = null;
+    let bytes = 0;
+    let line = "";
+    let timer = setTimeout(() => finish({ kind: "refused", reason: "no response" }), START_TIMEOUT_MS);
+
+    function finish(result: MonitorResult): void {
+      clearTimeout(timer);
+      limits.signal.removeEventListener("abort", cancel);
+      socket.off("data", receive).off("close", closed).destroy();
+      resolve(result);
+    }
+    function end(endedBy: MonitorEnd): void {
+      finish({
+        kind: "ended",
+        endedBy,
+        durationMs: startedAt === null ? 0 : Math.round(performance.now() - startedAt),
+      });
+    }
+    function cancel(): void {
+      end("cancelled");
+    }
+    function closed(): void {
+      if (startedAt === null) finish({ kind: "refused", reason: "the connection was closed" });
+      else end("connection_lost");
+    }
+    function start(reply: string): void {
+      if (!reply.startsWith("+OK")) {
+        finish({ kind: "refused", reason: reply.startsWith("-") ? reply.slice(1, 200).trim() : "unexpected response" });
+        return;
+      }
+      startedAt = performance.now();
+      clearTimeout(timer);
+      timer = setTimeout(() => end("duration"), limits.durationMs);
+    }
+    function receive(chunk: Buffer): void {
+      const parts = chunk.toString("latin1").split("\n");
+      for (const [index, part] of parts.entries()) {
+        line += part.slice(0, LINE_BYTES_MAX - line.length);
+        if (index === parts.length - 1 || socket.destroyed) break;
+        if (startedAt === null) start(line);
+        else onLine(line);
+        line = "";
+      }
+      bytes += chunk.length;
+      if (bytes >= limits.maxBytes) end("byte_limit");
+    }
+
+    limits.signal.addEventListener("abort", cancel);
+    if (limits.signal.aborted) cancel();
+    else socket.removeAllListeners("data").on("data", receive).on("close", closed).write("*1\r\n$7\r\nMONITOR\r\n");
+  });
+}
