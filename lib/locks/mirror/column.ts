@@ -219,8 +219,12 @@ export class NodeColumn {
   #belongs(resource: string, type: string, row: Row | undefined): boolean {
     if (row?.content?.type === type) return true;
     const isKept = this.#setup.patterns.keeps(resource, type !== "none") && !isHelperKey(resource, type);
-    if (!isKept) this.#setup.listener.keySkipped?.(resource);
+    if (!isKept) this.noteSkipped(resource);
     return isKept;
+  }
+
+  noteSkipped(key: string): void {
+    this.#setup.listener.keySkipped?.(key);
   }
 
   /** @param row what is known of it so far */

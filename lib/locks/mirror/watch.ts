@@ -402,7 +402,7 @@ export class Follower {
     const kept: string[] = [];
     for (const resource of resources) {
       if (this.#setup.patterns.keeps(resource, false)) kept.push(resource);
-      else this.#setup.listener.keySkipped?.(resource);
+      else this.#setup.column.noteSkipped(resource);
     }
     this.#queue.add(kept);
   }
