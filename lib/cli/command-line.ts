@@ -76,7 +76,7 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
   const found = { words, values, rest, output: outputOf(values.json === true), signal: stop.signal };
   if ("runLocally" in command) return command.runLocally(found);
   const { openSession } = await import("./session");
-  const session = await openSession(command, found);
+  const session = await openSession(command, found, name);
   try {
     return await command.run(found, session);
   } finally {

@@ -1,13 +1,16 @@
 import type { Command, LocalCommand } from "./command";
 import { acquire, extend, release } from "./commands/acquire";
+import { clients } from "./commands/clients";
 import { config } from "./commands/config";
 import { list } from "./commands/list";
 import { bootstrap, drain, nodes, undrain } from "./commands/nodes";
 import { password } from "./commands/password";
+import { requestRelease } from "./commands/request-release";
 import { run } from "./commands/run";
 import { show, why } from "./commands/show";
 import { backup, restore } from "./commands/store";
 import { forceExpire, revoke } from "./commands/take-away";
+import { trace } from "./commands/trace";
 import { watch } from "./commands/watch";
 
 /** Every subcommand, in the order of the help. */
@@ -16,9 +19,12 @@ export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   show,
   why,
   watch,
+  clients,
+  trace,
   acquire,
   extend,
   release,
+  "request-release": requestRelease,
   revoke,
   "force-expire": forceExpire,
   run,

@@ -40,11 +40,12 @@ const NO_MASTERS =
 export async function openSession(
   { readsAll, isRead }: Pick<Command, "readsAll" | "isRead">,
   given: Pick<Arguments, "values" | "output">,
+  commandName: string,
 ): Promise<Session> {
   const { config } = readEnv();
   const person = personOf(config);
   const caller = createCaller(person ?? ANONYMOUS, userName());
-  const options = { readsAll: readsAll === true, measures: false };
+  const options = { readsAll: readsAll === true, measures: false, clientName: `redlock-console ${commandName}` };
   const permitted = (config.clusters ?? []).filter(({ id }) => person === null || mayUse(person, id));
   const runtime =
     config.clusters === null

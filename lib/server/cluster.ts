@@ -5,7 +5,7 @@ import { type ClusterServices, type ConsoleServices, Holdings } from "@/lib/api/
 import type { Cluster } from "@/lib/api/contract";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
 import { type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
-import { type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
+import { EngineIdentity, type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { HoldTimes, Notes } from "@/lib/history";
 import { Demonstration } from "@/lib/lab";
 import { entriesByLock } from "@/lib/locks";
@@ -40,6 +40,8 @@ export interface ClusterOptions {
   readonly readsAll?: boolean;
   /** Whether nodes and locks are measured for the history. */
   readonly measures?: boolean;
+  /** Shown as the holder of the locks that this process acquires. */
+  readonly clientName?: string;
 }
 
 /** Connects to the masters of a cluster. Unreachable masters are not an error: the pages show them. @throws BootError */
@@ -47,7 +49,7 @@ export function openCluster(
   console: ConsoleServices & { readonly tracing: Tracing },
   { config, store, audit }: OpenRecord,
   embedded: EmbeddedCluster | null,
-  { readsAll = true, measures = true }: ClusterOptions,
+  { readsAll = true, measures = true, clientName = "redlock-console" }: ClusterOptions,
 ): ClusterRuntime {
   const urls = embedded === null ? (config.nodes ?? []) : embedded.nodes.map(({ url }) => url);
   const { masters, guard } = connect(urls, config, embedded);
@@ -55,7 +57,11 @@ export function openCluster(
   const maxTtlMs = config.refusesLongerTtl ? config.maxTtlMs : TTL_MS_MAX;
   const [incidents, holdTimes] = [incidentsOf(masters), new HoldTimes()];
   const tally = new Tally(incidents);
-  const engine = console.tracing.engineOf(masters, engineOptions(config, maxTtlMs, tally));
+  const identity = new EngineIdentity(clientName);
+  const engine = console.tracing.engineOf(identity.announceOn(masters), {
+    ...engineOptions(config, maxTtlMs, tally),
+    identity,
+  });
   const holdings = new Holdings();
   const layouts = layoutsWith(config.layouts);
   const nodeTimeoutMs = fixedTimeoutMs(config);

@@ -105,7 +105,15 @@ function tryAcquire(
 ) {
   const { resources, ttlMs, waitMs, fencing } = body;
   const waiting = waitMs === 0 ? signal : AbortSignal.any([signal, stopping]);
-  return engine.tryAcquire(resources, ttlMs, { waitMs, fencing, signal: waiting });
+  // The caller has the token, so without keep-alive the lock is meant to outlive this process.
+  const intent = body.keepAlive ? undefined : "expire";
+  return engine.tryAcquire(resources, ttlMs, {
+    waitMs,
+    fencing,
+    intent,
+    label: body.note || undefined,
+    signal: waiting,
+  });
 }
 
 /** Releases a lock whose client will not get its token. */

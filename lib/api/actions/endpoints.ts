@@ -35,13 +35,16 @@ import {
   readLock,
 } from "./reads";
 import { release } from "./release";
+import { requestRelease } from "./request-release";
 import { revoke } from "./revoke";
+import { trace } from "./trace";
 
 /** Every endpoint that answers with JSON. If several match a path, the first one is used. */
 export const ENDPOINTS = [
   ...[listClusters, readCluster, bootstrap, drain, undrain, setFault, healFault],
   ...[listLocks, acquire, readLock, extend, release, bulkForceExpire, forceExpire, bulkRevoke, revoke],
-  ...[readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
+  requestRelease,
+  ...[trace, readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
   ...[listClients, readClient],
   ...[listAlerts, mute, endMute, testWebhook],
   ...[listIncidents, discover, listActions, listHistory, readHistoryMoment, setDemonstration],

@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { AppError, endpoint } from "@/lib/api/contract";
 import type { ActionContext } from "./context";
+import { auditClient, notifyHolder } from "./holder";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
 import type { ChosenLock } from "./seen-expiry";
@@ -71,8 +72,8 @@ export async function expireSeenLock(
     nodes: results,
     ...lock.cautions,
   };
-  if (!dryRun) await context.cluster.inventory.refresh([resource]);
-  return { answer, outcome: answer.outcome, details: { fingerprint, nodes: results } };
+  if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
+  return { answer, outcome: answer.outcome, details: { fingerprint, nodes: results, ...auditClient(lock.client) } };
 }
 
 /** @throws AppError not_found for a name that is not configured */

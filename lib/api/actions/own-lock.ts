@@ -43,7 +43,7 @@ export async function acquireForRun({ context }: LockOwner, request: RunRequest)
   const intent = { action: "lock.acquired", target: resource, reason: `run ${program}`, details } as const;
   let lock: Lock | undefined;
   return recorded<RunOutcome>(context, intent, async () => {
-    const outcome = await context.cluster.engine.tryAcquire([resource], ttlMs, { waitMs, signal });
+    const outcome = await context.cluster.engine.tryAcquire([resource], ttlMs, { waitMs, signal, label: program });
     if (outcome.kind === "acquired") {
       lock = outcome.lock;
       request.onAcquired(lock);

@@ -4,6 +4,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { revokedValue } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";
+import { auditClient, notifyHolder } from "./holder";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
 import type { ChosenLock } from "./seen-expiry";
@@ -70,7 +71,7 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
     nodes: results,
     ...lock.cautions,
   };
-  const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results };
-  if (!dryRun) await context.cluster.inventory.refresh([resource]);
+  const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results, ...auditClient(lock.client) };
+  if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
   return { answer, outcome: answer.outcome, details };
 }

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError } from "@/lib/api/contract";
+import { AppError, type HolderClient } from "@/lib/api/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { asSighting, type ChangeAnswer, type KeyReading, type Master } from "@/lib/masters";
@@ -8,6 +8,8 @@ import type { ActionContext } from "./context";
 import { type ChosenLock, formatExpiry, NO_TTL, verifyExpiry } from "./seen-expiry";
 
 // Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint and, without a unique token, by its expiry.
+
+const READING_AGE_MS_MAX = 100;
 
 const HELPER_REASON =
   "This key is no lock: a lock client keeps it beside its locks, and they may break without it. Leave it alone.";
@@ -36,7 +38,7 @@ function warnOfConstantValue(expiresAt: readonly number[] | undefined): Warning 
 }
 
 /** One node as it was read for this action. */
-interface NodeRead {
+export interface NodeRead {
   readonly master: Master;
   readonly reading: NodeReading;
   /** With the key's value, which must not leave lib/api/actions. */
@@ -58,6 +60,8 @@ export interface SeenNode extends NodeRead {
 export interface SeenLock {
   readonly resource: string;
   readonly fingerprint: string;
+  /** The process that holds it, if known. */
+  readonly client: HolderClient | null;
   readonly nodes: readonly SeenNode[];
   /** The key's value; null where the lock is more than one value, so that it cannot be swapped. */
   readonly swappable: Buffer | null;
@@ -104,10 +108,12 @@ export const seenLockAnswer = {
  */
 export async function readSeenLock(context: ActionContext, chosen: ChosenLock): Promise<SeenLock> {
   const { resource, fingerprint } = chosen;
-  const [read, detail] = await Promise.all([
-    Promise.all(context.cluster.masters.map((master) => readNode(context, master, resource))),
+  const [first, detail] = await Promise.all([
+    readNodes(context, resource).then((nodes) => ({ nodes, at: performance.now() })),
     context.cluster.inventory.detail(resource),
   ]);
+  // Asking clients for their status can take seconds, and a renewal in that time would extend the holder's validity.
+  const read = performance.now() - first.at > READING_AGE_MS_MAX ? await readNodes(context, resource) : first.nodes;
   // The operator may have seen the fingerprint of a node that does not reply now. The others may have another one for the same lock.
   const group = context.cluster.inventory.lastKnownGroup(resource, fingerprint);
   const match =
@@ -132,15 +138,25 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
   if (context.cluster.inventory.mayNotBeLock(isData ? { ...detail, layout: null } : detail))
     warnings.push(MAY_NOT_BE_LOCK);
   if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
+  // In a split, the chosen token may not be that of the listed holder.
+  const holder =
+    detail.holder?.fingerprint === fingerprint
+      ? detail.holder
+      : await context.cluster.inventory.findHolder(resource, fingerprint);
   return {
     resource,
     fingerprint,
+    client: holder?.client ?? null,
     nodes,
     expiresAt,
     cautions: { warnings, check: detail.advice.check, expiry: formatExpiry(expiresAt) },
     swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
     isOneServer: identity?.recognition.locksOn === "one_server",
   };
+}
+
+export function readNodes(context: ActionContext, resource: string): Promise<NodeRead[]> {
+  return Promise.all(context.cluster.masters.map((master) => readNode(context, master, resource)));
 }
 
 async function readNode({ cluster: { layouts } }: ActionContext, master: Master, resource: string): Promise<NodeRead> {
@@ -179,7 +195,7 @@ function recipeOf(key: KeyReading, identity: Identity | null): ReleaseRecipe {
   return release.recipe;
 }
 
-function notHeld(resource: string, nodes: readonly NodeRead[]): AppError {
+export function notHeld(resource: string, nodes: readonly NodeRead[]): AppError {
   const answered = nodes.filter(({ reading }) => reading.kind !== "unknown").length;
   const votes = nodes.map(({ master, reading: { kind, ...facts }, fault }) => {
     return { node: master.id, vote: fault ?? kind, ...facts };

@@ -7,6 +7,7 @@ import {
   seenForMs,
   VERDICT_WORDS,
 } from "@/lib/api/contract";
+import { formatClient } from "../client-text";
 import { type Command, EXIT, type Output } from "../command";
 import {
   addFindings,
@@ -41,7 +42,8 @@ export const list: Command = {
     const query = { q: words.join(" "), sort: String(values.sort ?? "verdict") };
     const found = await searchLocks(session, query, limit, await loadFindings(session, output));
     const terms = findHistoryTerms(query.q, query.sort);
-    output.answer(found, () => printLocks(found, output, terms.length > 0));
+    output.answer(found, () => printLocks(found, session, output, terms.length > 0));
+    for (const note of session.inventory.clients.listNotes()) output.note(plain(note));
     if (terms.length > 0) {
       output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
       output.note(referToConsole(`/locks?${new URLSearchParams(query)}`));
@@ -104,18 +106,27 @@ async function allLocks(session: Session, asked: object, limit: number): Promise
   return { ...first, locks, nextCursor };
 }
 
-function printLocks({ locks, total }: LockList, output: Output, isIncomplete: boolean): void {
+function printLocks({ locks, total }: LockList, { inventory }: Session, output: Output, isIncomplete: boolean): void {
+  const countWaiters = ({ resource }: LockState): number => inventory.clients.listWaiters(resource).length;
+  const hasClients = locks.some((lock) => lock.holder?.client || countWaiters(lock) > 0);
   const rows = locks.map((lock) => [
     formatName(lock.resource),
     VERDICT_WORDS[lock.verdict],
     nodesText(lock),
     holderText(lock),
     freeText(lock),
+    // No known waiter is not "0": other libraries do not report theirs.
+    ...(hasClients
+      ? [lock.holder?.client ? formatClient(lock.holder.client) : "-", `${countWaiters(lock) || "-"}`]
+      : []),
     lock.evidence.map(({ kind }) => kind).join(),
   ]);
   if (rows.length > 0) {
     const evidence = locks.some((lock) => lock.evidence.length > 0) ? "EVIDENCE" : "";
-    for (const line of table([["LOCK", "VERDICT", "NODES", "HOLDER", "FREE IN", evidence], ...rows]))
+    for (const line of table([
+      ["LOCK", "VERDICT", "NODES", "HOLDER", "FREE IN", ...(hasClients ? ["PROCESS", "WAITERS"] : []), evidence],
+      ...rows,
+    ]))
       output.print(line);
   }
   if (isIncomplete && total === 0) return; // "0 locks" would read as an all-clear.

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { constants } from "node:os";
-import type { Lock } from "@/lib/engine/core";
+import { type Lock, ReleaseRequestedError } from "@/lib/engine/core";
 import { EXIT, type Output } from "../command";
 import { plain } from "../text";
 import {
@@ -22,6 +22,7 @@ const MARKER_VARIABLE = "RUN_UNDER_REDLOCK";
 const START_TIMEOUT_MS = 30_000;
 const TERMINATE_MARGIN_MS_MAX = 5000;
 const KILL_MARGIN_MS_MAX = 1000;
+const LOSS_POLL_MS = 10;
 /** As in shells. */
 const EXIT_CANNOT_START = 127;
 
@@ -89,13 +90,27 @@ export class ProgramRunner {
         this.#instruct({ kind: "abort" });
         note(`${cause}: killing the program.`);
       };
-      const onLost = (): void => abort("The lock is lost");
+      let lossTimer: NodeJS.Timeout | undefined;
+      const onLost = (): void => {
+        clearInterval(lossTimer);
+        abort("The lock is lost");
+      };
+      const onAbort = (): void => {
+        const { reason } = lock.signal;
+        if (reason instanceof ReleaseRequestedError) {
+          // The signal aborts only once, so a loss during cleanup must be polled for.
+          lossTimer = setInterval(() => lock.remaining() === 0 && onLost(), LOSS_POLL_MS);
+          this.#instruct({ kind: "signal", signal: "SIGTERM" });
+          note(plain(`Release requested (${reason.reason || "no reason given"}): sending SIGTERM to the program.`));
+        } else onLost();
+      };
       const onReport = (report: Report): void => {
         if (report.kind === "expiring") isLost = true;
         const message = describeReport(report);
         if (message !== null) note(message);
         if (report.kind !== "done") return;
-        lock.signal.removeEventListener("abort", onLost);
+        lock.signal.removeEventListener("abort", onAbort);
+        clearInterval(lossTimer);
         this.#watchdog.off("disconnect", takeOver);
         resolve(isLost ? EXIT.lost : exitCode);
       };
@@ -132,8 +147,8 @@ export class ProgramRunner {
       child?.once("error", onError);
       child?.once("exit", (code, signal) => onExit(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
       this.#watchdog.once("disconnect", takeOver);
-      lock.signal.addEventListener("abort", onLost);
-      if (lock.signal.aborted && !isLost) onLost();
+      lock.signal.addEventListener("abort", onAbort);
+      if (lock.signal.aborted && !isLost) onAbort();
     });
   }
 

@@ -8,7 +8,7 @@ import { ProgramRunner } from "./run-program";
 
 const TTL_MS = 30_000;
 const GRACE_MS = 10_000;
-/** Only an extension detects a deleted or revoked key, so the interval does not grow with the TTL. */
+/** Without a notice from the console, only an extension detects a deleted key, so the interval does not grow with the TTL. */
 const EXTEND_INTERVAL_MS_MAX = 500;
 
 export const run: Command = {

@@ -1,4 +1,5 @@
 import { codedIdOf, formatAdvice, VERDICT_WORDS } from "@/lib/api/contract";
+import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError } from "../command";
 import { type CommandDetail, completeDetail, loadFindings, READING_LIMITS, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
@@ -25,7 +26,9 @@ export const why: Command = {
   async run({ words, output }, session) {
     const lock = await readLock(session, words, output);
     const { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
-    output.answer({ verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline }, () => {
+    const { holder, holding, waiters, identityNote } = lock;
+    const answer = { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline };
+    output.answer({ ...answer, holder, holding, waiters, identityNote }, () => {
       output.print(plain(nextChance.text));
       for (const { node, canAcquire, reason } of obstacles) {
         output.print(`  ${node}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}, ${plain(reason)}`);
@@ -50,6 +53,7 @@ async function readLock(session: Session, words: readonly string[], output: Outp
 }
 
 function printAssessment(lock: CommandDetail, output: Output): void {
+  for (const line of describeClients(lock)) output.print(line);
   for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
   output.print(`Advice: ${plain(describeAdvice(lock))}`);
 }

@@ -1,6 +1,7 @@
 import { createInterface } from "node:readline/promises";
 import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
 import { resourceIdOf } from "@/lib/api/contract";
+import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -80,7 +81,7 @@ function takeAway(
 }
 
 /** The holder that the user saw. In a terminal it may be left out: then the lock is shown before the question. */
-async function holderOf(
+export async function holderOf(
   { holder, yes }: Values,
   { resource, output }: { readonly resource: string; readonly output: Output },
   session: Session,
@@ -94,6 +95,7 @@ async function holderOf(
   output.note(
     `${formatName(resource)} is held by ${found}${lock.holder?.label == null ? "" : ` (${plain(lock.holder.label)})`}.`,
   );
+  for (const line of describeClients(lock)) output.note(line);
   return found;
 }
 
@@ -120,7 +122,7 @@ function printCautions({ warnings = [], check, dryRun }: ForceExpireAnswer | Rev
   if (dryRun && check != null) output.note(`Check first: ${plain(check)}`);
 }
 
-async function isConfirmed(question: string, signal: AbortSignal): Promise<boolean> {
+export async function isConfirmed(question: string, signal: AbortSignal): Promise<boolean> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {
     const answer = await terminal.question(`${question} [y/N] `, { signal });

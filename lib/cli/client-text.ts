@@ -1,0 +1,39 @@
+import type { HolderClient, LockDetail, LockHolding } from "@/lib/api/contract";
+import { plain, table, time } from "./text";
+
+const INTENTS = { leader: "held as leader", expire: "left to expire on purpose" } as const;
+
+/** Omits `statusSince`: for a command, that is only the time at which it started. */
+export function formatClient({ name, host, pid, status }: HolderClient): string {
+  return `${name} on ${host}, PID ${pid}, ${status}`;
+}
+
+export function formatHolding({ label, acquiredAt, intent, releaseRequestedAt }: LockHolding, readAt: number): string {
+  const ago = (at: number): string => `${time(Math.max(0, readAt - at))} ago`;
+  return [
+    label === null ? null : `label "${label}"`,
+    acquiredAt === null ? null : `acquired ${ago(acquiredAt)}`,
+    intent === null ? null : INTENTS[intent],
+    releaseRequestedAt === null ? null : `release requested ${ago(releaseRequestedAt)}`,
+  ]
+    .filter((fact) => fact !== null)
+    .join(", ");
+}
+
+/** Lines about the process that holds a lock and those that wait for it. */
+export function describeClients(lock: Omit<LockDetail, "advice">): readonly string[] {
+  const lines: string[] = [];
+  if (lock.holder?.client) lines.push(`Held by ${formatClient(lock.holder.client)}`);
+  const holding = lock.holding && formatHolding(lock.holding, lock.readAt);
+  if (holding) lines.push(`  ${holding}`);
+  const waiters = (lock.waiters.clients ?? []).map(({ name, host, pid, waitingMs, label }) => [
+    name,
+    host,
+    `${pid}`,
+    time(waitingMs),
+    label ?? "",
+  ]);
+  if (waiters.length > 0) lines.push(...table([["WAITER", "HOST", "PID", "WAITING", "LABEL"], ...waiters]));
+  if (lock.identityNote) lines.push(lock.identityNote);
+  return lines.map(plain);
+}

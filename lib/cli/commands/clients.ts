@@ -1,0 +1,51 @@
+import type { ClientDetail, ClientList } from "@/lib/api/contract";
+import { formatClient, formatHolding } from "../client-text";
+import { type Command, EXIT, type Output } from "../command";
+import { formatName } from "../resource";
+import { plain, table, time } from "../text";
+import { readingDone, reportGaps } from "./list";
+
+export const clients: Command = {
+  isRead: true,
+  readsAll: true,
+  takes: "[ID]",
+  summary: "List client processes with their status, or show what one holds and waits for.",
+  async run({ words: [id], output, signal }, session) {
+    await readingDone(session, output, signal);
+    const answer =
+      id === undefined
+        ? await session.call("GET /clients", {})
+        : await session.call("GET /clients/{id}", { params: { id } });
+    output.answer(answer, () => ("clients" in answer ? printClients(answer, output) : printClient(answer, output)));
+    for (const note of answer.notes) output.note(plain(note));
+    return reportGaps(session, output) || answer.notes.length > 0 ? EXIT.unknown : EXIT.done;
+  },
+};
+
+function printClients({ clients }: ClientList, output: Output): void {
+  const rows = clients.map(({ id, name, host, pid, status, holds, waits }) =>
+    [id, name, host, pid, status, holds, status === "responsive" ? waits : "unknown"].map(String),
+  );
+  printTable(["ID", "NAME", "HOST", "PID", "STATUS", "HOLDS", "WAITS"], rows, output);
+  output.note(
+    `${rows.length} identified ${rows.length === 1 ? "client" : "clients"}. Other libraries are not listed: use trace.`,
+  );
+}
+
+function printClient(client: ClientDetail, output: Output): void {
+  output.print(plain(formatClient(client)));
+  if (client.statusReason !== null) output.print(plain(client.statusReason));
+  const held = client.held.map((lock) => [
+    formatName(lock.resource),
+    lock.fingerprint,
+    formatHolding(lock, client.readAt),
+  ]);
+  printTable(["HOLDS", "HOLDER", ""], held, output);
+  if (held.length < client.holds) output.note(`${held.length} of ${client.holds} locks`);
+  const awaited = client.awaited.map((lock) => [formatName(lock.resource), time(lock.waitingMs), lock.label ?? ""]);
+  printTable(["WAITS FOR", "WAITING", "LABEL"], awaited, output);
+}
+
+function printTable(header: readonly string[], rows: readonly string[][], output: Output): void {
+  if (rows.length > 0) for (const line of table([header, ...rows])) output.print(line);
+}
