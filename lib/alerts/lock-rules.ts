@@ -1,9 +1,10 @@
-import { type Cause, formatAdvice, type LockState, readableKey } from "@/lib/api/contract";
+import { type Cause, describeClient, formatAdvice, isStuck, type LockState, readableKey } from "@/lib/api/contract";
 import { type Facts, isKnown, type Rule } from "./facts";
 import type { Problem, StoredAlert } from "./state";
 
 /** Longest part of a lock's name in a message. */
 const NAME_MAX = 100;
+const HOLDERS_MAX = 4;
 
 const WORDS = {
   stuck: {
@@ -17,16 +18,44 @@ const WORDS = {
 
 type Kind = keyof typeof WORDS;
 
+/** Deadlocks and absent clients are `stuck` alerts, so that filters, silences and metrics for stuck locks cover them. */
+const CAUSE_KINDS: Readonly<Record<Kind, readonly Cause["kind"][]>> = {
+  stuck: ["deadlock", "client", "stuck"],
+  no_expiry: ["no_expiry"],
+};
+
 /** Locks that are stuck, or that have no TTL. */
 export function lockRule(kind: Kind): Rule {
   return {
-    find: (facts) => facts.causes.filter((cause) => cause.kind === kind).map((cause) => problemOf(kind, cause, facts)),
+    find: (facts) =>
+      facts.causes
+        .filter((cause) => CAUSE_KINDS[kind].includes(cause.kind))
+        .map((cause) => problemOf(kind, cause, facts)),
     isOver: (alert, facts, { seenHere }) =>
       facts.areCausesWhole && alert.locks.every((lock) => isOver(lock, alert, facts, seenHere.has(alert.id))),
   };
 }
 
-function problemOf(kind: Kind, { id, names, locks, holder, items, advice }: Cause, facts: Facts): Problem {
+function formatTitle(kind: Kind, cause: Cause): string {
+  const names = shownName(cause.names ?? "");
+  if (cause.kind === "deadlock") return `Possible deadlock: ${names}`;
+  const title = WORDS[kind].title(names, cause.locks);
+  return cause.kind === "client" && cause.client
+    ? `${title} (${shownName(cause.client.name)} is ${cause.client.status})`
+    : title;
+}
+
+function describeHolders({ client, holder, items }: Cause, { lockOf }: Facts): string[] {
+  if (client) return [`Held by ${describeClient(client)}.`];
+  if (holder !== null) return [`Held by ${shownName(holder)}.`];
+  return items.slice(0, HOLDERS_MAX).flatMap(({ resource }) => {
+    const own = lockOf(resource)?.holder?.client;
+    return own ? [`${shownName(resource)} is held by ${describeClient(own)}.`] : [];
+  });
+}
+
+function problemOf(kind: Kind, cause: Cause, facts: Facts): Problem {
+  const { id, locks, items, advice } = cause;
   const states = items.map((item) => ({ ...item, state: facts.lockOf(item.resource) }));
   const signs = states[0]?.state?.evidence.map(({ text }) => text) ?? [];
   const [first] = items;
@@ -35,8 +64,8 @@ function problemOf(kind: Kind, { id, names, locks, holder, items, advice }: Caus
     cause: kind,
     nextStep: advice === null ? "Open the issue in the console." : formatAdvice(advice),
     until: null,
-    title: WORDS[kind].title(shownName(names ?? ""), locks),
-    text: [...(holder === null ? [] : [`Held by ${shownName(holder)}.`]), ...signs].join(" "),
+    title: formatTitle(kind, cause),
+    text: [...describeHolders(cause, facts), ...signs].join(" "),
     page: locks === 1 && first !== undefined ? `/locks/${first.id}` : `/?cause=${id}`,
     nodes: [],
     locks: states.map(({ resource, fingerprint, state }) => ({
@@ -52,7 +81,7 @@ function problemOf(kind: Kind, { id, names, locks, holder, items, advice }: Caus
  */
 function isOver(
   { resource, fingerprint, nodes }: StoredAlert["locks"][number],
-  { cause }: StoredAlert,
+  { id, cause, told }: StoredAlert,
   { cluster, lockOf }: Facts,
   isSeenHere: boolean,
 ): boolean {
@@ -61,6 +90,12 @@ function isOver(
   const still = state === undefined ? [] : nodesWith(state, cause as Kind, fingerprint);
   const needed = cause === "stuck" && nodes.length >= cluster.quorum ? cluster.quorum : 1;
   if (new Set([...silent, ...still]).size < needed) return true;
+  if (cause === "stuck" && state !== undefined) {
+    // The lock moved to another issue, or its holder's status was lost: "resolved" would be a false all-clear.
+    const wasSent = Object.values(told).some(({ since }) => since !== null);
+    if (wasSent && isStuck(state) && !id.startsWith("deadlock-")) return false;
+    if (/^(client|deadlock)-/.test(id) && state.holder?.client?.status !== "responsive") return false;
+  }
   // The holder may be renewing the lock again. A process that has just started does not know how often that is usual.
   return isSeenHere && silent.length === 0 && cluster.canLose >= 0;
 }

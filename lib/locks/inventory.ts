@@ -28,6 +28,7 @@ import { Patterns } from "./mirror/patterns";
 import { PollScheduler } from "./mirror/poll-scheduler";
 import { NodeWatch } from "./mirror/watch";
 import { type AdviceFacts, advise } from "./problems/advice";
+import { buildBlockingTree } from "./problems/blocking";
 import { Causes, type CausesNow } from "./problems/causes";
 import type { QueueReader } from "./problems/queues";
 import { type LockDifference, Publisher } from "./publisher";
@@ -129,7 +130,10 @@ export class Inventory {
 
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery): Promise<LockList> {
-    if (this.#options.waitsForStatus) await this.clients.decide((client) => client.hasLocks);
+    if (this.#options.waitsForStatus) {
+      await this.clients.decide((client) => client.hasLocks);
+      this.#updateWaits();
+    }
     await this.#freshen();
     const context = this.#publisher.context();
     const page = pageOf(this.#store, query, context);
@@ -141,7 +145,7 @@ export class Inventory {
     if (isFresh) await this.#freshen();
     const context = this.#publisher.context();
     return this.#causes.at(cluster, context, (resource) =>
-      advise(this.#addAdviceFacts(this.#store.published(resource, context))),
+      advise(this.#addAdviceFacts(this.#store.published(resource, context), this.#store.statesOf(resource))),
     );
   }
 
@@ -170,15 +174,16 @@ export class Inventory {
       if (this.clients.records.clients.size > 0) states = await this.#readLock(resource);
     }
     if (this.#publisher.isOpen && this.#patterns.keeps(resource, false)) this.#publisher.publish([resource], false);
+    if (this.#options.waitsForStatus) this.#updateWaits();
     const lock = this.#store.viewOf(resource, states, this.#publisher.context());
     const holder = this.clients.findHolder(lock.holder?.fingerprint ?? null, states);
     const statusReason = this.clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
     const notes = mayHaveClient ? [statusReason ?? [], this.clients.listNotes()].flat() : [];
-    const detail = await detailOf(this.#addAdviceFacts(lock), this.#store.history, this.#options);
+    const detail = await detailOf(this.#addAdviceFacts(lock, states), this.#store.history, this.#options);
     return {
       ...detail,
-      holding: holder?.holding ?? null,
+      blocking: buildBlockingTree(lock, this.#store.rows.all, this.clients),
       identityNote: notes.join(" ") || null,
       waiters: addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
     };
@@ -218,10 +223,11 @@ export class Inventory {
     return !lock.evidence.some(({ kind }) => kind === "queue_stalled") && mayNotBeLock(lock, this.#options.patterns);
   }
 
-  #addAdviceFacts(lock: LockState): AdviceFacts {
+  #addAdviceFacts(lock: LockState, states: readonly NodeKeyState[]): AdviceFacts {
     const { lastRenewedAt } = this.#store.history.factsOf(lock.resource);
     const hasKey = lock.nodes.some(({ type }) => type !== null);
-    return { ...lock, lastRenewedAt, mayNotBeLock: hasKey && this.mayNotBeLock(lock) };
+    const holding = this.clients.findHolder(lock.holder?.fingerprint ?? null, states)?.holding ?? null;
+    return { ...lock, holding, lastRenewedAt, mayNotBeLock: hasKey && this.mayNotBeLock(lock) };
   }
 
   /** Reads resources again at once, because the console just acted on them, and publishes what came of it. */
@@ -304,6 +310,10 @@ export class Inventory {
     this.#publisher.noteStatus();
   }
 
+  #updateWaits(): void {
+    for (const resource of this.#store.waits.update(this.#publisher.context())) this.#publisher.keyChanged(resource);
+  }
+
   async #sweep(): Promise<void> {
     const now = this.#options.clock.now();
     // Not awaited: a slow node must not delay the removal of expired keys.
@@ -312,6 +322,7 @@ export class Inventory {
     // A key may have been extended while this process was delayed.
     if (due.length > 0) await Promise.all(this.#watches.map((watch) => watch.catchUp()));
     for (const resource of this.#table.expire(due, now)) this.#publisher.keyChanged(resource);
+    if (this.#store.waits.isDue(now)) this.#updateWaits();
     // Both clocks are read together: time between them would look like a step of the wall clock.
     const dueByTime = this.#store.due(this.#options.clock.now(), this.#options.wallClock());
     for (const resource of dueByTime) this.#publisher.keyChanged(resource);

@@ -5,7 +5,9 @@ import type { LockStoreOptions } from "./inventory-options";
 import { LockRows } from "./list/lock-rows";
 import { kindsOf, LockRow } from "./list/row";
 import { earliestEnd, latestEnd, type NodeKeyState } from "./mirror/key-state";
-import { QueueWatch } from "./problems/queues";
+import { assessStatus, dropExpected } from "./problems/holder-evidence";
+import { assessStall, QueueWatch } from "./problems/queues";
+import { describeDeadlock, WaitGraph } from "./problems/waits";
 import { isOutdated } from "./timeline/evidence";
 import { History } from "./timeline/history";
 import { Placements } from "./timeline/placements";
@@ -40,6 +42,7 @@ export class LockStore {
   readonly #options: LockStoreOptions;
   readonly rows = new LockRows((row, context, isBrief) => this.#renewed(row, context, isBrief));
   readonly queues: QueueWatch = new QueueWatch(this.rows.all);
+  readonly waits: WaitGraph = new WaitGraph(this.rows.all);
   /** Where the comparison with usual durations goes on. */
   #place = this.rows.all.values();
   readonly #placements = new Placements();
@@ -192,13 +195,27 @@ export class LockStore {
     return { kind: isSame ? "same" : "changed" };
   }
 
-  /** The evidence from a lock's keys and past, and from its queue. */
+  /** The evidence from a lock's keys and past, its holder and its waiters. */
   #assess(resource: string, ...reading: Parameters<typeof assess>): ReturnType<typeof assess> {
-    const [, facts, , { verdict }] = reading;
+    const [states, facts, context, { verdict }] = reading;
+    const { fingerprint } = verdict;
     const assessed = assess(...reading);
-    const stall = this.queues.findStall(resource, verdict.fingerprint, facts, assessed.evidence);
-    if (stall !== null) assessed.evidence.push(stall);
-    return assessed;
+    const { evidence, uneven } = assessed;
+    const holder = context.clients?.findHolder(fingerprint, states) ?? null;
+    const isHeld = verdict.kind === "held" || verdict.kind === "at_risk";
+    const status = holder !== null && isHeld ? assessStatus(holder.client, context.readAt) : null;
+    if (status !== null) evidence.push(...status.evidence);
+    const deadlock = this.waits.findDeadlock(resource, fingerprint);
+    if (deadlock !== null) evidence.push(describeDeadlock(deadlock));
+    const stalls = [
+      this.queues.measureStall(resource, { fingerprint, firstSeenAt: facts.firstSeenAt }),
+      this.waits.measureStall(resource, fingerprint),
+    ].filter((each) => each !== null);
+    const stall = assessStall(stalls, facts, evidence, holder !== null);
+    if (stall !== null) evidence.push(stall);
+    if (holder === null) return assessed;
+    const moreInMs = Math.min(assessed.moreInMs, status?.moreInMs ?? Number.POSITIVE_INFINITY);
+    return { evidence: dropExpected(evidence, holder, facts.renewals), uneven, moreInMs };
   }
 
   /** The row of a published lock as it was last read; `rows` has what time alone has made of it since. */

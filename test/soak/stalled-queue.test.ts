@@ -7,8 +7,8 @@ import { apiConsole, PATIENT_MS } from "../support/console/api-console";
 const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 const readCauses = async () => (await dataOf(callApi("causes"), causeListSchema)).causes;
 
-test("a hung holder with fair waiters becomes an issue without a baseline, and a revoke ends it", async () => {
-  const connect = (): Redlock => new Redlock([server("a").url], { nodeTimeoutMs: 2000 });
+test("an unidentified hung holder with fair waiters becomes an issue without a baseline, and a revoke ends it", async () => {
+  const connect = (): Redlock => new Redlock([server("a").url], { nodeTimeoutMs: 2000, identify: false });
   const redlock = connect();
   const others = Array.from({ length: 10 }, connect);
   const fair = { fair: true, waitMs: 120_000 };

@@ -1,4 +1,6 @@
 import * as z from "zod";
+import type { HolderClient } from "./clients";
+import { readableKey } from "./readable-key";
 
 /** What an operator should do about a lock. The server decides; pages, CLI and alerts only show it. */
 export const adviceSchema = z.strictObject({
@@ -19,6 +21,11 @@ export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
   revoke: "Revoke",
   force_expire: "Force-expire",
 };
+
+/** How advice and alerts name a process. Clients choose their own names, so control characters are escaped. */
+export function describeClient({ name, pid, host }: Pick<HolderClient, "name" | "pid" | "host">): string {
+  return `${readableKey(name)} (PID ${pid} on ${readableKey(host)})`;
+}
 
 /** Advice as one line of text, always with its check. */
 export function formatAdvice({ action, reason, check }: Advice): string {

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { adviceSchema } from "./advice";
+import { holderClientSchema } from "./clients";
 import { VERDICTS } from "./inputs";
 import { EVIDENCE_KINDS } from "./past";
 
@@ -11,7 +12,11 @@ export const CAUSE_KINDS = [
   "no_quorum",
   /** Several clients have a part of the nodes each. */
   "split",
-  /** See `isStuck`. */
+  /** Stuck locks whose holders wait for each other: a possible deadlock. */
+  "deadlock",
+  /** The stuck locks of one disconnected or unresponsive client. */
+  "client",
+  /** Other stuck locks; see `isStuck`. */
   "stuck",
   "no_expiry",
   /** Too few nodes answer to know the holder, for a reason other than a node's failure. */
@@ -40,11 +45,13 @@ export const causeSchema = z.strictObject({
   locks: z.number().int().nonnegative(),
   /** The same by verdict. */
   counts: z.record(z.enum(VERDICTS), z.number().int().nonnegative()),
-  /** The name of the only lock, or a pattern such as `orders:*`; null for a cause that is about nodes. */
+  /** The name of the only lock, a pattern such as `orders:*`, or for `deadlock` and `client` a list of these; null for a cause that is about nodes. */
   names: z.string().nullable(),
   /** Host and process of the one holder; null when there are several, or its client does not name it. */
   holder: z.string().nullable(),
-  /** Advice for its locks; null for a cause that is about nodes. */
+  /** The one holder, where it is an identified client. */
+  client: holderClientSchema.optional(),
+  /** Advice for its locks, or for the first item of a deadlock; null for a cause that is about nodes. */
   advice: adviceSchema.nullable(),
   /** What is unusual about the locks, each on at least one of them. */
   evidence: z.array(z.enum(EVIDENCE_KINDS)),

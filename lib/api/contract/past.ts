@@ -45,6 +45,12 @@ export const EVIDENCE_KINDS = [
   "long_expiry",
   /** Clients have been waiting behind the same holder for too long. */
   "queue_stalled",
+  /** The holder has no connection to any node. It may still be running. */
+  "holder_disconnected",
+  /** The holder is connected but does not reply. */
+  "holder_unresponsive",
+  /** Part of a lasting cycle of clients that wait for each other. */
+  "deadlock",
 ] as const;
 /** Signs of a fault of the holder itself. Without a quorum the others follow from that, because no lock can be renewed then. */
 export const OWN_SIGNS: readonly string[] = ["no_expiry", "above_max_ttl", "long_expiry"];

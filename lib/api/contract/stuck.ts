@@ -1,11 +1,19 @@
 import type { LockState } from "./answers";
 import type { Evidence } from "./past";
 
+const STUCK_WITH_ANY_TTL: readonly Evidence["kind"][] = [
+  "queue_stalled",
+  "stopped_renewing",
+  "holder_disconnected",
+  "holder_unresponsive",
+  "deadlock",
+];
+
 /** Whether evidence of these kinds makes a held lock stuck. */
 export function isStuckEvidence(kinds: readonly Evidence["kind"][]): boolean {
   // A missing TTL is an issue of its own, and says nothing about the holder.
   if (kinds.includes("no_expiry")) return false;
-  if (kinds.includes("queue_stalled") || kinds.includes("stopped_renewing")) return true;
+  if (kinds.some((kind) => STUCK_WITH_ANY_TTL.includes(kind))) return true;
   // A client that asks for a long TTL is expected to hold the lock for a long time without renewing it.
   return !kinds.includes("long_expiry") && (kinds.includes("held_long") || kinds.includes("never_renewed"));
 }

@@ -1,13 +1,27 @@
-import { type Advice, BULK_ITEMS_MAX, type Evidence, isProblem, type LockState } from "@/lib/api/contract";
+import {
+  type Advice,
+  BULK_ITEMS_MAX,
+  describeClient,
+  type Evidence,
+  isProblem,
+  isStuck,
+  type LockHolding,
+  type LockState,
+} from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 
 /** Waiting this long for a lock to expire is quicker and safer than any action. */
 const EXPIRES_SOON_MS = 10_000;
+/** A running client reconnects well within this time. */
+const DISCONNECTED_MS = 10_000;
+/** How long a holder gets to clean up before a release request counts as ignored. */
+const CLEANUP_MS = 10_000;
 
 /** Everything that advice depends on. */
 export interface AdviceFacts extends LockState {
   readonly lastRenewedAt: number | null;
   readonly mayNotBeLock: boolean;
+  readonly holding?: LockHolding | null;
 }
 
 /** A destructive action cannot be advised without a check. */
@@ -16,14 +30,20 @@ type SafeAdvice = Advice &
 
 interface Rule {
   readonly when: (lock: AdviceFacts) => boolean;
-  readonly advice: SafeAdvice;
+  readonly advice: SafeAdvice | ((holder: string) => SafeAdvice);
 }
 
 const none = (reason: string): SafeAdvice => ({ action: "none", reason, check: null });
 const wait = (reason: string): SafeAdvice => ({ action: "wait", reason, check: null });
 const investigate = (reason: string): SafeAdvice => ({ action: "investigate", reason, check: null });
+const requestRelease = (reason: string): SafeAdvice => ({ action: "request_release", reason, check: null });
+const revoke = (reason: string, holder: string): SafeAdvice => ({
+  action: "revoke",
+  reason,
+  check: `Has ${holder}'s work stopped, or are its writes protected by a fencing token?`,
+});
 
-/** The first matching rule wins. Reasons contain no numbers, so they also apply to a group of locks and stay true in a notification. */
+/** The first matching rule wins. Reasons contain no times or counts, so they also apply to a group of locks and stay true in a notification. */
 const RULES: readonly Rule[] = [
   {
     when: isUndecided,
@@ -39,6 +59,25 @@ const RULES: readonly Rule[] = [
     advice: none("The remaining keys block no client and will expire."),
   },
   {
+    when: (lock) => !isProblem(lock) && lock.holding?.intent === "expire",
+    advice: none("The lock is left to expire on purpose."),
+  },
+  {
+    when: (lock) => !isProblem(lock) && isSilent(lock) && !expiresSoon(lock),
+    advice: (holder) =>
+      investigate(
+        `The holder cannot be reached, possibly only for a moment. Check whether ${holder} is still running.`,
+      ),
+  },
+  {
+    when: (lock) => !isProblem(lock) && isSilent(lock),
+    advice: wait("The holder cannot be reached. The lock expires soon unless it is renewed."),
+  },
+  {
+    when: (lock) => !isProblem(lock) && lock.holding?.intent === "leader",
+    advice: none("The holder is a leader: it is expected to keep the lock while others wait."),
+  },
+  {
     when: (lock) => !isProblem(lock) && lock.usualHoldMs === null,
     advice: none("No baseline yet: too few holds were observed to tell whether this one is unusually long."),
   },
@@ -52,12 +91,42 @@ const RULES: readonly Rule[] = [
     advice: investigate("This key may not be a lock. Find out which application writes it."),
   },
   {
-    when: (lock) => has(lock, "held_long") && has(lock, "queue_stalled") && isRenewing(lock) && isRevocable(lock),
-    advice: {
-      action: "revoke",
-      reason: "The lock has been renewed for unusually long while other clients wait.",
-      check: "Has the holder's work stopped, or are its writes protected by a fencing token?",
-    },
+    when: (lock) => isLongDisconnected(lock) && blocksOthers(lock),
+    advice: (holder) => ({
+      action: "force_expire",
+      reason: "The holder is disconnected and other clients wait. A partitioned process may still be working.",
+      check: `Has ${holder} exited, without handing the lock on or leaving it on purpose?`,
+    }),
+  },
+  {
+    when: (lock) => blocksOthers(lock) && getRequestState(lock) === "pending",
+    advice: wait("A release was requested. Give the holder time to clean up."),
+  },
+  {
+    when: (lock) => has(lock, "deadlock") && getRequestState(lock) === "possible",
+    advice: (holder) =>
+      requestRelease(
+        `Possible deadlock. Releasing one lock breaks a cycle: ask ${holder} to stop its work and release.`,
+      ),
+  },
+  {
+    when: (lock) => blocksOthers(lock) && getRequestState(lock) === "possible",
+    advice: requestRelease(
+      "The holder responds, but has kept other clients waiting for a long time. Unless this is a slow job that should finish, ask it to stop and release.",
+    ),
+  },
+  {
+    when: (lock) => wouldRevokeHelp(lock) && getRequestState(lock) === "ignored",
+    advice: (holder) => revoke("The holder keeps renewing after a release request while other clients wait.", holder),
+  },
+  {
+    when: (lock) => wouldRevokeHelp(lock) && has(lock, "deadlock"),
+    advice: (holder) =>
+      revoke("Possible deadlock, and the holder cannot be asked to release. Ending one lock breaks a cycle.", holder),
+  },
+  {
+    when: (lock) => wouldRevokeHelp(lock) && has(lock, "held_long"),
+    advice: (holder) => revoke("The lock has been renewed for unusually long while other clients wait.", holder),
   },
   {
     when: blocksWithoutMajority,
@@ -74,6 +143,27 @@ const RULES: readonly Rule[] = [
     ),
   },
   {
+    when: (lock) => has(lock, "holder_disconnected"),
+    advice: (holder) =>
+      investigate(
+        `The holder is disconnected, which does not prove that it has stopped. Check whether ${holder} is still running.`,
+      ),
+  },
+  {
+    when: (lock) => has(lock, "holder_unresponsive"),
+    advice: (holder) =>
+      investigate(
+        `The holder does not respond and may resume at any time. Check whether ${holder} is paused, busy or partitioned, then resume or stop it.`,
+      ),
+  },
+  {
+    when: (lock) => has(lock, "deadlock"),
+    advice: (holder) =>
+      investigate(
+        `Possible deadlock that a release request cannot end. If ${holder} makes no progress, stop it. Its lock then expires or can be force-expired.`,
+      ),
+  },
+  {
     when: (lock) => has(lock, "stopped_renewing"),
     advice: investigate(
       "Renewals have stopped. The holder may have exited, or be paused or partitioned and still working. Check its process.",
@@ -81,9 +171,8 @@ const RULES: readonly Rule[] = [
   },
   {
     when: (lock) => has(lock, "queue_stalled"),
-    advice: investigate(
-      "Clients are waiting and the queue is not moving. Check whether the holder is making progress.",
-    ),
+    advice: (holder) =>
+      investigate(`Clients are waiting and the queue is not moving. Check whether ${holder} is making progress.`),
   },
   {
     when: (lock) => has(lock, "long_expiry"),
@@ -110,7 +199,10 @@ const EACH_LOCK = investigate("No single advice is known to apply to all of thes
 
 /** Decides what an operator should do. Following advice without a `check` never changes a key. */
 export function advise(lock: AdviceFacts): Advice {
-  return RULES.find(({ when }) => when(lock))?.advice ?? OTHERWISE;
+  const advice = RULES.find(({ when }) => when(lock))?.advice ?? OTHERWISE;
+  if (typeof advice !== "function") return advice;
+  const client = lock.holder?.client;
+  return advice(client ? describeClient(client) : "the holder");
 }
 
 /** Advice for a group. Anything but `investigate` must hold for every lock, since operators act on the whole group. */
@@ -122,8 +214,42 @@ export function adviseGroup(
   const advice = adviseLock(locks[0].resource);
   if (advice.action === "investigate") return advice;
   if (locks.length > BULK_ITEMS_MAX) return EACH_LOCK;
-  // `advise` returns one object per rule.
-  return locks.slice(1).every(({ resource }) => adviseLock(resource) === advice) ? advice : EACH_LOCK;
+  const isSame = ({ reason, check }: Advice): boolean => reason === advice.reason && check === advice.check;
+  return locks.slice(1).every(({ resource }) => isSame(adviseLock(resource))) ? advice : EACH_LOCK;
+}
+
+/** The lock whose advice comes first in `order`, among as many as one action takes. */
+export function pickByAdvice<Lock extends { readonly resource: string }>(
+  locks: readonly Lock[],
+  order: readonly Advice["action"][],
+  adviseLock: (resource: string) => Advice,
+): Lock | undefined {
+  const actions = locks.slice(0, BULK_ITEMS_MAX).map(({ resource }) => adviseLock(resource).action);
+  const best = order.find((action) => actions.includes(action));
+  return locks[best === undefined ? 0 : actions.indexOf(best)];
+}
+
+function blocksOthers(lock: LockState): boolean {
+  return isStuck(lock) && (has(lock, "queue_stalled") || has(lock, "deadlock"));
+}
+
+function isSilent({ holder }: LockState): boolean {
+  return holder?.client?.status === "disconnected" || holder?.client?.status === "unresponsive";
+}
+
+function isLongDisconnected({ holder, readAt }: LockState): boolean {
+  return holder?.client?.status === "disconnected" && readAt - holder.client.statusSince >= DISCONNECTED_MS;
+}
+
+function getRequestState({ holder, holding, readAt }: AdviceFacts): "impossible" | "possible" | "pending" | "ignored" {
+  if (!holding || holder?.client?.status !== "responsive") return "impossible";
+  if (holding.releaseRequestedAt === null) return holding.canRequestRelease ? "possible" : "impossible";
+  return readAt - holding.releaseRequestedAt < CLEANUP_MS ? "pending" : "ignored";
+}
+
+/** A revoke only ends renewals: a lock that nobody renews is not free any sooner. */
+function wouldRevokeHelp(lock: AdviceFacts): boolean {
+  return blocksOthers(lock) && isRenewing(lock) && isRevocable(lock);
 }
 
 function has({ evidence }: LockState, kind: Evidence["kind"]): boolean {
@@ -143,7 +269,7 @@ function expiresSoon({ noExpiry, freeFromMs }: LockState): boolean {
 
 /** Renewed before, and not overdue. Only the next renewal would prove that the holder is alive. */
 function isRenewing(lock: AdviceFacts): boolean {
-  return lock.lastRenewedAt !== null && !has(lock, "stopped_renewing") && !has(lock, "minority");
+  return lock.lastRenewedAt !== null && !isSilent(lock) && !has(lock, "stopped_renewing") && !has(lock, "minority");
 }
 
 /** A revoke replaces a string and keeps its TTL: without a TTL it would block clients forever. */

@@ -46,6 +46,7 @@ export class Causes {
           causesMax: CAUSES_MAX,
           now,
           adviseLock,
+          waits: this.#store.waits,
         });
         const followed = this.#followed.list(readAt, (resource) => this.#store.history.timelineOf(resource));
         return { readAt, causes, total, followed };
@@ -57,6 +58,7 @@ export class Causes {
           causesMax: Number.POSITIVE_INFINITY,
           now,
           adviseLock,
+          waits: this.#store.waits,
         });
         return all.causes.find((cause) => cause.id === id) ?? null;
       },

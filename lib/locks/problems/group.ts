@@ -4,6 +4,7 @@ import {
   type Cause,
   type Cluster,
   type ClusterNode,
+  describeClient,
   EVIDENCE_KINDS,
   isStuck,
   namePatternOf,
@@ -13,13 +14,18 @@ import {
 } from "@/lib/api/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { LockRow } from "../list/row";
-import { adviseGroup } from "./advice";
+import { adviseGroup, pickByAdvice } from "./advice";
+import { isHolderAbsent } from "./holder-evidence";
+import type { WaitGraph } from "./waits";
 
 /** What is read of a lock with a problem. */
 export type ProblemLock = Pick<
   LockRow,
   "resource" | "verdict" | "noExpiry" | "evidence" | "freeFromMs" | "fingerprint" | "holderProcess" | "at"
-> & { readonly states: readonly { readonly node: string; readonly silent: string | null }[] };
+> &
+  Partial<Pick<LockRow, "client">> & {
+    readonly states: readonly { readonly node: string; readonly silent: string | null }[];
+  };
 
 type Kind = Cause["kind"];
 type Trouble = NonNullable<Cause["trouble"]>;
@@ -46,11 +52,21 @@ export interface Grouping {
   /** Monotonic milliseconds. */
   readonly now: number;
   readonly adviseLock: (resource: string) => Advice;
+  readonly waits?: Pick<WaitGraph, "findDeadlock">;
 }
 
+/** Kinds whose advice is that of one lock, which is listed first: the one whose action comes first here. */
+const LEADING_ACTIONS: Partial<Record<Kind, readonly Advice["action"][]>> = {
+  // One lock is enough, so the least disruptive step wins.
+  deadlock: ["wait", "request_release", "revoke"],
+  // The check is about the process, so it also covers the locks that nobody waits for.
+  client: ["force_expire", "investigate"],
+};
+const NAMES_MAX = 3;
+
 /**
- * Problems by their cause, most urgent first. Locks that are a problem only because of a node's failure belong to the cause of that node. The others
- * share a cause when the kind of problem, the pattern of their names and the holder are the same.
+ * Problems by their cause, most urgent first. Locks that are a problem only because of a node's failure belong to the cause of that node. The locks
+ * of one deadlock, or of one absent client, are one cause. The others share a cause when the kind of problem, the pattern of their names and the holder are the same.
  *
  * @returns the first `causesMax`, and how many there are
  */
@@ -63,7 +79,7 @@ export function causesOf(
   const groups = new Map(troubled.map((group) => [group.key, group]));
   const absent = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
   const hasQuorum = cluster.canLose >= 0;
-  for (const lock of locks) add(lock, consequenceOf(lock, absent, hasQuorum) ?? groupFor(lock, groups));
+  for (const lock of locks) add(lock, consequenceOf(lock, absent, hasQuorum) ?? groupFor(lock, groups, grouping));
   const sorted = [...groups.values()].sort(byUrgency);
   return { causes: sorted.slice(0, grouping.causesMax).map((group) => causeOf(group, grouping)), total: sorted.length };
 }
@@ -120,16 +136,36 @@ function consequenceOf(lock: ProblemLock, absent: ReadonlyMap<string, Group>, ha
   return absent.get((silent ?? barred)?.node ?? "");
 }
 
-function groupFor(lock: ProblemLock, groups: Map<string, Group>): Group {
+function groupFor(lock: ProblemLock, groups: Map<string, Group>, { waits }: Grouping): Group {
+  const identity = identifyGroup(lock, waits);
+  const group = groups.get(identity.key) ?? newGroup(identity);
+  groups.set(group.key, group);
+  return group;
+}
+
+function identifyGroup(lock: ProblemLock, waits: Grouping["waits"]): Parameters<typeof newGroup>[0] {
   const kind = kindOf(lock);
+  const client = kind === "stuck" ? lock.client : null;
+  if (client) {
+    if (isHolderAbsent(lock.evidence)) return { kind: "client", key: `client\0${client.id}` };
+    const deadlock = waits?.findDeadlock(lock.resource, lock.fingerprint);
+    if (deadlock) return { kind: "deadlock", key: `deadlock\0${deadlock.key}` };
+  }
   const pattern = namePatternOf(lock.resource) ?? lock.resource;
   const holder = lock.holderProcess;
-  const key = `${kind}\0${pattern}\0${holder ?? ""}`;
-  const known = groups.get(key);
-  if (known !== undefined) return known;
-  const group = newGroup({ key, kind, pattern, holder });
-  groups.set(key, group);
-  return group;
+  return { key: `${kind}\0${pattern}\0${client?.id ?? holder ?? ""}`, kind, pattern, holder };
+}
+
+/** "a, b", or with many locks their patterns: "orders:*, report, …". */
+function listNames(locks: readonly ProblemLock[]): string {
+  const shorten = (resource: string): string => (locks.length > NAMES_MAX ? namePatternOf(resource) : null) ?? resource;
+  const names = [...new Set(locks.map(({ resource }) => shorten(resource)))].sort();
+  return (names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names).join(", ");
+}
+
+function findOnlyClient(locks: readonly ProblemLock[]): Cause["client"] {
+  const client = locks[0]?.client;
+  return client && locks.every((lock) => lock.client?.id === client.id) ? client : undefined;
 }
 
 function kindOf({ verdict, noExpiry, evidence, freeFromMs }: ProblemLock): Kind {
@@ -144,19 +180,23 @@ function kindOf({ verdict, noExpiry, evidence, freeFromMs }: ProblemLock): Kind 
 
 function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
   const { key, kind, pattern, holder, nodes, trouble, locks, counts, signs, freeAt } = group;
-  const first = locks.slice(0, itemsMax);
+  const order = LEADING_ACTIONS[kind];
+  const leading = order && pickByAdvice(locks, order, adviseLock);
+  const first = (leading ? [leading, ...locks.filter((lock) => lock !== leading)] : locks).slice(0, itemsMax);
+  const client = trouble === null ? findOnlyClient(locks) : undefined;
   const names = pattern !== null && locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
   return {
     id: `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`,
     kind,
     locks: locks.length,
     counts,
-    names,
-    holder,
+    names: leading ? listNames(locks) : names,
+    holder: client ? describeClient(client) : holder,
+    client,
     nodes: [...nodes],
     trouble,
-    search: searchOf(kind, pattern),
-    advice: trouble === null ? adviseGroup(locks, adviseLock) : null,
+    search: kind === "client" ? `is:stuck process:${client?.id}` : searchOf(kind, pattern),
+    advice: trouble === null ? adviseGroup(leading ? [leading] : locks, adviseLock) : null,
     evidence: EVIDENCE_KINDS.filter((each) => signs.has(each)),
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
@@ -164,6 +204,7 @@ function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
 }
 
 function searchOf(kind: Kind, pattern: string | null): string {
+  if (kind === "deadlock") return "evidence:deadlock";
   if (pattern === null) return "is:problem";
   // A quote cannot be searched for, so a name with one is found by the part before it.
   const [name = ""] = pattern.replace(/\*$/, "").split('"');

@@ -1,10 +1,13 @@
 import { type Evidence, formatDuration } from "@/lib/api/contract";
 import type { LockRow } from "../list/row";
 import type { ResourceFacts } from "../timeline/history";
+import { isHolderAbsent } from "./holder-evidence";
 
 /** How long clients must wait behind one holder when no baseline says what is normal. */
 const STALLED_MS = 30_000;
-/** The same once the hold is known to be unusually long. */
+/** The same for an identified holder, which would have declared itself a leader. */
+const STALLED_WHEN_IDENTIFIED_MS = 20_000;
+/** The same once the hold is known to be unusually long, or the holder is absent. */
 const STALLED_WHEN_HELD_LONG_MS = 2000;
 const POLL_EVERY_MS = 1000;
 /** A lock without known waiters is checked at most this often, and not before it is this old or has an issue. */
@@ -17,6 +20,38 @@ interface Queue extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
   readonly waiters: number;
   readonly since: number;
   readonly checkedAt: number;
+}
+
+/** How many wait behind the current holder, and the longest such wait. */
+export interface Stall {
+  readonly waiters: number;
+  readonly stalledMs: number;
+}
+
+/**
+ * Evidence that clients have waited for too long.
+ *
+ * @param stalls from sources that may count the same waiters
+ * @param others the lock's other evidence
+ */
+export function assessStall(
+  stalls: readonly Stall[],
+  { usual }: ResourceFacts,
+  others: readonly Evidence[],
+  isIdentified: boolean,
+): Evidence | null {
+  if (stalls.length === 0) return null;
+  const kinds = others.map(({ kind }) => kind);
+  const usesBaseline = (usual.resource ?? usual.pattern) !== null && !kinds.includes("long_expiry");
+  const isOverdue = isHolderAbsent(others) || (usesBaseline && kinds.includes("held_long"));
+  if (usesBaseline && !isOverdue) return null;
+  const defaultMs = isIdentified ? STALLED_WHEN_IDENTIFIED_MS : STALLED_MS;
+  const limitMs = isOverdue ? STALLED_WHEN_HELD_LONG_MS : defaultMs;
+  const stalledMs = Math.max(...stalls.map((stall) => stall.stalledMs));
+  if (stalledMs < limitMs) return null;
+  const waiters = Math.max(...stalls.map((stall) => stall.waiters));
+  const text = `The queue has not moved for at least ${formatDuration(limitMs)}: ${waiters} waiting.`;
+  return { kind: "queue_stalled", text, numbers: { waiters, stalledMs, limitMs } };
 }
 
 export interface QueueReader {
@@ -51,24 +86,10 @@ export class QueueWatch {
     }
   }
 
-  /** @param others the lock's other evidence */
-  findStall(
-    resource: string,
-    fingerprint: string | null,
-    { firstSeenAt, usual }: ResourceFacts,
-    others: readonly Evidence[],
-  ): Evidence | null {
+  measureStall(resource: string, hold: Pick<LockRow, "fingerprint" | "firstSeenAt">): Stall | null {
     const queue = this.#queues.get(resource);
-    if (queue === undefined || !isSameHold(queue, { fingerprint, firstSeenAt })) return null;
-    const kinds = others.map(({ kind }) => kind);
-    const usesBaseline = (usual.resource ?? usual.pattern) !== null && !kinds.includes("long_expiry");
-    if (usesBaseline && !kinds.includes("held_long")) return null;
-    const limitMs = usesBaseline ? STALLED_WHEN_HELD_LONG_MS : STALLED_MS;
-    const stalledMs = Math.round(queue.checkedAt - queue.since);
-    if (stalledMs < limitMs) return null;
-    const { waiters } = queue;
-    const text = `The queue has not moved for at least ${formatDuration(limitMs)}: ${waiters} waiting.`;
-    return { kind: "queue_stalled", text, numbers: { waiters, stalledMs, limitMs } };
+    if (queue === undefined || !isSameHold(queue, hold)) return null;
+    return { waiters: queue.waiters, stalledMs: Math.round(queue.checkedAt - queue.since) };
   }
 
   #choose(reader: QueueReader, now: number, readAt: number): LockRow[] {
