@@ -4,9 +4,11 @@ import {
   Ghost,
   Hourglass,
   type LucideIcon,
+  RefreshCcw,
   ServerCrash,
   Split,
   TriangleAlert,
+  Unplug,
 } from "lucide-react";
 import { type Cause, readableKey, VERDICT_WORDS } from "@/lib/api/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
@@ -20,6 +22,8 @@ interface KindLook {
 export const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
   no_quorum: { word: "no quorum", icon: ServerCrash, color: "text-bad" },
   split: { word: VERDICT_WORDS.split, icon: Split, color: "text-bad" },
+  deadlock: { word: "possible deadlock", icon: RefreshCcw, color: "text-bad" },
+  client: { word: "client", icon: Unplug, color: "text-bad" },
   stuck: { word: "stuck", icon: Hourglass, color: "text-bad" },
   no_expiry: { word: "never expires", icon: Endless, color: "text-bad" },
   unclear: { word: VERDICT_WORDS.possibly_held, icon: CircleQuestionMark, color: "text-unk" },
@@ -62,6 +66,8 @@ export function causeFacts({ kind, trouble, locks, counts, holder, evidence }: C
 const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   no_quorum: "",
   split: "no client has a majority",
+  deadlock: "",
+  client: "",
   stuck: "",
   no_expiry: "the key has no TTL",
   unclear: "too few nodes answer to know the holder",

@@ -30,17 +30,18 @@ export function formatSort({ column, isDescending }: Sort): string {
 export const QUALIFIERS = [
   { example: "verdict:at_risk", meaning: "held, at_risk, possibly_held, split, leftover or free" },
   { example: "holder:8f3a", meaning: "the holder ID begins with this, or the holder's name contains it" },
+  { example: "process:billing", meaning: "held by the client with this name, ID or PID" },
+  { example: "host:worker-3", meaning: "held by a client on this host" },
   { example: "node:c", meaning: "has a key on that node" },
   { example: "client:redisson", meaning: "made by that client library" },
   { example: "ttl<5s", meaning: "less than 5 seconds left (> for more)" },
   { example: "age>1h", meaning: "first seen more than an hour ago (< for less)" },
   { example: "no-expiry", meaning: "never expires by itself" },
   { example: "is:problem", meaning: "something an operator should look at" },
-  { example: "is:stuck", meaning: "held unusually long, overdue for renewal, or its queue is not moving" },
+  { example: "is:stuck", meaning: "held too long, overdue, deadlocked, or its holder does not respond" },
   {
     example: "evidence:held_long",
-    meaning:
-      "what is unusual: held_long, never_renewed, stopped_renewing, queue_stalled, minority, uneven_expiry, above_max_ttl or long_expiry",
+    meaning: `what is unusual: ${EVIDENCE_KINDS.join(", ")}`,
   },
   { example: "revoked", meaning: "taken away by an operator, still keeping others out" },
 ] as const;

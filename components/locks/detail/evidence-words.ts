@@ -11,4 +11,7 @@ export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   above_max_ttl: "longer than allowed",
   long_expiry: "unusually long TTL",
   queue_stalled: "queue not moving",
+  holder_disconnected: "holder disconnected",
+  holder_unresponsive: "holder unresponsive",
+  deadlock: "possible deadlock",
 };
