@@ -69,7 +69,7 @@ function EnvironmentBadge({ of: { label, environment } }: { readonly of: Cluster
 /** @returns the address of this page for another cluster, or of its desk. What was chosen in this one is left out. */
 export function usePathFor(): (cluster: string) => string {
   const page = usePathname();
-  const path = page === "/clusters" ? "/" : page;
+  const path = page === "/clusters" ? "/" : page.replace(/^\/clients\/.+/, "/clients");
   const query = useSearchParams();
   return (cluster) => {
     const others = new URLSearchParams(query);

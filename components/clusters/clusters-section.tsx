@@ -3,7 +3,7 @@
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { CauseList, Cluster } from "@/lib/api/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
-import { causeFacts, causeTitle, KIND_LOOKS } from "../desk/cause-words";
+import { causeFacts, causeTitle, getCauseLook } from "../desk/cause-words";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
 import { Badge } from "../ui/badge";
 import { type ClusterName, useClusters } from "./clusters-context";
@@ -84,7 +84,7 @@ function Attention({ cluster: { reading }, causes: { causes, total } }: Paramete
   return (
     <ul className="grid gap-1">
       {causes.slice(0, CAUSES_MAX).map((cause) => {
-        const { icon: Icon, word, color } = KIND_LOOKS[cause.kind];
+        const { icon: Icon, word, color } = getCauseLook(cause);
         return (
           <li key={cause.id} className="flex items-start gap-1.5">
             <Icon aria-hidden className={`mt-0.5 size-4 shrink-0 ${color}`} />

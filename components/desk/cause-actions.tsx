@@ -3,8 +3,10 @@ import type { Cause, LockDetail } from "@/lib/api/contract";
 import { type BulkItem, readCause, type TakeAwayVerb, type Timed } from "@/lib/web";
 import { BulkDialog } from "../locks/bulk/bulk-dialog";
 import { LockAdvice } from "../locks/detail/lock-advice";
+import { RequestReleaseButton } from "../locks/request-release";
 import { whyNotRevocable } from "../locks/take-away/take-away";
 import { TakeAwayDialog } from "../locks/take-away/take-away-dialog";
+import { TraceButton } from "../locks/trace";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Problem } from "../ui/states";
@@ -19,7 +21,7 @@ type Props = {
 /** `items`: all locks of the cause; null for the lock in the panel. */
 type OpenDialog = { readonly verb: TakeAwayVerb; readonly items: readonly BulkItem[] | null };
 
-/** The advice, then force-expire and revoke, for one lock or all of the cause. Each opens the dialog that names the consequences. */
+/** The advice, then the actions, for one lock or all of the cause. Each opens the dialog that names the consequences. */
 export function CauseActions({ cause, lock, onActing }: Props) {
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   const open = (next: OpenDialog | null) => {
@@ -42,6 +44,7 @@ export function CauseActions({ cause, lock, onActing }: Props) {
     <div className="grid gap-2.5">
       <LockAdvice advice={advice} />
       <div className="flex flex-wrap items-center gap-2">
+        <RequestReleaseButton lock={lock} onOpenChange={onActing} />
         <Button
           look={advice.action === "force_expire" ? "primary" : "plain"}
           disabledReason={whyNot}
@@ -56,7 +59,9 @@ export function CauseActions({ cause, lock, onActing }: Props) {
         >
           Revoke…
         </Button>
-        {cause.locks > 1 && (
+        <TraceButton lock={lock} onOpenChange={onActing} />
+        {/* Freeing one lock ends a deadlock. */}
+        {cause.locks > 1 && cause.kind !== "deadlock" && (
           <span className="flex flex-wrap gap-2 sm:ml-auto">
             {(["force-expire", "revoke"] as const).map((verb) => (
               <Button

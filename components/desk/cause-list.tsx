@@ -3,7 +3,7 @@ import { StickyNote } from "lucide-react";
 import type { KeyboardEvent } from "react";
 import { ADVICE_LABELS, type Cause } from "@/lib/api/contract";
 import { TimeLeft } from "../ui/time-left";
-import { causeFacts, causeTitle, KIND_LOOKS } from "./cause-words";
+import { causeFacts, causeTitle, getCauseLook } from "./cause-words";
 
 type Props = {
   readonly causes: readonly Cause[];
@@ -47,8 +47,8 @@ type CardProps = {
 };
 
 function Card({ cause, takenAt, isChosen, onOpen }: CardProps) {
-  const { id, kind, trouble, freeFromMs, advice } = cause;
-  const { icon: Icon, word, color } = KIND_LOOKS[kind];
+  const { id, trouble, freeFromMs, advice } = cause;
+  const { icon: Icon, word, color } = getCauseLook(cause);
   return (
     <button
       type="button"
@@ -74,9 +74,9 @@ function Card({ cause, takenAt, isChosen, onOpen }: CardProps) {
       <span className={`font-semibold text-[15px] wrap-anywhere ${trouble === null ? "font-mono" : ""}`}>
         {causeTitle(cause)}
       </span>
-      <span className="text-[13px] text-mute">{causeFacts(cause)}</span>
+      <span className="wrap-anywhere text-[13px] text-mute">{causeFacts(cause)}</span>
       {advice !== null && (
-        <span className="text-[13px]">
+        <span className="wrap-anywhere text-[13px]">
           Advice: {ADVICE_LABELS[advice.action]}
           {advice.check !== null && `. Check first: ${advice.check}`}
         </span>

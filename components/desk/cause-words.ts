@@ -11,6 +11,8 @@ import {
   Unplug,
 } from "lucide-react";
 import { type Cause, readableKey, VERDICT_WORDS } from "@/lib/api/contract";
+import { formatProcess } from "../clients/client-identity";
+import { STATUS_LOOKS } from "../clients/client-status";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 
 interface KindLook {
@@ -33,6 +35,12 @@ export const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
   expiry: { word: "unusual TTL", icon: Hourglass, color: "text-risk" },
 };
 
+/** An issue about one client is labelled with its status. */
+export function getCauseLook({ kind, client }: Cause): KindLook {
+  if (kind !== "client" || client === undefined) return KIND_LOOKS[kind];
+  return { ...KIND_LOOKS.client, word: `${client.status} client`, icon: STATUS_LOOKS[client.status].icon };
+}
+
 const TROUBLES: Readonly<Record<NonNullable<Cause["trouble"]>, readonly [one: string, many: string]>> = {
   down: ["is down", "are down"],
   loading: ["loads its data", "load their data"],
@@ -44,18 +52,24 @@ const TROUBLES: Readonly<Record<NonNullable<Cause["trouble"]>, readonly [one: st
 };
 
 /** What a cause is about: "Node d is down", "40 × shipment:*", or the name of the only lock. */
-export function causeTitle({ trouble, nodes, names, locks }: Cause): string {
+export function causeTitle({ kind, client, trouble, nodes, names, locks }: Cause): string {
   if (trouble !== null) {
     const [one, many] = TROUBLES[trouble];
     return nodes.length === 1 ? `Node ${nodes[0]} ${one}` : `${nodes.length} nodes ${many}`;
   }
+  if (kind === "client" && client !== undefined) return client.name;
   const name = readableKey(names ?? "");
-  return locks === 1 ? name : `${locks.toLocaleString("en-US")} × ${name}`;
+  return locks === 1 || kind === "deadlock" ? name : `${locks.toLocaleString("en-US")} × ${name}`;
 }
 
 /** What is known of a cause besides its title, without times. */
-export function causeFacts({ kind, trouble, locks, counts, holder, evidence }: Cause): string {
+export function causeFacts({ kind, trouble, locks, counts, holder, evidence, client, names }: Cause): string {
   if (trouble !== null) return locks === 0 ? "no lock is affected" : affectedWords(locks, counts);
+  const count = locks === 1 ? "1 lock" : `${locks.toLocaleString("en-US")} locks`;
+  if (kind === "deadlock") return `${count} whose holders wait for each other`;
+  if (kind === "client" && client !== undefined) {
+    return `${client.status} on ${formatProcess(client)}, holds ${count}: ${readableKey(names ?? "")}`;
+  }
   const signs = evidence
     .filter((sign) => sign !== "no_expiry" && sign !== "minority")
     .map((sign) => EVIDENCE_WORDS[sign]);

@@ -49,8 +49,8 @@ export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster
           No locks yet. Want to see some at work?
         </h2>
         <p className="mt-1 max-w-prose">
-          {cluster.n} Redis servers of your own are running. Bring in a few clients that take, extend, release and
-          sometimes forget locks.
+          {cluster.n} Redis servers of your own are running. Start a few client processes: one crashes, one hangs and
+          two deadlock. Resolve each from this page.
         </p>
       </div>
       <div className="flex flex-wrap items-center gap-2">

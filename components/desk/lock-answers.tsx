@@ -1,7 +1,9 @@
 import clsx from "clsx";
 import { formatDuration, type LockDetail, readableKey, seenForMs } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
-import { LastRenewal, OldHolderWarning } from "../locks/detail/holder-facts";
+import { ClientIdentity } from "../clients/client-identity";
+import { BlockingTree } from "../locks/detail/blocking-tree";
+import { HolderDetails, LastRenewal, OldHolderWarning } from "../locks/detail/holder-facts";
 import { EvidenceList } from "../locks/detail/lock-evidence";
 import { LockWaiters } from "../locks/detail/lock-waiters";
 import { ClientName } from "../locks/lock-cells";
@@ -9,11 +11,16 @@ import { TimeSince } from "../ui/time-left";
 import { Question } from "./question";
 import { WhatHappens } from "./what-happens";
 
-/** The four questions about one lock, in the order in which an operator asks them. */
+/** The questions about one lock, in the order in which an operator asks them. */
 export function LockAnswers({ lock }: { readonly lock: Timed<LockDetail> }) {
   return (
     <>
       <Who lock={lock} />
+      {lock.blocking != null && lock.blocking.locks.length > 1 && (
+        <Question title="What blocks the holder?" answer="Its process waits for another lock">
+          <BlockingTree blocking={lock.blocking} takenAt={lock.takenAt} />
+        </Question>
+      )}
       <Observations lock={lock} />
       <Waits lock={lock} />
       <WhatHappens lock={lock} />
@@ -30,12 +37,15 @@ const WITHOUT_HOLDER: Partial<Record<LockDetail["verdict"], string>> = {
 function Who({ lock }: { readonly lock: Timed<LockDetail> }) {
   const { holder, verdict, revoked, firstSeenAt, ownedByConsole } = lock;
   const isHeld = holder !== null && verdict !== "leftover" && !revoked;
-  const name = ownedByConsole === null ? (holder?.label ?? null) : "This console";
+  const identity = holder?.client == null ? null : <ClientIdentity client={holder.client} />;
+  const name = ownedByConsole === null ? (identity ?? holder?.label ?? null) : "This console";
   const withoutHolder = revoked ? "Revoked" : (WITHOUT_HOLDER[verdict] ?? "Unknown");
   const answer = !isHeld ? withoutHolder : (name ?? "Unknown: the key names neither host nor process");
   return (
     <Question title="Who holds it?" answer={answer}>
       <OldHolderWarning lock={lock} />
+      {identity !== null && answer !== identity && <p>Acquired by {identity}</p>}
+      <HolderDetails lock={lock} />
       {ownedByConsole?.note != null && <p>{ownedByConsole.note}</p>}
       <p className="text-mute">
         {holder !== null && (
@@ -63,19 +73,23 @@ function Observations({ lock }: { readonly lock: Timed<LockDetail> }) {
   );
 }
 
-function Waits({ lock: { waiters } }: { readonly lock: Timed<LockDetail> }) {
+function Waits({ lock: { waiters, takenAt } }: { readonly lock: Timed<LockDetail> }) {
   const { visible, count, atMost } = waiters;
   if (!visible || count === null) {
     return (
       <Question title="Who waits?" answer="Unknown">
-        <p className="text-mute">{waiters.note}</p>
+        <LockWaiters waiters={waiters} takenAt={takenAt} />
       </Question>
     );
   }
-  const clients = count === 1 ? "1 client" : `${count.toLocaleString("en-US")} clients`;
+  const clients = count === 1 ? "1 waiter" : `${count.toLocaleString("en-US")} waiters`;
   return (
-    <Question title="Who waits?" answer={count === 0 ? "No client" : `${atMost ? "At most " : ""}${clients}`}>
-      {count > 0 && <LockWaiters waiters={waiters} />}
+    <Question title="Who waits?" answer={count === 0 ? "No known waiters" : `${atMost ? "At most " : ""}${clients}`}>
+      {count > 0 ? (
+        <LockWaiters waiters={waiters} takenAt={takenAt} />
+      ) : (
+        <p className="text-[13px] text-mute">{waiters.note}</p>
+      )}
     </Question>
   );
 }

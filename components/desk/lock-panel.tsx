@@ -5,7 +5,7 @@ import { LockPips } from "../locks/pips";
 import { Link } from "../ui/link";
 import { FailedState } from "../ui/states";
 import { CauseActions } from "./cause-actions";
-import { KIND_LOOKS } from "./cause-words";
+import { getCauseLook } from "./cause-words";
 import { LockAnswers } from "./lock-answers";
 
 type Props = {
@@ -18,7 +18,7 @@ type Props = {
 /** Answers about one lock of a cause, and what can be done. */
 export function LockPanel({ cause, item, onItem, onActing }: Props) {
   const state = useLock(item.id);
-  const { icon: Icon, word, color } = KIND_LOOKS[cause.kind];
+  const { icon: Icon, word, color } = getCauseLook(cause);
   const name = readableKey(item.resource);
   return (
     <article aria-label={name} className="rounded-xl border border-line bg-panel shadow-card">

@@ -1,5 +1,6 @@
-import { type HistoryEvent, resourceIdOf } from "@/lib/api/contract";
+import { type HistoryEvent, type HolderClient, resourceIdOf } from "@/lib/api/contract";
 import { useAction } from "@/lib/web";
+import { formatProcess } from "../clients/client-identity";
 import { Button } from "../ui/button";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
@@ -50,6 +51,7 @@ interface NodeAnswer {
 interface LockOutcome {
   readonly resource: string;
   readonly outcome?: string;
+  readonly client?: unknown;
 }
 
 /** Further fields of an entry, with each node's reply on a line of its own. */
@@ -76,9 +78,21 @@ function DetailsList({ title, details }: { readonly title: string; readonly deta
 }
 
 function linesOf(value: unknown): readonly string[] {
+  if (isClient(value)) return [formatClient(value)];
   if (isListOf<NodeAnswer>(value, "node")) return value.map(answerWords);
   if (!isListOf<LockOutcome>(value, "resource")) return [valueWords(value)];
-  return value.map(({ resource, outcome }) => (outcome === undefined ? resource : `${resource}: ${outcome}`));
+  return value.map(({ resource, outcome, client }) => {
+    const line = outcome === undefined ? resource : `${resource}: ${outcome}`;
+    return isClient(client) ? `${line}, held by ${formatClient(client)}` : line;
+  });
+}
+
+function isClient(value: unknown): value is HolderClient {
+  return isRecord(value) && typeof value.name === "string" && typeof value.pid === "number";
+}
+
+function formatClient(client: HolderClient): string {
+  return `${client.name} on ${formatProcess(client)} (${client.status})`;
 }
 
 /** For example `a: deleted`. */

@@ -7,6 +7,8 @@ const WORDS: Readonly<Record<string, string>> = {
   "lock.released": "Release",
   "lock.force_expired": "Force-expire",
   "lock.revoked": "Revoke",
+  "lock.release_requested": "Request release",
+  "lock.traced": "Trace",
   "node.faulted": "Fault on node",
   "node.healed": "Heal node",
   "node.drained": "Drain node",

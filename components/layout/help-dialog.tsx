@@ -1,11 +1,12 @@
 import { CircleQuestionMark } from "lucide-react";
 import { QUALIFIERS } from "@/lib/web";
+import { STATUS_LOOKS } from "../clients/client-status";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 import { Dialog } from "../ui/dialog";
 import { closeOverlay, openOverlay } from "./overlay";
 
 const KEYS = [
-  { keys: "Ctrl K, ⌘ K", does: "everything by its name: pages, locks, nodes, actions" },
+  { keys: "Ctrl K, ⌘ K", does: "everything by its name: pages, locks, clients, nodes, actions" },
   { keys: "↑  ↓", does: "choose a cause (on the desk)" },
   { keys: "/", does: "search (on Locks)" },
   { keys: "j  k", does: "next and previous row" },
@@ -40,6 +41,10 @@ export function HelpDialog() {
         <Section title="Keys" rows={KEYS.map(({ keys, does }) => [keys, does])} />
         <Section title="Search" rows={QUALIFIERS.map(({ example, meaning }) => [example, meaning])} />
         <Section title="Verdicts" rows={Object.values(VERDICT_LOOKS).map(({ word, meaning }) => [word, meaning])} />
+        <Section
+          title="Client status"
+          rows={Object.entries(STATUS_LOOKS).map(([status, { meaning }]) => [status, meaning])}
+        />
       </div>
     </Dialog>
   );

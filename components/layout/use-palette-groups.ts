@@ -1,6 +1,8 @@
-import { ArrowRight, Boxes, Plus, Search, Server } from "lucide-react";
+import { ArrowRight, Boxes, Cpu, Plus, Search, Server } from "lucide-react";
 import { resourceIdOf } from "@/lib/api/contract";
-import { useCluster, useLocksNamed } from "@/lib/web";
+import { useClients, useCluster, useLocksNamed } from "@/lib/web";
+import { formatProcess } from "../clients/client-identity";
+import { searchClients } from "../clients/client-list";
 import { usePathFor } from "../clusters/cluster-switch";
 import { useClusters } from "../clusters/clusters-context";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -18,6 +20,7 @@ export interface PaletteGroup {
 }
 
 const LOCKS_MAX = 8;
+const CLIENTS_MAX = 5;
 
 /** Entries that match the query on a page about all clusters, by kind, without empty groups. */
 export function useGroupsOfAll(query: string): readonly PaletteGroup[] {
@@ -45,11 +48,13 @@ export function useGroupsOfCluster(query: string): readonly PaletteGroup[] {
     { title: "Nodes", entries: useNodeEntries(go) },
     { title: "Clusters", entries: useClusterEntries() },
   ];
+  const clients = useClientEntries(query, go);
   const byName = useByNameEntries(query, go);
   return [
     ...fitting([{ title: "Pages", entries: pages }], query),
     { title: query === "" ? "Locks with problems" : "Locks", entries: locks },
     ...fitting(groups, query),
+    { title: "Clients", entries: clients },
     { title: "By exact name", entries: byName },
   ].filter(({ entries }) => entries.length > 0);
 }
@@ -69,6 +74,19 @@ function useLockEntries(query: string, go: Go): readonly PaletteEntry[] {
       const { icon, word } = VERDICT_LOOKS[verdict];
       return { id: `lock ${id}`, label: resource, icon, note: word, run: go(`/locks/${id}`) };
     });
+}
+
+function useClientEntries(query: string, go: Go): readonly PaletteEntry[] {
+  const clients = useClients(query !== "").data?.clients ?? [];
+  return searchClients(query === "" ? [] : clients, query)
+    .slice(0, CLIENTS_MAX)
+    .map((client) => ({
+      id: `client ${client.id}`,
+      label: `${client.name} on ${formatProcess(client)}`,
+      icon: Cpu,
+      note: client.status,
+      run: go(`/clients/${encodeURIComponent(client.id)}`),
+    }));
 }
 
 function useNodeEntries(go: Go): readonly PaletteEntry[] {

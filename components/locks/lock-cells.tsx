@@ -1,6 +1,7 @@
 import { memo } from "react";
 import { type LockState, readableKey, seenForMs } from "@/lib/api/contract";
 import { belowProxy } from "@/lib/web";
+import { formatProcess } from "../clients/client-identity";
 import { Badge } from "../ui/badge";
 import { usePath } from "../ui/link";
 import { Timer } from "../ui/time-left";
@@ -54,9 +55,27 @@ export const ResourceLink = memo(function ResourceLink({ lock }: Props) {
   );
 });
 
-/** Name of the holder if its client stores one, otherwise the holder ID. */
-export const HolderName = memo(function HolderName({ lock: { holder } }: Props) {
+type HolderProps = Props & { readonly hasProcess?: boolean };
+
+/** Name of the holder if it is known, otherwise the holder ID. `hasProcess` adds a line with host and PID. */
+export const HolderName = memo(function HolderName({ lock: { holder }, hasProcess = false }: HolderProps) {
   if (holder === null) return <span className="text-mute">–</span>;
+  if (holder.client != null) {
+    const { name, status } = holder.client;
+    const process = formatProcess(holder.client);
+    return (
+      <span title={`${name} on ${process}, ${status}, holder ID ${holder.fingerprint}`}>
+        {name}
+        {hasProcess && (
+          <span className="block truncate text-[12px] text-mute">
+            {" "}
+            {status !== "responsive" && `${status} · `}
+            {process}
+          </span>
+        )}
+      </span>
+    );
+  }
   if (holder.label === null) return <span className="font-mono">{holder.fingerprint}</span>;
   return <span title={`holder ID ${holder.fingerprint}`}>{holder.label}</span>;
 });

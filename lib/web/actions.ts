@@ -54,6 +54,16 @@ export async function takeAway(verb: TakeAwayVerb, id: string, body: Sent<"POST 
   return answer;
 }
 
+/** Asks the holder to release a lock, and waits up to `waitMs` for it. */
+export function requestRelease(id: string, body: Sent<"POST /locks/{id}/request-release">["body"]) {
+  return change("POST /locks/{id}/request-release", { params: { id }, body, extraTimeoutMs: body.waitMs }, id);
+}
+
+/** Watches which connections send commands for a lock. */
+export function traceLock(id: string, durationMs: number, signal: AbortSignal) {
+  return change("POST /locks/{id}/trace", { params: { id }, body: { durationMs }, extraTimeoutMs: durationMs, signal });
+}
+
 /** Causes a fault on an embedded node. */
 export function setFault(node: string, fault: FaultBody["fault"]) {
   return change("POST /cluster/nodes/{node}/faults", { params: named(node), body: { fault } });

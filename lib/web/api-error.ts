@@ -17,6 +17,8 @@ const NEXT_STEPS: Readonly<Record<ApiErrorCode, string>> = {
   guard_off: "Nothing has to be done: every node that answers votes.",
   lab_busy: "Watch the run that is on, or take it over and stop it.",
   lab_unavailable: "Do what the sentence says, then try again.",
+  trace_busy: "Try again when it has ended.",
+  trace_unavailable: "Ask the Redis administrator whether MONITOR can be allowed.",
   too_many_requests: "Wait a few seconds, then try again.",
   internal: "Try again. If it stays, report the request id: the console's log has the cause under it.",
   not_recorded: "Do not repeat it: look at the lock as it is now. Then do what the sentence says about the record.",

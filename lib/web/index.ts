@@ -21,10 +21,12 @@ export {
   refreshLock,
   releaseKeptLock,
   releaseLock,
+  requestRelease,
   setDemonstration,
   setFault,
   type TakeAwayVerb,
   takeAway,
+  traceLock,
   undrainNode,
 } from "./actions";
 export { belowProxy, clusterOfPage, withCluster } from "./address";
@@ -51,6 +53,7 @@ export { type ListWindow, useWatchedLock, WINDOW_ROWS } from "./stream-query";
 export { ageOf, type Timed, useOwnTicking, useTicking } from "./ticker";
 export { muteAlerts, sendTest, unmuteAlerts, useAlerts } from "./use-alerts";
 export { useAction, useAudit, useRecordProblem } from "./use-audit";
+export { useClient, useClients } from "./use-clients";
 export { readCause, useCauses, useCluster, useClusterState, useIncidents, useServerTime } from "./use-cluster";
 export type { Loadable } from "./use-data";
 export { type DiscoveryState, useDiscovery } from "./use-discovery";

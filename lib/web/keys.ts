@@ -13,6 +13,7 @@ export const keys = {
   lock: (id: string) => `${BASE}/locks/${id}`,
   notes: (id: string) => `${BASE}/locks/${id}/notes`,
   holdTimes: (id: string) => `${BASE}/locks/${id}/hold-times`,
+  clients: `${BASE}/clients`,
   causes: `${BASE}/causes`,
   audit: `${BASE}/audit`,
   /** @param id `correlationId` of the action */

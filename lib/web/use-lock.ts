@@ -12,6 +12,11 @@ import { type Loadable, loadable } from "./use-data";
 const REFRESH_MS = 5000;
 const REFRESH_WHILE_POLLING_MS = 2000;
 
+/** The waiters and the blocking tree of an identified holder change while the lock does not. */
+function getLiveRefreshMs(lock: LockDetail | undefined): number {
+  return lock?.holder?.client == null ? REFRESH_MS : REFRESH_WHILE_POLLING_MS;
+}
+
 /**
  * One lock on all nodes, also if it is free.
  *
@@ -21,7 +26,7 @@ export function useLock(id: string): Loadable<Timed<LockDetail>> {
   useWatchedLock(id);
   const { state, staleBecause } = useConnection();
   const answer = useSWR(keys.lock(id), async () => timed(await call("GET /locks/{id}", { params: { id } })), {
-    refreshInterval: state === "live" ? REFRESH_MS : REFRESH_WHILE_POLLING_MS,
+    refreshInterval: state === "live" ? getLiveRefreshMs : REFRESH_WHILE_POLLING_MS,
   });
   const failure = answer.error === undefined ? null : asApiError(answer.error).message;
   return loadable(answer, staleBecause ?? failure);

@@ -8,7 +8,7 @@ import { until } from "../support/until";
 
 const PHONE = { width: 360, height: 740 };
 const DESKTOP = { width: 1280, height: 900 };
-const PAGES = ["/", "/locks", "/locks/orders%3A42", "/nodes", "/history", "/discovery", "/lab"];
+const PAGES = ["/", "/locks", "/locks/orders%3A42", "/clients", "/nodes", "/history", "/discovery", "/lab"];
 /** `npm test` checks these, and `npm run soak` all of them. */
 const MAIN_PAGES = ["/", "/locks", "/locks/orders%3A42"];
 

@@ -5,8 +5,10 @@ import { releaseKeptLock, type Timed, useHeldLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
+import { RequestReleaseButton } from "../request-release";
 import { whyNotRevocable } from "../take-away/take-away";
 import { TakeAwayDialog } from "../take-away/take-away-dialog";
+import { TraceButton } from "../trace";
 import { useBlockedReason } from "../use-blocked-reason";
 
 /** The actions that are possible in the lock's state. The tray has those for locks held by this tab. */
@@ -37,6 +39,8 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }) {
           Acquire…
         </AcquireButton>
       )}
+      <TraceButton lock={lock} />
+      <RequestReleaseButton lock={lock} />
       {hasToken && !lock.revoked && (
         <Button
           look={advice.action === "revoke" ? "primary" : "plain"}

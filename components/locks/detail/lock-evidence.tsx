@@ -3,7 +3,6 @@ import { type LockDetail, seenForMs, type Usual } from "@/lib/api/contract";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TimeSince } from "../../ui/time-left";
 import { LastRenewal } from "./holder-facts";
-import { LockWaiters } from "./lock-waiters";
 
 /** Helps to decide whether the lock is stuck or its holder is only busy. */
 export function LockEvidence({ lock }: { readonly lock: Timed<LockDetail> }) {
@@ -29,14 +28,6 @@ export function LockEvidence({ lock }: { readonly lock: Timed<LockDetail> }) {
         </dd>
         <UsualTimes name="Usually held" usual={usual.resource} />
         {usual.pattern !== null && <UsualTimes name={usual.pattern.name} usual={usual.pattern} />}
-        {lock.layout !== null && (
-          <>
-            <dt className="text-mute">Waiting</dt>
-            <dd>
-              <LockWaiters waiters={lock.waiters} />
-            </dd>
-          </>
-        )}
       </dl>
       {hints.length > 0 && (
         <ul className="list-disc space-y-1 pl-5 text-mute">

@@ -3,15 +3,20 @@
 import { ArrowLeft } from "lucide-react";
 import { type LockDetail, readableKey } from "@/lib/api/contract";
 import { type Timed, useLock } from "@/lib/web";
+import { ClientIdentity } from "../../clients/client-identity";
+import { STATUS_LOOKS } from "../../clients/client-status";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { Link } from "../../ui/link";
 import { Panel } from "../../ui/panel";
 import { Loaded } from "../../ui/states";
+import { BlockingTree } from "./blocking-tree";
 import { HoldTrend } from "./hold-trend";
+import { HolderDetails } from "./holder-facts";
 import { LockActions } from "./lock-actions";
 import { LockEvidence } from "./lock-evidence";
 import { LockHeadline } from "./lock-headline";
 import { LockNotes } from "./lock-notes";
+import { LockWaiters } from "./lock-waiters";
 import { NextChance } from "./next-chance";
 import { NodeMatrix } from "./node-matrix";
 import { Timeline } from "./timeline";
@@ -48,10 +53,34 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
 }
 
 function LockLook({ lock }: { readonly lock: Timed<LockDetail> }) {
+  const client = lock.holder?.client ?? null;
   return (
     <>
       <LockHeadline lock={lock} />
       <div className="grid items-stretch gap-4 lg:grid-cols-[1.4fr_1fr]">
+        {lock.verdict !== "free" && (
+          <Panel title="Client">
+            <div className="grid gap-2">
+              {client === null ? (
+                <p className="text-mute">No client has identified itself as the holder.</p>
+              ) : (
+                <ClientIdentity client={client} />
+              )}
+              <HolderDetails lock={lock} />
+              {client !== null && <p className="text-[13px] text-mute">{STATUS_LOOKS[client.status].meaning}</p>}
+            </div>
+          </Panel>
+        )}
+        {(lock.verdict !== "free" || (lock.waiters.count ?? 0) > 0) && (
+          <Panel title="Waiters" className={lock.verdict === "free" ? "lg:col-span-2" : undefined}>
+            <LockWaiters waiters={lock.waiters} takenAt={lock.takenAt} />
+          </Panel>
+        )}
+        {lock.blocking != null && lock.blocking.locks.length > 1 && (
+          <Panel title="Blocking tree" className="lg:col-span-2">
+            <BlockingTree blocking={lock.blocking} takenAt={lock.takenAt} />
+          </Panel>
+        )}
         <Panel title="Time left">
           <TwoClocks lock={lock} />
         </Panel>

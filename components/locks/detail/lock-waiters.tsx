@@ -1,10 +1,33 @@
-import type { LockDetail } from "@/lib/api/contract";
+import { useState } from "react";
+import type { LockDetail, WaitingClient } from "@/lib/api/contract";
+import { ClientIdentity } from "../../clients/client-identity";
+import { StatusBadge } from "../../clients/client-status";
+import { Button } from "../../ui/button";
+import { Paged } from "../../ui/paged";
+import { TimeSince } from "../../ui/time-left";
 
 const LISTED_MAX = 10;
 
-/** Clients that wait for the lock, if its client library stores them in Redis. */
-export function LockWaiters({ waiters }: { readonly waiters: LockDetail["waiters"] }) {
-  const { visible, count, atMost, order, note } = waiters;
+type Props = { readonly waiters: LockDetail["waiters"]; readonly takenAt?: number | null };
+
+/** Waiters that clients report, or that their library stores in Redis. */
+export function LockWaiters({ waiters, takenAt = null }: Props) {
+  const { visible, count, atMost, order, note, clients = [] } = waiters;
+  if (clients.length > 0) {
+    const unlisted = (count ?? 0) - clients.length;
+    return (
+      <>
+        <WaitingClients clients={clients} takenAt={takenAt} />
+        {unlisted > 0 && (
+          <p className="text-mute">
+            and {atMost && "at most "}
+            {unlisted.toLocaleString("en-US")} more
+          </p>
+        )}
+        <p className="text-[13px] text-mute">{note}</p>
+      </>
+    );
+  }
   if (!visible || count === null) return <span className="text-mute">{note}</span>;
   const listed = order?.slice(0, LISTED_MAX) ?? [];
   return (
@@ -24,5 +47,39 @@ export function LockWaiters({ waiters }: { readonly waiters: LockDetail["waiters
       {count > listed.length && listed.length > 0 && <p className="text-mute">and {count - listed.length} more</p>}
       <p className="text-mute">{note}</p>
     </>
+  );
+}
+
+type WaitingProps = { readonly clients: readonly WaitingClient[]; readonly takenAt: number | null };
+
+function WaitingClients({ clients, takenAt }: WaitingProps) {
+  const [isExpanded, setIsExpanded] = useState(false);
+  return (
+    <div>
+      <Paged items={isExpanded ? clients : clients.slice(0, LISTED_MAX)} what="waiters">
+        {(page) => (
+          <ul aria-label="Waiting clients" className="divide-y divide-line">
+            {page.map((client, index) => (
+              // biome-ignore lint/suspicious/noArrayIndexKey: one client can wait in several calls, and calls have no ID
+              <li key={`${client.id} ${index}`} className="flex items-baseline justify-between gap-3 py-1">
+                <span className="flex min-w-0 flex-wrap items-baseline gap-x-2">
+                  <ClientIdentity client={client} />
+                  {client.label != null && <bdi className="wrap-anywhere text-[13px]">{client.label}</bdi>}
+                  {client.status !== undefined && client.status !== "responsive" && (
+                    <StatusBadge status={client.status} />
+                  )}
+                </span>
+                <TimeSince ageMs={client.waitingMs} takenAt={takenAt} />
+              </li>
+            ))}
+          </ul>
+        )}
+      </Paged>
+      {clients.length > LISTED_MAX && (
+        <Button size="small" aria-expanded={isExpanded} onClick={() => setIsExpanded(!isExpanded)}>
+          {isExpanded ? "Show fewer" : `Show ${(clients.length - LISTED_MAX).toLocaleString("en-US")} more`}
+        </Button>
+      )}
+    </div>
   );
 }

@@ -15,7 +15,7 @@ const COLUMNS = 8;
 
 type HeadProps = { readonly all: SelectAll; readonly sort: Sort; readonly onSort: (sort: Sort) => void };
 
-/** The locks as a table. Narrower screens hide the columns Since, Client and Holder. */
+/** The locks as a table. Narrower screens hide the columns Since, Library and Holder. */
 export function LocksTable({ sort, onSort, ...props }: RowsProps & Omit<HeadProps, "all">) {
   const { placed, endPx } = useDrawnRows(props, TABLE_ROW_PX, TABLE_ROW_PX);
   return (
@@ -59,10 +59,10 @@ const Head = memo(function Head({ all, sort, onSort }: HeadProps) {
         {head("verdict", "Verdict", "w-[8.75rem]")}
         {head("resource", "Resource")}
         <ColumnHead className="w-[8rem]">Nodes</ColumnHead>
-        {head("holder", "Holder", "w-[8rem] max-lg:hidden")}
+        {head("holder", "Holder", "w-[10.5rem] max-lg:hidden")}
         {head("remaining", "Held for at least", "w-[12.25rem]")}
         {head("since", "Since", "w-[9.25rem] max-xl:hidden")}
-        {head("client", "Client", "w-[10.5rem] max-xl:hidden")}
+        {head("client", "Library", "w-[8rem] max-xl:hidden")}
       </tr>
     </thead>
   );
@@ -115,8 +115,8 @@ const LockRow = memo(function LockRow({ index, lock, isGone, isSelected, onToggl
       <Cell>
         <LockPips lock={lock} />
       </Cell>
-      <Cell className="truncate max-lg:hidden">
-        <HolderName lock={lock} />
+      <Cell className="truncate pt-0 pb-0 leading-4 max-lg:hidden">
+        <HolderName hasProcess lock={lock} />
       </Cell>
       <Cell className="truncate">
         {isGone ? <span className="text-mute">–</span> : <HeldFor lock={lock} times={times} />}

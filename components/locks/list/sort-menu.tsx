@@ -8,7 +8,7 @@ const ORDERS = {
   remaining: "ends first",
   "-remaining": "ends last",
   since: "seen longest first",
-  client: "by client",
+  client: "by library",
 } as const;
 
 type Props = {

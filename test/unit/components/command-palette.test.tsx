@@ -84,7 +84,17 @@ describe("the command palette", () => {
 
   it("offers pages, actions and nodes before anything is typed", async () => {
     await open();
-    expect(options("Pages")).toEqual(["Desk", "Locks", "Nodes", "History", "Alerts", "Discovery", "Lab", "Stage"]);
+    expect(options("Pages")).toEqual([
+      "Desk",
+      "Locks",
+      "Clients",
+      "Nodes",
+      "History",
+      "Alerts",
+      "Discovery",
+      "Lab",
+      "Stage",
+    ]);
     expect(options("Nodes")).toHaveLength(5);
     expect(options("Actions")).toEqual(expect.arrayContaining(["Acquire a lock…", "Dark theme", "Show times in UTC"]));
   });

@@ -1,0 +1,187 @@
+"use client";
+
+import { ArrowLeft } from "lucide-react";
+import { useParams } from "next/navigation";
+import { useState } from "react";
+import type { ClientDetail } from "@/lib/api/contract";
+import { type BulkItem, type TakeAwayVerb, type Timed, useClient } from "@/lib/web";
+import { BulkDialog } from "../locks/bulk/bulk-dialog";
+import { type ReleaseTarget, RequestReleaseDialog } from "../locks/request-release";
+import { useBlockedReason } from "../locks/use-blocked-reason";
+import { Badge } from "../ui/badge";
+import { Button } from "../ui/button";
+import { ClockTime } from "../ui/clock-time";
+import { Link } from "../ui/link";
+import { Paged } from "../ui/paged";
+import { Panel, PanelLink } from "../ui/panel";
+import { Loaded, Problem } from "../ui/states";
+import { TimeSince } from "../ui/time-left";
+import { IdentityNote, INTENT_LABELS, LockLink } from "./client-identity";
+import { STATUS_LOOKS, StatusBadge, StatusSince } from "./client-status";
+
+type Props = { readonly client: Timed<ClientDetail> };
+
+const ROW = "flex min-h-11 flex-wrap items-center gap-x-3 gap-y-1 border-line border-t py-2";
+
+/** The page of one client. */
+export function ClientSection() {
+  const state = useClient(useParams<{ id: string }>().id);
+  return (
+    <div className="grid gap-4">
+      <div>
+        <Link
+          href="/clients"
+          className="inline-flex min-h-6 items-center gap-1 text-[13px] text-mute underline-offset-4 hover:text-ink hover:underline"
+        >
+          <ArrowLeft aria-hidden className="size-3.5" />
+          All clients
+        </Link>
+        <div className="mt-1 flex min-h-9 flex-wrap items-start justify-between gap-x-6 gap-y-3">
+          <h1 className="wrap-anywhere min-w-0 font-semibold text-[20px]">{state.data?.name ?? "Client"}</h1>
+          {state.kind === "ready" && <BulkActions client={state.data} />}
+        </div>
+      </div>
+      {state.kind === "ready" && state.staleBecause !== null && <Problem text={`Out of date: ${state.staleBecause}`} />}
+      <Loaded state={state} what="client">
+        {(client) => (
+          <>
+            <Summary client={client} />
+            <HeldLocks client={client} />
+            <AwaitedLocks client={client} />
+          </>
+        )}
+      </Loaded>
+    </div>
+  );
+}
+
+function BulkActions({ client: { held, holds } }: Props) {
+  const [dialog, setDialog] = useState<{ verb: TakeAwayVerb; items: readonly BulkItem[] } | null>(null);
+  const blocked = useBlockedReason();
+  const open = (verb: TakeAwayVerb) =>
+    setDialog({ verb, items: held.map(({ id, resource, fingerprint }) => ({ id, resource, fingerprint })) });
+  const count = held.length.toLocaleString("en-US");
+  const scope = holds === 1 ? "1 lock" : `${held.length < holds ? "first" : "all"} ${count} locks`;
+  return (
+    <div className="flex flex-wrap gap-2">
+      {held.length > 0 && (
+        <>
+          <Button disabledReason={blocked} onClick={() => open("revoke")}>
+            Revoke {scope}…
+          </Button>
+          <Button disabledReason={blocked} onClick={() => open("force-expire")}>
+            Force-expire {scope}…
+          </Button>
+        </>
+      )}
+      {dialog !== null && (
+        <BulkDialog
+          verb={dialog.verb}
+          items={dialog.items}
+          onLookAgain={() => open(dialog.verb)}
+          onDone={() => undefined}
+          onClose={() => setDialog(null)}
+        />
+      )}
+    </div>
+  );
+}
+
+function Summary({ client }: Props) {
+  const facts = {
+    Host: client.host,
+    PID: client.pid,
+    Started: <ClockTime at={client.startedAt} />,
+    "Engine version": client.version,
+    "Client ID": <code>{client.id}</code>,
+  };
+  return (
+    <section aria-label="Status" className="grid gap-2 rounded-xl border border-line bg-panel px-4 py-3.5">
+      <p className="flex flex-wrap items-center gap-2">
+        <StatusBadge status={client.status} /> <StatusSince at={client.statusSince} />
+      </p>
+      <p>{client.statusReason ?? STATUS_LOOKS[client.status].meaning}</p>
+      {client.notes.map((note) => (
+        <IdentityNote key={note} text={note} />
+      ))}
+      <dl className="mt-1 grid grid-cols-2 gap-3 border-line border-t pt-3 md:grid-cols-5">
+        {Object.entries(facts).map(([name, value]) => (
+          <div key={name}>
+            <dt className="text-[13px] text-mute">{name}</dt>
+            <dd className="wrap-anywhere">{value}</dd>
+          </div>
+        ))}
+      </dl>
+    </section>
+  );
+}
+
+function HeldLocks({ client }: Props) {
+  const [target, setTarget] = useState<ReleaseTarget | null>(null);
+  const blocked = useBlockedReason();
+  const search = encodeURIComponent(`process:${client.id}`);
+  return (
+    <Panel
+      title={`Holds (${client.holds.toLocaleString("en-US")})`}
+      aside={client.holds > 0 && <PanelLink href={`/locks?q=${search}`}>Show in Locks</PanelLink>}
+    >
+      {client.held.length === 0 && <p className="text-mute">No held locks found.</p>}
+      <Paged items={client.held} what="held locks">
+        {(page) => (
+          <ul>
+            {page.map((lock) => (
+              <li key={`${lock.id} ${lock.fingerprint}`} className={ROW}>
+                <LockLink lock={lock} />
+                {lock.label !== null && <bdi className="wrap-anywhere">{lock.label}</bdi>}
+                {lock.intent !== null && <Badge isSmall>{INTENT_LABELS[lock.intent]}</Badge>}
+                {lock.releaseRequestedAt !== null && (
+                  <Badge tone="risk" isSmall>
+                    release requested
+                  </Badge>
+                )}
+                {lock.acquiredAt !== null && (
+                  <span className="text-[13px] text-mute sm:ml-auto">
+                    held for <TimeSince ageMs={Math.max(0, client.readAt - lock.acquiredAt)} takenAt={client.takenAt} />
+                  </span>
+                )}
+                {lock.canRequestRelease && (
+                  <Button size="small" disabledReason={blocked} onClick={() => setTarget({ ...lock, client })}>
+                    Request release…
+                  </Button>
+                )}
+              </li>
+            ))}
+          </ul>
+        )}
+      </Paged>
+      {target !== null && <RequestReleaseDialog target={target} onClose={() => setTarget(null)} />}
+    </Panel>
+  );
+}
+
+function AwaitedLocks({ client: { awaited, waits, status, takenAt } }: Props) {
+  return (
+    <Panel title={`Waits for (${waits.toLocaleString("en-US")})`}>
+      {status !== "responsive" && (
+        <p className="pb-1 text-mute">Current waits are unknown: the client has not replied.</p>
+      )}
+      {status === "responsive" && awaited.length === 0 && <p className="text-mute">No waits reported.</p>}
+      <Paged items={awaited} what="awaited locks">
+        {(page) => (
+          <ul>
+            {page.map((lock, index) => (
+              // biome-ignore lint/suspicious/noArrayIndexKey: several calls can wait for one lock, and calls have no ID
+              <li key={`${lock.id} ${index}`} className={ROW}>
+                <LockLink lock={lock} />
+                {lock.label !== null && <bdi className="wrap-anywhere">{lock.label}</bdi>}
+                <span className="text-[13px] text-mute sm:ml-auto">
+                  waiting for <TimeSince ageMs={lock.waitingMs} takenAt={takenAt} />
+                </span>
+              </li>
+            ))}
+          </ul>
+        )}
+      </Paged>
+    </Panel>
+  );
+}

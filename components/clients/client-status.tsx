@@ -1,0 +1,52 @@
+import { CircleCheck, CirclePause, CircleQuestionMark, type LucideIcon, Unplug } from "lucide-react";
+import type { ClientStatus } from "@/lib/api/contract";
+import { Badge, type Tone } from "../ui/badge";
+import { ClockTime } from "../ui/clock-time";
+
+interface StatusLook {
+  readonly icon: LucideIcon;
+  readonly tone: Tone;
+  readonly meaning: string;
+}
+
+export const STATUS_LOOKS: Readonly<Record<ClientStatus, StatusLook>> = {
+  responsive: {
+    icon: CircleCheck,
+    tone: "ok",
+    meaning: "The process replies to the console. That does not show that its work is progressing.",
+  },
+  unresponsive: {
+    icon: CirclePause,
+    tone: "risk",
+    meaning: "The process is connected but does not reply. It may be paused, busy or partitioned.",
+  },
+  disconnected: {
+    icon: Unplug,
+    tone: "bad",
+    meaning: "The process has no connection to any node. It may have exited, or be partitioned and still running.",
+  },
+  unknown: {
+    icon: CircleQuestionMark,
+    tone: "unk",
+    meaning: "The console cannot determine whether the process is connected.",
+  },
+};
+
+export function StatusBadge({ status }: { readonly status: ClientStatus }) {
+  const { icon: Icon, tone } = STATUS_LOOKS[status];
+  return (
+    <Badge tone={tone}>
+      <Icon aria-hidden className="size-3.5" />
+      {status}
+    </Badge>
+  );
+}
+
+/** @param at when the console first observed the status, Unix time in milliseconds */
+export function StatusSince({ at }: { readonly at: number }) {
+  return (
+    <span className="font-normal text-[13px] text-mute">
+      observed since <ClockTime at={at} />
+    </span>
+  );
+}

@@ -1,0 +1,110 @@
+import { useState } from "react";
+import { type HolderClient, type LockDetail, readableKey } from "@/lib/api/contract";
+import { requestRelease, useCluster } from "@/lib/web";
+import { formatProcess } from "../clients/client-identity";
+import { Button } from "../ui/button";
+import { lockWord } from "../ui/command-line";
+import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
+import { ReasonedForm } from "../ui/reasoned-form";
+import { useAct } from "../ui/use-act";
+import { useBlockedReason } from "./use-blocked-reason";
+
+const WAIT_MS = 5000;
+const REASONS = ["job is hung", "deadlock", "blocks urgent work"];
+
+const OUTCOMES = {
+  released: { title: "Released", look: "bg-ok-soft" },
+  still_held: { title: "Still held", look: "bg-risk-soft" },
+  not_delivered: { title: "Not delivered", look: "bg-risk-soft" },
+} as const;
+
+/** The holder at the time the dialog was opened, so that the request never reaches its successor. */
+export interface ReleaseTarget {
+  readonly id: string;
+  readonly resource: string;
+  readonly fingerprint: string;
+  readonly label: string | null;
+  readonly client: HolderClient;
+}
+
+type ButtonProps = { readonly lock: LockDetail; readonly onOpenChange?: (isOpen: boolean) => void };
+
+/** Shown for an identified holder. Its dialog stays open after the lock is released. */
+export function RequestReleaseButton({ lock: { id, resource, holder, holding, advice }, onOpenChange }: ButtonProps) {
+  const [target, setTarget] = useState<ReleaseTarget | null>(null);
+  const blocked = useBlockedReason(resource);
+  const show = (next: ReleaseTarget | null) => {
+    setTarget(next);
+    onOpenChange?.(next !== null);
+  };
+  const client = holder?.client ?? null;
+  const whyNot =
+    client?.status === "responsive" ? "the holder does not accept release requests" : "the holder has not replied";
+  return (
+    <>
+      {holder !== null && client !== null && (
+        <Button
+          look={advice.action === "request_release" ? "primary" : "plain"}
+          disabledReason={blocked ?? (holding?.canRequestRelease ? null : whyNot)}
+          onClick={() => show({ id, resource, client, fingerprint: holder.fingerprint, label: holding?.label ?? null })}
+        >
+          Request release…
+        </Button>
+      )}
+      {target !== null && <RequestReleaseDialog target={target} onClose={() => show(null)} />}
+    </>
+  );
+}
+
+type DialogProps = { readonly target: ReleaseTarget; readonly onClose: () => void };
+
+export function RequestReleaseDialog({ target: { id, resource, fingerprint, label, client }, onClose }: DialogProps) {
+  const [result, setResult] = useState<Awaited<ReturnType<typeof requestRelease>> | null>(null);
+  const { isBusy, problem, act } = useAct();
+  const blocked = useBlockedReason(resource);
+  const isProduction = useCluster().data?.environment === "production";
+  const send = async (reason: string) => setResult(await requestRelease(id, { fingerprint, reason, waitMs: WAIT_MS }));
+  return (
+    <Dialog
+      title={
+        <>
+          Request release of <code className="break-all">{readableKey(resource)}</code>
+        </>
+      }
+      description="Aborts the holder’s signal. The holder keeps the lock while it cleans up, then releases it."
+      onOpenChange={onClose}
+    >
+      <p className="wrap-anywhere mb-4">
+        Holder: <bdi className="font-semibold">{client.name}</bdi> on <bdi>{formatProcess(client)}</bdi>
+        {label !== null && <span className="block text-mute">Label: {label}</span>}
+      </p>
+      <div role="status">
+        {isBusy && <p className="mb-4 font-semibold">Waiting up to {WAIT_MS / 1000} s for the release…</p>}
+        {result !== null && (
+          <p className={`rounded-lg px-3.5 py-3 ${OUTCOMES[result.outcome].look}`}>
+            <b className="block font-semibold">{OUTCOMES[result.outcome].title}</b> {result.message}
+          </p>
+        )}
+      </div>
+      {result === null ? (
+        <ReasonedForm
+          hint="Sent to the holder and kept in the audit log."
+          confirmation={isProduction ? { expected: resource, what: "the resource's name" } : null}
+          blocked={blocked ?? (isBusy ? "in progress" : null)}
+          problem={problem}
+          action={{ label: "Request release", look: "primary" }}
+          templates={REASONS}
+          commands={[["request-release", lockWord(resource), "--holder", fingerprint]]}
+          retreat={isBusy ? "Close" : "Cancel"}
+          onAct={(reason) => act(() => send(reason))}
+        />
+      ) : (
+        <DialogActions>
+          <CloseButton look="primary" autoFocus>
+            Done
+          </CloseButton>
+        </DialogActions>
+      )}
+    </Dialog>
+  );
+}
