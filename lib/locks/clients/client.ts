@@ -120,6 +120,7 @@ export class Client {
       return "The client may not subscribe. Grant its Redis user +subscribe +publish &redlock:{guard}:handed:*.";
     }
     if (outcomes.includes("unavailable")) return "The client cannot subscribe, for example because of a proxy.";
+    if (this.isClosed) return "The client closed its connections before it had subscribed.";
     return "No subscription of the client is recorded.";
   }
 

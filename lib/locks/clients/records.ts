@@ -1,4 +1,4 @@
-import { type ClientInfo, INDEX_KEY, isClientId, ownerKey, parseRecord, recordKey } from "@/lib/engine/redis";
+import { type ClientInfo, INDEX_KEY, isClientId, ownerKey, parseRecord, RECORD_LENGTH_MAX, recordKey } from "@/lib/engine/redis";
 import { type ClientAccess, INDEX_ENTRIES_MAX, type Master } from "@/lib/masters";
 import { Client } from "./client";
 
@@ -55,6 +55,7 @@ export class ClientRecords {
   add(info: ClientInfo, keyPrefix: string): Client | null {
     const known = this.clients.get(info.id);
     if (known !== undefined) return known;
+    if (keyPrefix.length > RECORD_LENGTH_MAX) return null;
     if (this.clients.size >= CLIENTS_MAX && !this.#evict()) return null;
     const client = new Client(info, keyPrefix, this.#wallClock);
     this.clients.set(info.id, client);

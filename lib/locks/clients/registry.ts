@@ -186,6 +186,7 @@ export class ClientRegistry implements ClientDirectory {
     const { records } = this;
     const startedAt = this.#setup.clock.now();
     const isThorough = this.#polls % SLOW_POLLS === 0;
+    if (isThorough) this.#pruneOwners();
     await records.readIndexes(this.#polls === 0 ? this.#nodes : rotate(this.#nodes, this.#polls, 1));
     await records.readUnread();
     if (isThorough) await this.#findKeyPrefix();
@@ -197,6 +198,16 @@ export class ClientRegistry implements ClientDirectory {
       this.#indexWaiters();
       this.#publish();
     }
+  }
+
+  /** Fingerprints are short, so an entry that outlives its lock could match another one. */
+  #pruneOwners(): void {
+    const { owners } = this.records;
+    // A command that reads a single lock has no rows.
+    if (owners.size === 0 || this.#setup.rows.size === 0) return;
+    const unused = new Set(owners.keys());
+    for (const { fingerprint } of this.#setup.rows.values()) unused.delete(fingerprint ?? "");
+    for (const fingerprint of unused) owners.delete(fingerprint);
   }
 
   /** Key patterns can hide a key prefix from the scan. One unidentified lock at a time is tried, as most have random tokens. */
@@ -298,7 +309,13 @@ export class ClientRegistry implements ClientDirectory {
       if (hold.database === database)
         setBounded(client.holds, hold.fingerprint, { ...hold, reportedAt }, 2 * ENTRIES_MAX);
     }
-    if (isPartial) return;
+    if (isPartial) {
+      // Its last full report may still have it waiting for the lock that it now holds.
+      const held = new Set(report.waits.length === 0 ? report.holds.flatMap(({ resources }) => resources) : []);
+      client.waits = client.waits.filter(({ resources }) => !resources.some((resource) => held.has(resource)));
+      this.#indexWaiters();
+      return;
+    }
     client.omittedWaits = Math.max(0, report.waitCount - report.waits.length);
     client.waits = report.waits
       .filter((wait) => wait.database === database)
