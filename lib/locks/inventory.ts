@@ -13,6 +13,7 @@ import {
 } from "@/lib/api/contract";
 import type { NodeId } from "@/lib/engine/core";
 import { mayNotBeLock } from "@/lib/masters/layouts";
+import type { Client } from "./clients/client";
 import type { HolderFacts } from "./clients/directory";
 import { describeClient, listClients } from "./clients/listing";
 import { ClientRegistry } from "./clients/registry";
@@ -131,7 +132,7 @@ export class Inventory {
   /** One page of the list, after a short wait for current readings. */
   async list(query: LocksQuery): Promise<LockList> {
     if (this.#options.waitsForStatus) {
-      await this.clients.decide((client) => client.hasLocks);
+      await this.#decideClients((client) => client.hasLocks);
       this.#updateWaits();
     }
     await this.#freshen();
@@ -198,14 +199,20 @@ export class Inventory {
   }
 
   async listClients(): Promise<ClientList> {
-    if (this.#options.waitsForStatus) await this.clients.decide(() => true);
+    if (this.#options.waitsForStatus) await this.#decideClients(() => true);
     return listClients(this.clients, this.#store.rows.all.values(), Math.round(this.#options.wallClock()));
   }
 
   /** @throws AppError not_found */
   async readClient(id: string): Promise<ClientDetail> {
-    if (this.#options.waitsForStatus) await this.clients.decide(({ info }) => info.id === id);
+    if (this.#options.waitsForStatus) await this.#decideClients(({ info }) => info.id === id);
     return describeClient(this.clients, this.#store.rows.all.values(), Math.round(this.#options.wallClock()), id);
+  }
+
+  /** Right after the start, some locks still wait for their second reading. */
+  async #decideClients(isWanted: (client: Client) => boolean): Promise<void> {
+    await this.#freshen();
+    await this.clients.decide(isWanted);
   }
 
   async #readLock(resource: string): Promise<readonly NodeKeyState[]> {

@@ -31,7 +31,8 @@ export class ClientAccess {
 
   /** Whether an ACL or a proxy refused the last attempt. */
   isRefused(capability: ClientCapability): boolean {
-    if (capability === "messages" && this.#subscriber.findReply(replyChannel(this.replyTo))?.kind === "error") return true;
+    if (capability === "messages" && this.#subscriber.findReply(replyChannel(this.replyTo))?.kind === "error")
+      return true;
     return this.#refusedAt.has(capability);
   }
 

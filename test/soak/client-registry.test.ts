@@ -133,6 +133,13 @@ test("a one-shot read has the status of a crashed holder", async () => {
   expect(holder?.client).toMatchObject({ name: "crashed", status: "disconnected" });
 });
 
+test("a one-shot list has the status of a crashed holder", async () => {
+  await leaveLock("job", "app:");
+  const inventory = await openConsole({ waitsForStatus: true, patterns: ["app:job*"] });
+  await inventory.start();
+  expect(await search(inventory, "")).toMatchObject([{ holder: { client: { status: "disconnected" } } }]);
+});
+
 test("a malformed record identifies nobody", async () => {
   await leaveLock("job");
   await server.client.set(recordKey(ID), "x".repeat(100_000));

@@ -1,4 +1,12 @@
-import { type ClientInfo, INDEX_KEY, isClientId, ownerKey, parseRecord, RECORD_LENGTH_MAX, recordKey } from "@/lib/engine/redis";
+import {
+  type ClientInfo,
+  INDEX_KEY,
+  isClientId,
+  ownerKey,
+  parseRecord,
+  RECORD_LENGTH_MAX,
+  recordKey,
+} from "@/lib/engine/redis";
 import { type ClientAccess, INDEX_ENTRIES_MAX, type Master } from "@/lib/masters";
 import { Client } from "./client";
 

@@ -54,6 +54,7 @@ export class ClientRegistry implements ClientDirectory {
   /** Recent lookups of single locks, shared by all pages that show them. */
   readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
   #polls = 0;
+  #nextPrefixPoll = 0;
   #polling: Promise<void> | null = null;
   #cancelPoll: (() => void) | null = null;
   #isStopped = false;
@@ -167,6 +168,8 @@ export class ClientRegistry implements ClientDirectory {
   async decide(isWanted: (client: Client) => boolean): Promise<void> {
     const { clock } = this.#setup;
     const deadline = clock.now() + DECIDE_MS_MAX;
+    // A poll under way may have begun before the locks were read.
+    await this.#polling;
     while (!this.#isStopped && clock.now() < deadline) {
       await this.poll();
       if (![...this.records.clients.values()].some((client) => client.isUndecided && isWanted(client))) return;
@@ -189,7 +192,7 @@ export class ClientRegistry implements ClientDirectory {
     if (isThorough) this.#pruneOwners();
     await records.readIndexes(this.#polls === 0 ? this.#nodes : rotate(this.#nodes, this.#polls, 1));
     await records.readUnread();
-    if (isThorough) await this.#findKeyPrefix();
+    if (this.#polls >= this.#nextPrefixPoll) await this.#findKeyPrefix();
     if (records.clients.size === 0 || this.#isStopped) this.#messenger.stopListening();
     else {
       await this.#messenger.callRoll();
@@ -215,9 +218,10 @@ export class ClientRegistry implements ClientDirectory {
     const rows = [...this.#setup.rows.values()].filter(
       ({ fingerprint, states }) => findTag(fingerprint, states) !== null && !this.#find(fingerprint, states),
     );
-    const [row] = rotate(rows, this.#polls / SLOW_POLLS, 1);
+    const [row] = rotate(rows, Math.floor(this.#polls / SLOW_POLLS), 1);
     if (row?.fingerprint == null) return;
     await this.records.lookUp(row.resource, row.fingerprint, findTag(row.fingerprint, row.states)?.clientId);
+    if (!this.#find(row.fingerprint, row.states)) this.#nextPrefixPoll = this.#polls + SLOW_POLLS;
   }
 
   /** Finds locks that have another holder than their token names: taken over, or renewed although the client is absent. */
