@@ -1,107 +1,148 @@
-import { type Random, RedlockEngine } from "@/lib/engine/core";
-import { fingerprintOf, type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
-import { createMasters, type Master } from "@/lib/masters";
-import { HABITS, type Habit } from "./habits";
-import { connected, releaseAll, type Worker } from "./worker";
+import { existsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as z from "zod";
+import { AppError } from "@/lib/api/contract";
+import { type ClientProcess, type EmbeddedCluster, programFile } from "@/lib/embedded";
+import { asToken } from "@/lib/engine/core";
+import type { Guard } from "@/lib/engine/redis";
+import type { Master } from "@/lib/masters";
+import type { ServiceTask } from "./demonstration-main";
 
-/** How long `stop` may take, milliseconds. A hung node must not block the button. */
-const STOP_MS_MAX = 2000;
-/** How many tokens of the demonstration clients are remembered: enough for longer than their locks can last. */
-const TOKENS_MAX = 2000;
+const SERVICES: readonly ServiceTask["name"][] = [
+  "report-builder",
+  "invoice-worker",
+  "payment-service",
+  "refund-service",
+  "checkout-api",
+  "checkout-api",
+];
+/** A hung node or client must not block `stop`. */
+const STOP_TIMEOUT_MS = 2000;
+const TTL_MS_MAX = 600_000;
+
+const abandonedLockSchema = z.object({ resources: z.array(z.string()), token: z.string(), remainingMs: z.number() });
+type AbandonedLock = z.infer<typeof abandonedLockSchema>;
 
 interface DemonstrationOptions {
-  /** URLs of the embedded nodes. Each client has its own connections. */
-  readonly urls: readonly string[];
+  readonly embedded: EmbeddedCluster;
+  readonly masters: readonly Master[];
   /** The restart guard of the console. */
   readonly guard: Guard;
   /** See `MastersOptions`. */
   readonly nodeTimeoutMs: number | undefined;
 }
 
-interface Crew {
-  readonly stopping: AbortController;
-  readonly masters: readonly Master[];
-  readonly work: Promise<unknown>;
-}
-
-/** Real clients that acquire, hold, extend and sometimes forget locks, so that a new console has something to show. */
+/** Runs client processes on the embedded nodes: healthy ones, one that crashes, one that hangs and two that deadlock. */
 export class Demonstration {
   readonly #options: DemonstrationOptions;
+  readonly #program = programFile(".next/demonstration-client.mjs");
   readonly #listeners = new Set<() => void>();
-  /** The client for which each token was created, by fingerprint, since a token does not show that. */
-  readonly #owners = new Map<string, string>();
-  #crew: Crew | null = null;
+  /** Each running process with the promise of its exit. */
+  readonly #processes = new Map<ClientProcess, Promise<void>>();
+  #abandoned: AbandonedLock | null = null;
+  #nextCrash: NodeJS.Timeout | undefined;
+  #isRunning = false;
+  #lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(options: DemonstrationOptions) {
     this.#options = options;
   }
 
   get isRunning(): boolean {
-    return this.#crew !== null;
+    return this.#isRunning;
   }
 
   get clients(): number {
-    return this.#crew === null ? 0 : HABITS.length;
+    return this.#processes.size;
   }
 
-  /** The client for which a token was created; null when there is none, or it was long ago. */
-  ownerOf(fingerprint: string): string | null {
-    return this.#owners.get(fingerprint) ?? null;
-  }
-
-  /** Calls back after each start and stop. @returns unsubscribes */
+  /** Calls back when `isRunning` or `clients` changes. @returns unsubscribes */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Without effect when they are already running. */
-  async start(): Promise<void> {
-    if (this.#crew !== null) return;
-    const stopping = new AbortController();
-    const crew = HABITS.map((habit, index) => {
-      return { habit, ...this.#connect(`demonstration client ${index + 1}`, stopping.signal) };
+  /** Without effect when already running. @throws AppError lab_unavailable */
+  start(): Promise<void> {
+    return this.#inOrder(async () => {
+      if (this.#isRunning) return;
+      if (!existsSync(this.#program)) {
+        throw new AppError("lab_unavailable", "The demonstration client is not built. Run `npm run build`.");
+      }
+      this.#isRunning = true;
+      for (const name of SERVICES) this.#spawn(name);
     });
-    this.#crew = {
-      stopping,
-      masters: crew.flatMap(({ masters }) => masters),
-      // A client that fails must not stop the others or the console.
-      work: Promise.allSettled(crew.map(({ habit, worker, masters }) => repeat(habit, worker, masters))),
+  }
+
+  /** Ends the processes and releases their locks. Resolves in limited time. */
+  stop(): Promise<void> {
+    return this.#inOrder(async () => {
+      if (!this.#isRunning) return;
+      this.#isRunning = false;
+      clearTimeout(this.#nextCrash);
+      for (const client of this.#processes.keys()) client.send({ kind: "stop" });
+      await waitBriefly([...this.#processes.values(), this.#releaseAbandoned()]);
+      await Promise.all([...this.#processes.keys()].map((client) => client.end()));
+      this.#notify();
+    });
+  }
+
+  #inOrder(change: () => Promise<void>): Promise<void> {
+    const done = this.#lastChange.then(change);
+    this.#lastChange = done.catch(() => {});
+    return done;
+  }
+
+  #spawn(name: ServiceTask["name"]): void {
+    const { embedded, guard, nodeTimeoutMs } = this.#options;
+    const task: ServiceTask = {
+      name,
+      // The guard knows the servers by these addresses, not by those of the console's fault proxies.
+      urls: embedded.nodes.map(({ id, address }) => `redis://${address}#${id}`),
+      settings: { nodeTimeoutMs, guard: { mode: guard.mode, maxTtlMs: guard.maxTtlMs } },
+      // A TTL above the guard's would lengthen every later quarantine.
+      maxTtlMs: Math.min(guard.maxTtlMs, TTL_MS_MAX),
     };
-    this.#notify();
-  }
-
-  /** Stops the clients and releases their locks. Resolves in limited time. */
-  async stop(): Promise<void> {
-    const crew = this.#crew;
-    if (crew === null) return;
-    this.#crew = null;
-    crew.stopping.abort();
-    await atMost(STOP_MS_MAX, crew.work);
-    await atMost(STOP_MS_MAX, Promise.allSettled(crew.masters.map((master) => master.close())));
-    this.#notify();
-  }
-
-  #connect(name: string, signal: AbortSignal): { readonly worker: Worker; readonly masters: readonly Master[] } {
-    const { urls, guard, nodeTimeoutMs } = this.#options;
-    const random = this.#randomOf(name);
-    const masters = createMasters(urls, { guard, nodeTimeoutMs, probeEveryMs: 0 });
-    const engine = new RedlockEngine(masters, { clock: systemClock, random });
-    return { worker: { engine, nodes: masters, clock: systemClock, random, signal, held: new Set() }, masters };
-  }
-
-  /** Random values for one client, whose tokens are remembered. */
-  #randomOf(client: string): Random {
-    return {
-      ...systemRandom,
-      token: () => {
-        const token = systemRandom.token();
-        this.#owners.set(fingerprintOf(token), client);
-        const [oldest = ""] = this.#owners.keys();
-        if (this.#owners.size > TOKENS_MAX) this.#owners.delete(oldest);
-        return token;
+    let markExited = (): void => {};
+    const exited = new Promise<void>((resolve) => {
+      markExited = resolve;
+    });
+    const client = embedded.startClient(this.#program, task, {
+      onMessage: (message) => {
+        const lock = abandonedLockSchema.safeParse(message);
+        if (lock.success && this.#isRunning) this.#crash(client, lock.data);
       },
-    };
+      onEnd: () => {
+        this.#processes.delete(client);
+        markExited();
+        this.#notify();
+      },
+    });
+    this.#processes.set(client, exited);
+    this.#notify();
+  }
+
+  #crash(client: ClientProcess, lock: AbandonedLock): void {
+    void client.end();
+    this.#abandoned = lock;
+    this.#nextCrash = setTimeout(() => void this.#repeatIfUnresolved(lock), Math.max(0, lock.remainingMs - 1000));
+  }
+
+  /** Otherwise the crashed holder would be gone after one TTL, perhaps before anyone has looked. */
+  async #repeatIfUnresolved(lock: AbandonedLock): Promise<void> {
+    const answers = await Promise.all(this.#options.masters.map((master) => master.read(lock.resources)));
+    const isHeld = answers.some(
+      (answer) => answer.kind === "readings" && answer.readings.some(({ value }) => value === lock.token),
+    );
+    if (isHeld && this.#abandoned === lock) this.#spawn("invoice-worker");
+  }
+
+  async #releaseAbandoned(): Promise<void> {
+    const lock = this.#abandoned;
+    this.#abandoned = null;
+    if (lock === null) return;
+    const request = { resources: lock.resources, token: asToken(lock.token), keepTryingForMs: lock.remainingMs };
+    await Promise.all(this.#options.masters.map((master) => master.release(request)));
   }
 
   #notify(): void {
@@ -109,21 +150,6 @@ export class Demonstration {
   }
 }
 
-async function repeat(habit: Habit, worker: Worker, masters: readonly Master[]): Promise<void> {
-  await connected(worker, masters);
-  try {
-    while (!worker.signal.aborted) await habit(worker);
-  } finally {
-    await releaseAll(worker);
-  }
-}
-
-function atMost(limitMs: number, work: Promise<unknown>): Promise<void> {
-  return new Promise((resolve) => {
-    const cancel = systemClock.schedule(limitMs, resolve);
-    void work.finally(() => {
-      cancel();
-      resolve();
-    });
-  });
+function waitBriefly(work: readonly Promise<void>[]): Promise<unknown> {
+  return Promise.race([Promise.allSettled(work), sleep(STOP_TIMEOUT_MS, undefined, { ref: false })]);
 }

@@ -65,12 +65,11 @@ export function openCluster(
   const holdings = new Holdings();
   const layouts = layoutsWith(config.layouts);
   const nodeTimeoutMs = fixedTimeoutMs(config);
-  const demonstration = embedded === null ? null : new Demonstration({ urls, guard, nodeTimeoutMs });
+  const demonstration = embedded === null ? null : new Demonstration({ embedded, masters, guard, nodeTimeoutMs });
   const inventory = inventoryOf(config, {
     masters,
     embedded,
     holdings,
-    demonstration,
     incidents,
     layouts,
     holdTimes,

@@ -8,10 +8,7 @@ import type { ClusterRuntime } from "./cluster";
 import type { Config } from "./env";
 import { log } from "./telemetry/log";
 
-type InventoryParts = Pick<
-  ClusterRuntime,
-  "masters" | "embedded" | "holdings" | "demonstration" | "incidents" | "layouts"
-> & {
+type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts"> & {
   readonly holdTimes: HoldTimes;
   readonly waitsForStatus: boolean;
 };
@@ -29,7 +26,7 @@ export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
     listsEverything: parts.embedded !== null || config.keyPatterns !== null,
     ownedByConsole: (resource) => parts.holdings.ownedByConsole(resource),
     ownerOf(fingerprint) {
-      return parts.holdings.isOwn(fingerprint) ? "this console" : (parts.demonstration?.ownerOf(fingerprint) ?? null);
+      return parts.holdings.isOwn(fingerprint) ? "this console" : null;
     },
     maxTtlMs: config.refusesLongerTtl ? config.maxTtlMs : null,
     incidents: parts.incidents,

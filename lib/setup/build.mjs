@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { freeBasePath } from "./build-path.mjs";
-import { bundleLabClient } from "./bundle.mjs";
+import { bundleDemonstrationClient, bundleLabClient } from "./bundle.mjs";
 import { runProgram } from "./children.mjs";
 import { lastLines, SetupError, withProgress } from "./sentences.mjs";
 
@@ -97,7 +97,7 @@ async function runBuild(root) {
   if (built.code !== 0) return built;
   freeBasePath(root);
   // After the build, which clears the folder.
-  await bundleLabClient(root);
+  await Promise.all([bundleLabClient(root), bundleDemonstrationClient(root)]);
   return built;
 }
 

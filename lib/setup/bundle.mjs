@@ -52,13 +52,32 @@ export function bundleCli(root, outDir) {
  * @param {string} root the project's folder, its packages installed
  * @returns {Promise<string>} the file
  */
-export async function bundleLabClient(root) {
+export function bundleLabClient(root) {
+  return bundleClient(root, "lab-client", "lib/lab/client-main.ts");
+}
+
+/**
+ * The same for the processes of the demonstration.
+ *
+ * @param {string} root
+ * @returns {Promise<string>} the file
+ */
+export function bundleDemonstrationClient(root) {
+  return bundleClient(root, "demonstration-client", "lib/lab/demonstration-main.ts");
+}
+
+/**
+ * @param {string} root
+ * @param {string} name
+ * @param {string} source
+ */
+async function bundleClient(root, name, source) {
   const folder = join(root, ".next");
   mkdirSync(folder, { recursive: true });
-  const outDir = mkdtempSync(join(folder, "lab-client-"));
+  const outDir = mkdtempSync(join(folder, `${name}-`));
   try {
-    await bundle(root, { client: "lib/lab/client-main.ts" }, outDir);
-    const file = join(folder, "lab-client.mjs");
+    await bundle(root, { client: source }, outDir);
+    const file = join(folder, `${name}.mjs`);
     // Atomic, so that a console that starts a client now gets a complete file.
     renameSync(join(outDir, "client.mjs"), file);
     return file;

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { ensureBuild } from "./build.mjs";
-import { bundleLabClient } from "./bundle.mjs";
+import { bundleDemonstrationClient, bundleLabClient } from "./bundle.mjs";
 import { runCheck, runSoak, runTests } from "./check.mjs";
 import { endWithSignals, runProgram } from "./children.mjs";
 import { ensureChromium } from "./chromium.mjs";
@@ -84,7 +84,7 @@ async function prepareServer(config, dev) {
   const leaveSignals = endWithSignals();
   await withLock(ROOT, async () => {
     if (config.nodes === null && config.clusters === null) await ensureRedis();
-    if (dev) await bundleLabClient(ROOT);
+    if (dev) await Promise.all([bundleLabClient(ROOT), bundleDemonstrationClient(ROOT)]);
     else await ensureBuild(ROOT);
   });
   leaveSignals();

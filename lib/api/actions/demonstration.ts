@@ -7,7 +7,7 @@ import { recorded } from "./record";
 export const setDemonstration = endpoint("POST /demonstration", {
   summary: "Start or stop the demonstration clients",
   role: "admin",
-  errors: ["not_embedded"],
+  errors: ["not_embedded", "lab_unavailable"],
   body: z.strictObject({ running: z.boolean() }),
   answer: clusterSchema.shape.demonstration,
   async run({ body: { running } }, context: ActionContext) {

@@ -14,6 +14,7 @@ const LINKS = ".next/standalone/.next/node_modules";
 const NOT_PACKED = /\.(map|nft\.json)$/;
 /** Started or compiled at run time, see lib/embedded/program-file.ts. */
 const PROGRAMS = [
+  ".next/demonstration-client.mjs",
   ".next/lab-client.mjs",
   "lib/embedded/keeper.mjs",
   "lib/embedded/process-start.mjs",

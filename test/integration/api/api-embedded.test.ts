@@ -4,7 +4,6 @@ import * as z from "zod";
 import {
   type Cluster,
   clusterSchema,
-  lockListSchema,
   lockSchema,
   type StreamEvents,
   scanSchema,
@@ -17,7 +16,6 @@ import { until } from "../../support/until";
 startConsoleForFile();
 
 const cluster = () => dataOf(callApi("cluster"), clusterSchema);
-const list = () => dataOf(callApi("locks"), lockListSchema);
 const nodeOf = ({ nodes }: Cluster, name: string) => nodes.find(({ id }) => id === name);
 
 interface Received {
@@ -106,24 +104,6 @@ test("nodes that answer and would refuse a lock do not count as voting", async (
   await limitTo("0");
   await until(async () => (await cluster()).voting === 5, "all to vote again");
   for (const client of clients) client.disconnect();
-});
-
-test("the demonstration fills the page and cleans up after itself", async () => {
-  const body = { running: true };
-  const started = await callApi("demonstration", { method: "POST", body });
-  expect((await started.json()).data).toMatchObject({ running: true, available: true });
-  await until(async () => (await list()).total >= 4, "several locks to be seen");
-  await until(async () => (await list()).counts.leftover > 0, "what the crashed client left behind");
-  const theirs = (await list()).locks.filter(({ resource }) => resource !== "streamed");
-  for (const { layout } of theirs) {
-    expect(layout).toMatchObject({ label: expect.stringMatching(/^demonstration client \d$/), confidence: "certain" });
-  }
-  await callApi("demonstration", { method: "POST", body: { running: false } });
-  expect((await cluster()).demonstration.running).toBe(false);
-  await until(
-    async () => (await list()).locks.every(({ resource }) => resource === "streamed"),
-    "its locks to be given back",
-  );
 });
 
 test("shutting down ends open streams and gives back what is kept alive", async () => {

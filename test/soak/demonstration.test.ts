@@ -1,0 +1,67 @@
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+import { causeListSchema, clientListSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/api/contract";
+import { bundleDemonstrationClient } from "../../lib/setup/bundle.mjs";
+import { callApi, dataOf } from "../support/console/api";
+import { startConsoleForFile } from "../support/console/api-console";
+
+startConsoleForFile(() => bundleDemonstrationClient(process.cwd()));
+
+const POLL = { timeout: 45_000, interval: 500 };
+const INVOICES = ["invoices:2041", "invoices:2042"];
+const REPORT = "reports:daily-sales";
+const ACCOUNTS = ["accounts:1001", "accounts:1002"];
+
+const readLock = (resource: string) => dataOf(callApi(`locks/${resourceIdOf(resource)}`), lockDetailSchema);
+const listLocks = async () => (await dataOf(callApi("locks"), lockListSchema)).locks.map(({ resource }) => resource);
+const listIssues = async () => (await dataOf(callApi("causes"), causeListSchema)).causes.map(({ kind }) => kind);
+const readAdvice = async (resources: string[]) =>
+  (await Promise.all(resources.map(readLock))).map(({ advice }) => advice?.action).sort();
+
+async function post(path: string, body: object): Promise<void> {
+  const response = await callApi(path, { method: "POST", body });
+  expect(response.ok, await response.text()).toBe(true);
+}
+const setRunning = (running: boolean): Promise<void> => post("demonstration", { running });
+
+function countProcesses(): number {
+  const lines = execFileSync("ps", ["-Aww", "-o", "ppid=,args="], { encoding: "utf8" }).split("\n");
+  return lines.filter((line) => Number.parseInt(line, 10) === process.pid && line.includes("demonstration-client"))
+    .length;
+}
+
+test("following the advice resolves the crashed holder, the hung holder and the deadlock", {
+  timeout: 120_000,
+}, async () => {
+  await setRunning(true);
+  await expect.poll(() => readAdvice(ACCOUNTS), POLL).toEqual(["request_release", "wait"]);
+  await expect.poll(() => readAdvice(INVOICES), POLL).toEqual(["force_expire", "force_expire"]);
+  await expect.poll(() => readAdvice([REPORT]), POLL).toEqual(["request_release"]);
+  await expect.poll(listIssues, POLL).toHaveLength(3);
+  expect(await listIssues()).toEqual(expect.arrayContaining(["client", "deadlock"]));
+  expect((await readLock(REPORT)).waiters?.clients).toMatchObject([{ name: "checkout-api" }, { name: "checkout-api" }]);
+
+  for (const { id, advice, holder } of await Promise.all([...INVOICES, REPORT, ...ACCOUNTS].map(readLock))) {
+    const body = { fingerprint: holder?.fingerprint, reason: "as advised" };
+    if (advice?.action === "request_release") await post(`locks/${id}/request-release`, body);
+    if (advice?.action !== "force_expire") continue;
+    expect(() => process.kill(Number(holder?.client?.pid), 0)).toThrow("ESRCH");
+    await post(`locks/${id}/force-expire`, body);
+  }
+  const listBusyClients = async () => {
+    const { clients } = await dataOf(callApi("clients"), clientListSchema);
+    return clients.filter(({ holds, waits }) => holds + waits > 0).map(({ name }) => name);
+  };
+  await expect.poll(listBusyClients, POLL).toEqual(["checkout-api", "checkout-api"]);
+  await expect.poll(listIssues, POLL).toEqual([]);
+});
+
+test("stopping leaves no process and no lock, including those of the crashed holder", { timeout: 60_000 }, async () => {
+  await setRunning(false);
+  await setRunning(true);
+  await expect.poll(countProcesses, POLL).toBe(5);
+  await expect.poll(listLocks, POLL).toEqual(expect.arrayContaining([...INVOICES, REPORT, ...ACCOUNTS]));
+  await setRunning(false);
+  expect(countProcesses()).toBe(0);
+  for (const resource of [...INVOICES, REPORT, ...ACCOUNTS]) expect((await readLock(resource)).verdict).toBe("free");
+});
