@@ -51,6 +51,9 @@ export async function traceKey(
   if (tokens !== null && !users.some(({ role }) => role === "holder")) {
     notes.push("No renewal was recognized. The holder may still be running: it may renew less often, or never.");
   }
+  if (users.filter(({ role }) => role === "holder").length > 1) {
+    notes.push("Several connections look like the holder: a connection pool, a shared lock, or a constant token.");
+  }
   if (traffic.isTruncated) notes.push(`Only the first ${users.length} connections are listed.`);
 
   const needsNames = users.length > 0 && !request.signal.aborted;
