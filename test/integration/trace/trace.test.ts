@@ -1,0 +1,115 @@
+import { createRequire } from "node:module";
+import { Redis } from "ioredis";
+import { expect, onTestFinished, test } from "vitest";
+import { resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/api/contract";
+import { keyFromBytes } from "@/lib/engine/core";
+import { callApi, dataOf, errorOf } from "../../support/console/api";
+import { apiConsole, TOKEN } from "../../support/console/api-console";
+import { until } from "../../support/until";
+
+// The package does not export its types; the compat entry has the same interface.
+const Redlock: typeof import("@/lib/engine/compat").default = createRequire(import.meta.url)("redlock-5").default;
+
+const api = apiConsole(1);
+const admin = (): Redis => api.server("a").client;
+const isMonitoring = async (): Promise<boolean> => String(await admin().client("LIST")).includes("cmd=monitor");
+
+function connect(connectionName: string, db = 0): Redis {
+  const client = new Redis(api.server("a").url, { connectionName, db });
+  onTestFinished(() => client.disconnect());
+  return client;
+}
+
+async function startTrace(resource: string, signal?: AbortSignal) {
+  const response = callApi(`locks/${resourceIdOf(resource)}/trace`, {
+    method: "POST",
+    body: { durationMs: 30_000 },
+    signal,
+  });
+  await until(isMonitoring, "MONITOR to start");
+  return { result: dataOf(response, traceSchema) };
+}
+
+/** Ends the trace by closing its connection, so that no test depends on a duration. */
+async function traceDuring(resource: string, work: () => Promise<unknown>) {
+  const { result } = await startTrace(resource);
+  await work();
+  const [, id = ""] = /^id=(\d+) .*cmd=monitor/m.exec(String(await admin().client("LIST"))) ?? [];
+  await admin().client("KILL", "ID", id);
+  const trace = await result;
+  return {
+    ...trace,
+    roles: Object.fromEntries(trace.clients.flatMap(({ name, role }) => (name === null ? [] : [[name, role]]))),
+  };
+}
+
+async function deny(command: string): Promise<void> {
+  await admin().acl("SETUSER", "default", `-${command}`);
+  onTestFinished(async () => void (await admin().acl("SETUSER", "default", "+@all")));
+}
+
+test("names the holder and waiters of node-redlock, and reveals no token or data", async () => {
+  const lock = await new Redlock([connect("exporter")]).acquire(["job"], 60_000);
+  const trace = await traceDuring("job", async () => {
+    await lock.extend(60_000);
+    for (const name of ["web1", "web2"]) {
+      await expect(new Redlock([connect(name)], { retryCount: 0 }).acquire(["job"], 60_000)).rejects.toThrow();
+    }
+    await connect("reader").get("job");
+    await connect("bystander").set("job:secret", "job");
+    await connect("other-database", 1).set("job", lock.value, "NX");
+  });
+  expect(trace.roles).toEqual({ exporter: "holder", web1: "waiter", web2: "waiter", reader: "other" });
+  expect(await admin().client("LIST")).toMatch(new RegExp(` addr=${trace.clients[0]?.address} .* name=exporter `));
+  expect(await api.recorded()).toContainEqual(expect.objectContaining({ action: "lock.traced", outcome: "traced" }));
+  expect(JSON.stringify(trace) + api.recordText()).not.toMatch(new RegExp(`${lock.value}|job:secret`));
+});
+
+test("matches a name with every byte, and takes no constant value for a token", async () => {
+  const key = Buffer.concat([Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)), Buffer.from('" ')]);
+  await admin().set(key, "1");
+  const { roles } = await traceDuring(keyFromBytes(key), async () => {
+    await connect("first").pexpire(key, 60_000);
+    await connect("second").set(key, "1", "NX");
+  });
+  expect(roles).toEqual({ first: "holder", second: "waiter" });
+});
+
+test("names only the new holder when the lock changes hands", async () => {
+  const lock = await new Redlock([connect("first")]).acquire(["job"], 60_000);
+  const { roles, notes } = await traceDuring("job", async () => {
+    await lock.release();
+    await connect("second").set("job", TOKEN, "NX");
+  });
+  expect(roles).toEqual({ first: "other", second: "holder" });
+  expect(notes.join()).toContain("holder changed");
+});
+
+test("refuses a second trace, and ends with its request", async () => {
+  const request = new AbortController();
+  const { result } = await startTrace("job", request.signal);
+  expect(await errorOf(api.act("another", "trace", {}))).toMatchObject({ code: "trace_busy" });
+  request.abort();
+  expect((await result).endedBy).toBe("cancelled");
+  await until(async () => !(await isMonitoring()), "MONITOR to end");
+});
+
+test("ends after its duration, and does not take silence for a dead holder", async () => {
+  await api.setByHand("job");
+  const trace = await dataOf(api.act("job", "trace", { durationMs: 20 }), traceSchema);
+  expect(trace).toMatchObject({ endedBy: "duration", notes: [expect.stringContaining("may still be running")] });
+  expect((await api.act("job", "trace", { durationMs: 30_001 })).status).toBe(400);
+});
+
+test("ends at the byte limit", async () => {
+  const { result } = await startTrace("job");
+  // MONITOR prints two bytes for each line feed.
+  for (let sent = 0; sent < TRACE_BYTES_MAX; sent += 2 ** 21) await admin().exists("\n".repeat(2 ** 20));
+  expect((await result).endedBy).toBe("byte_limit");
+});
+
+test("names the permission when MONITOR is denied", async () => {
+  await deny("monitor");
+  const error = await errorOf(api.act("job", "trace", {}));
+  expect(error).toMatchObject({ code: "trace_unavailable", message: expect.stringMatching(/NOPERM.*\+monitor/) });
+});
