@@ -185,6 +185,7 @@ export class VotingNode implements LockNode {
       server: () => this.subscriber.runId ?? this.votingRunId ?? this.address,
       isBehindProxy: () => this.health.isBehindProxy,
     });
+    losses.onFlush = () => this.presences.restore();
     this.#watch(this.#hasLazyReads);
     this.#probing = probeEveryMs > 0 ? setInterval(() => void this.health.probe(true), probeEveryMs) : null;
     this.#probing?.unref();

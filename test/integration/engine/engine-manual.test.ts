@@ -27,7 +27,12 @@ afterEach(() => Promise.all(servers.servers.map(({ client }) => client.flushall(
 
 /** The engine goes on when a majority has answered, so the last server may be a moment late. */
 function untilKeys(count: number): Promise<void> {
-  const sizes = () => Promise.all(servers.servers.map(({ client }) => client.dbsize()));
+  const sizes = () =>
+    Promise.all(
+      servers.servers.map(
+        async ({ client }) => (await client.keys("*")).filter((key) => !key.startsWith("redlock:{guard}:")).length,
+      ),
+    );
   return until(async () => (await sizes()).every((size) => size === count), `${count} keys on every server`);
 }
 

@@ -42,7 +42,7 @@ test("a lock on a Cluster can be inspected and taken over", async () => {
   const transfer = (await first.acquire(["a"], 30_000)).detach();
   const lock = await second.takeOver(transfer, 600_000);
   const { holder, remainingMs } = await first.inspect("a");
-  expect(holder).toEqual({ fingerprint: fingerprintOf(transfer.token) });
+  expect(holder).toMatchObject({ fingerprint: fingerprintOf(transfer.token), client: { pid: process.pid } });
   expect(remainingMs).toBeGreaterThan(30_000);
   await lock.release();
   expect((await first.inspect("a")).verdict).toBe("free");

@@ -16,6 +16,8 @@ export class Losses {
   flushes = 0;
   /** See `MasterStatus.completeUntil`. */
   completeUntil = Number.NEGATIVE_INFINITY;
+  /** Called when this database may have been flushed. */
+  onFlush: () => void = () => {};
   #last: { readonly facts: Facts; readonly at: number } | null = null;
   #loss = { how: "", at: Number.NEGATIVE_INFINITY };
 
@@ -30,6 +32,7 @@ export class Losses {
     this.#last = { facts, at: performance.now() };
     const cause = last === null ? null : causeBetween(last.facts, facts);
     if (cause !== null && cause !== "perhaps" && this.isBlind && keysBefore !== 0) this.lost(cause);
+    if (cause === "emptied" || cause === "perhaps") this.onFlush();
     this.verify?.(cause, sentAt, last?.at ?? 0);
   }
 

@@ -40,7 +40,7 @@ export class Presences {
     if (!this.#isClosed) (this.#byClient.get(client) ?? this.#add(client)).cover(ttlMs);
   }
 
-  /** After a reconnect: the server may have lost the records. */
+  /** After a reconnect or flush: the server may have lost the records. */
   restore(): void {
     for (const presence of this.#byClient.values()) void presence.announce();
   }
@@ -77,6 +77,7 @@ export class Presence {
   #refusals = 0;
   #retryInTicks = 0;
   #hasEnded = false;
+  #hasWriteFailed = false;
 
   constructor(host: IdentityHost, client: ProcessClient, onEnd: () => void) {
     this.host = host;
@@ -139,7 +140,9 @@ export class Presence {
       wallNow(),
     );
     if (reply.kind === "answer" && typeof reply.value === "number") this.#keepUntil(performance.now() + reply.value);
-    return reply.kind === "error" ? !isDenied(reply.reason) : hasAnswered(reply);
+    if (reply.kind === "error" && isDenied(reply.reason)) return false;
+    this.#hasWriteFailed = reply.kind !== "answer";
+    return hasAnswered(reply);
   }
 
   #subscribe(): void {
@@ -197,8 +200,10 @@ export class Presence {
     this.#coveredTtlMs = 0;
     this.#retryInTicks -= 1;
     if (performance.now() > this.#expiresAt) this.#end();
-    // Other clients try again with their next lock.
-    else if (this.#subscription === "unavailable" && this.#client.isHolding(this.host)) this.#subscribe();
+    // A client that holds nothing tries again with its next lock.
+    else if (!this.#client.isHolding(this.host)) return;
+    else if (this.#hasWriteFailed) void this.announce();
+    else if (this.#subscription === "unavailable") this.#subscribe();
   }
 
   #unsubscribe(): void {
