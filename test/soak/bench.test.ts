@@ -36,9 +36,11 @@ test("throughput", async () => {
   expect(await bench("throughput", ...words)).toMatchObject({
     name: "throughput",
     ...place,
-    rows: [1, 10].flatMap((concurrency) => [
-      { subject: "engine", concurrency, ...row },
-      { subject: "resp-bound", concurrency, ...row },
-    ]),
+    rows: [5, 1].flatMap((masters) =>
+      [1, 10].flatMap((concurrency) => [
+        { subject: "engine", masters, concurrency, ...row },
+        { subject: "resp-bound", masters, concurrency, ...row },
+      ]),
+    ),
   });
 });
