@@ -1,6 +1,8 @@
 import type { HolderClient, LockDetail, LockHolding } from "@/lib/api/contract";
+import { formatName } from "./resource";
 import { plain, table, time } from "./text";
 
+const BLOCKER_NOTES = { waiting: "", root: " (root blocker)", cycle: " (possible deadlock)", repeated: " (see above)" };
 const INTENTS = { leader: "held as leader", expire: "left to expire on purpose" } as const;
 
 /** Omits `statusSince`: for a command, that is only the time at which it started. */
@@ -26,6 +28,11 @@ export function describeClients(lock: Omit<LockDetail, "advice">): readonly stri
   if (lock.holder?.client) lines.push(`Held by ${formatClient(lock.holder.client)}`);
   const holding = lock.holding && formatHolding(lock.holding, lock.readAt);
   if (holding) lines.push(`  ${holding}`);
+  for (const { resource, depth, client, state } of lock.blocking?.locks.slice(1) ?? []) {
+    const holder = client === null ? "holder unknown" : `held by ${formatClient(client)}`;
+    lines.push(`${"  ".repeat(depth)}waits for ${formatName(resource)}, ${holder}${BLOCKER_NOTES[state]}`);
+  }
+  if (lock.blocking?.truncated) lines.push("  Further blockers are not shown.");
   const waiters = (lock.waiters.clients ?? []).map(({ name, host, pid, waitingMs, label }) => [
     name,
     host,

@@ -75,7 +75,10 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
   const found = lookUp(lock, findings);
   if (found === undefined) return lock;
   const age = formatDuration(Math.max(0, lock.readAt - found.until));
+  // A reply from the holder is newer than the finding that it was silent.
+  const isResponsive = lock.holder?.client?.status === "responsive";
   const added = found.evidence
+    .filter((kind) => !(isResponsive && (kind === "holder_disconnected" || kind === "holder_unresponsive")))
     .filter((kind) => !INSTANT_EVIDENCE.includes(kind) && !lock.evidence.some((own) => own.kind === kind))
     .map((kind): Evidence => ({ kind, text: `A console reported ${kind} ${age} ago.`, numbers: {} }));
   const firstSeenAt = Math.min(found.since, lock.firstSeenAt ?? lock.readAt);

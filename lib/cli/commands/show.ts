@@ -5,14 +5,15 @@ import { type CommandDetail, completeDetail, loadFindings, READING_LIMITS, refer
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { plain, table, time } from "../text";
-import { holderText, nodesText } from "./list";
+import { holderText, nodesText, readingDone, reportGaps } from "./list";
 
 export const show: Command = {
   isRead: true,
   takes: "NAME",
   summary: "Show one lock on every node.",
   async run({ words, output }, session) {
-    const lock = await readLock(session, words, output);
+    // The blocking tree needs the other locks, which this command does not read.
+    const lock = { ...(await readLock(session, words, output)), blocking: undefined };
     output.answer(lock, () => printLock(lock, output));
     noteLimits(lock, output);
     return exitOf(lock);
@@ -23,12 +24,19 @@ export const why: Command = {
   isRead: true,
   takes: "NAME",
   summary: "Say whether a client could acquire the lock now, and if not, why and when.",
-  async run({ words, output }, session) {
-    const lock = await readLock(session, words, output);
+  async run({ words, output, signal }, session) {
+    let lock = await readLock(session, words, output);
+    if (isHolderWaiting(lock, session)) {
+      await session.inventory.start();
+      await readingDone(session, output, signal);
+      await session.inventory.listClients();
+      reportGaps(session, output);
+      lock = await readLock(session, words, output);
+    }
     const { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
-    const { holder, holding, waiters, identityNote } = lock;
+    const { holder, holding, waiters, blocking, identityNote } = lock;
     const answer = { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline };
-    output.answer({ ...answer, holder, holding, waiters, identityNote }, () => {
+    output.answer({ ...answer, holder, holding, waiters, blocking, identityNote }, () => {
       output.print(plain(nextChance.text));
       for (const { node, canAcquire, reason } of obstacles) {
         output.print(`  ${node}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}, ${plain(reason)}`);
@@ -39,6 +47,12 @@ export const why: Command = {
     return exitOf(lock);
   },
 };
+
+/** Only then is the blocking tree worth reading all locks. */
+function isHolderWaiting({ holder, resource }: CommandDetail, { inventory: { clients } }: Session): boolean {
+  const others = [...clients.listAwaited()].filter((name) => name !== resource);
+  return others.some((name) => clients.listWaiters(name).some(({ id }) => id === holder?.client?.id));
+}
 
 async function readLock(session: Session, words: readonly string[], output: Output): Promise<CommandDetail> {
   const findings = await loadFindings(session, output);
@@ -58,10 +72,10 @@ function printAssessment(lock: CommandDetail, output: Output): void {
   output.print(`Advice: ${plain(describeAdvice(lock))}`);
 }
 
-function describeAdvice({ advice, verdict, hasBaseline }: CommandDetail): string {
+function describeAdvice({ advice, verdict, hasBaseline, holding }: CommandDetail): string {
   if (advice === null) return "Unknown. It depends on what the console has observed.";
   const isUnobserved = advice.action === "none" && !hasBaseline && (verdict === "held" || verdict === "at_risk");
-  return isUnobserved ? `Unknown. ${advice.reason}` : formatAdvice(advice);
+  return isUnobserved && !holding?.intent ? `Unknown. ${advice.reason}` : formatAdvice(advice);
 }
 
 function noteLimits({ id, verdict }: CommandDetail, output: Output): void {

@@ -1,8 +1,10 @@
-import { describe, expect, test } from "vitest";
+import { once } from "node:events";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { extendAnswerSchema, forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/api/actions";
-import { fingerprintOf } from "@/lib/engine/redis";
+import { fingerprintOf, Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-console";
+import { until } from "../../support/until";
 
 const { acquire, act, detail, holders, server, setByHand } = apiConsole(5);
 
@@ -141,5 +143,53 @@ describe.each([
       const { warnings } = await send(key, { fingerprint: fingerprintOf(value), reason: verb, dryRun });
       expect(warnings?.map(({ kind }) => kind)).toEqual(kinds);
     }
+  });
+});
+
+describe("an identified holder", () => {
+  const reason = "stuck job";
+  const readData = async (response: Promise<Response>) => (await (await response).json()).data;
+  const untilResponsive = (resource: string) =>
+    until(async () => (await detail(resource)).holder?.client?.status === "responsive", "the holder to respond");
+
+  async function hold(resource: string) {
+    const urls = [..."abcde"].map((name) => server(name).url);
+    const redlock = new Redlock(urls, { clientName: resource, nodeTimeoutMs: 10_000 });
+    onTestFinished(() => redlock.quit());
+    const lock = await redlock.acquire([resource], 60_000);
+    const aborted = once(lock.signal, "abort");
+    await untilResponsive(resource);
+    return { lock, aborted, fingerprint: fingerprintOf(lock.token) };
+  }
+
+  test("has released only once its keys are gone", async () => {
+    const { lock, aborted, fingerprint } = await hold("asked");
+    const answer = readData(act("asked", "request-release", { fingerprint, reason, waitMs: 30_000 }));
+    await aborted;
+    const early = await readData(act("asked", "request-release", { fingerprint, reason, waitMs: 0 }));
+    expect(early.outcome).toBe("still_held");
+    await lock.release();
+    expect((await answer).outcome).toBe("released");
+    expect(await holders("asked")).toEqual(Array(5).fill(null));
+  });
+
+  test.each(["revoke", "force-expire"])("is notified of a bulk %s, and named in the audit log", async (verb) => {
+    const { lock, fingerprint } = await hold(verb);
+    const body = { items: [{ resource: verb, fingerprint }], reason };
+    expect((await callApi(`locks/bulk/${verb}`, { method: "POST", body })).status).toBe(200);
+    await until(() => lock.signal.aborted, "the signal to abort");
+    expect(() => lock.check()).toThrow();
+    const { entries } = await readData(callApi(`audit?resource=${verb}`));
+    expect(entries[0].details.items).toMatchObject([{ client: { name: verb, pid: process.pid } }]);
+  });
+
+  test("can be the console, which does not release on its caller's behalf", async () => {
+    const body = { resources: ["kept"], ttlMs: 60_000, keepAlive: true, note: "migration" };
+    const { lock } = await readData(callApi("locks", { method: "POST", body }));
+    await untilResponsive("kept");
+    const answer = await readData(act("kept", "request-release", { fingerprint: lock.fingerprint, reason }));
+    expect(answer.outcome).toBe("not_delivered");
+    expect(await detail("kept")).toMatchObject({ verdict: "held", holder: { client: { name: "redlock-console" } } });
+    await act("kept", "release", {});
   });
 });

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { fingerprintOf, Redlock } from "@/lib/engine/redis";
-import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
-import { recordIn } from "../../support/console/record";
-import { until } from "../../support/until";
+import { type CommandLine, makeCommandLine } from "../support/console/command-line";
+import { recordIn } from "../support/console/record";
+import { until } from "../support/until";
 
 let commands: CommandLine;
 let redlock: Redlock;
@@ -109,6 +109,19 @@ test("the lock of acquire keeps its identity and intent after the command", asyn
     holder: { client: { name: "redlock-console acquire" } },
     holding: { intent: "expire" },
   });
+});
+
+test("why follows the holder's own wait to the root blocker", async () => {
+  const other = new Redlock([...commands.nodes], { clientName: "ledger", nodeTimeoutMs: 10_000 });
+  onTestFinished(() => other.quit());
+  await redlock.acquire(["outer"], 60_000);
+  const inner = await other.acquire(["inner"], 60_000);
+  const waiting = redlock.acquire(["inner"], 60_000, { waitMs: 60_000 });
+  await findResponsiveHolder("inner");
+  const { out } = await commands.run(["why", "outer"]);
+  await inner.release();
+  await waiting;
+  expect(out).toMatch(/waits for inner, held by ledger.*root blocker/);
 });
 
 test("trace states its cost and needs consent", async () => {
