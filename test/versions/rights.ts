@@ -16,8 +16,8 @@ interface Uses {
   readonly everything: Readonly<Record<string, Step>>;
   /** What needs no other keys than those of the locks and of the guard. */
   readonly withSomeKeys: Readonly<Record<string, Step>>;
-  /** A refusal that costs nothing: scripts are tried before ordinary commands, which do as well. */
-  readonly harmless: string | null;
+  /** Expected refusals: scripts are tried before ordinary commands, and asking clients is optional. */
+  readonly harmless: readonly string[];
 }
 
 const USES: Readonly<Record<Role, Uses>> = {
@@ -25,9 +25,9 @@ const USES: Readonly<Record<Role, Uses>> = {
     env: { REDLOCK_READ_ONLY: "1" },
     everything: FEATURES_OF_READERS,
     withSomeKeys: { "live list": MAIN_JOB["live list"] },
-    harmless: "command evalsha (toplevel)",
+    harmless: ["command evalsha (toplevel)", "command publish (toplevel)"],
   },
-  Operator: { env: {}, everything: EVERY_FEATURE, withSomeKeys: FEATURES_OF_LOCKS, harmless: null },
+  Operator: { env: {}, everything: EVERY_FEATURE, withSomeKeys: FEATURES_OF_LOCKS, harmless: [] },
 };
 
 /**
@@ -84,7 +84,7 @@ async function playAll(
         });
       }
       const refused = await refusals(stage.servers);
-      const harmful = refused.filter((refusal) => refusal !== harmless);
+      const harmful = refused.filter((refusal) => !harmless.includes(refusal));
       same(harmful, [], "what the servers refused");
       const stats = await everywhere(stage.servers, (client) => client.info("commandstats"));
       for (const [, command = ""] of stats.join("\n").matchAll(/^cmdstat_([^:]+):/gm)) called.add(command);

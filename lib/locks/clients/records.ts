@@ -100,14 +100,14 @@ export class ClientRecords {
     await this.#readRecords(drain(this.#unreadRecords));
   }
 
-  /** Reads the keys that name the holder of one lock. An unknown client's key prefix can be any beginning of the lock's name. */
+  /** Reads the keys that name the holder of one lock. An unknown client's key prefix is tried at each separator of the lock's name. */
   async lookUp(resource: string, fingerprint: string, clientId: string | undefined): Promise<void> {
     const isNew = clientId !== undefined && !this.clients.has(clientId);
     const listKnown = (): string[] => [...this.#prefixes].filter((prefix) => resource.startsWith(prefix));
     if (isNew) await this.#readRecords(listKnown().map((prefix) => [clientId, prefix]));
     if (isNew && !this.clients.has(clientId)) {
-      const length = Math.min(resource.length - 1, PREFIX_LENGTH_MAX);
-      await this.#readRecords(Array.from({ length }, (_, index) => [clientId, resource.slice(0, index + 1)]));
+      const separators = [...resource.slice(0, PREFIX_LENGTH_MAX).matchAll(/[^\p{L}\d]/gu)];
+      await this.#readRecords(separators.map(({ index }) => [clientId, resource.slice(0, index + 1)]));
     }
     await this.#readOwners(listKnown().map((prefix) => [fingerprint, prefix]));
     await this.#readRecords(drain(this.#unreadRecords));
