@@ -4,7 +4,7 @@ import { Link } from "../ui/link";
 
 type Identity = Pick<HolderClient, "id" | "name" | "host" | "pid">;
 
-const LINK = "wrap-anywhere inline-block min-h-6 text-accent underline-offset-4 hover:underline";
+const LINK = "wrap-anywhere inline-block leading-6 text-accent underline-offset-4 hover:underline";
 
 export const INTENT_LABELS: Readonly<Record<NonNullable<LockHolding["intent"]>, string>> = {
   leader: "Leader: held indefinitely",

@@ -92,7 +92,7 @@ function Summary({ client }: Props) {
     Host: client.host,
     PID: client.pid,
     Started: <ClockTime at={client.startedAt} />,
-    "Engine version": client.version,
+    "Protocol version": client.version,
     "Client ID": <code>{client.id}</code>,
   };
   return (

@@ -65,7 +65,7 @@ function Card({ cause, takenAt, isChosen, onOpen }: CardProps) {
           <Icon aria-hidden className="size-4" />
           {word}
         </span>
-        {trouble === null && freeFromMs !== null && freeFromMs > 0 && (
+        {trouble === null && cause.kind !== "deadlock" && freeFromMs !== null && freeFromMs > 0 && (
           <span className="text-mute">
             <TimeLeft remainingMs={freeFromMs} takenAt={takenAt} over="ended" /> left
           </span>

@@ -47,9 +47,11 @@ export function LockPanel({ cause, item, onItem, onActing }: Props) {
       {state.kind === "failed" && <FailedState error={state.error} />}
       {state.kind === "ready" && (
         <>
+          <div className="border-line border-t bg-bg px-4 py-3.5 sm:px-5">
+            <CauseActions cause={cause} lock={state.data} onActing={onActing} />
+          </div>
           <LockAnswers lock={state.data} />
           <footer className="grid gap-4 rounded-b-xl border-line border-t bg-bg px-4 py-3.5 sm:px-5">
-            <CauseActions cause={cause} lock={state.data} onActing={onActing} />
             <LockNotes lock={item} />
           </footer>
         </>

@@ -2,7 +2,7 @@ import { memo } from "react";
 import { type LockState, readableKey, seenForMs } from "@/lib/api/contract";
 import { belowProxy } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
-import { Badge } from "../ui/badge";
+import { Badge, badgeLook } from "../ui/badge";
 import { usePath } from "../ui/link";
 import { Timer } from "../ui/time-left";
 import { EVIDENCE_WORDS } from "./detail/evidence-words";
@@ -46,10 +46,10 @@ export const ResourceLink = memo(function ResourceLink({ lock }: Props) {
         </Badge>
       )}
       {reason !== undefined && (
-        <Badge tone="risk" isSmall>
-          {/* On a phone the name of the lock needs the room. */}
-          <span className="truncate max-md:max-w-20">{EVIDENCE_WORDS[reason.kind]}</span>
-        </Badge>
+        // Shrinks before the name of the lock does.
+        <span title={reason.text} className={badgeLook("risk", "min-w-16 shrink-100000 px-1.5 text-[11.5px]")}>
+          <span className="truncate">{EVIDENCE_WORDS[reason.kind]}</span>
+        </span>
       )}
     </span>
   );
