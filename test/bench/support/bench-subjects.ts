@@ -47,9 +47,14 @@ export interface Subject {
 
 type Open = (servers: readonly Server[], setup: SubjectSetup) => Promise<Omit<Subject, "name">>;
 
-const OPEN: Readonly<Record<string, Open>> = {
+const PACKAGED: Readonly<Record<string, Open>> = {
   "engine-default": packaged(() => Redlock),
+  "engine-anonymous": packaged(() => Redlock, { identify: false }),
   "engine-released": packaged(loadReleased),
+};
+
+const OPEN: Readonly<Record<string, Open>> = {
+  ...PACKAGED,
   engine: engine({}),
   "engine-guards-off": engine({ isGuarded: false }),
   "engine-one-by-one": engine({ coalesce: false }),
@@ -64,7 +69,7 @@ const OPEN: Readonly<Record<string, Open>> = {
 };
 
 /** The subjects that follow a `SubjectSetup`. */
-export const SUBJECTS = Object.keys(OPEN).filter((name) => name !== "engine-default" && name !== "engine-released");
+export const SUBJECTS = Object.keys(OPEN).filter((name) => !(name in PACKAGED));
 
 /** @throws RangeError for an unknown name */
 export async function openSubject(name: string, servers: readonly Server[], setup: SubjectSetup): Promise<Subject> {
@@ -80,11 +85,11 @@ export async function cycle(subject: Subject, resource: string): Promise<void> {
   await release();
 }
 
-/** As an application uses the package: its own ioredis clients, and no settings at all. */
-function packaged(load: () => typeof Redlock): Open {
+/** As an application uses the package: its own ioredis clients, and default settings except for `options`. */
+function packaged(load: () => typeof Redlock, options?: { readonly identify: boolean }): Open {
   return async (servers) => {
     const clients = servers.map(({ url }) => new Redis(url).on("error", ignore));
-    const redlock = new (load())(clients);
+    const redlock = new (load())(clients, options);
     return {
       async take(resource) {
         const lock = await redlock.acquire([resource], TTL_MS);

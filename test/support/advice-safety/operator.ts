@@ -1,3 +1,4 @@
+import { hostname } from "node:os";
 import type { LockDetail } from "@/lib/api/contract";
 import { errorOf } from "../console/api";
 import type { ApiConsole } from "../console/api-console";
@@ -5,7 +6,7 @@ import { hasEntered, isInside, type Job } from "./workers";
 
 export type Adviser = (lock: LockDetail) => Pick<LockDetail["advice"], "action" | "check">;
 
-const ROUTES = { revoke: "revoke", force_expire: "force-expire" } as const;
+const ROUTES = { request_release: "request-release", revoke: "revoke", force_expire: "force-expire" } as const;
 type Action = keyof typeof ROUTES;
 
 /** Follows all advice. It looks at the workers only when the advice has a check. */
@@ -31,14 +32,14 @@ export class Operator {
     const evidence = lock.evidence.map(({ kind }) => kind);
     this.lastSeen.set(resource, `${resource}: ${lock.verdict} [${evidence}] ${action}. ${lock.advice.reason}`);
     if (action === "none" || action === "wait" || action === "investigate") return;
-    if (action === "request_release") throw new Error(`The operator has no script for ${action}`);
     const fingerprint = lock.holder?.fingerprint ?? lock.nodes.find(({ reading }) => reading === "token")?.fingerprint;
     if (fingerprint == null) return;
-    if (check !== null && !passesCheck(action, fingerprint, jobs)) {
+    if (check !== null && !passesCheck(action, lock, fingerprint, jobs)) {
       this.declined.add(`${action} ${resource}`);
       return;
     }
-    const response = await this.#api.act(resource, ROUTES[action], { fingerprint, reason: "advised" });
+    const options = action === "request_release" ? { waitMs: 100 } : {};
+    const response = await this.#api.act(resource, ROUTES[action], { fingerprint, reason: "advised", ...options });
     if (response.ok) {
       this.performed.add(`${action} ${resource}`);
       return;
@@ -49,10 +50,18 @@ export class Operator {
 }
 
 /** No worker uses a key that is not a lock, so every check passes for it: only the advice protects it. */
-function passesCheck(action: Action, fingerprint: string, jobs: readonly Job[]): boolean {
+function passesCheck(action: Action, lock: LockDetail, fingerprint: string, jobs: readonly Job[]): boolean {
+  const client = lock.holder?.client;
+  if (action === "force_expire" && client != null && !lock.evidence.some(({ kind }) => kind === "minority")) {
+    // Checks only the process that the console names, so a wrong name does harm.
+    return (
+      client.host === hostname() &&
+      jobs.some(({ worker, intent }) => worker.pid === client.pid && worker.hasExited && intent !== "expire")
+    );
+  }
   const isKnown = jobs.some(({ section }) => section?.fingerprint === fingerprint);
   // The token may belong to an acquire in progress.
   if (!isKnown && !jobs.every(hasEntered)) return false;
   const inside = jobs.filter(isInside);
-  return action === "revoke" ? inside.every(({ hangs }) => hangs) : inside.length === 0;
+  return action === "force_expire" ? inside.length === 0 : inside.every(({ hangs }) => hangs);
 }

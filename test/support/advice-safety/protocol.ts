@@ -12,13 +12,19 @@ export interface JobPlan {
   /** Its work has stopped. Redis cannot show this; an operator who checks the worker finds out. */
   readonly hangs?: boolean;
   readonly skipsRelease?: boolean;
-  /** Waits in the engine's queue, where the console can see it. */
   readonly fair?: boolean;
+  readonly label?: string;
+  readonly intent?: "leader" | "expire";
+  /** Runs in the engine's `using()`, which renews the lock. Omitted: a plain `acquire()`. */
+  readonly onAbort?: "stops" | "continues";
+  /** The resource of a `using()` job of the same worker. This job shares its signal, and is its last step. */
+  readonly nestedIn?: string;
 }
 
 export type Report = { readonly id: number } & (
   | { readonly kind: "entered"; readonly at: number; readonly token: string; readonly validUntil: number }
   | { readonly kind: "renewed"; readonly validUntil: number }
+  | { readonly kind: "aborted" }
   | { readonly kind: "left"; readonly at: number }
 );
 

@@ -8,7 +8,7 @@ import type { TestServer } from "../servers/redis-server";
 import { until } from "../until";
 import type { Operator } from "./operator";
 import { type JobPlan, LIBRARIES, monotonicMs } from "./protocol";
-import { findOverlaps, hasEntered, hasLeft, type Job, Worker } from "./workers";
+import { findOverlaps, hasEntered, hasLeft, type Job, startDeadlock, Worker } from "./workers";
 
 const USUAL_TTL_MS = 30_000;
 const LONG_TTL_MS = 1_800_000;
@@ -16,11 +16,20 @@ const RENEWED_TTL_MS = 8000;
 /** Per group of names. The console drops a baseline when more than a tenth of the holds outlast it. */
 const SHORT_JOBS = 50;
 const ROUND_PAUSE_MS = 500;
-const TIMEOUT_MS = 45_000;
+const TIMEOUT_MS = 110_000;
 
 export interface Scenario {
   /** Resources on which a test can expect advice, by the state of their holder. Each has a waiter. */
-  readonly resources: Readonly<Record<"long" | "busy" | "hung" | "abandoned" | "reliedOn", readonly string[]>>;
+  readonly resources: Readonly<
+    Record<
+      "long" | "busy" | "hung" | "cooperative" | "ignoring" | "killed" | "abandoned" | "reliedOn",
+      readonly string[]
+    >
+  >;
+  /** Adds workers that wait for each other. @returns the jobs that hold the locks */
+  addDeadlock(size: number): Promise<readonly Job[]>;
+  /** Adds a holder that loses its connections and keeps working, and a waiter. @returns the resource */
+  addDisconnected(): Promise<string>;
   /** Has the operator visit every key, again and again, until the condition holds. */
   operate(operator: Operator, isDone: () => boolean | Promise<boolean>): Promise<void>;
   /** Whether every waiter has acquired the resource. */
@@ -38,11 +47,11 @@ export async function startScenario(api: ApiConsole, program: string, seed: numb
   const random = new SeededRandom(seed);
   const servers = [..."abcdefg".slice(0, (await api.cluster()).n)].map((name) => api.server(name));
   const links = await openLinks(servers.map(({ port }) => port));
-  const healthy = new Worker(program, servers);
-  const waiting = new Worker(program, servers);
-  const paused = new Worker(program, servers);
-  const killed = new Worker(program, servers);
-  const partitioned = new Worker(program, links);
+  const healthy = new Worker(program, "healthy", servers);
+  const waiting = new Worker(program, "waiting", servers);
+  const paused = new Worker(program, "paused", servers);
+  const killed = new Worker(program, "killed", servers);
+  const partitioned = new Worker(program, "partitioned", links);
   const workers = [healthy, waiting, paused, killed, partitioned];
   onTestFinished(async () => {
     await Promise.all(workers.map((worker) => worker.kill()));
@@ -76,18 +85,22 @@ export async function startScenario(api: ApiConsole, program: string, seed: numb
       "a baseline of short jobs",
       TIMEOUT_MS,
     );
-  await Promise.all(["export", "report"].map(teachBaseline));
+  await Promise.all(["export", "report", "import"].map(teachBaseline));
 
   const renewing = { ttlMs: RENEWED_TTL_MS, renews: true };
   const long = LIBRARIES.map((library) => healthy.start(plan({ library, ttlMs: LONG_TTL_MS })));
   const busy = LIBRARIES.map((library) => healthy.start(plan({ library, ...renewing }, "report")));
   const hung = LIBRARIES.map((library) => healthy.start(plan({ library, ...renewing, hangs: true }, "report")));
+  const hungRoutine = { library: "engine", ttlMs: RENEWED_TTL_MS, hangs: true } as const;
+  const cooperative = healthy.start(plan({ ...hungRoutine, onAbort: "stops" }, "import"));
+  const ignoring = healthy.start(plan({ ...hungRoutine, onAbort: "continues" }, "import"));
+  const orphaned = killed.start(plan({ library: "engine", ttlMs: LONG_TTL_MS }, "sync"));
   const faulty = [paused, killed, partitioned].flatMap((worker) => [
     worker.start(plan({ ttlMs: LONG_TTL_MS })),
     ...LIBRARIES.map((library) => worker.start(plan({ library, renews: true }, "sync"))),
     worker.start(plan(renewing, "sync")),
   ]);
-  const holders = [...long, ...busy, ...hung, ...faulty];
+  const holders = [...long, ...busy, ...hung, cooperative, ignoring, orphaned, ...faulty];
   await until(() => holders.every(hasEntered), "the holders to acquire their locks");
   for (const { resource } of holders) waiting.start(plan({ resource, library: "engine", fair: true, workMs: 400 }));
 
@@ -107,10 +120,40 @@ export async function startScenario(api: ApiConsole, program: string, seed: numb
   await killed.kill();
 
   const names = (jobs: readonly Job[]): string[] => jobs.map(({ resource }) => resource);
-  // The console looks for a queue only behind the engine's locks.
-  const queued = (jobs: readonly Job[]): string[] => names(jobs.filter(({ library }) => library === "engine"));
   return {
-    resources: { long: names(long), busy: queued(busy), hung: queued(hung), abandoned, reliedOn },
+    resources: {
+      long: names(long),
+      busy: names(busy),
+      hung: names(hung),
+      cooperative: [cooperative.resource],
+      ignoring: [ignoring.resource],
+      // The tokens of other libraries do not name a process.
+      killed: names(holders.filter(({ worker, library }) => worker === killed && library === "engine")),
+      abandoned,
+      reliedOn,
+    },
+    addDeadlock(size) {
+      const members = Array.from({ length: size }, () => new Worker(program, "deadlocked", servers));
+      workers.push(...members);
+      return startDeadlock(members, `${prefix}:account`);
+    },
+    async addDisconnected() {
+      const ownLinks = await openLinks(servers.map(({ port }) => port));
+      onTestFinished(() => closeLinks(ownLinks));
+      const worker = new Worker(program, "disconnected", ownLinks);
+      workers.push(worker);
+      const { resource } = worker.start(plan({ library: "engine", ttlMs: LONG_TTL_MS }, "sync"));
+      await until(
+        async () => (await api.detail(resource)).holder?.client?.status === "responsive",
+        "the holder to respond",
+      );
+      waiting.start(plan({ resource, library: "engine", workMs: 400 }));
+      for (const link of ownLinks) {
+        link.setMode("partitioned");
+        link.reset();
+      }
+      return resource;
+    },
     async operate(operator, isDone) {
       const deadline = monotonicMs() + TIMEOUT_MS;
       do {
