@@ -13,6 +13,5 @@ export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./
 export { Holdings } from "./holdings";
 export { acquireForRun, releaseOwnLock } from "./own-lock";
 export { type ReleaseAnswer, release, releaseAnswerSchema } from "./release";
-export type { RequestReleaseAnswer } from "./request-release";
 export { type RevokeAnswer, revoke, revokeAnswerSchema } from "./revoke";
 export type { Vote } from "./votes";

@@ -26,7 +26,7 @@ const answerSchema = z.strictObject({
   outcome: z.enum(["released", "still_held", "not_delivered"]),
   message: z.string(),
 });
-export type RequestReleaseAnswer = z.infer<typeof answerSchema>;
+type RequestReleaseAnswer = z.infer<typeof answerSchema>;
 
 const ANSWERS = {
   released: { outcome: "released", message: "The holder no longer has the lock." },
