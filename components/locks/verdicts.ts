@@ -87,7 +87,7 @@ export function arithmeticOf(lock: LockState): string {
   if (verdict === "free") return `no key on ${n - silent.length} of ${n} nodes${said}`;
   if (isHeldByOneKey(lock) && n > 1) return `key on ${votes} of ${n} nodes${said}`;
   const what = holder === null ? "at most agree on one token" : "have its token";
-  return `${votes} of ${n} nodes ${what}, ${quorumOf(n)} are needed${said}`;
+  return `${votes} of ${n} nodes ${what}, ${quorumOf(n)} ${quorumOf(n) === 1 ? "is" : "are"} needed${said}`;
 }
 
 /** What the safety margin means; null if there is none. */

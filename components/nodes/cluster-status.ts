@@ -12,7 +12,7 @@ export interface ClusterStatus {
 
 /** Whether locks can be acquired, and how many more nodes may fail. */
 export function clusterStatus({ n, quorum, voting, canLose, nodes }: Cluster): ClusterStatus {
-  const votes = `${voting} of ${n} nodes can vote, ${quorum} are needed`;
+  const votes = `${voting} of ${n} nodes can vote, ${quorum} ${quorum === 1 ? "is" : "are"} needed`;
   if (canLose < 0 && voting + nodes.filter(isOpenToOthers).length >= quorum) {
     return {
       locking: "unknown",

@@ -150,6 +150,11 @@ export class Inventory {
     );
   }
 
+  /** Advice for a listed lock, without a request to any node. */
+  adviseListed(lock: LockState): LockDetail["advice"] {
+    return advise(this.#addAdviceFacts(lock, this.#store.statesOf(lock.resource)));
+  }
+
   /** The first event of the stream. */
   async snapshot(): Promise<Omit<StreamEvents["snapshot"], "cluster">> {
     await this.#freshen();

@@ -31,13 +31,17 @@ export function nextChanceOf(obstacles: LockDetail["obstacles"]): LockDetail["ne
   const times = obstacles.map(({ freeInMs }) => freeInMs ?? Number.POSITIVE_INFINITY).sort((a, b) => a - b);
   const inMs = times[quorum - 1] ?? Number.POSITIVE_INFINITY;
   const now = times.filter((time) => time === 0).length;
-  if (inMs === 0) return { inMs: 0, text: `${now} of ${n} nodes would grant it, and ${quorum} are needed.` };
+  if (inMs === 0)
+    return {
+      inMs: 0,
+      text: `${now} of ${n} nodes would grant it, and ${quorum} ${quorum === 1 ? "is" : "are"} needed.`,
+    };
   if (Number.isFinite(inMs)) {
-    const text = `Now ${now} of ${n} nodes would grant it, and ${quorum} are needed.`;
+    const text = `Now ${now} of ${n} nodes would grant it, and ${quorum} ${quorum === 1 ? "is" : "are"} needed.`;
     return { inMs, text };
   }
   const stuck = obstacles.filter(({ freeInMs }) => freeInMs === null).map(({ node }) => node);
-  const text = `Nobody knows when ${stuck.join(", ")} would grant it; ${quorum} of ${n} nodes are needed.`;
+  const text = `Nobody knows when ${stuck.join(", ")} would grant it; ${quorum} of ${n} nodes ${quorum === 1 ? "is" : "are"} needed.`;
   return { inMs: null, text };
 }
 
