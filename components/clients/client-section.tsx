@@ -98,7 +98,7 @@ function Summary({ client }: Props) {
   return (
     <section aria-label="Status" className="grid gap-2 rounded-xl border border-line bg-panel px-4 py-3.5">
       <p className="flex flex-wrap items-center gap-2">
-        <StatusBadge status={client.status} /> <StatusSince at={client.statusSince} />
+        <StatusBadge status={client.status} holds={client.holds} /> <StatusSince at={client.statusSince} />
       </p>
       <p>{client.statusReason ?? STATUS_LOOKS[client.status].meaning}</p>
       {client.notes.map((note) => (

@@ -32,10 +32,11 @@ export const STATUS_LOOKS: Readonly<Record<ClientStatus, StatusLook>> = {
   },
 };
 
-export function StatusBadge({ status }: { readonly status: ClientStatus }) {
+/** @param holds number of locks held; disconnecting without any is what a normal exit looks like */
+export function StatusBadge({ status, holds }: { readonly status: ClientStatus; readonly holds?: number }) {
   const { icon: Icon, tone } = STATUS_LOOKS[status];
   return (
-    <Badge tone={tone}>
+    <Badge tone={status === "disconnected" && holds === 0 ? "plain" : tone}>
       <Icon aria-hidden className="size-3.5" />
       {status}
     </Badge>

@@ -131,7 +131,7 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
 function ClientRow({ client }: { readonly client: ClientSummary }) {
   const status = (
     <div title={client.statusReason ?? undefined} className="flex flex-wrap items-center gap-x-2">
-      <StatusBadge status={client.status} /> <StatusSince at={client.statusSince} />
+      <StatusBadge status={client.status} holds={client.holds} /> <StatusSince at={client.statusSince} />
     </div>
   );
   return (

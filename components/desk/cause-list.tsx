@@ -67,7 +67,7 @@ function Card({ cause, takenAt, isChosen, onOpen }: CardProps) {
         </span>
         {trouble === null && cause.kind !== "deadlock" && freeFromMs !== null && freeFromMs > 0 && (
           <span className="text-mute">
-            <TimeLeft remainingMs={freeFromMs} takenAt={takenAt} over="ended" /> left
+            TTL <TimeLeft remainingMs={freeFromMs} takenAt={takenAt} over="ended" />
           </span>
         )}
       </span>

@@ -103,10 +103,11 @@ function ExpiryBars({ lock }: { readonly lock: LockDetail }) {
   const widest = Math.max(ownMs ?? 0, siblings.ms);
   const isUnusual = ownMs === null || lock.evidence.some(({ kind }) => kind === "long_expiry");
   const rows = [
-    { name: readableKey(resource), ms: ownMs, fill: isUnusual ? "bg-risk" : "bg-ok" },
+    { name: readableKey(resource), ms: ownMs, label: "expires after", fill: isUnusual ? "bg-risk" : "bg-ok" },
     {
       name: `${siblings.locks.toLocaleString("en-US")} × ${readableKey(siblings.name)}`,
       ms: siblings.ms,
+      label: "most TTLs ≤",
       fill: "bg-ok",
     },
   ];
@@ -115,7 +116,7 @@ function ExpiryBars({ lock }: { readonly lock: LockDetail }) {
       aria-label="Expiry"
       className="grid grid-cols-[minmax(0,11rem)_minmax(4rem,1fr)_auto] items-center gap-x-3 gap-y-1 text-[13px]"
     >
-      {rows.map(({ name, ms, fill }) => (
+      {rows.map(({ name, ms, label, fill }) => (
         <div key={name} className="contents">
           <dt className="truncate font-mono text-mute" title={name}>
             {name}
@@ -126,7 +127,7 @@ function ExpiryBars({ lock }: { readonly lock: LockDetail }) {
               style={{ width: `${ms === null ? 100 : (100 * Math.log1p(ms / 1000)) / Math.log1p(widest / 1000)}%` }}
             />
           </dd>
-          <dd className="whitespace-nowrap">{ms === null ? "never expires" : `expires after ${formatDuration(ms)}`}</dd>
+          <dd className="whitespace-nowrap">{ms === null ? "never expires" : `${label} ${formatDuration(ms)}`}</dd>
         </div>
       ))}
     </dl>

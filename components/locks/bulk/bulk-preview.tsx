@@ -25,7 +25,9 @@ export function BulkPreview({ verb, plan: { doable, leftAlone }, onAct, onLookAg
   const count = doable.length.toLocaleString("en-US");
   const all = doable.length + leftAlone.length;
   const can = verb === "revoke" ? "can be revoked" : "can be force-expired";
-  const flagged = doable.filter(({ answer }) => answer !== null && listCautions(answer).length > 0);
+  const countCautions = ({ answer }: BulkReport): number => (answer === null ? 0 : listCautions(answer).length);
+  // A warning that most keys share must not bury the keys that have others too.
+  const flagged = doable.filter((one) => countCautions(one) > 0).sort((a, b) => countCautions(b) - countCautions(a));
   const reports = [...new Set([...flagged, ...leftAlone, ...doable])];
   return (
     <>

@@ -8,10 +8,23 @@ import { auditClient, notifyHolder } from "./holder";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
 import type { ChosenLock } from "./seen-expiry";
-import { changeNodes, freeFromMs, mayRemain, oldHolderMayActForMs, readSeenLock, seenLockAnswer } from "./seen-lock";
+import {
+  changeNodes,
+  freeFromMs,
+  mayRemain,
+  oldHolderMayActForMs,
+  readSeenLock,
+  seenLockAnswer,
+  type Warning,
+} from "./seen-lock";
 
 const NOT_SWAPPABLE =
   "This client keeps more in the key than a token, so it cannot be swapped for one of the console. Force-expire works.";
+
+const NOT_NOTIFIED: Warning = {
+  kind: "holder_not_notified",
+  text: "The console cannot notify this holder. It may keep working past the TTL, alongside the next client: some libraries retry a failed renewal before they abort. To rule that out, stop its process.",
+};
 
 export const revokeAnswerSchema = z.strictObject({
   /** revoked: the holder can no longer extend the lock. */
@@ -21,7 +34,7 @@ export const revokeAnswerSchema = z.strictObject({
 export type RevokeAnswer = z.infer<typeof revokeAnswerSchema>;
 
 /**
- * Takes a lock away safely: swaps the token that the operator saw for another value and keeps the remaining time. The holder's next
+ * Revokes a lock: swaps the token that the operator saw for another value and keeps the remaining time. The holder's next
  * extension fails, and others can acquire the lock only after the holder's time is over.
  * When it is refused, nothing was changed.
  */
@@ -70,6 +83,7 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
     freeFromMs: freeFromMs(lock, results),
     nodes: results,
     ...lock.cautions,
+    warnings: [...lock.cautions.warnings, ...(lock.client?.status === "responsive" ? [] : [NOT_NOTIFIED])],
   };
   const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results, ...auditClient(lock.client) };
   if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);

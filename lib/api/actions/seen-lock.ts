@@ -15,10 +15,10 @@ const HELPER_REASON =
   "This key is no lock: a lock client keeps it beside its locks, and they may break without it. Leave it alone.";
 
 const warningSchema = z.strictObject({
-  kind: z.enum(["may_not_be_lock", "constant_value", "holders_indistinguishable"]),
+  kind: z.enum(["may_not_be_lock", "constant_value", "holders_indistinguishable", "holder_not_notified"]),
   text: z.string(),
 });
-type Warning = z.infer<typeof warningSchema>;
+export type Warning = z.infer<typeof warningSchema>;
 
 const MAY_NOT_BE_LOCK: Warning = {
   kind: "may_not_be_lock",

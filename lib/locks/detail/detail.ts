@@ -24,7 +24,7 @@ export async function detailOf(
     oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(lock) : undefined,
     ...{ hints: hintsOf(lock, layouts), obstacles, nextChance: nextChanceOf(obstacles), quorum: quorumOf(n), n },
     timeline: [...history.timelineOf(lock.resource)],
-    usual: { ...usual, expiry: length && { ...length, ms: Math.round(length.ms) } },
+    usual: { ...usual, expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) } },
     waiters: await waitersOf(lock, { masters, layouts }),
     ownedByConsole: ownedByConsole(lock.resource),
   };

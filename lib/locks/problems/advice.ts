@@ -40,7 +40,7 @@ const requestRelease = (reason: string): SafeAdvice => ({ action: "request_relea
 const revoke = (reason: string, holder: string): SafeAdvice => ({
   action: "revoke",
   reason,
-  check: `Has ${holder}'s work stopped, or are its writes protected by a fencing token?`,
+  check: `Has the work of ${holder} stopped, or are its writes protected by a fencing token?`,
 });
 
 /** The first matching rule wins. Reasons contain no times or counts, so they also apply to a group of locks and stay true in a notification. */
@@ -167,6 +167,12 @@ const RULES: readonly Rule[] = [
     when: (lock) => has(lock, "stopped_renewing"),
     advice: investigate(
       "Renewals have stopped. The holder may have exited, or be paused or partitioned and still working. Check its process.",
+    ),
+  },
+  {
+    when: (lock) => !lock.holder?.client && isRenewing(lock) && (has(lock, "queue_stalled") || has(lock, "held_long")),
+    advice: investigate(
+      "An unidentified holder keeps renewing the lock. Run Trace (admin role) to find its connection, then check whether that process is making progress.",
     ),
   },
   {

@@ -50,7 +50,7 @@ export function assessStall(
   const stalledMs = Math.max(...stalls.map((stall) => stall.stalledMs));
   if (stalledMs < limitMs) return null;
   const waiters = Math.max(...stalls.map((stall) => stall.waiters));
-  const text = `The queue has not moved for at least ${formatDuration(limitMs)}: ${waiters} waiting.`;
+  const text = `The queue has not moved for longer than the ${formatDuration(limitMs)} threshold: ${waiters} waiting.`;
   return { kind: "queue_stalled", text, numbers: { waiters, stalledMs, limitMs } };
 }
 

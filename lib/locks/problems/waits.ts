@@ -124,6 +124,6 @@ export class WaitGraph {
 }
 
 export function describeDeadlock({ clients }: Deadlock): Evidence {
-  const text = `Possible deadlock: ${clients} clients have waited for each other's locks for at least ${formatDuration(DEADLOCK_MS)}. Unrelated tasks in these processes would look the same.`;
+  const text = `Possible deadlock: ${clients} clients have waited for each other's locks for longer than the ${formatDuration(DEADLOCK_MS)} threshold. Unrelated tasks in these processes would look the same.`;
   return { kind: "deadlock", text, numbers: { clients, limitMs: DEADLOCK_MS } };
 }

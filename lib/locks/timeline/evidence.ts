@@ -108,7 +108,7 @@ function heldLong({ heldMs, unreadMs, facts: { usual } }: Examined): TimedEviden
   const limitMs = heldLongMs(known);
   const evidence = (): Evidence => {
     const ends = `99 % of the ${known.holds} holds of ${known.name} seen so far ended within ${formatDuration(p99)}`;
-    const text = `Held more than ${formatDuration(limitMs)}: ${ends}.`;
+    const text = `Held longer than the ${formatDuration(limitMs)} threshold: ${ends}.`;
     return { kind: "held_long", text, numbers: { heldMs, usualP99Ms: p99, usualP50Ms: p50, holds: known.holds } };
   };
   return { inMs: provedIn(heldMs, limitMs, unreadMs), evidence };
@@ -192,7 +192,7 @@ function minority(lock: Examined): Evidence | null {
   const what = kind === "split" ? "None of its tokens is on more than" : "Its token is on only";
   const isFree = nodes.filter(({ reading }) => reading === "free").length >= quorum;
   const but = isFree ? "and others can still acquire it" : "but it keeps others out";
-  const text = `${what} ${votes} of ${nodes.length} nodes, and ${quorum} are needed: nobody holds it, ${but}.`;
+  const text = `${what} ${votes} of ${nodes.length} nodes, and ${quorum} ${quorum === 1 ? "is" : "are"} needed: nobody holds it, ${but}.`;
   return { kind: "minority", text, numbers: { votes, quorum, of: nodes.length } };
 }
 
@@ -211,7 +211,7 @@ function longExpiry({ heldMs, facts: { fullMs, renewals, length } }: Examined): 
 
 function isFarLonger(fullMs: number | null, length: UsualLength | null): boolean {
   if (fullMs === null || length === null) return false;
-  return fullMs >= FAR_LONGER_EXPIRY * length.ms && fullMs - length.ms >= FAR_LONGER_EXPIRY_BY_MS;
+  return fullMs >= FAR_LONGER_EXPIRY * length.baselineMs && fullMs - length.baselineMs >= FAR_LONGER_EXPIRY_BY_MS;
 }
 
 interface HeldLock {

@@ -115,7 +115,15 @@ export interface UsualFor {
 export interface UsualLength {
   readonly name: string;
   readonly locks: number;
+  /** Observed: `RULE_SHARE` of the locks had at most this TTL when first seen. */
   readonly ms: number;
+  /** The same with `FOUND_FACTOR` applied. An estimate that prevents false alarms; never display it. */
+  readonly baselineMs: number;
+}
+
+interface TtlSamples {
+  readonly observed: Sample;
+  readonly baseline: Sample;
 }
 
 /** How long locks are held and how often they are renewed, per name and per pattern of names. */
@@ -125,7 +133,7 @@ export class UsualTimes {
   /** By pattern: present holds, and when each began. */
   readonly #lasting = new Map<string, Map<string, number>>();
   /** By pattern: remaining times of its locks when they were seen first. */
-  readonly #lengths = new RecentMap<Sample>(PATTERNS_MAX);
+  readonly #lengths = new RecentMap<TtlSamples>(PATTERNS_MAX);
   readonly #holdTimes: HoldTimes | undefined;
 
   /** @param holdTimes gets the holds of each pattern as well */
@@ -137,7 +145,11 @@ export class UsualTimes {
   begin(resource: string, at: number, lengthMs: number | null = null, isFound = false): void {
     const pattern = namePatternOf(resource);
     if (pattern === null) return;
-    if (lengthMs !== null) this.#lengthsOf(pattern).add(isFound ? FOUND_FACTOR * lengthMs : lengthMs);
+    if (lengthMs !== null) {
+      const { observed, baseline } = this.#lengthsOf(pattern);
+      observed.add(lengthMs);
+      baseline.add(isFound ? FOUND_FACTOR * lengthMs : lengthMs);
+    }
     const holds = this.#lasting.get(pattern);
     if (holds === undefined) this.#lasting.set(pattern, new Map([[resource, at]]));
     else holds.set(resource, at);
@@ -182,13 +194,21 @@ export class UsualTimes {
   #usualLength(name: string): UsualLength | null {
     const lengths = this.#lengths.get(name);
     // The lock's own expiry is among them.
-    return lengths === undefined || lengths.size <= HOLDS_MIN
+    return lengths === undefined || lengths.observed.size <= HOLDS_MIN
       ? null
-      : { name, locks: lengths.size, ms: lengths.quantile(RULE_SHARE) };
+      : {
+          name,
+          locks: lengths.observed.size,
+          ms: lengths.observed.quantile(RULE_SHARE),
+          baselineMs: lengths.baseline.quantile(RULE_SHARE),
+        };
   }
 
-  #lengthsOf(pattern: string): Sample {
-    const lengths = this.#lengths.get(pattern) ?? new Sample(LENGTHS_MAX);
+  #lengthsOf(pattern: string): TtlSamples {
+    const lengths = this.#lengths.get(pattern) ?? {
+      observed: new Sample(LENGTHS_MAX),
+      baseline: new Sample(LENGTHS_MAX),
+    };
     this.#lengths.set(pattern, lengths);
     return lengths;
   }

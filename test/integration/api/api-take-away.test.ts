@@ -141,7 +141,7 @@ describe.each([
     await server("a").client.set(key, value);
     for (const dryRun of [true, false]) {
       const { warnings } = await send(key, { fingerprint: fingerprintOf(value), reason: verb, dryRun });
-      expect(warnings?.map(({ kind }) => kind)).toEqual(kinds);
+      expect(warnings?.map(({ kind }) => kind)).toEqual(verb === "revoke" ? [...kinds, "holder_not_notified"] : kinds);
     }
   });
 });
@@ -164,6 +164,7 @@ describe("an identified holder", () => {
 
   test("has released only once its keys are gone", async () => {
     const { lock, aborted, fingerprint } = await hold("asked");
+    expect((await readData(act("asked", "revoke", { fingerprint, reason, dryRun: true }))).warnings).toEqual([]);
     const answer = readData(act("asked", "request-release", { fingerprint, reason, waitMs: 30_000 }));
     await aborted;
     const early = await readData(act("asked", "request-release", { fingerprint, reason, waitMs: 0 }));

@@ -52,7 +52,7 @@ describe("held far longer than usual", () => {
     expect(evidence).toEqual([
       {
         kind: "held_long",
-        text: "Held more than 8.2 s: 99 % of the 40 holds of orders:* seen so far ended within 4.1 s.",
+        text: "Held longer than the 8.2 s threshold: 99 % of the 40 holds of orders:* seen so far ended within 4.1 s.",
         numbers: { heldMs: 8300, usualP99Ms: 4100, usualP50Ms: 900, holds: 40 },
       },
     ]);

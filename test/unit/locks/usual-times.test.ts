@@ -19,3 +19,10 @@ test("short holds say nothing of what is usual while as many long ones still las
   times.compare(60_002);
   expect(usual()).toMatchObject({ holds: 10 });
 });
+
+test("the typical TTL is an observed one, also for locks that predate the console", () => {
+  const times = new UsualTimes();
+  for (const [index, seconds] of [8, 8, 8, 8, 8, 30, 240, 240].entries())
+    times.begin(`lock:${index}`, 0, seconds * 1000, true);
+  expect(times.of("lock:0").length).toMatchObject({ locks: 8, ms: 240_000, baselineMs: 2_400_000 });
+});
