@@ -14,6 +14,7 @@ const REASONS = ["job is hung", "deadlock", "blocks urgent work"];
 
 const OUTCOMES = {
   released: { title: "Released", look: "bg-ok-soft" },
+  expired: { title: "Release not confirmed", look: "bg-risk-soft" },
   still_held: { title: "Still held", look: "bg-risk-soft" },
   not_delivered: { title: "Not delivered", look: "bg-risk-soft" },
 } as const;
@@ -63,6 +64,7 @@ export function RequestReleaseDialog({ target: { id, resource, fingerprint, labe
   const { isBusy, problem, act } = useAct();
   const blocked = useBlockedReason(resource);
   const isProduction = useCluster().data?.environment === "production";
+  const outcome = result && OUTCOMES[result.mayHaveExpired ? "expired" : result.outcome];
   const send = async (reason: string) => setResult(await requestRelease(id, { fingerprint, reason, waitMs: WAIT_MS }));
   return (
     <Dialog
@@ -80,9 +82,9 @@ export function RequestReleaseDialog({ target: { id, resource, fingerprint, labe
       </p>
       <div role="status">
         {isBusy && <p className="mb-4 font-semibold">Waiting up to {WAIT_MS / 1000} s for the release…</p>}
-        {result !== null && (
-          <p className={`rounded-lg px-3.5 py-3 ${OUTCOMES[result.outcome].look}`}>
-            <b className="block font-semibold">{OUTCOMES[result.outcome].title}</b> {result.message}
+        {result !== null && outcome !== null && (
+          <p className={`rounded-lg px-3.5 py-3 ${outcome.look}`}>
+            <b className="block font-semibold">{outcome.title}</b> {result.message}
           </p>
         )}
       </div>

@@ -25,6 +25,8 @@ type ReleaseRequest = z.output<typeof bodySchema> & { readonly resource: string;
 const answerSchema = z.strictObject({
   outcome: z.enum(["released", "still_held", "not_delivered"]),
   message: z.string(),
+  /** With `released`: the lock ended at its TTL, so the holder may still be working. */
+  mayHaveExpired: z.literal(true).optional(),
 });
 type RequestReleaseAnswer = z.infer<typeof answerSchema>;
 
@@ -32,6 +34,7 @@ const ANSWERS = {
   released: { outcome: "released", message: "The holder no longer has the lock." },
   expired: {
     outcome: "released",
+    mayHaveExpired: true,
     message: "The lock ended at its TTL, so it may have expired while the holder was still working.",
   },
   held: { outcome: "still_held", message: "The holder received the request and has not released the lock yet." },
