@@ -130,6 +130,9 @@ export class ClusterNode implements LockNode {
   }
 
   async #vote(script: Script, request: ExtendRequest): Promise<Judgement> {
+    if (!this.#isClosed && !this.#cluster.isReady && (request.timeLeftMs?.() ?? 0) > 0) {
+      return { kind: "unreachable", reason: this.#cluster.reason, downForMs: this.#cluster.downForMs };
+    }
     const { resources, token, ttlMs } = request;
     const input = { keys: resources.map(keyArgument), args: [token, ttlMs, ...UNGUARDED] };
     const reply = await runScript(this.#send, script, input, () => !request.isCancelled());

@@ -4,7 +4,7 @@ import { connectionCause } from "../connection/connection-reason";
 import { Subscriber } from "../connection/subscriber";
 import { withinLimit } from "../connection/time-limit";
 import type { Argument } from "../connection/wire";
-import { clearTimeout, setTimeout } from "../timers";
+import { clearTimeout, performance, setTimeout } from "../timers";
 import { runInRealTime, startConnecting } from "./real-time";
 
 /** How long an unanswered command keeps the process alive, milliseconds. */
@@ -27,6 +27,7 @@ export class SharedCluster {
   readonly #users = new Set<() => void>();
   readonly #keepAlive = setTimeout(() => {}, KEEP_ALIVE_MS).unref();
   #unanswered = 0;
+  #downSince: number | null = performance.now();
   #lastMember: Redis | undefined;
 
   /** @param onChange called when the cluster connects or closes; also identifies the user in `leave` */
@@ -65,6 +66,7 @@ export class SharedCluster {
     });
     this.firstContact = new Promise((resolve) => {
       const notify = (): void => {
+        this.#downSince = this.isReady ? null : (this.#downSince ?? performance.now());
         // Connects to the masters now, so that the first vote does not spend its timeout on that.
         const pings = this.isReady ? own.nodes("master").map((node) => node.ping()) : [];
         void withinLimit(Promise.allSettled(pings), CONNECT_TIMEOUT_MS).then(() => resolve());
@@ -77,6 +79,11 @@ export class SharedCluster {
 
   get isReady(): boolean {
     return this.#own.status === "ready";
+  }
+
+  /** How long the cluster has not been ready, milliseconds. */
+  get downForMs(): number {
+    return this.#downSince === null ? 0 : performance.now() - this.#downSince;
   }
 
   async call(command: string, args: readonly Argument[]): Promise<unknown> {
