@@ -93,15 +93,13 @@ export class Rig {
     return endpoint;
   }
 
-  /** @returns the port of a twemproxy in front of `server` */
-  async twemproxy(server: TestServer): Promise<number> {
+  /** @returns the port of a twemproxy in front of `shards` */
+  async twemproxy(...shards: TestServer[]): Promise<number> {
     const folder = mkdtempSync(join(tmpdir(), "redlock-twemproxy-"));
     const file = join(folder, "pool.yml");
     const port = await freePort();
-    writeFileSync(
-      file,
-      `pool:\n  listen: 127.0.0.1:${port}\n  redis: true\n  servers:\n   - 127.0.0.1:${server.port}:1\n`,
-    );
+    const servers = shards.map((shard, index) => `   - 127.0.0.1:${shard.port}:1 shard${index}\n`).join("");
+    writeFileSync(file, `pool:\n  listen: 127.0.0.1:${port}\n  redis: true\n  servers:\n${servers}`);
     const args = ["-c", file, "-a", "127.0.0.1", "-s", String(await freePort())];
     const child = spawn(findTwemproxy() ?? "nutcracker", args, { stdio: "ignore" });
     this.defer(() => {

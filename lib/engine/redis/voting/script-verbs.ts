@@ -23,6 +23,9 @@ import { fenceFault, type Judgement, UNEXPECTED, verdictOf, voteOf } from "../sc
 import { performance } from "../timers";
 import { type CleanUp, releaseResultOf, sendRelease } from "./clean-up";
 
+const NO_COUNTERS_BEHIND_PROXY =
+  "has no fence counters: if this proxy shards keys, fencing needs a direct connection to a master";
+
 /** What is needed to send a vote request and to decide whether its reply counts. */
 export interface VotingSetup {
   readonly connection: Connection;
@@ -60,7 +63,11 @@ export function judge({ health }: VotingSetup, reply: Reply, resources: readonly
   const verdict = verdictOf(reply, resources);
   if (verdict.kind !== "barred") return verdict;
   const { admission } = verdict;
-  if (admission.word === "fence") return fenceFault(admission);
+  if (admission.word === "fence") {
+    const fault = fenceFault(admission);
+    // Counters are restored only on the shard of FENCE_KEY.
+    return health.isBehindProxy && "lacksFence" in fault ? { ...fault, reason: NO_COUNTERS_BEHIND_PROXY } : fault;
+  }
   if (admission.word === "stale") health.clock.time.learn(admission.number, { sentAt, receivedAt: performance.now() });
   const fault = health.guard.learn(admission);
   health.barred();
