@@ -78,6 +78,26 @@ describe.each([
     expect(await Promise.all(servers.servers.map((server) => server.client.del("moved")))).toEqual([0, 1]);
   });
 
+  test.each(["retry", "extension"])("a move before the next %s", async (request) => {
+    const client = new Redis({ port, retryStrategy: () => 60_000 });
+    const redlock = start(client);
+    onTestFinished(() => client.disconnect());
+    const key = crypto.randomUUID();
+    const [lock] = await Promise.all([redlock.acquire([key], 30_000), client.ping()]);
+    const waiting = request === "retry" ? redlock.acquire([key], 30_000) : null;
+    await expectLock(redlock);
+    client.options.port = servers.servers[1]?.port;
+    client.disconnect(true);
+    await new Promise((resolve) => client.once("reconnecting", resolve));
+    if (waiting === null) {
+      await expect(lock.extend(600_000)).rejects.toThrow();
+      expect(await admin("PTTL", key)).toBeLessThanOrEqual(30_000);
+    } else {
+      const { value } = await waiting;
+      expect(await servers.servers[1]?.client.get(key)).toBe(value);
+    }
+  });
+
   test("a custom connector that fails at first", async () => {
     let failures = 2;
     class Connector extends AbstractConnector {
