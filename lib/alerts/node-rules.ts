@@ -18,7 +18,7 @@ export const noQuorum: Rule = {
         : "The console cannot acquire locks. Enough nodes respond, so other clients may still acquire them.";
     return [
       problemOf("no_quorum", missing, {
-        title: `No quorum: ${voting} of ${n} nodes vote, ${quorum} are needed`,
+        title: `No quorum: ${voting} of ${n} nodes vote, ${quorum} ${quorum === 1 ? "is" : "are"} needed`,
         text: `${impact} Nodes that do not vote: ${namesOf(missing)}.${describeFaults(missing)}`,
         nextStep: recoverySteps(missing),
       }),

@@ -131,3 +131,30 @@ test("trace states its cost and needs consent", async () => {
     endedBy: "duration",
   });
 });
+
+test("run declares its intent and label", async () => {
+  expect((await commands.run(["run", "--lock", "service", "--intent", "expire", "--", "true"])).code).toBe(2);
+  const running = commands.start([
+    "run",
+    "--lock",
+    "service",
+    "--intent",
+    "leader",
+    "--label",
+    "scheduler",
+    "--",
+    "sleep",
+    "60",
+  ]);
+  onTestFinished(() => void running.child.kill("SIGKILL"));
+  await findResponsiveHolder("service");
+  const { out } = await commands.run(["why", "service"]);
+  expect(out).toMatch(/scheduler.*Advice: .*The holder is a leader/s);
+  expect(out).not.toContain("Unknown");
+});
+
+test("nodes warns about the eviction policy", async () => {
+  await commands.servers[0]?.client.config("SET", "maxmemory", "1gb");
+  await commands.servers[0]?.client.config("SET", "maxmemory-policy", "volatile-lru");
+  expect((await commands.run(["nodes"])).err).toMatch(/Warning: .*volatile-lru/);
+});

@@ -26,6 +26,8 @@ interface RunRequest {
   readonly waitMs: number;
   /** Without its arguments, which can contain secrets. */
   readonly program: string;
+  readonly label: string;
+  readonly intent?: "leader";
   readonly signal: AbortSignal;
   /** Called before the outcome is written, which can take longer than the TTL. */
   readonly onAcquired: (lock: Lock) => void;
@@ -43,7 +45,12 @@ export async function acquireForRun({ context }: LockOwner, request: RunRequest)
   const intent = { action: "lock.acquired", target: resource, reason: `run ${program}`, details } as const;
   let lock: Lock | undefined;
   return recorded<RunOutcome>(context, intent, async () => {
-    const outcome = await context.cluster.engine.tryAcquire([resource], ttlMs, { waitMs, signal, label: program });
+    const outcome = await context.cluster.engine.tryAcquire([resource], ttlMs, {
+      waitMs,
+      signal,
+      label: request.label,
+      intent: request.intent,
+    });
     if (outcome.kind === "acquired") {
       lock = outcome.lock;
       request.onAcquired(lock);

@@ -18,7 +18,9 @@ export const nodes: Command = {
         version ?? "",
       ]);
       for (const line of table([["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], ...rows])) output.print(line);
-      for (const { id, faults } of all) for (const fault of faults) output.note(`${id}: ${plain(fault)}`);
+      for (const { id, faults, notes = [] } of all) {
+        for (const text of [...faults, ...notes]) output.note(`${id}: ${plain(text)}`);
+      }
       output.print(`${voting} of ${n} nodes can vote, ${quorum} must grant a lock.`);
     });
     return voting < quorum ? EXIT.refused : EXIT.done;

@@ -19,6 +19,8 @@ export const run: Command = {
     ttl: { type: "string", takes: "TIME", help: "TTL; extended while the program runs (default: 30s)" },
     wait: { type: "string", takes: "TIME", help: "keep trying for so long (default: try once)" },
     grace: { type: "string", takes: "TIME", help: "time between a stop signal and SIGKILL (default: 10s)" },
+    intent: { type: "string", takes: "leader", help: "a long hold with waiters is expected, not stuck" },
+    label: { type: "string", takes: "TEXT", help: "shown with the holder (default: the program's name)" },
     "outage-exit-code": { type: "string", takes: "CODE", help: "exit code when Redis is unavailable (default: 75)" },
   },
   async run({ values, rest, output, signal }, session) {
@@ -31,6 +33,9 @@ export const run: Command = {
     const ttlMs = durationOf("ttl", values.ttl, TTL_MS);
     const waitMs = durationOf("wait", values.wait, 0);
     const outageExitCode = parseOutageExitCode(values["outage-exit-code"]);
+    const { intent } = values;
+    if (intent !== undefined && intent !== "leader") throw new UsageError('--intent must be "leader".');
+    const label = String(values.label ?? program);
     // Loaded late, like the session, to keep the help fast.
     const { acquireForRun, releaseOwnLock } = await import("@/lib/api/actions");
     const runner = new ProgramRunner(durationOf("grace", values.grace, GRACE_MS), output);
@@ -41,7 +46,16 @@ export const run: Command = {
     try {
       if (!(await runner.ready)) return refuse("The watchdog process failed to start.", EXIT.refused);
       const onAcquired = (lock: Lock): void => void keepExtending(session.engine, lock, ttlMs, runner);
-      const outcome = await acquireForRun(session, { resource, ttlMs, waitMs, program, signal, onAcquired });
+      const outcome = await acquireForRun(session, {
+        resource,
+        ttlMs,
+        waitMs,
+        program,
+        label,
+        intent,
+        signal,
+        onAcquired,
+      });
       if (outcome.kind !== "acquired") {
         const code = outcome.kind === "outage" ? outageExitCode : EXIT.notStarted;
         return refuse(`${resource} was not acquired (${outcome.refusal}). ${outcome.reason}`, code);
