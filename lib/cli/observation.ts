@@ -88,18 +88,38 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
 /** `advice` is null where it depends on something that only a console has seen. */
 export type CommandDetail = Omit<LockDetail, "advice"> & { readonly advice: Advice | null };
 
-/** Applies the server's advice rules to the reading and the console's findings together. */
-export async function completeDetail(reading: LockDetail, findings: Findings): Promise<CommandDetail> {
-  const { advise } = await import("@/lib/server");
+/** A lock that a console has flagged gets that console's advice, unless the reading has outdated it. */
+export async function completeDetail(
+  reading: LockDetail,
+  session: Pick<Session, "store">,
+  output: Output,
+): Promise<CommandDetail> {
+  const findings = await loadFindings(session, output);
+  const found = lookUp(reading, findings);
+  if (found === undefined) return reading;
+  const { readCurrentAdvice } = await import("@/lib/history");
+  const stored = await readCurrentAdvice(session.store, reading, Date.now()).catch((error: unknown) => {
+    output.note(`Warning: the console's advice could not be read: ${plain(String(error))}`);
+    return null;
+  });
   const lock = addFindings(reading, findings);
-  const advice = advise(lock);
-  const dependsOnRenewals = advise({ ...lock, lastRenewedAt: lock.readAt }).action !== advice.action;
-  const consoleVerdict = lookUp(lock, findings)?.verdict ?? lock.verdict;
-  const isDisputed = consoleVerdict !== lock.verdict;
+  const isDisputed = found.verdict !== lock.verdict;
   return {
     ...lock,
     stuck: isStuck(lock),
-    advice: dependsOnRenewals || isDisputed ? null : advice,
-    hints: isDisputed ? [...lock.hints, `A console last reported the verdict ${consoleVerdict}.`] : lock.hints,
+    advice: isDisputed ? null : await confirmAdvice(lock, stored),
+    hints: isDisputed ? [...lock.hints, `A console last reported the verdict ${found.verdict}.`] : lock.hints,
   };
+}
+
+async function confirmAdvice(lock: LockDetail, stored: Advice | null): Promise<Advice | null> {
+  const { advise } = await import("@/lib/server");
+  // A reason to wait that holds even for a renewed lock, such as a release request, is newer than the stored advice.
+  const own = advise({ ...lock, lastRenewedAt: lock.readAt });
+  if (own.action === "wait") return own;
+  if ((stored?.action === "request_release" || stored?.action === "revoke") && stored.action !== own.action)
+    return null;
+  const hadWaiters = lock.evidence.some(({ kind }) => kind === "queue_stalled" || kind === "deadlock");
+  const hasWaiters = Boolean(lock.waiters.count || lock.waiters.clients?.length);
+  return hadWaiters && !hasWaiters ? null : stored;
 }

@@ -3,7 +3,7 @@ import { BUCKET_MS } from "./store/measurements";
 import type { Store } from "./store/store";
 
 /** A console that has not measured for this long is no longer running. */
-const MAX_AGE_MS = 3 * BUCKET_MS;
+export const MAX_AGE_MS = 3 * BUCKET_MS;
 
 /** A lock that a console flagged. Times are Unix time in milliseconds. */
 export interface StoredProblem {

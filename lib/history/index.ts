@@ -1,6 +1,7 @@
 // lib/history: `store` is the database of the console, with the record of operators' actions, and `past` reads what happened from it.
 
 export type { AuditLog } from "./audit/audit-log";
+export { readCurrentAdvice, writeCurrentAdvice } from "./current-advice";
 export { readCurrentProblems, type StoredProblem } from "./current-problems";
 export { readHistory } from "./past/read-history";
 export { readHolds } from "./past/read-holds";

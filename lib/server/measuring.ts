@@ -1,4 +1,12 @@
-import { BUCKET_MS, HOLDS_BUCKET_MS, type HoldTimes, Measurements, trimHistory, trimStore } from "@/lib/history";
+import {
+  BUCKET_MS,
+  HOLDS_BUCKET_MS,
+  type HoldTimes,
+  Measurements,
+  trimHistory,
+  trimStore,
+  writeCurrentAdvice,
+} from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import { log } from "./telemetry/log";
 
@@ -38,7 +46,13 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       },
     );
   };
-  const measure = () => attempt(() => measurements.add(measurementOf(parts)));
+  const measure = () =>
+    attempt(async () => {
+      const measurement = measurementOf(parts);
+      const advised = measurement.problemLocks.map((lock) => ({ lock, advice: parts.inventory.adviseListed(lock) }));
+      await measurements.add(measurement);
+      await writeCurrentAdvice(parts.store, measurement.at, advised);
+    });
   const trim = () => attempt(() => trimmed(parts));
 
   let settling: NodeJS.Timeout | undefined;

@@ -1,7 +1,7 @@
 import { codedIdOf, formatAdvice, VERDICT_WORDS } from "@/lib/api/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError } from "../command";
-import { type CommandDetail, completeDetail, loadFindings, READING_LIMITS, referToConsole } from "../observation";
+import { type CommandDetail, completeDetail, READING_LIMITS, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { plain, table, time } from "../text";
@@ -55,7 +55,6 @@ function isHolderWaiting({ holder, resource }: CommandDetail, { inventory: { cli
 }
 
 async function readLock(session: Session, words: readonly string[], output: Output): Promise<CommandDetail> {
-  const findings = await loadFindings(session, output);
   const lock = await session.inventory.detail(resourceOf(words[0]));
   if (lock.verdict === "free" && hasEscapes(words[0] ?? "")) {
     throw new UsageError(
@@ -63,7 +62,7 @@ async function readLock(session: Session, words: readonly string[], output: Outp
         `For the key with literal backslashes, use ${codedIdOf(lock.resource)}.`,
     );
   }
-  return completeDetail(lock, findings);
+  return completeDetail(lock, session, output);
 }
 
 function printAssessment(lock: CommandDetail, output: Output): void {
@@ -73,7 +72,8 @@ function printAssessment(lock: CommandDetail, output: Output): void {
 }
 
 function describeAdvice({ advice, verdict, hasBaseline, holding }: CommandDetail): string {
-  if (advice === null) return "Unknown. It depends on what the console has observed.";
+  if (advice === null)
+    return "Unknown. The console has stored no advice for the lock's current state. Try again in 10 seconds.";
   const isUnobserved = advice.action === "none" && !hasBaseline && (verdict === "held" || verdict === "at_risk");
   return isUnobserved && !holding?.intent ? `Unknown. ${advice.reason}` : formatAdvice(advice);
 }
@@ -86,7 +86,7 @@ function printLock(lock: CommandDetail, output: Output): void {
   const { resource, verdict, nodes, quorum, layout, revoked } = lock;
   output.print(`${formatName(resource)}: ${VERDICT_WORDS[verdict]}${revoked ? ", revoked by an operator" : ""}`);
   if (lock.holder !== null) {
-    output.print(`holder ${plain(holderText(lock))}, on ${nodesText(lock)} nodes; ${quorum} are a majority`);
+    output.print(`holder ${plain(holderText(lock))}, on ${nodesText(lock)} nodes; quorum ${quorum}`);
   }
   if (layout !== null) output.print(`written by ${plain(layout.label)}`);
   const rows = nodes.map(({ node, reading, fingerprint, remainingMs, reason }) => [
