@@ -51,6 +51,17 @@ async function photograph(browser, name, path, before) {
   console.log(`public/screenshots/${name}.png`);
 }
 
+/** Waits for the demonstration's hung holder, the last of its issues to appear. @returns the ID of its lock */
+async function findStuckLock() {
+  for (let attempt = 0; attempt < 120; attempt += 1) {
+    const { causes } = await send("GET", "/api/v1/causes");
+    const stuck = causes.find(({ kind }) => kind === "stuck");
+    if (stuck !== undefined) return stuck.items[0].id;
+    await wait(500);
+  }
+  throw new Error("the demonstration showed no stuck lock within a minute");
+}
+
 /** Plays a run of the Quorum Lab to its end. @returns its id */
 async function playLab() {
   const { id } = await send("POST", "/api/v1/lab/runs", { scenario: "crash-restart", seed: 1, n: 5 });
@@ -83,26 +94,16 @@ const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
 try {
   await ready();
   await mkdir(FOLDER, { recursive: true });
-  const month = { resources: ["billing:close-month"], ttlMs: 1_800_000, waitMs: 20_000, note: "month end" };
-  await send("POST", "/api/v1/locks", month);
-  // One of them has a far longer expiry than the others, as after a mistake in a setting.
-  for (let order = 4701; order <= 4712; order += 1) {
-    const ttlMs = order === 4711 ? 1_800_000 : 60_000;
-    await send("POST", "/api/v1/locks", { resources: [`orders:${order}`], ttlMs });
-  }
   await send("POST", "/api/v1/demonstration", { running: true });
-  await wait(6000); // the demonstration clients take, extend and forget a few locks
-  await send("POST", "/api/v1/cluster/nodes/e/faults", { fault: "stop" });
-  await wait(2500);
+  const stuck = await findStuckLock();
   const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium",
     args: ARGS,
   });
-  await photograph(browser, "desk-light", "/", async (page) => {
-    await page.getByRole("button", { name: /orders:4711/ }).click();
-    await page.getByRole("region", { name: "Advice" }).waitFor();
-  });
-  await photograph(browser, "lock-light", `/locks/${encodeURIComponent("billing:close-month")}`);
+  await photograph(browser, "desk-light", "/", (page) => page.getByRole("region", { name: "Advice" }).waitFor());
+  await photograph(browser, "lock-light", `/locks/${stuck}`);
+  await photograph(browser, "clients-light", "/clients");
+  await send("POST", "/api/v1/demonstration", { running: false });
   await photograph(browser, "lab-light", `/lab?run=${await playLab()}`, showTwoHolders);
   await browser.close();
 } finally {
