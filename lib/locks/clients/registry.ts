@@ -190,6 +190,8 @@ export class ClientRegistry implements ClientDirectory {
     const startedAt = this.#setup.clock.now();
     const isThorough = this.#polls % SLOW_POLLS === 0;
     if (isThorough) this.#pruneOwners();
+    // Through its async context, a lookup's promise keeps the whole HTTP request that started it.
+    for (const [key, { at }] of this.#lookups) if (startedAt - at >= POLL_EVERY_MS) this.#lookups.delete(key);
     await records.readIndexes(this.#polls === 0 ? this.#nodes : rotate(this.#nodes, this.#polls, 1));
     await records.readUnread();
     if (this.#polls >= this.#nextPrefixPoll) await this.#findKeyPrefix();
