@@ -3,6 +3,7 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { Browser } from "@playwright/test";
+import { Redis } from "ioredis";
 import { Redlock } from "@/lib/engine/package";
 import { CHROMIUM_ARGS } from "../support/browser/chromium";
 import { type RunningConsole, startConsole } from "../support/console/console";
@@ -12,6 +13,8 @@ import { type BenchRow, median, rounded, sleep } from "./support/bench";
 import { benchWords, numberOf } from "./support/bench-words";
 
 const NAME = "bench-worker-";
+/** One process cannot serve the 15,000 sockets and their probes that 1,000 separate clients would have. */
+const CLIENTS_PER_CONNECTION = 50;
 const TTL_MS = 3_600_000;
 /** Between loads, so that they do not all use the same cached replies. */
 const PAUSE_MS = 2500;
@@ -26,9 +29,11 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
   let running: RunningConsole | undefined;
   try {
     running = await startConsole({ REDLOCK_NODES: urls.join(",") });
+    let connections: Redis[] = [];
     for (let index = 1; index <= count; index += 1) {
+      if (index % CLIENTS_PER_CONNECTION === 1) connections = urls.map((url) => new Redis(url));
       // Each name is a client of its own, with its own record and subscription.
-      const client = new Redlock(urls, { clientName: `${NAME}${index}`, nodeTimeoutMs: 5000 });
+      const client = new Redlock(connections, { clientName: `${NAME}${index}`, nodeTimeoutMs: 5000 });
       clients.push(client);
       await client.acquire([`bench:${index}`], TTL_MS);
       if (index % 100 === 0) console.info(`${index} of ${count} clients started`);

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { uptime } from "node:os";
-import { asToken, type Clock, monotonicMs, type Random } from "@/lib/engine/core";
+import { asToken, type Clock, monotonicMs, type Random, type Token } from "@/lib/engine/core";
 import { clearTimeout, performance, setTimeout, wallNow } from "./timers";
 
 /** 160 bits, as the Redis documentation recommends. */
@@ -78,21 +78,31 @@ export const systemClock: Clock = {
 
 /** Tokens come from the operating system's secure source. */
 export const systemRandom: Random = {
-  token: () => asToken(nextHex(TOKEN_BYTES)),
+  token: () => nextToken(),
   fraction: () => Math.random(),
 };
+
+const NO_PREFIX: readonly number[] = [];
 
 let pool = Buffer.alloc(0);
 let poolAt = 0;
 
-/** Takes bytes from the pool and overwrites them there, so that no token in use remains in it. */
-export function nextHex(bytes: number): string {
-  if (poolAt + bytes > pool.length) {
+/**
+ * Takes a token from the pool and overwrites it there, so that no token in use remains in it.
+ *
+ * @param prefix values of its first hexadecimal digits. They are set in the bytes: a joined string would cost more at each later use.
+ */
+export function nextToken(prefix: readonly number[] = NO_PREFIX): Token {
+  if (poolAt + TOKEN_BYTES > pool.length) {
     pool = randomBytes(POOL_TOKENS * TOKEN_BYTES);
     poolAt = 0;
   }
-  const hex = pool.toString("hex", poolAt, poolAt + bytes);
-  pool.fill(0, poolAt, poolAt + bytes);
-  poolAt += bytes;
-  return hex;
+  for (let index = 0; index < prefix.length; index += 2) {
+    const at = poolAt + index / 2;
+    pool[at] = ((prefix[index] ?? 0) << 4) | (prefix[index + 1] ?? (pool[at] ?? 0) & 0xf);
+  }
+  const hex = pool.toString("hex", poolAt, poolAt + TOKEN_BYTES);
+  pool.fill(0, poolAt, poolAt + TOKEN_BYTES);
+  poolAt += TOKEN_BYTES;
+  return asToken(hex);
 }

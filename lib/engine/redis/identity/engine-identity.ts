@@ -1,20 +1,19 @@
-import {
-  type Activity,
-  asToken,
-  type Fingerprint,
-  type HolderClient,
-  type Identity,
-  type LockIntent,
-  type LockKey,
-  type LockNode,
-  type Token,
+import type {
+  Activity,
+  Fingerprint,
+  HolderClient,
+  Identity,
+  LockIntent,
+  LockKey,
+  LockNode,
+  Token,
 } from "@/lib/engine/core";
 import { keyArgument } from "../connection/key-bytes";
 import { withinLimit } from "../connection/time-limit";
 import { fingerprintOf } from "../fingerprint";
 import { READ_BOUNDED } from "../lua/scripts.generated";
 import { NodeLease } from "../node-lease";
-import { nextHex } from "../system";
+import { nextToken } from "../system";
 import type { IdentityHost } from "./host";
 import { RECORD_MARGIN_MS } from "./presence";
 import { findPresences, ProcessClient } from "./process-client";
@@ -27,6 +26,7 @@ export class EngineIdentity implements Identity {
   readonly client: ProcessClient;
   /** Kept here for the engine's lifetime, since the client refers to it weakly. */
   #activity: Activity | null = null;
+  readonly #prefixes: Partial<Record<LockIntent | "none", readonly number[]>> = {};
 
   constructor(clientName?: string) {
     // The engine's constructor reports a bad name.
@@ -39,7 +39,11 @@ export class EngineIdentity implements Identity {
   }
 
   token(intent: LockIntent | undefined): Token {
-    return asToken(tokenPrefix(this.client.info.id, intent) + nextHex(14).slice(1));
+    const kind = intent ?? "none";
+    this.#prefixes[kind] ??= Array.from(tokenPrefix(this.client.info.id, intent), (digit) =>
+      Number.parseInt(digit, 16),
+    );
+    return nextToken(this.#prefixes[kind]);
   }
 
   fingerprint(token: Token): Fingerprint {
