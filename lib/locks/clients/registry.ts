@@ -20,6 +20,9 @@ const DECIDE_MS_MAX = 4000;
 /** Locks that one poll reads for each purpose. */
 const LOCK_READS_MAX = 200;
 
+/** With more missing replies to a roll call, a client that replied to the one before gets one more poll. */
+const LATE_REPLIES_MAX = 50;
+
 const REFUSALS: readonly (readonly [ClientCapability, effect: string, grant: string])[] = [
   ["records", "Client records cannot be listed", "+zrange +getrange ~redlock:{guard}:*"],
   ["subscribers", "Disconnected clients cannot be detected", "+pubsub|numsub"],
@@ -269,9 +272,14 @@ export class ClientRegistry implements ClientDirectory {
     const { clock } = this.#setup;
     const isDue = ({ absentSince }: Client): boolean =>
       isThorough || absentSince === null || since - absentSince < LONG_ABSENT_MS;
-    const silent = [...this.records.clients.values()].filter(
+    const unreported = [...this.records.clients.values()].filter(
       (client) => client.reportedAt < since && (client.hasLocks || isDue(client)),
     );
+    // So many missing replies are probably still on their way. Asking each client again on every node would delay them further.
+    const silent =
+      unreported.length > LATE_REPLIES_MAX
+        ? unreported.filter(({ reportedAt }) => reportedAt < since - POLL_EVERY_MS)
+        : unreported;
     if (silent.length === 0) return;
     const ids = silent.map(({ info }) => info.id);
     const from = clock.now();
