@@ -128,7 +128,7 @@ export class MasterNode extends VotingNode implements Master {
     replacement: Buffer,
     expiresAt?: readonly number[],
   ): Promise<ChangeAnswer> {
-    const args = [seen, replacement, ...(expiresAt === undefined ? [] : [JSON.stringify(expiresAt)])];
+    const args = [seen, replacement, ...(expiresAt === undefined ? [] : [expiresAt.join()])];
     return this.#change(COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args });
   }
 

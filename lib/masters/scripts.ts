@@ -6,5 +6,9 @@ export const EXPIRY_TOLERANCE_MS = 1;
 
 /** Input of `lua/release-by-recipe.lua`. */
 export function recipeInput(recipe: ReleaseRecipe): ScriptInput {
-  return { keys: [Buffer.from(recipe.key, "latin1")], args: [Buffer.from(JSON.stringify(recipe), "latin1")] };
+  const pairs = (["expects", "steps"] as const).flatMap((list) =>
+    recipe[list].flatMap(({ kind, ...fields }) => [[list, kind], ...Object.entries(fields)]),
+  );
+  const words = [recipe.expiresAt?.join() ?? "any", ...pairs.filter(([, value]) => value !== undefined).flat()];
+  return { keys: [Buffer.from(recipe.key, "latin1")], args: words.map((word) => Buffer.from(String(word), "latin1")) };
 }

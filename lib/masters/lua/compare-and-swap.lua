@@ -5,7 +5,7 @@
     KEYS[1]  key
     ARGV[1]  expected value
     ARGV[2]  replacement
-    ARGV[3]  optional JSON list of accepted expiry times
+    ARGV[3]  optional: accepted expiry times, comma-separated
 
   Reply:
     0  replaced
@@ -18,7 +18,7 @@
 local kind = keyType(KEYS[1])
 if kind == 'none' then return 2 end
 if kind ~= 'string' or not holds(KEYS[1], ARGV[1]) then return 1 end
-if ARGV[3] and not expiresAtOneOf(KEYS[1], cjson.decode(ARGV[3])) then return 1 end
+if ARGV[3] and not expiresAtOneOf(KEYS[1], ARGV[3]) then return 1 end
 local remaining = redis.call('PTTL', KEYS[1])
 if remaining < 0 then
   redis.call('SET', KEYS[1], ARGV[2])

@@ -7,8 +7,10 @@
   because the server refuses the whole call for any key that is not permitted.
 
   Input:
-    KEYS[1]  the lock's key
-    ARGV[1]  the recipe as JSON, in which each character is a byte
+    KEYS[1]    the lock's key
+    ARGV[1]    accepted expiry times, comma-separated, or 'any'
+    ARGV[2..]  name and value pairs: 'expects' or 'steps' with a kind begins an entry, and its fields follow.
+               Not JSON, because Debian 11's Redis 6.0 has no cjson.
 
   Reply:
     0  released
@@ -62,11 +64,20 @@ local act = {
 }
 
 if keyType(KEYS[1]) == 'none' then return 2 end
-local recipe = cjson.decode(ARGV[1])
+local recipe, entry = { expects = {}, steps = {} }, nil
+for index = 2, #ARGV, 2 do
+  local name, value = ARGV[index], ARGV[index + 1]
+  if recipe[name] then
+    entry = { kind = value }
+    table.insert(recipe[name], entry)
+  else
+    entry[name] = value
+  end
+end
 for _, it in ipairs(recipe.expects) do
   if not expect[it.kind](it) then return 1 end
 end
-if recipe.expiresAt and not expiresAtOneOf(KEYS[1], recipe.expiresAt) then return 1 end
+if ARGV[1] ~= 'any' and not expiresAtOneOf(KEYS[1], ARGV[1]) then return 1 end
 for _, it in ipairs(recipe.steps) do
   if it.key == KEYS[1] then act[it.kind](it) else pcall(act[it.kind], it) end
 end

@@ -35,15 +35,15 @@ end
 local function expiresAtOneOf(key, times)
   local EXPIRY_TOLERANCE_MS = 1
   local actual = expiresAt(key)
-  for _, time in ipairs(times) do
-    if math.abs(actual - time) <= EXPIRY_TOLERANCE_MS then return true end
+  for time in string.gmatch(times, '[^,]+') do
+    if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end
   return false
 end
 local kind = keyType(KEYS[1])
 if kind == 'none' then return 2 end
 if kind ~= 'string' or not holds(KEYS[1], ARGV[1]) then return 1 end
-if ARGV[3] and not expiresAtOneOf(KEYS[1], cjson.decode(ARGV[3])) then return 1 end
+if ARGV[3] and not expiresAtOneOf(KEYS[1], ARGV[3]) then return 1 end
 local remaining = redis.call('PTTL', KEYS[1])
 if remaining < 0 then
   redis.call('SET', KEYS[1], ARGV[2])
@@ -69,8 +69,8 @@ end
 local function expiresAtOneOf(key, times)
   local EXPIRY_TOLERANCE_MS = 1
   local actual = expiresAt(key)
-  for _, time in ipairs(times) do
-    if math.abs(actual - time) <= EXPIRY_TOLERANCE_MS then return true end
+  for time in string.gmatch(times, '[^,]+') do
+    if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end
   return false
 end
@@ -191,8 +191,8 @@ end
 local function expiresAtOneOf(key, times)
   local EXPIRY_TOLERANCE_MS = 1
   local actual = expiresAt(key)
-  for _, time in ipairs(times) do
-    if math.abs(actual - time) <= EXPIRY_TOLERANCE_MS then return true end
+  for time in string.gmatch(times, '[^,]+') do
+    if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end
   return false
 end
@@ -235,11 +235,20 @@ local act = {
   end
 }
 if keyType(KEYS[1]) == 'none' then return 2 end
-local recipe = cjson.decode(ARGV[1])
+local recipe, entry = { expects = {}, steps = {} }, nil
+for index = 2, #ARGV, 2 do
+  local name, value = ARGV[index], ARGV[index + 1]
+  if recipe[name] then
+    entry = { kind = value }
+    table.insert(recipe[name], entry)
+  else
+    entry[name] = value
+  end
+end
 for _, it in ipairs(recipe.expects) do
   if not expect[it.kind](it) then return 1 end
 end
-if recipe.expiresAt and not expiresAtOneOf(KEYS[1], recipe.expiresAt) then return 1 end
+if ARGV[1] ~= 'any' and not expiresAtOneOf(KEYS[1], ARGV[1]) then return 1 end
 for _, it in ipairs(recipe.steps) do
   if it.key == KEYS[1] then act[it.kind](it) else pcall(act[it.kind], it) end
 end

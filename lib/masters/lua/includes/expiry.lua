@@ -17,8 +17,8 @@ local function expiresAtOneOf(key, times)
   -- TIME and PTTL are rounded separately.
   local EXPIRY_TOLERANCE_MS = 1
   local actual = expiresAt(key)
-  for _, time in ipairs(times) do
-    if math.abs(actual - time) <= EXPIRY_TOLERANCE_MS then return true end
+  for time in string.gmatch(times, '[^,]+') do
+    if math.abs(actual - tonumber(time)) <= EXPIRY_TOLERANCE_MS then return true end
   end
   return false
 end
