@@ -75,7 +75,7 @@ test.describe("full, with a node stopped", () => {
       await expectToFit(page);
       await page.setViewportSize(DESKTOP);
       if (path === "/discovery") await page.getByRole("button", { name: "Sample the nodes" }).click();
-      const content = path === "/lab" ? /Five masters/ : /orders:42|stopped|twice:held/;
+      const content = { "/lab": /Five masters/, "/clients": /responsive 1/ }[path] ?? /orders:42|stopped|twice:held/;
       await expect(page.getByText(content).filter({ visible: true }).first()).toBeVisible();
       await expectNoViolationsInBothThemes(page);
     });
