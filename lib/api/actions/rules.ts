@@ -6,6 +6,7 @@ import {
   RULES_MAX,
   type Rule,
   type RuleList,
+  type RulePreview,
   readableKey,
   refusedField,
   ruleBodySchema,
@@ -15,12 +16,14 @@ import {
 } from "@/lib/api/contract";
 import { findDataKeys, isPatternWithin, LockRules } from "@/lib/locks";
 import { globMatcher } from "@/lib/masters/layouts";
+import { createConcurrencyLimit } from "./concurrency-limit";
 import type { ActionContext, Caller, ClusterServices } from "./context";
 import { recorded } from "./record";
 
 const EXAMPLES_MAX = 5;
 /** A rule changes a pattern, not named locks: `checkPattern` checks the permission. */
 const BY_PATTERN = { names: (): string[] => [] };
+const limitPreviews = createConcurrencyLimit(3, "rule previews");
 
 export const listRules = endpoint("GET /rules", {
   summary: "List rules that mark name patterns as locks or not locks",
@@ -34,44 +37,11 @@ export const listRules = endpoint("GET /rules", {
 
 export const previewRule = endpoint("GET /rules/preview", {
   summary: "Preview the locks that a rule would match, with warnings",
+  errors: ["too_many_requests"],
   query: rulePreviewQuerySchema,
   answer: rulePreviewSchema,
   async run({ query }, context: ActionContext) {
-    const { cluster } = context;
-    const { pattern, kind } = query;
-    const replaces = cluster.rules.all.find((rule) => rule.pattern === pattern) ?? null;
-    const draft: Rule = { id: "", pattern, kind, expectedHoldMs: null, runbookUrl: null, author: "", time: 0 };
-    const rules = new LockRules([draft, ...cluster.rules.all.filter((rule) => rule !== replaces)]);
-    const matches = globMatcher(pattern);
-    const confirmed: string[] = [];
-    const possible: string[] = [];
-    // Brings the list up to date on a console that nobody is watching.
-    const { scan } = await cluster.inventory.list({ q: "", sort: "verdict", limit: 1 });
-    for (const { resource, confirmedBy } of cluster.inventory.listNames()) {
-      if (matches(resource) && rules.match(resource) === draft)
-        (confirmedBy === null ? possible : confirmed).push(resource);
-    }
-    const listed = new Set([...confirmed, ...possible]);
-    const isUnlisted = (name: string): boolean => !listed.has(name) && rules.match(name) === draft;
-    const warnings = [
-      ...(kind === "locks" ? await warnOfDataKeys(pattern, isUnlisted, context) : []),
-      listed.size === 0 &&
-        /^[^\\*]*\[[^\\*]*$/.test(pattern) &&
-        `No listed lock matches. Brackets are a character class; to match this exact name, use ${pattern.replace(/[?[\]]/g, "\\$&")} as the pattern.`,
-      kind === "not_locks" &&
-        confirmed.length > 0 &&
-        `This hides ${confirmed.length} confirmed ${confirmed.length === 1 ? "lock" : "locks"} from the list, issues and alerts.`,
-      !/[\p{L}\p{N}]/u.test(pattern.replace(/\[[^\]]*\]/g, "")) &&
-        `This pattern is very broad: ${kind === "locks" ? "matching sessions and cache entries become confirmed locks too" : "it also hides locks that are acquired later"}.`,
-      (scan.complete < scan.n || scan.unjudged !== undefined) && "The list is incomplete, so more locks may match.",
-      warnIfUnread(query, cluster),
-    ].filter((warning) => typeof warning === "string");
-    // Those whose certainty changes most come first.
-    const examples = (kind === "locks" ? possible.concat(confirmed) : confirmed.concat(possible)).slice(
-      0,
-      EXAMPLES_MAX,
-    );
-    return { confirmed: confirmed.length, possible: possible.length, examples, replaces, warnings };
+    return limitPreviews(context.console, () => buildPreview(query, context));
   },
 });
 
@@ -114,6 +84,41 @@ export const removeRule = endpoint("DELETE /rules/{rule}", {
     });
   },
 });
+
+async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: ActionContext): Promise<RulePreview> {
+  const { cluster } = context;
+  const { pattern, kind } = query;
+  const replaces = cluster.rules.all.find((rule) => rule.pattern === pattern) ?? null;
+  const draft: Rule = { id: "", pattern, kind, expectedHoldMs: null, runbookUrl: null, author: "", time: 0 };
+  const rules = new LockRules([draft, ...cluster.rules.all.filter((rule) => rule !== replaces)]);
+  const matches = globMatcher(pattern);
+  const confirmed: string[] = [];
+  const possible: string[] = [];
+  // Brings the list up to date on a console that nobody is watching.
+  const { scan } = await cluster.inventory.list({ q: "", sort: "verdict", limit: 1 });
+  for (const { resource, confirmedBy } of cluster.inventory.listNames()) {
+    if (matches(resource) && rules.match(resource) === draft)
+      (confirmedBy === null ? possible : confirmed).push(resource);
+  }
+  const listed = new Set([...confirmed, ...possible]);
+  const isUnlisted = (name: string): boolean => !listed.has(name) && rules.match(name) === draft;
+  const warnings = [
+    ...(kind === "locks" ? await warnOfDataKeys(pattern, isUnlisted, context) : []),
+    listed.size === 0 &&
+      /^[^\\*]*\[[^\\*]*$/.test(pattern) &&
+      `No listed lock matches. Brackets are a character class; to match this exact name, use ${pattern.replace(/[?[\]]/g, "\\$&")} as the pattern.`,
+    kind === "not_locks" &&
+      confirmed.length > 0 &&
+      `This hides ${confirmed.length} confirmed ${confirmed.length === 1 ? "lock" : "locks"} from the list, issues and alerts.`,
+    !/[\p{L}\p{N}]/u.test(pattern.replace(/\[[^\]]*\]/g, "")) &&
+      `This pattern is very broad: ${kind === "locks" ? "matching sessions and cache entries become confirmed locks too" : "it also hides locks that are acquired later"}.`,
+    (scan.complete < scan.n || scan.unjudged !== undefined) && "The list is incomplete, so more locks may match.",
+    warnIfUnread(query, cluster),
+  ].filter((warning) => typeof warning === "string");
+  // Those whose certainty changes most come first.
+  const examples = (kind === "locks" ? possible.concat(confirmed) : confirmed.concat(possible)).slice(0, EXAMPLES_MAX);
+  return { confirmed: confirmed.length, possible: possible.length, examples, replaces, warnings };
+}
 
 function describeRules(cluster: ClusterServices): RuleList {
   const rules = cluster.rules.all.map((rule) => ({ ...rule, warning: warnIfUnread(rule, cluster) }));

@@ -80,6 +80,17 @@ test("a preview does not let a viewer search key names", async () => {
   expect(response).toContain("requires the operator role");
 });
 
+test("too many previews at once are refused, and later ones succeed", async () => {
+  const call = await actAsAdmin();
+  const preview = (): Promise<string> =>
+    call("GET /rules/preview", { query: { pattern: "mail:*", kind: "locks" } }).then(
+      () => "ok",
+      ({ code }) => code,
+    );
+  expect(await Promise.all(Array.from({ length: 4 }, preview))).toEqual(["ok", "ok", "ok", "too_many_requests"]);
+  expect(await preview()).toBe("ok");
+});
+
 test("invalid rules are refused", async () => {
   const call = await actAsAdmin();
   const links = ["javascript:alert(1)", "//example.com", "https://a:b@example.com", "https://example.com/a\nb"];
