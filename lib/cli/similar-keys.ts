@@ -1,6 +1,13 @@
 // A name from an application's log often lacks the prefix or the database of its key, so "free" alone would mislead.
 
-import { AppError, type FoundKey, formatCommand, nameInSearch, readableKey } from "@/lib/api/contract";
+import {
+  AppError,
+  type FoundKey,
+  formatCommand,
+  type KeySearchGap,
+  nameInSearch,
+  readableKey,
+} from "@/lib/api/contract";
 import { getCliProgram } from "@/lib/config";
 import type { Arguments, Output } from "./command";
 import { formatName } from "./resource";
@@ -25,13 +32,19 @@ export function formatFoundKeys(keys: readonly FoundKey[]): readonly string[] {
   return [...table([["KEY", "LOCATION", "NODES"], ...rows]), ...Array.from(steps, plain)];
 }
 
-/** Lines about the keys that an absent name may stand for. None if a complete search found nothing. */
-export async function describeSimilarKeys(
+export interface SimilarKeys {
+  readonly keys: readonly FoundKey[];
+  readonly complete: boolean;
+  readonly gaps: readonly (KeySearchGap | { readonly kind: "not_searched"; readonly message: string })[];
+}
+
+/** The keys that an absent name may stand for. `lines` is empty if a complete search found nothing. */
+export async function findSimilarKeys(
   resource: string,
   { values, signal }: Pick<Arguments, "values" | "signal">,
   session: Session,
-): Promise<readonly string[]> {
-  if (values.exact === true) return [];
+): Promise<{ readonly similarKeys?: SimilarKeys; readonly lines: readonly string[] }> {
+  if (values.exact === true) return { lines: [] };
   try {
     const result = await session.call("GET /keys", { query: { contains: resource, timeoutMs: TIMEOUT_MS }, signal });
     const keys = result.keys.filter((key) => key.resource !== resource || key.howToOpen !== null);
@@ -41,10 +54,13 @@ export async function describeSimilarKeys(
       if (kind !== "result_limit") lines.push(`Search for similar keys incomplete: ${plain(message)}`);
     if (keys.length > SHOWN_KEYS_MAX || result.nextCursor !== null)
       lines.push(`For more, run: ${formatFind(resource, values)}`);
-    return lines;
+    return { similarKeys: { keys, complete: result.complete, gaps: result.gaps }, lines };
   } catch (error) {
     if (!AppError.is(error)) throw error;
-    return [`Prefixed keys and other databases were not searched. ${plain(error.message)}`];
+    return {
+      similarKeys: { keys: [], complete: false, gaps: [{ kind: "not_searched", message: error.message }] },
+      lines: [`Prefixed keys and other databases were not searched. ${plain(error.message)}`],
+    };
   }
 }
 
@@ -57,7 +73,8 @@ export async function noteSimilarKeys(
   const answers = await Promise.all(session.context.cluster.masters.map((master) => master.read([resource])));
   const readings = answers.flatMap((answer) => (answer.kind === "readings" ? answer.readings : []));
   if (readings.length === 0 || readings.some(({ type }) => type !== "none")) return;
-  for (const line of await describeSimilarKeys(resource, given, session)) given.output.note(line);
+  const { lines } = await findSimilarKeys(resource, given, session);
+  for (const line of lines) given.output.note(line);
 }
 
 /** For a list search without a match. */

@@ -22,8 +22,14 @@ test("a name from a log leads to its prefixed key, which no action touches", asy
   await set(0, key);
   const hint = expect.stringContaining(key);
   for (const command of ["why", "show"]) expect(await run(command, "geo_bulk:7")).toMatchObject({ code: 1, out: hint });
-  const json = await run("why", "geo_bulk:7", "--json");
-  expect([JSON.parse(json.out).verdict, json.err]).toEqual(["free", hint]);
+  for (const command of ["why", "show"]) {
+    const json = await run(command, "geo_bulk:7", "--json");
+    expect(json).toMatchObject({ code: 1, err: hint });
+    expect(JSON.parse(json.out)).toMatchObject({
+      verdict: "free",
+      similarKeys: { keys: [{ resource: key, database: 0 }], complete: true, gaps: [] },
+    });
+  }
   expect((await run("why", "geo_bulk:7", "--exact")).out).not.toContain(key);
   expect(await run("force-expire", "geo_bulk:7", "--reason", "stuck")).toMatchObject({ code: 2, err: hint });
   expect(await run("find", "geo_bulk:7")).toMatchObject({ code: 0, out: hint });

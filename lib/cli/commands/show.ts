@@ -4,7 +4,7 @@ import { type Arguments, type Command, EXIT, type Output, UsageError } from "../
 import { type CommandDetail, completeDetail, READING_LIMITS, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
-import { describeSimilarKeys, EXACT_OPTION } from "../similar-keys";
+import { EXACT_OPTION, findSimilarKeys, type SimilarKeys } from "../similar-keys";
 import { plain, table, time } from "../text";
 import { holderText, nodesText, readingDone, reportGaps } from "./list";
 
@@ -16,8 +16,8 @@ export const show: Command = {
   async run({ words, values, output, signal }, session) {
     // The blocking tree needs the other locks, which this command does not read.
     const lock = { ...(await readLock(session, words, output)), blocking: undefined };
-    const scope = await printSimilarKeys(lock, { values, output, signal }, session);
-    output.answer(lock, () => printLock(lock, scope, output));
+    const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
+    output.answer({ ...lock, similarKeys }, () => printLock(lock, scope, output));
     noteLimits(lock, output);
     return exitOf(lock);
   },
@@ -40,8 +40,8 @@ export const why: Command = {
     const { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
     const { holder, holding, waiters, blocking, identityNote } = lock;
     const answer = { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline };
-    const scope = await printSimilarKeys(lock, { values, output, signal }, session);
-    output.answer({ ...answer, rule: lock.rule, holder, holding, waiters, blocking, identityNote }, () => {
+    const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
+    output.answer({ ...answer, rule: lock.rule, holder, holding, waiters, blocking, identityNote, similarKeys }, () => {
       output.print(plain(scope === null ? nextChance.text : `For this exact name in ${scope}: ${nextChance.text}`));
       for (const { node, canAcquire, reason } of obstacles) {
         const name = obstacles.length === 1 && session.cluster().nodes[0]?.shards ? "Redis Cluster" : node;
@@ -92,18 +92,18 @@ function describeAdvice({ advice, verdict, hasBaseline, holding }: CommandDetail
   return isUnobserved && !holding?.intent ? `Unknown. ${advice.reason}` : formatAdvice(advice);
 }
 
-/** @returns the database that "free" applies to, if the lock may be elsewhere */
+/** `scope` is the database that "free" applies to, if the lock may be elsewhere */
 async function printSimilarKeys(
   lock: CommandDetail,
   given: Pick<Arguments, "values" | "output" | "signal">,
   session: Session,
-): Promise<string | null> {
-  if (lock.verdict !== "free") return null;
+): Promise<{ readonly scope: string | null; readonly similarKeys?: SimilarKeys }> {
+  if (lock.verdict !== "free") return { scope: null };
   const write = given.values.json === true ? given.output.note : given.output.print;
-  const lines = await describeSimilarKeys(lock.resource, given, session);
+  const { lines, similarKeys } = await findSimilarKeys(lock.resource, given, session);
   for (const line of lines) write(line);
   const databases = new Set(session.context.cluster.masters.map(({ database }) => `database ${database}`));
-  return lines.length === 0 ? null : [...databases].join(" and ");
+  return { scope: lines.length === 0 ? null : [...databases].join(" and "), similarKeys };
 }
 
 function noteLimits({ id, verdict }: CommandDetail, output: Output): void {
