@@ -13,6 +13,7 @@ export type Overlay =
   | { readonly kind: "action"; readonly verb: TakeAwayVerb; readonly items: readonly ActionItem[] }
   | { readonly kind: "request-release"; readonly target: ReleaseTarget }
   | { readonly kind: "rule"; readonly draft: RuleDraft }
+  | { readonly kind: "key-search"; readonly text: string }
   /** @param resource initial value @param isFixed the user cannot change it */
   | { readonly kind: "acquire"; readonly resource: string; readonly isFixed?: boolean };
 

@@ -2,6 +2,7 @@
 
 import { AcquireDialog } from "../locks/acquire/acquire-dialog";
 import { ActionDialog } from "../locks/actions/action-dialog";
+import { KeySearchDialog } from "../locks/key-search";
 import { isTyping } from "../locks/list/use-row-keys";
 import { RequestReleaseDialog } from "../locks/request-release";
 import { RuleDialog } from "../rules/rule-dialog";
@@ -37,7 +38,9 @@ export function Overlays() {
     case "request-release":
       return <RequestReleaseDialog target={overlay.target} onClose={closeOverlay} />;
     case "rule":
-      return <RuleDialog draft={overlay.draft} />;
+      return <RuleDialog key={overlay.draft.pattern} draft={overlay.draft} />;
+    case "key-search":
+      return <KeySearchDialog text={overlay.text} onClose={closeOverlay} />;
     case "acquire":
       return <AcquireDialog resource={overlay.resource} isFixed={overlay.isFixed} />;
     default:

@@ -1,6 +1,6 @@
-import { ArrowRight, Boxes, Cpu, Plus, Search, Server } from "lucide-react";
+import { ArrowRight, Boxes, Cpu, Plus, ScanSearch, Search, Server } from "lucide-react";
 import { isProblem, readableKey, resourceIdOf } from "@/lib/api/contract";
-import { belowProxy, useClients, useCluster, useLocksNamed, withCluster } from "@/lib/web";
+import { belowProxy, useClients, useCluster, useForbiddenReason, useLocksNamed, withCluster } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { searchClients } from "../clients/client-list";
 import { usePathFor } from "../clusters/cluster-switch";
@@ -61,6 +61,7 @@ export function useGroupsOfCluster(query: string): readonly PaletteGroup[] {
   const clients = useClientEntries(query, go);
   const lockActions = useLockActionEntries(query);
   const byName = useByNameEntries(query, go);
+  const keySearch = useKeySearchEntries(query);
   return [
     ...fitting([{ title: "Pages", entries: pages }], query),
     { title: query === "" ? "Locks with issues" : "Locks", entries: locks },
@@ -68,6 +69,7 @@ export function useGroupsOfCluster(query: string): readonly PaletteGroup[] {
     { title: "Lock actions", entries: lockActions },
     { title: "Clients", entries: clients },
     { title: "By exact name", entries: byName },
+    { title: "Key search", entries: keySearch },
   ].filter(({ entries }) => entries.length > 0);
 }
 
@@ -88,6 +90,24 @@ function useLockEntries(query: string, go: Go): readonly PaletteEntry[] {
       const { icon, word } = getLockLook(lock);
       return { id: `lock ${id}`, label: readableKey(resource), icon, note: word, run: go(`/locks/${id}`) };
     });
+}
+
+/** Offered when no listed lock matches the name, also in a query such as "unlock geo_bulk:7". */
+function useKeySearchEntries(query: string): readonly PaletteEntry[] {
+  const text = parseActionQuery(query)?.name ?? query;
+  const listed = bestByName(useLocksNamed(text), text);
+  const forbidden = useForbiddenReason("operator");
+  if (text === "" || listed.length > 0) return [];
+  return [
+    {
+      id: "key search",
+      label: `Scan key names for “${readableKey(text)}”`,
+      icon: ScanSearch,
+      note: "any prefix or database",
+      disabledReason: forbidden,
+      run: () => openOverlay({ kind: "key-search", text }),
+    },
+  ];
 }
 
 function useClientEntries(query: string, go: Go): readonly PaletteEntry[] {

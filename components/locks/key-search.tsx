@@ -1,19 +1,35 @@
+import { type ReactNode, useEffect, useEffectEvent } from "react";
 import { type FoundKey, type KeySearchResult, readableKey } from "@/lib/api/contract";
 import { useForbiddenReason, useKeySearch } from "@/lib/web";
 import { Button } from "../ui/button";
+import { Dialog } from "../ui/dialog";
 import { Link } from "../ui/link";
 import { Paged } from "../ui/paged";
 import { Problem } from "../ui/states";
 
-type Props = { readonly text: string; readonly onNavigate?: () => void };
+type Props = { readonly text: string; readonly autoStart?: boolean; readonly onNavigate?: () => void };
 
 /** Offers a scan of all key names for a text that matches no listed lock. */
 export function KeySearch(props: Props) {
   return props.text === "" ? null : <Search key={props.text} {...props} />;
 }
 
-function Search({ text, onNavigate }: Props) {
+export function KeySearchDialog({ text, onClose }: { readonly text: string; readonly onClose: () => void }): ReactNode {
+  return (
+    <Dialog title="Key search" description="A matching key is not necessarily a lock." onOpenChange={onClose}>
+      <div className="-mx-4 -mt-4">
+        <KeySearch autoStart text={text} onNavigate={onClose} />
+      </div>
+    </Dialog>
+  );
+}
+
+function Search({ text, autoStart = false, onNavigate }: Props) {
   const { result, isRunning, problem, start, cancel } = useKeySearch(text);
+  const startScan = useEffectEvent(start);
+  useEffect(() => {
+    if (autoStart) void startScan();
+  }, [autoStart]);
   const forbidden = useForbiddenReason("operator");
   const startLabel = result === null ? "Scan key names" : result.nextCursor === null ? "Scan again" : "Continue scan";
   return (

@@ -37,7 +37,7 @@ export function useKeySearch(text: string): KeySearchState {
     } catch (cause) {
       if (!signal.aborted) setProblem(asApiError(cause).message);
     } finally {
-      setIsRunning(false);
+      if (controller.current.signal === signal) setIsRunning(false);
     }
   }
   return { result, isRunning, problem, start, cancel: () => controller.current?.abort() };

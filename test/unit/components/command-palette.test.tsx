@@ -102,6 +102,7 @@ describe("the command palette", () => {
   it("finds locks by name, the exact one first", async () => {
     await open("orders:4");
     await waitFor(() => expect(options("Locks")).toEqual(["orders:4held", "orders:42held"]));
+    expect(screen.queryByRole("group", { name: "Key search" })).toBeNull();
     await waitFor(() => expect(screen.getAllByRole("option")[0]?.getAttribute("aria-selected")).toBe("true"));
     await userEvent.keyboard("{Enter}");
     await waitFor(() => expect(navigation.push).toHaveBeenCalledWith("/locks/orders%3A4"));
