@@ -2,11 +2,13 @@ import { type Rule, readableKey } from "@/lib/api/contract";
 import { openOverlay } from "../layout/overlay";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
+import { useAct } from "../ui/use-act";
+import { markPattern } from "./mark-pattern";
 import { RULE_LABELS } from "./rule-form";
 
-/** The dialog is an overlay, so that it stays open when the row of an expired key disappears. */
 export function MarkButtons({ pattern }: { readonly pattern: string }) {
-  const blocked = useBlockedReason(null, "admin");
+  const { isBusy, act } = useAct();
+  const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "saving" : null);
   return (
     <span className="inline-flex shrink-0 gap-1.5">
       {(["locks", "not_locks"] as const).map((kind) => (
@@ -15,7 +17,10 @@ export function MarkButtons({ pattern }: { readonly pattern: string }) {
           size="small"
           title={`Mark ${readableKey(pattern)} as ${RULE_LABELS[kind].toLowerCase()}`}
           disabledReason={blocked}
-          onClick={() => openOverlay({ kind: "rule", draft: { pattern, kind } })}
+          onClick={({ detail: clickCount }) => {
+            // The second click of a double-click may hit the row that has moved into this place.
+            if (clickCount <= 1) act(() => markPattern(pattern, kind));
+          }}
         >
           {RULE_LABELS[kind]}
         </Button>

@@ -30,12 +30,15 @@ export function RuleDialog({ draft }: { readonly draft: RuleDraft }) {
   });
   const [wasSubmitted, setWasSubmitted] = useState(false);
   const [previewed, setPreviewed] = useState(draft.pattern);
+  const preview = useRulePreview(previewed, form.kind);
+  const isLoading = previewed !== "" && preview.kind === "loading";
   useEffect(() => {
+    // One at a time, so that slow typing does not reach the server's limit on concurrent previews.
+    if (isLoading) return;
     const timer = setTimeout(() => setPreviewed(form.pattern), PREVIEW_DELAY_MS);
     return () => clearTimeout(timer);
-  }, [form.pattern]);
-  const preview = useRulePreview(previewed, form.kind);
-  const isPreviewPending = form.pattern !== "" && (previewed !== form.pattern || preview.kind === "loading");
+  }, [form.pattern, isLoading]);
+  const isPreviewPending = form.pattern !== "" && (previewed !== form.pattern || isLoading);
   const { isBusy, problem, act } = useAct();
   const blocked =
     useBlockedReason(null, "admin") ?? (isBusy ? "saving" : isPreviewPending ? "checking the pattern" : null);

@@ -14,13 +14,26 @@ export function useRules(): Loadable<RuleList> {
 
 /** The listed locks that a rule would apply to. An empty pattern sends no request. */
 export function useRulePreview(pattern: string, kind: Rule["kind"]): Loadable<RulePreview> {
-  const key = pattern === "" ? null : `${keys.rules}/preview ${kind} ${pattern}`;
+  const key = pattern === "" ? null : getPreviewKey(pattern, kind);
   return useData(key, () => call("GET /rules/preview", { query: { pattern, kind } }), { dedupingInterval: 0 });
 }
 
+/** A fresh preview, or undefined if the request fails. It replaces the one that `useRulePreview` has cached. */
+export async function loadRulePreview(pattern: string, kind: Rule["kind"]): Promise<RulePreview | undefined> {
+  const preview = await call("GET /rules/preview", { query: { pattern, kind } }).catch(() => undefined);
+  await mutate(getPreviewKey(pattern, kind), preview, { revalidate: false });
+  return preview;
+}
+
+function getPreviewKey(pattern: string, kind: Rule["kind"]): string {
+  return `${keys.rules}/preview ${kind} ${pattern}`;
+}
+
 /** Replaces the rule with the same pattern. @throws ApiError */
-export async function saveRule(body: Sent<"POST /rules">["body"]): Promise<void> {
-  await showRules(await call("POST /rules", { body }));
+export async function saveRule(body: Sent<"POST /rules">["body"]): Promise<RuleList> {
+  const list = await call("POST /rules", { body });
+  await showRules(list);
+  return list;
 }
 
 /** @throws ApiError */

@@ -43,6 +43,7 @@ async function expectNoQuorumTerms(page: Page): Promise<void> {
 test("an operator reviews possible locks, adds rules and finds a key by the name in a log", async ({ page }) => {
   const dialog = page.getByRole("dialog");
   const save = dialog.getByRole("button", { name: "Save rule", exact: true });
+  const notifications = page.getByRole("region", { name: "Notifications" });
   const goTo = (name: string) => page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name }).click();
 
   await test.step("possible locks prevent an all-clear", async () => {
@@ -70,10 +71,28 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await dialog.getByRole("button", { name: "Cancel" }).click();
   });
 
+  const hideSessions = page.getByRole("row", { name: "session:1" }).getByRole("button", { name: "Not locks" });
+
+  await test.step("without a preview, a rule needs confirmation", async () => {
+    await page.route(/rules\/preview/, (route) => route.abort());
+    await hideSessions.click();
+    await expect(dialog.getByLabel("Pattern")).toHaveValue("session:*");
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+    await page.unrouteAll();
+  });
+
+  await test.step("one click saves a rule, and Undo removes it", async () => {
+    await hideSessions.click();
+    await expect(notifications).toContainText(/session:\*.*2 possible locks hidden/);
+    await expect(page.getByRole("button", { name: "possible 1" })).toBeVisible();
+    await notifications.getByRole("button", { name: "Undo" }).click();
+    await expect(page.getByRole("button", { name: "possible 3" })).toBeVisible();
+    await expect(notifications).not.toContainText("hidden");
+  });
+
   await test.step("keys marked as not locks leave the list and stay in Redis", async () => {
-    await page.getByRole("row", { name: "session:1" }).getByRole("button", { name: "Not locks" }).click();
-    await expect(dialog).toContainText("0 confirmed, 2 possible");
-    await save.click();
+    await hideSessions.click();
+    await notifications.getByLabel("Close").click();
     await expect(page.getByRole("button", { name: "possible 1" })).toBeVisible();
     expect(await server.client.exists("session:1", "session:2")).toBe(2);
   });
@@ -86,6 +105,8 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await expect(dialog.getByRole("list", { name: "Warnings" })).toContainText("may not be a lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("button", { name: "Locks", exact: true }).click();
+    await expect(notifications).toContainText("1 possible lock confirmed");
+    await notifications.getByRole("button", { name: "Add hold time or runbook" }).click();
     await dialog.getByLabel("Expected hold time").fill("90 min");
     await dialog.getByLabel("Runbook URL").fill("wiki/leader");
     await save.click();
@@ -116,7 +137,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await dialog.getByRole("button", { name: "Delete rule" }).click();
     await expect(rules).toHaveText([/team:\?:leader.*90m/]);
     await goTo("History");
-    await expect(page.getByText("Save rule: saved")).toHaveCount(3);
+    await expect(page.getByText("Save rule: saved")).toHaveCount(5);
     await expectNoQuorumTerms(page);
     await goTo("Nodes");
     await expect(page.getByText("Node up")).toBeVisible();
@@ -131,5 +152,29 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await page.getByRole("button", { name: /key names/i }).click();
     await expect(page.getByText("app:lock:geo_bulk:7", { exact: true })).toBeVisible();
     await expectNoQuorumTerms(page);
+  });
+
+  await test.step("Discovery saves in one click, but asks before it hides a confirmed lock", async () => {
+    await server.client.set("lock:1", randomUUID(), "EX", 3600);
+    await page.getByLabel("Search locks").fill("lock:1");
+    await expect(page.getByRole("link", { name: "lock:1", exact: true })).toBeVisible();
+    await openPage(page, `${running.url}/discovery`);
+    await page.getByRole("button", { name: "Sample keys" }).click();
+    await page.getByRole("row", { name: "lock:*" }).getByRole("button", { name: "Not locks" }).click();
+    await expect(dialog).toContainText("This hides 1 confirmed lock");
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+    await page.getByRole("row", { name: "session:*" }).getByRole("button", { name: "Not locks" }).click();
+    await expect(page.getByRole("region", { name: "Rules" }).getByRole("listitem")).toHaveText([/team:/, /session:/]);
+    await expect(notifications).toContainText("2 possible locks hidden");
+  });
+
+  await test.step("the command palette scans for a name that is not listed", async () => {
+    await server.client.set("shop:import:9", "busy");
+    await page.keyboard.press("Control+k");
+    await dialog.getByRole("combobox").fill("import:9");
+    await page.getByRole("option", { name: "Scan key names" }).click();
+    await dialog.getByRole("link", { name: "shop:import:9" }).click();
+    await expect(page).toHaveURL(/locks\/shop%3Aimport%3A9/);
+    await expect(dialog).toHaveCount(0);
   });
 });

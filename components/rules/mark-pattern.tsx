@@ -1,0 +1,77 @@
+import type { ReactNode } from "react";
+import { toast } from "sonner";
+import { type Rule, type RulePreview, readableKey } from "@/lib/api/contract";
+import { asApiError, deleteRule, loadRulePreview, saveRule } from "@/lib/web";
+import { openOverlay } from "../layout/overlay";
+import { formatPossibleCount } from "../locks/possible-locks";
+import { Button } from "../ui/button";
+import { RULE_LABELS } from "./rule-form";
+
+const RESULT_OPTIONS = { duration: 20_000, closeButton: true } as const;
+
+/**
+ * Saves a rule at once, unless its preview needs a review.
+ * The result is a toast or an overlay, because the row that was clicked may disappear.
+ */
+export async function markPattern(pattern: string, kind: Rule["kind"]): Promise<void> {
+  const preview = await loadRulePreview(pattern, kind);
+  if (preview === undefined || preview.warnings.length > 0 || preview.replaces !== null) {
+    openOverlay({ kind: "rule", draft: { pattern, kind } });
+    return;
+  }
+  try {
+    const { rules } = await saveRule({ pattern, kind });
+    const rule = rules.find((each) => each.pattern === pattern);
+    toast(
+      <div className="grid gap-1.5">
+        <p className="wrap-anywhere line-clamp-4">
+          Marked as {RULE_LABELS[kind].toLowerCase()}: <code>{readableKey(pattern)}</code>
+        </p>
+        <p className="font-normal">{describeEffect(kind, preview)}</p>
+        {rule !== undefined && <ResultActions rule={rule} />}
+      </div>,
+      { ...RESULT_OPTIONS, ...(rule !== undefined && { id: rule.id }) },
+    );
+  } catch (cause) {
+    showFailure("Saving the rule failed.", cause);
+  }
+}
+
+function describeEffect(kind: Rule["kind"], { confirmed, possible }: RulePreview): string {
+  if (confirmed + possible === 0) return "No listed lock matches now. The rule also applies to future keys.";
+  if (kind === "not_locks") return `${formatPossibleCount(possible)} hidden. No key was changed.`;
+  const unchanged = confirmed === 0 ? "" : `, ${confirmed.toLocaleString("en-US")} already confirmed`;
+  return `${formatPossibleCount(possible)} confirmed${unchanged}.`;
+}
+
+function ResultActions({ rule }: { readonly rule: Rule }): ReactNode {
+  const undo = async (): Promise<void> => {
+    toast.dismiss(rule.id);
+    try {
+      // By ID, so that a rule that has replaced this one stays.
+      await deleteRule(rule.id);
+      toast(`Rule removed: ${readableKey(rule.pattern)}`);
+    } catch (cause) {
+      showFailure("Undo failed. Check the rule under Locks > Discovery.", cause);
+    }
+  };
+  const edit = (): void => {
+    toast.dismiss(rule.id);
+    openOverlay({ kind: "rule", draft: rule });
+  };
+  return (
+    <div className="flex flex-wrap gap-1.5">
+      <Button size="small" onClick={undo}>
+        Undo
+      </Button>
+      <Button size="small" onClick={edit}>
+        {rule.kind === "locks" ? "Add hold time or runbook…" : "Change pattern…"}
+      </Button>
+    </div>
+  );
+}
+
+function showFailure(summary: string, cause: unknown): void {
+  const { message, nextStep } = asApiError(cause);
+  toast.error(`${summary} ${message} ${nextStep}`, RESULT_OPTIONS);
+}
