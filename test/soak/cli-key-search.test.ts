@@ -53,6 +53,7 @@ test("look-alike names are listed differently, with IDs that open them", async (
   expect(out).toContain("lock:cafe\\u0301");
   const [, id = ""] = /\\x20 \((~\S+)\)/.exec(out) ?? [];
   expect(JSON.parse((await run("show", id, "--json")).out).resource).toBe(names[2]);
+  expect((await run("rules", "add", "job ", "--yes")).out).toContain("job\\x20");
 });
 
 test("searches through Sentinel", async () => {

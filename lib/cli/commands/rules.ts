@@ -1,4 +1,4 @@
-import type { RuleList } from "@/lib/api/contract";
+import { type RuleList, readableKey } from "@/lib/api/contract";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import type { Session } from "../session";
 import { durationOf, plain, table, time } from "../text";
@@ -49,7 +49,7 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
 
 function printRules(list: RuleList, output: Output): number {
   const rows = list.rules.map(({ pattern, kind, expectedHoldMs, author, runbookUrl }) => [
-    pattern,
+    readableKey(pattern),
     kind === "locks" ? "locks" : "not locks",
     expectedHoldMs === null ? "" : time(expectedHoldMs),
     author,
@@ -62,7 +62,7 @@ function printRules(list: RuleList, output: Output): number {
         output.print(line);
   });
   for (const { pattern, warning } of list.rules)
-    if (warning !== null) output.note(plain(`Warning: ${pattern}: ${warning}`));
+    if (warning !== null) output.note(plain(`Warning: ${readableKey(pattern)}: ${warning}`));
   if (list.warning !== null) output.note(`Warning: ${list.warning}`);
   return EXIT.done;
 }

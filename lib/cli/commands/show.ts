@@ -1,4 +1,4 @@
-import { CONFIRMATION_TEXTS, codedIdOf, formatAdvice, formatLockStatus } from "@/lib/api/contract";
+import { CONFIRMATION_TEXTS, codedIdOf, formatAdvice, formatLockStatus, readableKey } from "@/lib/api/contract";
 import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import { type CommandDetail, completeDetail, READING_LIMITS, referToConsole } from "../observation";
@@ -74,7 +74,9 @@ async function readLock(session: Session, words: readonly string[], output: Outp
 function printAssessment(lock: CommandDetail, scope: string | null, output: Output): void {
   const { rule } = lock;
   if (rule)
-    output.print(`Rule: ${plain(rule.pattern)} marks this key as ${rule.kind === "locks" ? "a lock" : "not a lock"}.`);
+    output.print(
+      `Rule: ${readableKey(rule.pattern)} marks this key as ${rule.kind === "locks" ? "a lock" : "not a lock"}.`,
+    );
   if (rule?.expectedHoldMs) output.print(`Expected hold time: ${time(rule.expectedHoldMs)}`);
   if (rule?.runbookUrl) output.print(`Runbook: ${plain(rule.runbookUrl)}`);
   if (lock.mayNotBeLock && !rule) output.print("Possible lock: nothing confirms that this key is a lock.");
