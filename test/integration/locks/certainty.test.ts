@@ -1,5 +1,6 @@
 import { randomBytes, randomUUID } from "node:crypto";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { Redlock } from "@/lib/engine/redis";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { until } from "../../support/until";
 
@@ -40,4 +41,13 @@ test("the console's own lock is confirmed, also after a revoke", async () => {
   expect(confirmedBy).toBe("console");
   await act("orders:42", "revoke", { fingerprint: holder?.fingerprint, reason: "The job hangs" });
   expect(await detail("orders:42")).toMatchObject({ revoked: true, certainty: "confirmed" });
+});
+
+test("a client record confirms a lock without a lock word on one server", async () => {
+  const redlock = new Redlock([server("a").url], { clientName: "billing", nodeTimeoutMs: 10_000 });
+  onTestFinished(() => redlock.quit());
+  await redlock.acquire(["invoice:7"], 30_000);
+  await expect
+    .poll(async () => (await list("?q=invoice:7")).locks, { timeout: 20_000 })
+    .toMatchObject([{ certainty: "confirmed", confirmedBy: "client" }]);
 });
