@@ -77,8 +77,14 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
   if ("runLocally" in command) return command.runLocally(found);
   const { openSession } = await import("./session");
   const session = await openSession(command, found, name);
+  const hasDatabase = session.store.isAvailable;
   try {
     return await command.run(found, session);
+  } catch (error) {
+    if (hasDatabase || !AppError.is(error) || error.code !== "record_unavailable") throw error;
+    console.error(plain(error.message));
+    // Not `refused`: a script would take that for "another host has the lock" and skip its job.
+    return EXIT.usage;
   } finally {
     await session.shutdown();
   }

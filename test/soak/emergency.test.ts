@@ -44,6 +44,27 @@ async function readAudit(url: string): Promise<readonly AuditEntry[]> {
   return audit.list({ limit: 100 }).finally(() => audit.close());
 }
 
+test("a database outage has another exit code than a held lock, and nothing is changed", async () => {
+  const env = createSettings(await postgres.newDatabase());
+  await setLock("lock:held");
+  expect(await cli.run(["acquire", "lock:held"], env)).toMatchObject({ code: 1 });
+  await postgres.crash();
+  try {
+    for (const words of [
+      ["acquire", "lock:free"],
+      ["run", "--lock", "lock:free", "--", "echo", "started"],
+      ["extend", "lock:held", "--token", TOKEN],
+      ["release", "lock:held", "--token", TOKEN],
+    ])
+      expect
+        .soft(await cli.run(words, env), words[0])
+        .toMatchObject({ code: 2, out: "", err: expect.stringContaining("audit log") });
+    expect([await countKeys("lock:free"), await countKeys("lock:held")]).toEqual([0, 3]);
+  } finally {
+    await postgres.restart();
+  }
+});
+
 test("the command in a refusal works without the database, with the usual safeguards, and is audited once", async () => {
   const url = await postgres.newDatabase();
   const env = createSettings(url);
@@ -52,21 +73,21 @@ test("the command in a refusal works without the database, with the usual safegu
   await postgres.crash();
   try {
     const refused = await cli.run([...words, "--database-url", url], { REDLOCK_DATA_DIR: env.REDLOCK_DATA_DIR });
-    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining("--emergency") });
+    expect(refused).toMatchObject({ code: 2, err: expect.stringContaining("--emergency") });
     const script = `printf '%s\\n' ${/force-expire --emergency.*/.exec(refused.err)?.[0]}`;
     const shown = execFileSync("sh", ["-c", script], { encoding: "utf8" }).trim().split("\n");
 
     const sha256 = createHash("sha256").update(TOKEN).digest("hex");
     const REDLOCK_TOKENS = JSON.stringify([{ name: "deploy", role: "operator", sha256, patterns: ["orders:*"] }]);
     writeFileSync(join(cli.folder, "file"), "");
-    for (const [more, message] of [
-      [{ REDLOCK_READ_ONLY: "1" }, "read-only"],
-      [{ REDLOCK_TOKENS }, "Authentication required"],
-      [{ REDLOCK_TOKENS, REDLOCK_TOKEN: TOKEN }, "permission"],
-      [{ REDLOCK_DATA_DIR: join(cli.folder, "file", "data") }, "cannot be written"],
+    for (const [more, message, code] of [
+      [{ REDLOCK_READ_ONLY: "1" }, "read-only", 1],
+      [{ REDLOCK_TOKENS }, "Authentication required", 1],
+      [{ REDLOCK_TOKENS, REDLOCK_TOKEN: TOKEN }, "permission", 1],
+      [{ REDLOCK_DATA_DIR: join(cli.folder, "file", "data") }, "cannot be written", 2],
     ] as const)
       expect(await cli.run(shown, { ...env, ...more })).toMatchObject({
-        code: 1,
+        code,
         err: expect.stringContaining(message),
       });
     expect(await countKeys(key)).toBe(3);
