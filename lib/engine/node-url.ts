@@ -33,7 +33,7 @@ interface Group {
   readonly password: string;
 }
 
-/** What identifies a TLS server whose certificate lacks the host name. The CA is still checked. */
+/** What identifies a TLS server whose certificate lacks the host name. With a fingerprint, the CA is checked only if one is given. */
 export interface ServerIdentity {
   readonly servername?: string;
   /** SHA-256 of the certificate, in upper-case hexadecimal without colons. */

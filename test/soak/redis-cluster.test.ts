@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
@@ -168,6 +169,8 @@ test("the command line works over TLS with a password, and calls no lock of a lo
     cli.start(words, { REDLOCK_NODES: `${secure.url(5)}?cacert=${authority.cert}` }).finished;
   const allPrimaries = [0, 1, 2].map((index) => `${secure.url(index)}?cacert=${authority.cert}`).join();
   expect.soft((await cli.run(["list"], { REDLOCK_NODES: allPrimaries })).out).toMatch(/lock:\{a\} +held/);
+  const pinned = `${secure.url(5)}?fingerprint=${new X509Certificate(readFileSync(certificate.cert)).fingerprint256}`;
+  expect((await cli.run(["list"], { REDLOCK_NODES: pinned })).out).toMatch(/lock:\{b\} +held/);
   const listed = await run("list");
   for (const tag of TAGS) expect(listed).toMatchObject({ code: 0, out: expect.stringContaining(`lock:${tag}`) });
   expect(await run("run", "--lock", "job:{b}", "--", "echo", "done")).toMatchObject({ code: 0, out: "done\n" });

@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { copyFileSync, readFileSync } from "node:fs";
+import { createServer } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
 import { MasterWorld, RELEASE, request, untilState } from "../../support/engine/test-master";
@@ -58,10 +59,36 @@ describe("a master with TLS", () => {
     const url = `rediss://${host}?cacert=${ca.cert}`;
     for (const option of ["servername=redis.internal", `fingerprint=${fingerprint256}`]) {
       await untilState(world.master(`${url}&${option}`), "up");
-      await faultOf(`rediss://${host}?${option}`, /unknown CA/);
+      await faultOf(`rediss://${host}?cacert=${stranger.cert}&${option}`, /unknown CA/);
     }
+    await faultOf(`rediss://${host}?servername=redis.internal`, /unknown CA/);
+    const pinned = world.master(`rediss://${host}?fingerprint=${fingerprint256}`);
+    await untilState(pinned, "up");
+    expect(await pinned.acquire(request())).toEqual({ kind: "granted" });
     await faultOf(`${url}&servername=other.internal`, /not for other\.internal/);
     await faultOf(`${url}&servername=redis.internal&fingerprint=${"0".repeat(64)}`, /has the fingerprint/);
+  });
+
+  test("receives no password or command unless it has the pinned certificate", async ({ onTestFinished }) => {
+    const cert = readFileSync(client.cert);
+    let received = "";
+    let closed = 0;
+    const server = createServer({ cert, key: readFileSync(client.key) }, (socket) => {
+      socket.on("error", () => socket.destroy());
+      socket.on("data", (bytes) => {
+        received += bytes;
+      });
+    });
+    server.on("connection", (socket) => socket.once("close", () => closed++));
+    const port = await freePort();
+    await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
+    onTestFinished(() => void server.close());
+    const url = `rediss://ops:secret@127.0.0.1:${port}/2?fingerprint=`;
+    await faultOf(url + "0".repeat(64), /has the fingerprint/);
+    await until(() => closed >= 4, "repeated attempts");
+    expect(received).toBe("");
+    world.master(url + new X509Certificate(cert).fingerprint256);
+    await until(() => received.includes("secret"), "the login with the correct fingerprint");
   });
 
   test("is connected to with the renewed certificate, without a restart", async () => {

@@ -1,11 +1,12 @@
 import { connect, Socket } from "node:net";
-import { checkServerIdentity, connect as connectTls, type PeerCertificate, type TLSSocket } from "node:tls";
+import { checkServerIdentity, connect as connectTls, type PeerCertificate, TLSSocket } from "node:tls";
 import { AbstractConnector, type RedisOptions } from "ioredis";
 import { passwordIn, secureContextOf } from "../../node-files";
 import type { NodeFiles, ServerIdentity } from "../../node-url";
 import { clearTimeout, setTimeout, wallNow } from "../timers";
 import { serverName } from "./address";
 import { CauseError } from "./cause";
+import { CONNECT_TIMEOUT_MS } from "./client-options";
 import type { Sentinels } from "./sentinels";
 
 /** How long a server that accepted the connection has for the TLS handshake, milliseconds. Shorter than `connectTimeout`, whose error says less. */
@@ -24,6 +25,8 @@ export interface FileOptions extends RedisOptions {
  * @param tlsFiles certificates and key
  */
 export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable<RedisOptions["Connector"]> {
+  // Without a CA, the fingerprint replaces the check of the certificate chain.
+  const solePin = tlsFiles.cacert === undefined ? tlsFiles.fingerprint : undefined;
   return class extends AbstractConnector {
     readonly #options: FileOptions;
 
@@ -44,6 +47,8 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
       try {
         readLocalFiles(() => this.#options.passwordFile?.check());
         this.stream = this.#open();
+        // ioredis gets the socket only afterwards, so it cannot send anything to an unverified server.
+        if (solePin !== undefined && this.stream instanceof TLSSocket) await verifyPin(this.stream, solePin);
       } catch (error) {
         this.firstError = error as Error;
         this.stream = new Socket().destroy();
@@ -68,7 +73,8 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
         host,
         port,
         secureContext,
-        rejectUnauthorized: true,
+        // Otherwise `connect` verifies the server.
+        rejectUnauthorized: solePin === undefined,
         checkServerIdentity: (_, certificate) =>
           fingerprint === undefined
             ? checkServerIdentity(servername, certificate)
@@ -93,8 +99,27 @@ function readLocalFiles<Result>(read: () => Result): Result {
   }
 }
 
-function checkFingerprint(pinned: string, { fingerprint256 }: PeerCertificate): Error | undefined {
-  if (fingerprint256.replaceAll(":", "") === pinned) return undefined;
+/** Resolves after a handshake with the pinned certificate. In any other case the socket is closed. */
+function verifyPin(socket: TLSSocket, pinned: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const late = Object.assign(new Error("connect ETIMEDOUT"), { code: "ETIMEDOUT" });
+    const timer = setTimeout(() => socket.destroy(late), CONNECT_TIMEOUT_MS);
+    socket.once("error", reject);
+    socket.once("close", () => {
+      clearTimeout(timer);
+      reject(new Error("closed"));
+    });
+    socket.once("secureConnect", () => {
+      clearTimeout(timer);
+      const mismatch = checkFingerprint(pinned, socket.getPeerCertificate());
+      if (mismatch === undefined) resolve();
+      else socket.destroy(mismatch);
+    });
+  });
+}
+
+function checkFingerprint(pinned: string, { fingerprint256 }: Partial<PeerCertificate>): Error | undefined {
+  if (fingerprint256?.replaceAll(":", "") === pinned) return undefined;
   return new CauseError({ code: "cert_pin", text: `its certificate has the fingerprint ${fingerprint256}` });
 }
 
