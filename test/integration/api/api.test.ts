@@ -128,6 +128,7 @@ describe("with nodes missing", () => {
   test("a hung node delays no answer beyond its time limits, and reads unknown", async () => {
     await acquire("orders:42");
     server("e").pause();
+    await server("e").untilPaused();
     const startedAt = performance.now();
     const one = await detail("orders:42");
     expect(one.nodes.map(({ reading }) => reading)).toEqual(["token", "token", "token", "token", "unknown"]);

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,6 +16,8 @@ export interface TestServer {
   readonly client: Redis;
   /** SIGSTOP: the kernel goes on accepting connections and bytes for it. */
   pause(): void;
+  /** Signals are delivered asynchronously. Resolves when the process has stopped; at once on a system without /proc. */
+  untilPaused(): Promise<void>;
   resume(): void;
   /** SIGKILL; resolves when it is gone. */
   kill(): Promise<void>;
@@ -120,6 +122,10 @@ async function startServer(launchOn: (port: number) => ChildProcess): Promise<Te
     url: `redis://127.0.0.1:${port}`,
     client,
     pause: () => void child.kill("SIGSTOP"),
+    async untilPaused() {
+      if (process.platform !== "linux") return;
+      await until(() => /^State:\s+T/m.test(readFileSync(`/proc/${child.pid}/status`, "utf8")), "the server to stop");
+    },
     resume: () => void child.kill("SIGCONT"),
     kill: () => stop(),
     shutDown: () => stop("SIGTERM"),
