@@ -1,4 +1,4 @@
-import { assessAvailability, type Cluster } from "@/lib/api/contract";
+import { assessAvailability, type Cluster, describeUnknownRoles } from "@/lib/api/contract";
 import { nodeLook } from "./node-looks";
 
 /** Summary of all nodes. */
@@ -17,6 +17,8 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
   const { voting, nodes } = cluster;
   const needed = `${quorum} needed`;
   const single = nodes.some(({ shards }) => shards !== undefined) ? "Redis Cluster" : "Node";
+  const doubt = describeUnknownRoles(cluster);
+  if (doubt !== undefined) return { locking: "unknown", tone: "bad", title: "Possible outage", meaning: doubt };
   if (canLose < 0) {
     return {
       locking: "stopped",

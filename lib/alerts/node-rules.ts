@@ -1,5 +1,5 @@
 import type { Cluster, ClusterNode } from "@/lib/api/contract";
-import { assessAvailability, describeShardOutage, formatDuration } from "@/lib/api/contract";
+import { assessAvailability, describeShardOutage, describeUnknownRoles, formatDuration } from "@/lib/api/contract";
 import { type Before, type Facts, isAnswering, type Rule } from "./facts";
 import type { Problem } from "./state";
 
@@ -12,14 +12,15 @@ export const noQuorum: Rule = {
     const missing = missingIn(cluster);
     if (canLose >= 0 || missing.every(({ id }) => mutes.some(({ node, until }) => node === id && until > now)))
       return [];
+    const doubt = describeUnknownRoles(cluster);
     const impact = `Clients cannot acquire locks while ${n === 1 ? `the ${missing[0]?.shards ? "Redis Cluster" : "server"} is` : "these nodes are"} unavailable to them too.`;
     return [
       problemOf("no_quorum", missing, {
         title:
           n === 1
             ? (describeShardOutage(missing[0]) ?? `Redis server ${namesOf(missing)} is unavailable`)
-            : `No quorum: ${available} of ${n} nodes available, ${quorum} needed`,
-        text: `${impact}${describeFaults(missing)}`,
+            : `${doubt === undefined ? "No quorum" : "Possible outage"}: ${available} of ${n} nodes available, ${quorum} needed`,
+        text: `${doubt ?? impact}${describeFaults(missing)}`,
         nextStep:
           n === 1
             ? `Check the ${missing[0]?.shards ? "failed shard" : "server"} and the connection to it. The Nodes page shows the fault.`

@@ -35,16 +35,27 @@ export function readTopology(masters: readonly Master[]): Topology {
 }
 
 /** Primaries first, and those that respond before those that do not. */
-function rank({ status: { replica, state } }: Member): number {
+function rank({ status: { replica, state, role } }: Member): number {
+  // One that has never responded may be the replica of a listed primary, or the primary of a listed replica.
+  if (role === null && state === "down") return 1.5;
   return (replica ? 2 : 0) + (state === "down" || replica?.isLinked === false ? 1 : 0);
 }
 
-function isCopy({ status, database }: Member, original: Member): boolean {
+function isCopy({ status, database, address }: Member, original: Member): boolean {
   if (database !== original.database) return false;
   if (status.runId !== null && status.runId === original.status.runId) return true;
   if (status.replica?.primary === original.address) return true;
+  if (status.role === null && status.state === "down") return hasReplicaAt(original, address);
   // A former primary that still responds accepts writes of its own.
   if (!status.replicationId || (!status.replica && status.state !== "down")) return false;
   const { replicationId, formerReplicationId } = original.status;
   return status.replicationId === replicationId || status.replicationId === formerReplicationId;
+}
+
+function hasReplicaAt(primary: Member, address: string): boolean {
+  const loopback = /^(localhost|127\.0\.0\.1|\[::1\]):/;
+  // On another host, a loopback address names another server.
+  if (loopback.test(address) && !loopback.test(primary.address)) return false;
+  const wanted = address.replace(loopback, ":");
+  return primary.status.replicaAddresses?.some((replica) => replica.replace(loopback, ":") === wanted) ?? false;
 }

@@ -1,4 +1,5 @@
 import { Clocks, type Guard, maskUrl, nodeOf, parseNodeUrl, ServerIds } from "@/lib/engine/redis/node-api";
+import { listCliArguments } from "./cli-arguments";
 import { ClusterIds } from "./cluster/cluster-ids";
 import { MasterNode } from "./master-node";
 
@@ -23,7 +24,7 @@ export interface MastersOptions {
  */
 export function createMasters(urls: readonly string[], options: MastersOptions = {}): readonly MasterNode[] {
   if (urls.length === 0) throw new RangeError("At least one node is required.");
-  const endpoints = urls.map((url) => parseNodeUrl(url));
+  const endpoints = urls.map((url) => ({ ...parseNodeUrl(url), cliArguments: listCliArguments(url) }));
   const seen = new Set<string>();
   for (const [index, { id }] of endpoints.entries()) {
     if (seen.has(id)) {
@@ -35,6 +36,7 @@ export function createMasters(urls: readonly string[], options: MastersOptions =
   const serverIds = new ServerIds();
   const clocks = new Clocks(options.clockErrorMs);
   return endpoints.map(
-    (endpoint) => new MasterNode({ ...options, ...nodeOf(endpoint), serverIds, clusterIds, clocks }),
+    ({ cliArguments, ...endpoint }) =>
+      new MasterNode({ ...options, ...nodeOf(endpoint), cliArguments, serverIds, clusterIds, clocks }),
   );
 }

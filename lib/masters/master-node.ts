@@ -48,6 +48,7 @@ import { type TraceAnswer, type TraceRequest, traceKey } from "./trace/trace-key
 /** One Redis or Valkey master, or one whole Redis Cluster, with everything that a console reads and changes on it. */
 export class MasterNode extends VotingNode implements Master {
   readonly clients: ClientAccess = new ClientAccess(() => this.#route(this.reads), this.subscriber);
+  readonly cliArguments: readonly string[];
   readonly #createClient: ClientFactory;
   readonly #keys: KeyReader;
   readonly #losses: KeyLosses;
@@ -59,7 +60,9 @@ export class MasterNode extends VotingNode implements Master {
   #cluster: RedisCluster | null = null;
   #isClosed = false;
 
-  constructor(options: MasterNodeOptions & { readonly clusterIds?: ClusterIds }) {
+  constructor(
+    options: MasterNodeOptions & { readonly clusterIds?: ClusterIds; readonly cliArguments?: readonly string[] },
+  ) {
     const { clusterIds = new ClusterIds() } = options;
     const failover = new FailoverWatch(options.createClient);
     let cluster: RedisCluster | null = null;
@@ -67,6 +70,7 @@ export class MasterNode extends VotingNode implements Master {
     const createClient: ClientFactory = (safe) => (cluster?.members.reachable[0] ?? failover).createClient(safe);
     const losses = new KeyLosses();
     super({ ...options, createClient }, losses);
+    this.cliArguments = options.cliArguments ?? [];
     this.#failover = failover;
     this.#losses = losses;
     this.#createClient = createClient;

@@ -121,6 +121,8 @@ export interface Master extends LockNode {
   readonly id: NodeId;
   /** host:port, to be shown and passed to redis-cli; without credentials. */
   readonly address: string;
+  /** Arguments of redis-cli for TLS and the login; without the password. */
+  readonly cliArguments?: readonly string[];
   /** What its Sentinels call it; null when the address is fixed. */
   readonly sentinelName?: string | null;
   /** Logical database. */

@@ -64,6 +64,7 @@ function nodeOf(
     address: own?.address ?? master.address,
     sentinelName: master.sentinelName ?? null,
     database: master.database,
+    cliArguments: master.cliArguments?.length ? [...master.cliArguments] : undefined,
     state: status.state,
     process: own === undefined ? null : { ...own.process() },
     quarantinedForMs: Math.round(status.quarantinedForMs),

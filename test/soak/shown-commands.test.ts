@@ -7,6 +7,9 @@ import { createLocalCall } from "@/lib/api/run-endpoint";
 import { readEnvironment } from "@/lib/config";
 import { openAsAdmin } from "../support/console/admin-context";
 import { type CommandLine, makeCommandLine } from "../support/console/command-line";
+import { MasterWorld } from "../support/engine/test-master";
+import { Authority, tlsArguments } from "../support/servers/certificates";
+import { freePort } from "../support/servers/redis-server";
 
 let cli: CommandLine;
 beforeAll(async () => {
@@ -31,9 +34,27 @@ test.each([
     return out;
   };
   const { lock } = JSON.parse(await run("acquire", lockWord(resource), "--ttl", "60s", ["--note", reason], "--json"));
-  expect(shell(redisCliCommand(new URL(cli.nodes[1] ?? "").host, resource, "string"))).toContain(lock.token);
+  expect(
+    shell(redisCliCommand({ address: new URL(cli.nodes[1] ?? "").host, database: 0 }, resource, "string")),
+  ).toContain(lock.token);
   await run("force-expire", lockWord(resource), "--holder", lock.fingerprint, "--yes", ["--reason", reason]);
   expect(await cli.servers[1]?.client.exists(resource)).toBe(0);
+});
+
+test("the redis-cli command runs on a node with TLS, a user and a database, and has no password", async () => {
+  const [world, ca, port] = [new MasterWorld(), new Authority(), await freePort()];
+  onTestFinished(() => world.clear().then(() => ca.remove()));
+  const own = ca.issue("server");
+  const { client } = await world.server(...tlsArguments(port, own, ca, "yes"));
+  await client.select(2);
+  await client.set("lock:a", "holder");
+  await client.call("ACL", "SETUSER", "o$ps", "on", ">s3cret", "~*", "+@all");
+  await client.call("ACL", "SETUSER", "default", "off");
+  const url = `rediss://o$ps:s3cret@127.0.0.1:${port}/2?cacert=${ca.cert}&cert=${own.cert}&key=${own.key}`;
+  const { out } = await cli.run(["nodes", "--json"], { REDLOCK_NODES: url });
+  expect(out).not.toContain("s3cret");
+  const commands = redisCliCommand(JSON.parse(out).nodes[0], "lock:a", "string").split("; ");
+  expect(commands.map((command) => shell(`echo s3cret | ${command}`)).join("")).toMatch(/holder\n.*-1\n/);
 });
 
 test("another console names the one that keeps a lock alive, and extends and releases it with the token", async () => {

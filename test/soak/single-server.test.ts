@@ -65,7 +65,23 @@ test("a server that refuses everyone's writes is unavailable", async () => {
 test("a primary listed with its replicas is one server", async () => {
   const primary = await startPrimary();
   const servers = [await startReplica(primary), primary, await startReplica(primary)];
-  await expectUsable(connect(servers.map(({ url }) => url).join()), primary);
+  const run = connect(servers.map(({ url }) => url).join());
+  await expectUsable(run, primary);
+  expect((await run("acquire", "lock:b", "--ttl", "30s")).text).toContain(
+    `only the primary, 127.0.0.1:${primary.port}`,
+  );
+  expect(await primary.client.exists("lock:b")).toBe(0);
+});
+
+test("a replica that has never responded is recognised through its primary, or its role is called unknown", async () => {
+  const primary = await startPrimary();
+  const replica = await startReplica(primary);
+  replica.pause();
+  const run = connect(`${replica.url}#b,${primary.url}#a`, { REDLOCK_NODE_TIMEOUT_MS: "500" });
+  expect((await run("nodes")).text).toContain("The server is available.");
+  expect((await run(...EXPIRE, "--json")).json()).toMatchObject({ outcome: "expired" });
+  await replica.kill();
+  expect((await run("nodes")).text).toContain("Role unknown, not read since the console started: b.");
 });
 
 test.each(["yes", "no"])("a replica is read, and a change names its primary (read-only: %s)", async (readOnly) => {

@@ -128,7 +128,7 @@ function RedisCli({ lock, reading }: { readonly lock: LockDetail; readonly readi
   if (node === undefined) return null;
   return (
     <CopyButton
-      text={redisCliCommand(node.address, lock.resource, reading.type, node.database, node.shards !== undefined)}
+      text={redisCliCommand(node, lock.resource, reading.type)}
       what={`redis-cli command for node ${reading.node}`}
     >
       <span aria-hidden className="@max-4xl:hidden">

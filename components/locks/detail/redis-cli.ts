@@ -1,4 +1,4 @@
-import { readableKey } from "@/lib/api/contract";
+import { type ClusterNode, readableKey } from "@/lib/api/contract";
 import { bytesOfKey } from "@/lib/engine/core";
 
 /** Quotes a text for a POSIX shell. */
@@ -17,20 +17,26 @@ const READ_BY_TYPE: Readonly<Record<string, (key: string) => string>> = {
 /**
  * Commands that read the key and its expiry on one node.
  *
- * @param address host:port, or the path of a Unix socket
  * @param type Redis type of the key; null if unknown
- * @param database number of the logical database
- * @param isCluster follow redirections to the shard that has the key
  */
 export function redisCliCommand(
-  address: string,
+  {
+    address,
+    database,
+    shards,
+    cliArguments = [],
+  }: Pick<ClusterNode, "address" | "database" | "shards" | "cliArguments">,
   resource: string,
   type: string | null,
-  database = 0,
-  isCluster = false,
 ): string {
   const isPlain = readableKey(resource) === resource;
-  const target = `${targetOf(address)}${isCluster ? " -c" : ""}${database === 0 ? "" : ` -n ${database}`}${isPlain ? "" : " --quoted-input"}`;
+  const target = [
+    targetOf(address),
+    ...cliArguments.map((word) => (/^[\w./-]+$/.test(word) ? word : quoted(word))),
+    ...(shards === undefined ? [] : ["-c"]),
+    ...(database === 0 ? [] : [`-n ${database}`]),
+    ...(isPlain ? [] : ["--quoted-input"]),
+  ].join(" ");
   const key = quoted(isPlain ? resource : escapeBytes(resource));
   const read = READ_BY_TYPE[type ?? "string"] ?? ((name: string) => `TYPE ${name}`);
   return `redis-cli ${target} ${read(key)}; redis-cli ${target} PTTL ${key}`;

@@ -2,6 +2,8 @@ import * as z from "zod";
 import { AppError, endpoint, formatDuration, type Input, resourceIdOf } from "@/lib/api/contract";
 import { type AcquireOutcome, type Lock, quorumOf } from "@/lib/engine/core";
 import { fingerprintOf, systemClock } from "@/lib/engine/redis";
+import { readTopology } from "@/lib/locks";
+import type { Master } from "@/lib/masters";
 import type { ActionContext } from "./context";
 import { checkResources, checkTtl, resourcesSchema, ttlMsSchema } from "./input";
 import { type Done, recorded } from "./record";
@@ -166,15 +168,31 @@ async function refusal(
   // Acquired after the client closed its connection.
   if (outcome.kind === "acquired") await outcome.lock.release();
   const kind = outcome.kind === "acquired" ? "aborted" : outcome.refusal;
+  const { masters } = context.cluster;
+  const setupReason = kind === "quorum_unreachable" || kind === "deadline" ? explainReplicas(masters) : null;
   const reason =
     kind === "aborted" && context.console.stopping.aborted
       ? STOPPING_REASON
-      : reasonOf(kind, votes, { waitMs, n: context.cluster.masters.length });
+      : (setupReason ?? reasonOf(kind, votes, { waitMs, n: masters.length }));
   return {
     outcome: `not_acquired: ${kind}`,
     details: { votes },
     answer: { outcome: "not_acquired", lock: null, attempts: outcome.attempts, reason, votes },
   };
+}
+
+/** Why no acquire can succeed with these nodes; null unless they are one server with replicas. */
+function explainReplicas(masters: readonly Master[]): string | null {
+  const { singleServer } = readTopology(masters);
+  const server = masters.find(({ id }) => id === singleServer);
+  if (server === undefined) return null;
+  const { replica } = server.status();
+  if (!replica && masters.length === 1) return null;
+  const primary = replica ? replica.primary : server.address;
+  const cause = replica
+    ? "A replica cannot grant locks"
+    : "The console cannot acquire while a primary is listed with its replicas or under a second address";
+  return `${cause}. List only the primary${primary === null ? "" : `, ${primary},`} in REDLOCK_NODES.`;
 }
 
 /** One sentence for the client. */

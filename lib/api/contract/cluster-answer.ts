@@ -43,6 +43,8 @@ export const nodeSchema = z.strictObject({
   sentinelName: z.string().nullable().optional(),
   /** Logical database that is read. */
   database: z.number().int().nonnegative(),
+  /** Arguments of redis-cli for TLS and the login. Never a password. */
+  cliArguments: z.array(z.string()).optional(),
   /** slow: it replies late. down: it refuses connections, or did not reply within the time limit. */
   state: z.enum(["up", "slow", "loading", "down"]),
   /** The process of an embedded node; null for other masters. */
@@ -174,4 +176,16 @@ export function assessAvailability(cluster: Pick<Cluster, "n" | "voting" | "node
   const quorum = Math.floor(n / 2) + 1;
   const available = cluster.voting + cluster.nodes.filter(({ openToOthers }) => openToOthers).length;
   return { n, quorum, available, canLose: available - quorum };
+}
+
+/** Why a missing quorum may be no outage: the nodes could be one working primary and its replicas. */
+export function describeUnknownRoles(
+  cluster: Pick<Cluster, "n" | "voting" | "nodes" | "embedded">,
+): string | undefined {
+  if (cluster.embedded || assessAvailability(cluster).canLose >= 0) return undefined;
+  const unknown = cluster.nodes.filter(({ role, state }) => role === null && state === "down");
+  const [primary, ...others] = cluster.nodes.filter((node) => !unknown.includes(node) && node.replicaOf === undefined);
+  if (unknown.length === 0 || others.length > 0 || !(primary?.voting || primary?.openToOthers)) return undefined;
+  const names = unknown.map(({ id }) => id).join(", ");
+  return `Role unknown, not read since the console started: ${names}. If the nodes are independent masters, there is no quorum. If they are one primary (${primary.id}) and its replicas, clients can still acquire locks.`;
 }

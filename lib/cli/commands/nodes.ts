@@ -1,4 +1,4 @@
-import { assessAvailability, type Cluster, describeShardOutage } from "@/lib/api/contract";
+import { assessAvailability, type Cluster, describeShardOutage, describeUnknownRoles } from "@/lib/api/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { plain, table } from "../text";
 
@@ -40,7 +40,8 @@ function summarize(cluster: Cluster): string {
   if (n === 1 && outage !== undefined) return `${plain(outage)}.`;
   if (n === 1)
     return `The ${first?.shards ? "Redis Cluster" : "server"} is ${canLose < 0 ? "unavailable" : "available"}.${scope}`;
-  return `Voting nodes: ${cluster.voting} of ${n}. Quorum: ${quorum}.${scope}`;
+  const doubt = describeUnknownRoles(cluster);
+  return `Voting nodes: ${cluster.voting} of ${n}. Quorum: ${quorum}.${doubt === undefined ? scope : ` ${plain(doubt)}`}`;
 }
 
 export const drain: Command = {

@@ -69,11 +69,15 @@ export interface MasterStatus extends Omit<NodeStatus, "node"> {
   readonly shards?: readonly ShardStatus[];
   /** With `shards`: the run IDs of the members that reply. */
   readonly memberRunIds?: readonly string[];
+  /** With `shards`: redirections to a member last known as a replica. They show a failover before `shards` does. */
+  readonly redirectsToReplicas?: number;
   /** `master_replid` of INFO: a master and its replicas have the same; null when it is not known. */
   readonly replicationId?: string | null;
   /** `master_replid2`: after a promotion, the ID of the former primary. */
   readonly formerReplicationId?: string | null;
   readonly replica?: ReplicaStatus | null;
+  /** host:port of its connected replicas, as it sees them. */
+  readonly replicaAddresses?: readonly string[];
   /** The server refuses the writes of every client, or a refused login hides whether it does. */
   readonly refusesWrites?: boolean;
   /** Behind Sentinels without the restart guard: it can be read and changed, but grants no lock. */

@@ -7,6 +7,7 @@ import {
   type ClusterNode,
   describeClient,
   describeShardOutage,
+  describeUnknownRoles,
   EVIDENCE_KINDS,
   getLockStatus,
   isStuck,
@@ -107,7 +108,7 @@ function newGroup(facts: Pick<Group, "key" | "kind"> & Partial<Group>): Group {
 /** Nodes with the same problem are one cause, also without a lock. */
 function nodeGroups(cluster: Cluster): readonly Group[] {
   const { nodes } = cluster;
-  const { canLose } = assessAvailability(cluster);
+  const isOutage = assessAvailability(cluster).canLose < 0 && describeUnknownRoles(cluster) === undefined;
   const named = new Map<Trouble, string[]>();
   for (const node of nodes) {
     const trouble = troubleOf(node);
@@ -117,7 +118,7 @@ function nodeGroups(cluster: Cluster): readonly Group[] {
     const isUnavailable = nodes.some(
       (node) => ids.includes(node.id) && !node.voting && !node.openToOthers && !node.isCopy,
     );
-    const kind = canLose < 0 && isUnavailable ? "no_quorum" : "nodes";
+    const kind = isOutage && isUnavailable ? "no_quorum" : "nodes";
     const shardOutage = ids.length === 1 ? describeShardOutage(nodes.find(({ id }) => id === ids[0])) : undefined;
     return newGroup({ key: `nodes ${trouble}`, kind, nodes: ids, trouble, shardOutage });
   });

@@ -62,6 +62,14 @@ describe("the quorum", () => {
     expect(isOver(alertIn(lost), close)).toBe(true);
   });
 
+  test("is only possibly lost if the missing nodes may be replicas of the remaining one", () => {
+    const unread = { ...DOWN, role: null };
+    const readTitle = (e: Partial<ClusterNode>): string =>
+      alertIn(facts({ cluster: { ...cluster({ b: unread, c: unread, d: unread, e }), embedded: false } })).title;
+    expect(readTitle(unread)).toMatch(/^Possible outage/);
+    for (const master of [{}, DOWN]) expect(readTitle(master)).toMatch(/^No quorum/);
+  });
+
   test("of one or two nodes, which can never lose one, is no problem while all vote", () => {
     const nodes = [clusterNode("a"), clusterNode("b")];
     expect(problemsIn(facts({ cluster: clusterOf({ nodes, n: 2, quorum: 2, voting: 2, canLose: 0 }) }))).toEqual([]);

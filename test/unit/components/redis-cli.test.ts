@@ -12,15 +12,17 @@ it.each([
     "redis-cli -s '/run/redis.sock' TYPE 'a'; redis-cli -s '/run/redis.sock' PTTL 'a'",
   ],
 ])("shows %s %s %s", (address, resource, type, command) => {
-  expect(redisCliCommand(address, resource, type)).toBe(command);
+  expect(redisCliCommand({ address, database: 0 }, resource, type)).toBe(command);
 });
 
 it("lets no resource break out of the shell's quotes", () => {
-  expect(redisCliCommand("127.0.0.1:1", "a'; rm -rf ~ #", null)).toContain(`GET 'a'\\''; rm -rf ~ #'`);
+  expect(redisCliCommand({ address: "127.0.0.1:1", database: 0 }, "a'; rm -rf ~ #", null)).toContain(
+    `GET 'a'\\''; rm -rf ~ #'`,
+  );
 });
 
 it("names the database where it is not the first", () => {
-  expect(redisCliCommand("127.0.0.1:1", "a", null, 3)).toBe(
+  expect(redisCliCommand({ address: "127.0.0.1:1", database: 3 }, "a", null)).toBe(
     "redis-cli -p 1 -n 3 GET 'a'; redis-cli -p 1 -n 3 PTTL 'a'",
   );
 });

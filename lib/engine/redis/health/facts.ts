@@ -63,6 +63,8 @@ export function factsFromInfo(info: string, hello: Reply | null = null) {
     isRewriting: text("aof_rewrite_in_progress") === "1" || text("aof_rewrite_scheduled") === "1",
     /** Replicas connected to it. */
     replicas: number("connected_slaves") ?? 0,
+    /** host:port of each, as this server sees it. */
+    replicaAddresses: number("connected_slaves") ? listReplicas(info) : [],
     /** The setting `min-replicas-to-write`. */
     replicasNeeded: number("min-replicas-to-write"),
     /** Replicas that count for `min-replicas-to-write`; null while that is off. */
@@ -89,6 +91,11 @@ export function factsFromInfo(info: string, hello: Reply | null = null) {
     refusal: null as string | null,
     ...factsFromHello(hello),
   };
+}
+
+function listReplicas(info: string): string[] {
+  const lines = info.matchAll(/^slave\d+:ip=([^,]+),port=(\d+)/gm);
+  return Array.from(lines, ([, host = "", port]) => addressOf(host, Number(port)));
 }
 
 /** @param savePoints setting `save` @param stops setting `stop-writes-on-bgsave-error`; null = not known */

@@ -203,6 +203,7 @@ export class Health {
       needsGuard: this.#needsGuard,
       isBehindProxy: this.#proxy.isConfirmed,
       replica: readReplicaStatus(this.#facts),
+      replicaAddresses: this.#facts.replicaAddresses,
       formerReplicationId: this.#facts.formerReplicationId,
       faults: [...faultsOf(outlook), ...(this.guard.isOn ? [] : this.#options.losses.faults)],
       warnings: this.#listWarnings(),
@@ -365,7 +366,7 @@ export class Health {
     const outlook = this.#outlook();
     const { state, condition, isVoting } = votingStatus(outlook);
     const warnings = this.#listWarnings().map(({ code }) => code);
-    const replication = `${this.#facts.replicationId} ${this.#facts.isLinkedToPrimary}`;
+    const replication = `${this.#facts.replicationId} ${this.#facts.isLinkedToPrimary} ${this.#facts.replicaAddresses}`;
     return `${replication} ${warnings} ${state} ${condition} ${isVoting} ${outlook.standing.kind} ${this.#options.sentinels?.address}`;
   }
 }
