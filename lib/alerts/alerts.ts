@@ -29,7 +29,7 @@ type Change = (state: AlertState, isStored: boolean) => AlertState | null;
 export interface AlertsOptions extends OutboxOptions {
   readonly store: Store;
   readonly webhooks: readonly Webhook[];
-  readonly facts: () => Promise<Facts>;
+  readonly facts: (alerts: readonly StoredAlert[]) => Promise<Facts>;
   /** Called when the store begins to fail, and for each failure of `facts`. */
   readonly onFailure: (error: unknown) => void;
   /** File for a local copy of the state. */
@@ -103,7 +103,7 @@ export class Alerts {
   async list(now: number): Promise<AlertList> {
     const { state: stored } = await this.#row.read();
     const isCurrent = this.#leadership.isOf(stored) || stored.alerts.every(({ goneAt }) => goneAt !== null);
-    const state = isCurrent ? stored : recheckAlerts(stored, await this.#options.facts());
+    const state = isCurrent ? stored : recheckAlerts(stored, await this.#options.facts(stored.alerts));
     return alertListOf(state, this.#webhooks, { now, browsers: BROWSERS.id });
   }
 
@@ -145,7 +145,7 @@ export class Alerts {
   }
 
   async #look(): Promise<void> {
-    const facts = await this.#options.facts();
+    const facts = await this.#options.facts(this.#latest.alerts);
     await this.#change((state, isStored) => {
       const led = this.#leadership.lead(state, isStored);
       return led === null ? null : this.#advance(led, facts);

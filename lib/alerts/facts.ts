@@ -1,7 +1,7 @@
 import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib/api/contract";
 import type { AlertState, Problem, StoredAlert } from "./state";
 
-/** What is known of a cluster at one moment, without a request to any node. */
+/** What is known of a cluster at one moment. */
 export interface Facts {
   /** Epoch milliseconds. */
   readonly now: number;
@@ -15,6 +15,10 @@ export interface Facts {
   readonly lacksOnlyPossibleLocks?: (node: string) => boolean;
   /** One listed lock; undefined when it is not listed. */
   readonly lockOf: (resource: string) => LockState | undefined;
+  /** The locks of alerts that are no longer among the causes, read by name: a lock can be held without being listed. */
+  readonly reread?: ReadonlyMap<string, LockState>;
+  /** A "not locks" rule matches the name. */
+  readonly isRuledOut?: (resource: string) => boolean;
   /** Every lock of a cause, whose `items` are only the first ones. */
   readonly listResources?: (causeId: string) => readonly string[];
   readonly findRunbook?: (locks: Problem["locks"]) => string | undefined;
@@ -34,11 +38,22 @@ export interface Rule {
   isOver(alert: StoredAlert, facts: Facts, before: Before): boolean;
 }
 
-/** Whether the confirmed locks and the state of a node are known. One that is no longer in the cluster can show nothing any more. */
+/** These last until the configuration changes, and say nothing about a key that can be read. */
+const LASTING_GAPS: readonly ClusterNode["mirror"]["problem"][] = [
+  "forbidden",
+  "disabled_command",
+  "pattern",
+  "other_database",
+];
+
+/** Whether a node responds and has been scanned as far as it can be. One that is no longer in the cluster can show nothing any more. */
 export function isKnown({ nodes }: Cluster, id: string, lacksOnlyPossibleLocks = false): boolean {
   const node = nodes.find((one) => one.id === id);
   if (node === undefined) return true;
-  return isAnswering(node) && (node.mirror.state === "complete" || lacksOnlyPossibleLocks);
+  return (
+    isAnswering(node) &&
+    (node.mirror.state === "complete" || lacksOnlyPossibleLocks || LASTING_GAPS.includes(node.mirror.problem))
+  );
 }
 
 export function isAnswering({ state, condition }: ClusterNode): boolean {

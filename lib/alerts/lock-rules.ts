@@ -25,6 +25,7 @@ const WORDS = {
   },
 } as const;
 
+type AlertLock = StoredAlert["locks"][number];
 type Kind = keyof typeof WORDS;
 
 /** Deadlocks and absent clients are `stuck` alerts, so that filters, silences and metrics for stuck locks cover them. */
@@ -97,15 +98,16 @@ function problemOf(kind: Kind, cause: Cause, facts: Facts, silences: readonly Mu
  * Whether a lock that is not among the causes has no problem any more. It has one as long as enough nodes may still have its key: one node for a key
  * without an expiry, and for a lock that was on fewer than a majority; else a majority.
  */
-function isOver(
-  { resource, fingerprint, nodes, confirmedBy }: StoredAlert["locks"][number],
-  { id, cause, told }: StoredAlert,
-  { cluster, lockOf, lacksOnlyPossibleLocks }: Facts,
-  isSeenHere: boolean,
-): boolean {
-  const silent = nodes.filter((node) => !isKnown(cluster, node, lacksOnlyPossibleLocks?.(node)));
+function isOver(lock: AlertLock, { id, cause, told }: StoredAlert, facts: Facts, isSeenHere: boolean): boolean {
+  const { resource, fingerprint, nodes } = lock;
+  const { cluster, lockOf, lacksOnlyPossibleLocks } = facts;
+  if (facts.isRuledOut?.(resource)) return true;
   const state = lockOf(resource);
   const still = state === undefined ? [] : nodesWith(state, cause as Kind, fingerprint);
+  const unlisted = findRemainingKeys(lock, cause as Kind, facts).filter((node) => !still.includes(node));
+  const silent = nodes.filter(
+    (node) => unlisted.includes(node) || !isKnown(cluster, node, lacksOnlyPossibleLocks?.(node)),
+  );
   const { quorum, canLose } = assessAvailability(cluster);
   const needed = cause === "stuck" && nodes.length >= quorum ? quorum : 1;
   if (new Set([...silent, ...still]).size < needed) return true;
@@ -115,10 +117,28 @@ function isOver(
     if (wasSent && isStuck(state) && !id.startsWith("deadlock-")) return false;
     if (/^(client|deadlock)-/.test(id) && state.holder?.client?.status !== "responsive") return false;
   }
-  // Rules and key patterns are removed on purpose. Other evidence is only forgotten, as in a restart.
-  const isWithdrawn = state?.certainty === "possible" && [undefined, "rule", "configuration"].includes(confirmedBy);
   // The holder may be renewing the lock again. A process that has just started does not know how often that is usual.
-  return (isSeenHere || isWithdrawn) && silent.length === 0 && canLose >= 0;
+  return (isSeenHere || isWithdrawn(lock, state)) && silent.length === 0 && canLose >= 0;
+}
+
+/** Rules and key patterns are removed on purpose. Other evidence is only forgotten, as in a restart. */
+function isWithdrawn({ confirmedBy }: AlertLock, state: LockState | undefined): boolean {
+  return state?.certainty === "possible" && [undefined, "rule", "configuration"].includes(confirmedBy);
+}
+
+/** The nodes that may still have the key, whatever the list shows. */
+function findRemainingKeys(lock: AlertLock, kind: Kind, { reread, cluster }: Facts): readonly string[] {
+  if (reread === undefined) return [];
+  const state = reread.get(lock.resource);
+  if (state === undefined) return lock.nodes;
+  const unknown = state.nodes.filter(({ reading }) => reading === "unknown").map(({ node }) => node);
+  // A pattern that matches nothing may be a typing error.
+  if (isWithdrawn(lock, state) && cluster.nodes.every(({ mirror }) => mirror.problem !== "pattern")) return unknown;
+  const isNowData =
+    state.certainty === "possible" &&
+    lock.fingerprint !== null &&
+    state.nodes.every(({ fingerprint }) => fingerprint !== lock.fingerprint);
+  return isNowData ? unknown : [...unknown, ...nodesWith(state, kind, lock.fingerprint)];
 }
 
 function nodesWith({ nodes }: LockState, kind: Kind, fingerprint: string | null): string[] {

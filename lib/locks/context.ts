@@ -22,6 +22,8 @@ export interface ViewContext {
   readonly clockOffsetMs?: (node: string) => number;
   /** Every change on the node before this has been read, monotonic milliseconds. */
   readonly readUntil?: (node: string) => number;
+  /** Nodes that have just had a failover or restart: see `ServerChanges`. */
+  readonly serverChangedAt?: ReadonlyMap<string, number>;
   /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: (fingerprint: string) => string | null;
   readonly clients?: ClientDirectory;

@@ -45,6 +45,7 @@ const CLIENTS_MS_MAX = 300;
 const STEP_MS = 100;
 /** Between two scans for missed changes, milliseconds. */
 const VERIFY_EVERY_MS = 30_000;
+const READ_KEYS_MAX = 500;
 
 /** All locks on all nodes, kept current by one loop for each node. */
 export class Inventory {
@@ -210,6 +211,17 @@ export class Inventory {
     };
   }
 
+  /** Reads locks by name from every node, whether they are listed or not. */
+  async readLocks(resources: readonly string[]): Promise<ReadonlyMap<string, LockState>> {
+    const locks = new Map<string, LockState>();
+    for (let from = 0; from < resources.length; from += READ_KEYS_MAX) {
+      const read = await this.#scheduler.readNow(resources.slice(from, from + READ_KEYS_MAX), this.#watches);
+      const context = this.#publisher.context();
+      for (const [resource, states] of read) locks.set(resource, this.#store.viewOf(resource, states, context));
+    }
+    return locks;
+  }
+
   /** The client that holds a lock under this fingerprint now. */
   async findHolder(resource: string, fingerprint: string): Promise<HolderFacts | null> {
     const listed = this.#store.statesOf(resource);
@@ -344,6 +356,7 @@ export class Inventory {
 
   async #sweep(): Promise<void> {
     const now = this.#options.clock.now();
+    this.#publisher.forgetServerChanges();
     // Not awaited: a slow node must not delay the removal of expired keys.
     void this.#store.queues.poll(this.#queueReader, now, this.#options.wallClock());
     const due = this.#table.due(now);

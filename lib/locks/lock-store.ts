@@ -265,10 +265,12 @@ export class LockStore {
     if (before === undefined) return { kind: "same" };
     this.rows.remove(resource);
     const isEnded = before.states.every(({ key }) => key === null || latestEnd(key) <= context.now + 1);
-    const isKnown = states.filter(({ silent }) => silent === null).length >= quorumOf(states.length);
+    const deciding = states.filter(({ node }) => node === (context.singleServer ?? node));
+    const isKnown = deciding.filter(({ silent }) => silent === null).length >= quorumOf(deciding.length);
     // A key that is still there was hidden by a rule, or overwritten with data: nobody released it.
     const isHidden = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
-    const going = !isKnown ? "unknown" : isEnded ? "expired" : "released";
+    const early = mayBeLost(before.states, context) ? "missing" : "released";
+    const going = !isKnown ? "unknown" : isEnded ? "expired" : early;
     this.#confirmations.noteEnd(before, isHidden ? "unknown" : going, this.history.factsOf(resource));
     const isRuledOut = this.#options.rules?.match(resource)?.kind === "not_locks";
     this.history.end(resource, { at: context.readAt, going: isRuledOut ? "hidden" : going });
@@ -289,6 +291,15 @@ export class LockStore {
     const { firstSeenAt } = this.history.factsOf(resource);
     incidents.observe(resource, before?.states ?? [], { now, readAt, states }, firstSeenAt);
   }
+}
+
+/** Whether a failover or restart can explain why all these keys are gone. */
+function mayBeLost(states: readonly NodeKeyState[], { serverChangedAt, singleServer }: ViewContext): boolean {
+  if (!serverChangedAt?.size) return false;
+  // Replicas lose what their primary loses.
+  return states.every(
+    ({ node, key }) => key === null || key.sentAt < (serverChangedAt.get(singleServer ?? node) ?? key.sentAt),
+  );
 }
 
 /** N readings are no snapshot: an acquire under way looks like a leftover. Such verdicts are published when a second reading gives the same. */

@@ -8,6 +8,7 @@ import type { KeyTable } from "./mirror/key-table";
 import type { PollScheduler } from "./mirror/poll-scheduler";
 import { scanSignature, withoutFigures } from "./mirror/scan-reasons";
 import type { NodeWatch } from "./mirror/watch";
+import { ServerChanges } from "./timeline/server-changes";
 
 /** Changes within this time are published together, milliseconds: about as long as an acquire takes on all nodes. */
 const SETTLE_MS = 3;
@@ -37,6 +38,7 @@ export class Publisher implements ColumnListener {
   readonly #store: LockStore;
   readonly #listeners = new Set<(difference: LockDifference) => void>();
   /** To be judged. */
+  readonly #serverChanges = new ServerChanges();
   readonly #backlog: Backlog;
   /** Locks that wait for a second reading, and up to when all nodes must be known by then; minus infinity where nodes agree. */
   readonly #unconfirmed = new Map<string, number>();
@@ -101,6 +103,7 @@ export class Publisher implements ColumnListener {
       ...contextOf(masters, { now: clock.now(), readAt: Math.round(wallClock()) }),
       ownerOf,
       readUntil,
+      serverChangedAt: this.#serverChanges.changedAt,
       clients,
     };
   }
@@ -127,10 +130,17 @@ export class Publisher implements ColumnListener {
 
   /** The state of a node changed. Most such changes affect no lock. */
   noteStatus(): void {
+    this.#serverChanges.observe(this.#columns, this.#options.clock.now());
     const nodeStates = this.#nodeStatesNow();
     if (nodeStates === this.#nodeStates) return;
     this.#nodeStates = nodeStates;
     this.reachabilityChanged();
+  }
+
+  /** Once the locks lost in a failover have left the list, a missing key is a release again. */
+  forgetServerChanges(): void {
+    const { changed, affected } = this.#backlog;
+    if (this.#settling === null && changed + affected === 0) this.#serverChanges.forgetScanned(this.#columns);
   }
 
   /** All locks are judged again. */
@@ -177,6 +187,7 @@ export class Publisher implements ColumnListener {
   publish(resources: readonly string[], isCertain: boolean): void {
     const store = this.#store;
     const context = this.context();
+    this.#serverChanges.observe(this.#columns, context.now);
     const heard = this.#columns.map((column) => ({ column, roundTripMs: column.master.status().roundTripMs }));
     const changed: string[] = [];
     const removed: string[] = [];

@@ -32,9 +32,19 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
     fetch: createOutboundFetch(config),
     onResendFailure: (webhook, reason) =>
       log("warn", "Cannot re-send firing alerts to Alertmanager.", { cluster: id, webhook, reason }),
-    async facts() {
+    async facts(stored) {
       if (!parts.rules.isLoaded) rulesApplyAt = performance.now() + RULES_SETTLE_MS;
-      return { ...(await factsOf(parts)), areRulesMissing: performance.now() < rulesApplyAt };
+      const areRulesMissing = performance.now() < rulesApplyAt;
+      const facts = await factsOf(parts);
+      const ending = stored.filter(
+        ({ id, goneAt }) => goneAt === null && !facts.causes.some((cause) => cause.id === id),
+      );
+      const names = new Set(
+        ending.flatMap(({ cause, locks }) => (cause === "two_holders" ? [] : locks.map(({ resource }) => resource))),
+      );
+      const reread = await parts.inventory.readLocks([...names]);
+      // The list may have changed during the read, and the causes must agree with it.
+      return { ...(names.size === 0 ? facts : await factsOf(parts)), reread, areRulesMissing };
     },
     onFailure: (error) => log("warn", "The alerts could not be checked or stored.", { cluster: id }, error),
   });
@@ -51,6 +61,7 @@ async function factsOf({ cluster, inventory, incidents, rules }: AlertingParts):
     listResources,
     lacksOnlyPossibleLocks: (node) => inventory.lacksOnlyPossibleLocks(node),
     lockOf: (resource) => lockIn(inventory, resource),
+    isRuledOut: (resource) => rules.match(resource)?.kind === "not_locks",
     findRunbook: (locks) => rules.findRunbook(locks),
     incidents: incidents.list(),
   };

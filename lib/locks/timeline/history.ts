@@ -142,7 +142,7 @@ export class History {
     const last = events.at(-1);
     // A release reaches one node after another, so a verdict of that moment was never true.
     if (last?.kind === "verdict" && at - last.at < MOMENT_MS) events.pop();
-    const mayContinue = going === "unknown" || going === "hidden";
+    const mayContinue = going !== "expired" && going !== "released";
     this.#note(resource, { at, fingerprint }, mayContinue ? "verdict" : going, GOING_TEXTS[going]);
     if (mayContinue) this.#timelineOf(resource).unknown = present;
     else this.#endHold(resource, present, at);

@@ -20,12 +20,13 @@ export interface Observation {
 }
 
 /** How a lock ended. `unknown`: too few nodes are reachable. */
-export type Going = "expired" | "released" | "unknown" | "hidden";
+export type Going = "expired" | "released" | "unknown" | "hidden" | "missing";
 
 export const GOING_TEXTS: Readonly<Record<Going, string>> = {
   expired: "Expired.",
   released: "Released or deleted before expiry.",
   unknown: "State unknown: too few nodes responded.",
+  missing: "Missing after a failover or restart: released or lost. Its holder may still be running.",
   hidden: "No longer listed: a rule marks it as not a lock.",
 };
 

@@ -25,6 +25,8 @@ export class Members {
   reason = "connecting";
   /** Slots whose keys redirect to a member that cannot be read, each with a check whether that is over. */
   readonly unreadSlots = new Map<number, () => Promise<boolean>>();
+  /** See `MasterStatus.redirectsToReplicas`. */
+  redirectsToReplicas = 0;
   readonly #seed: Seed;
   readonly #connected = new Map<string, Member>();
   readonly #listeners = new Set<() => void>();

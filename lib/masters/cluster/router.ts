@@ -44,7 +44,9 @@ export class Router {
     return async (command, ...args) => {
       const reply = await send(command, ...args);
       if (reply.kind !== "error" || !REDIRECTION.test(reply.reason)) return reply;
-      if (this.#members.findTarget(reply.reason)?.outage) return reply;
+      const target = this.#members.findTarget(reply.reason);
+      if (target?.info.primaryId) this.#members.redirectsToReplicas += 1;
+      if (target?.outage) return reply;
       await this.#connecting;
       return this.#client?.status === "ready" ? call(this.#client, command, args) : reply;
     };

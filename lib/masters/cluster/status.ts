@@ -47,6 +47,7 @@ export function describeCluster(
     isCluster: false,
     runId,
     memberRunIds: [...statuses.values()].flatMap((status) => status.runId ?? []),
+    redirectsToReplicas: members.redirectsToReplicas,
     quarantinedForMs: 0,
     quarantineReason: null,
     keys: shards.every(({ keys }) => keys === null) ? null : shards.reduce((sum, { keys }) => sum + (keys ?? 0), 0),
