@@ -48,6 +48,8 @@ export interface ScanStep {
   readonly count: number;
   /** When given, only keys with one of these prefixes are read. */
   readonly prefixes?: readonly string[];
+  /** Names that the caller has read already. They may be missing from the answer. */
+  isKnown?(resource: string): boolean;
   /** Allows the server to skip strings that are too short for a token. */
   readonly filter?: {
     /** Names that are read whatever their value. */
