@@ -7,10 +7,19 @@ import { SEMAPHORE_REASON } from "./release";
 const LOCK_WORD = /^(?:(?:red)?locks?|mutex(?:es)?|semaphores?)$/i;
 const WORD_BOUNDARY = /\P{L}+|(?<=\p{Ll})(?=\p{Lu})|(?<=\p{Lu})(?=\p{Lu}\p{Ll})/u;
 
-/** Whole words in any naming convention: `job:lock`, `JOB_LOCK` and `jobLock`, but not `sherlock` or `locked`. */
+/** Case-sensitive, because `cargo.lock` or `chart.lock` may well be an application's lock. */
+const DEPENDENCY_FILE =
+  /(?<![A-Za-z\d])(?:(?:yarn|composer|symfony|poetry|uv|pdm|pixi|bun|deno|flake|mix|rebar|renv|conan|paket|pubspec|[Gg]emfile|[Pp]ipfile|[Pp]odfile|Cargo|Chart|Gopkg)\.lock|(?:packages?|pnpm|conda|terraform)[-._]lock[._](?:json|ya?ml|hcl))(?![A-Za-z\d])/g;
+/** `lock.svg`, `lock-open@2x.png` or `lock.3f2a9c1b.js`, but not `lock_photo.png`, which may be the lock on a file. */
+const ASSET_FILE =
+  /(?:locks?|mutex|semaphore)(?:[-_.]?(?:open|closed|icon|screen|fill|outline|solid|alt|min)|@\dx|\.[\da-f]{6,20}){0,4}\.(?:svg|png|jpe?g|gif|webp|avif|ico|css|[cm]?js|html?|woff2?|ttf)(?![a-z\d])/gi;
+
+/** Whole words in any naming convention: `job:lock`, `JOB_LOCK` and `jobLock`, but not `sherlock`, `locked` or `yarn.lock`. */
 export function hasLockWord(name: string): boolean {
   // The first test spares most keys of a scan the split.
-  return /lock|mutex|semaphore/i.test(name) && name.split(WORD_BOUNDARY).some((word) => LOCK_WORD.test(word));
+  if (!/lock|mutex|semaphore/i.test(name)) return false;
+  const words = name.replace(DEPENDENCY_FILE, " ").replace(ASSET_FILE, " ").split(WORD_BOUNDARY);
+  return words.some((word) => LOCK_WORD.test(word));
 }
 
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/i;
