@@ -96,7 +96,7 @@ function formatCount(preset: Preset, page: LockPage): string {
 
 /** Whether all nodes were read completely. */
 export function ScanStatus({ scan }: { readonly scan: Scan }) {
-  const isComplete = scan.complete === scan.n && scan.unjudged === undefined;
+  const isComplete = scan.complete === scan.n && scan.unjudged === undefined && reasonsOf(scan).length === 0;
   const Icon = isComplete ? CircleCheck : CircleDashed;
   return (
     <p className={`flex items-start gap-1.5 text-[13px] ${isComplete ? "text-mute" : "text-risk"}`}>
@@ -110,7 +110,8 @@ export function ScanStatus({ scan }: { readonly scan: Scan }) {
   );
 }
 
-function describeScan({ complete, n }: Scan): string {
+function describeScan({ complete, n, nodes }: Scan): string {
+  if (complete === n && nodes.some(({ problem }) => problem != null)) return "Some keys were not scanned";
   if (complete === n) return n === 1 ? "Scan complete" : `All ${n} nodes scanned`;
   return `${n === 1 ? "Scan incomplete" : `${complete} of ${n} nodes scanned`}, so locks may be missing`;
 }
@@ -118,8 +119,8 @@ function describeScan({ complete, n }: Scan): string {
 /** Why nodes are not read completely, with the nodes grouped by reason. */
 function reasonsOf(scan: Scan): readonly (readonly [reason: string, nodes: readonly string[]])[] {
   const nodes = new Map<string, string[]>();
-  for (const { node, state, reason } of scan.nodes) {
-    if (state === "complete") continue;
+  for (const { node, state, reason, problem } of scan.nodes) {
+    if (state === "complete" && problem == null) continue;
     const why = reason ?? (state === "running" ? "scanning" : "not scanned");
     nodes.set(why, [...(nodes.get(why) ?? []), node]);
   }

@@ -66,6 +66,16 @@ describe("the list of locks", () => {
     expect(await screen.findByText("All 5 nodes scanned · 61,500 locks pending")).toBeTruthy();
   });
 
+  it("does not call a scan complete when another database has keys", async () => {
+    const nodes = scanOf(5).nodes.map((node) => ({
+      ...node,
+      problem: "other_database" as const,
+      reason: "database 1 has 1 key",
+    }));
+    open(list(lockList([held], { scan: { ...scanOf(5), nodes } })));
+    expect(await screen.findByText(/^Some keys were not scanned.*database 1 has 1 key/)).toBeTruthy();
+  });
+
   it("takes the filter from the URL, and shows the way out when nothing fits", async () => {
     open(({ query }) => [lockList([risky, held], query.has("q") ? { locks: [], total: 0 } : {})], "?q=orders:43");
     expect(await screen.findByText("No matching locks")).toBeTruthy();
