@@ -28,6 +28,7 @@ export async function markPattern(pattern: string, kind: Rule["kind"]): Promise<
           Marked as {RULE_LABELS[kind].toLowerCase()}: <code>{readableKey(pattern)}</code>
         </p>
         <p className="font-normal">{describeEffect(kind, preview)}</p>
+        {preview.notes.length > 0 && <p className="font-normal">{preview.notes.join(" ")}</p>}
         {rule !== undefined && <ResultActions rule={rule} />}
       </div>,
       { ...RESULT_OPTIONS, ...(rule !== undefined && { id: rule.id }) },

@@ -126,7 +126,7 @@ export function RuleDialog({ draft }: { readonly draft: RuleDraft }) {
 }
 
 function Matches({ preview, editedId }: { readonly preview: RulePreview; readonly editedId: string | undefined }) {
-  const { confirmed, possible, examples, replaces, warnings } = preview;
+  const { confirmed, possible, examples, replaces, warnings, notes } = preview;
   return (
     <>
       <p>
@@ -145,6 +145,7 @@ function Matches({ preview, editedId }: { readonly preview: RulePreview; readonl
           Replaces the “{RULE_LABELS[replaces.kind]}” rule by {replaces.author}.
         </p>
       )}
+      {notes.length > 0 && <p className="text-mute">{notes.join(" ")}</p>}
       {warnings.map((warning) => (
         <p key={warning} className="wrap-anywhere rounded-lg bg-risk-soft px-3 py-2">
           {warning}

@@ -15,7 +15,7 @@ import {
   rulePreviewSchema,
 } from "@/lib/api/contract";
 import { findDataKeys, isPatternWithin, LockRules } from "@/lib/locks";
-import { globMatcher } from "@/lib/masters/layouts";
+import { globMatcher, hasDataWord, hasLockWord } from "@/lib/masters/layouts";
 import { createConcurrencyLimit } from "./concurrency-limit";
 import type { ActionContext, Caller, ClusterServices } from "./context";
 import { recorded } from "./record";
@@ -102,8 +102,23 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   }
   const listed = new Set([...confirmed, ...possible]);
   const isUnlisted = (name: string): boolean => !listed.has(name) && rules.match(name) === draft;
+  // A pattern without wildcards matches one key, so there is nothing more to find.
+  const isFullyListed = listed.size > 0 && !/[*?[]/.test(pattern.replace(/\\./g, ""));
+  const unlisted = kind === "locks" && !isFullyListed ? await checkUnlistedKeys(pattern, isUnlisted, context) : null;
+  const dataNames = kind === "locks" ? possible.filter((name) => hasDataWord(name, pattern)) : [];
+  // Keys in other databases or outside the key patterns are not listed, with or without the rule.
+  const hasUnreadNode = scan.nodes.some(
+    ({ state, problem }) => state !== "complete" && problem !== "other_database" && problem !== "pattern",
+  );
+  const mayMatchMore = !isFullyListed && (hasUnreadNode || scan.unjudged !== undefined);
+  const notes = [
+    ...(unlisted?.notes ?? []),
+    ...(kind === "locks" && mayMatchMore ? ["The list is incomplete, so more locks may match."] : []),
+  ];
   const warnings = [
-    ...(kind === "locks" ? await warnOfDataKeys(pattern, isUnlisted, context) : []),
+    dataNames.length > 0 &&
+      `This rule would confirm ${dataNames.length} ${dataNames.length === 1 ? "key whose name suggests" : "keys whose names suggest"} application data, such as ${formatExamples(dataNames)}.`,
+    ...(unlisted?.warnings ?? []),
     listed.size === 0 &&
       /^[^\\*]*\[[^\\*]*$/.test(pattern) &&
       `No listed lock matches. Brackets are a character class; to match this exact name, use ${pattern.replace(/[?[\]]/g, "\\$&")} as the pattern.`,
@@ -112,12 +127,19 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
       `This hides ${confirmed.length} confirmed ${confirmed.length === 1 ? "lock" : "locks"} from the list, issues and alerts.`,
     !/[\p{L}\p{N}]/u.test(pattern.replace(/\[[^\]]*\]/g, "")) &&
       `This pattern is very broad: ${kind === "locks" ? "matching sessions and cache entries become confirmed locks too" : "it also hides locks that are acquired later"}.`,
-    (scan.complete < scan.n || scan.unjudged !== undefined) && "The list is incomplete, so more locks may match.",
+    kind === "not_locks" && mayMatchMore && "The list is incomplete, so this may hide locks that are not listed yet.",
     warnIfUnread(query, cluster),
   ].filter((warning) => typeof warning === "string");
   // Those whose certainty changes most come first.
   const examples = (kind === "locks" ? possible.concat(confirmed) : confirmed.concat(possible)).slice(0, EXAMPLES_MAX);
-  return { confirmed: confirmed.length, possible: possible.length, examples, replaces, warnings };
+  return { confirmed: confirmed.length, possible: possible.length, examples, replaces, warnings, notes };
+}
+
+function formatExamples(names: readonly string[]): string {
+  return names
+    .slice(0, EXAMPLES_MAX)
+    .map((name) => readableKey(name).slice(0, 200))
+    .join(", ");
 }
 
 function describeRules(cluster: ClusterServices): RuleList {
@@ -126,27 +148,26 @@ function describeRules(cluster: ClusterServices): RuleList {
 }
 
 /** A "locks" rule also confirms keys that are not listed yet. */
-async function warnOfDataKeys(
+async function checkUnlistedKeys(
   pattern: string,
   accepts: (resource: string) => boolean,
   { cluster, caller }: ActionContext,
-): Promise<string[]> {
+): Promise<Pick<RulePreview, "warnings" | "notes">> {
   const permitted = (caller.person.patterns ?? ["*"]).map(globMatcher);
   // This searches key names, so it needs the same role as `GET /keys`.
-  const { names, gap } = hasRole(caller.person, "operator")
+  const { names, gap, hasFailed } = hasRole(caller.person, "operator")
     ? await findDataKeys(cluster, pattern, (name) => accepts(name) && permitted.some((matches) => matches(name)))
-    : { names: [], gap: "searching keys requires the operator role" };
+    : { names: [], gap: "searching keys requires the operator role", hasFailed: true };
   const warnings: string[] = [];
   if (names.length > 0) {
     const count = `${gap === null ? "" : "at least "}${names.length} ${names.length === 1 ? "key that does not look like a lock" : "keys that do not look like locks"}`;
-    const examples = names.slice(0, EXAMPLES_MAX).map((name) => readableKey(name).slice(0, 200));
-    warnings.push(`This rule would also confirm ${count}, such as ${examples.join(", ")}.`);
+    warnings.push(`This rule would also confirm ${count}, such as ${formatExamples(names)}.`);
   }
-  if (gap !== null)
-    warnings.push(
-      `Not all keys could be checked (${gap}). Any matching session or cache entry would become a confirmed lock.`,
-    );
-  return warnings;
+  if (gap === null) return { warnings, notes: [] };
+  const text = `Not all keys could be checked (${gap}). Any matching session or cache entry counts as a confirmed lock under this rule.`;
+  // A scan that reached its limit is still a sample of the keyspace, and a lock word keeps most data out.
+  const isRisky = !hasLockWord(pattern) && (hasFailed || hasDataWord(pattern));
+  return isRisky ? { warnings: [...warnings, text], notes: [] } : { warnings, notes: [text] };
 }
 
 function warnIfUnread(

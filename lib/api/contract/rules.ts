@@ -64,6 +64,8 @@ export const rulePreviewSchema = z.strictObject({
   replaces: ruleSchema.nullable(),
   /** To be shown before saving. */
   warnings: z.array(z.string()),
+  /** Limits of the preview that need no confirmation. */
+  notes: z.array(z.string()),
 });
 
 export type Rule = z.infer<typeof ruleSchema>;

@@ -42,7 +42,8 @@ const UNIQUE_PARTS: readonly RegExp[] = [
   /^(?=.*\d)(?=.*[a-z])(?=(?:[^A-Z]*[A-Z]){4})[A-Za-z0-9+/]{16,64}={0,2}$/, // base64
 ];
 
-const DATA_WORD = /sess|[cx]srf|token|nonce|secret|password|auth|login|cache|etag|\b(?:sid|otp|reset)\b/i;
+const DATA_WORD =
+  /sess|[cx]srf|token|nonce|secret|password|auth|login|cache|etag|(?<![a-z\d])(?:sid|otp|reset|api[-_]?keys?)(?![a-z\d])/gi;
 
 /** JSON, markup, PHP's serialization, a path, a URL, an email address, prose or binary data. These often contain a random ID. */
 const DOCUMENT = /^[{[</]|^[aObid]:\d+[:;]|\|[a-zO]:\d|:\/\/|@[\w.-]+\.[a-z]{2,}$|[^ -~]| \S+ /;
@@ -105,9 +106,9 @@ export function findResemblance(
   return keys.some((key) => key?.valueKind === "token") ? "token" : undefined;
 }
 
-/** Whether the name suggests a session, a credential or a cache entry. */
-export function hasDataWord(resource: string): boolean {
-  return DATA_WORD.test(resource);
+/** Whether the name suggests a session, a credential or a cache entry. Words that `pattern` spells out do not count. */
+export function hasDataWord(resource: string, pattern = ""): boolean {
+  return resource.match(DATA_WORD)?.some((word) => !pattern.includes(word)) ?? false;
 }
 
 /**

@@ -7,6 +7,7 @@ export type { DeclaredLayout } from "./declared";
 export { globMatcher, prefixesOf } from "./glob";
 export { isBeyondNames, isHelperKey, TELLING_NAME } from "./helper-keys";
 export type { Identity, LocksOn, Recognition, Sighting, WaiterProbe, WaiterSource } from "./layout";
+export { hasLockWord } from "./lock-words";
 export { REVOKED_LAYOUT_ID, revokedValue } from "./operator";
 export { compareAndDelete, type ReleaseRecipe } from "./release";
 export { KNOWN_LAYOUTS, type Layouts, layoutsWith, recogniseByAgreement } from "./table";

@@ -31,7 +31,7 @@ test("Discovery proposes no sessions or tokens, and rules hide and restore keys 
   expect(await call("GET /rules/preview", { query: { pattern: "*", kind: "locks" } })).toMatchObject({
     confirmed: 1,
     possible: 4,
-    warnings: [expect.stringContaining("sessions")],
+    warnings: [expect.stringContaining("3 keys whose names suggest"), expect.stringContaining("sessions")],
   });
   const body = { pattern: "lock:*", kind: "not_locks" } as const;
   expect((await call("GET /rules/preview", { query: body })).warnings.join()).toContain("hides 1 confirmed lock");
@@ -78,6 +78,19 @@ test("a preview does not let a viewer search key names", async () => {
   const response = await preview(asViewer);
   expect(response).not.toContain("profile:ann");
   expect(response).toContain("requires the operator role");
+  expect(await asViewer("GET /rules/preview", { query: { pattern: "profile:*:lock", kind: "locks" } })).toMatchObject({
+    warnings: [],
+    notes: expect.arrayContaining([expect.stringContaining("Not all keys")]),
+  });
+});
+
+test("a preview warns of data names that the pattern does not spell out", async () => {
+  const call = await actAsAdmin();
+  await server("a").client.mset("app_password_reset:1", randomUUID(), "app_cache:job:1", randomUUID());
+  const warn = async (pattern: string): Promise<string[]> =>
+    (await call("GET /rules/preview", { query: { pattern, kind: "locks" } })).warnings;
+  expect((await warn("app_*")).join()).toContain("app_password_reset:1");
+  expect(await warn("app_cache:job:*")).toEqual([]);
 });
 
 test("too many previews at once are refused, and later ones succeed", async () => {
