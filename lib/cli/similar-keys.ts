@@ -21,15 +21,36 @@ export const EXACT_OPTION = {
   exact: { type: "boolean", help: "do not scan for similar key names if the key does not exist" },
 } as const;
 
-export function formatFoundKeys(keys: readonly FoundKey[]): readonly string[] {
+/** In display order. */
+const KEY_LABELS = ["confirmed lock", "possible lock", "not read", ""] as const;
+type LabeledKey = FoundKey & { readonly label: (typeof KEY_LABELS)[number] };
+
+/** Reads the keys in the console's database, and sorts locks first. */
+export async function labelFoundKeys(keys: readonly FoundKey[], session: Session): Promise<LabeledKey[]> {
+  const locks = await session.inventory.readLocks(keys.flatMap((key) => (key.howToOpen === null ? key.resource : [])));
+  const classify = ({ resource, howToOpen }: FoundKey): LabeledKey["label"] => {
+    const lock = howToOpen === null ? locks.get(resource) : undefined;
+    if (lock === undefined) return "not read";
+    if (session.context.cluster.rules.match(resource)?.kind === "not_locks") return "";
+    if (lock.certainty === "confirmed") return "confirmed lock";
+    if (lock.resemblance !== undefined) return "possible lock";
+    return lock.verdict === "possibly_held" ? "not read" : "";
+  };
+  return keys
+    .map((key) => ({ ...key, label: classify(key) }))
+    .sort((a, b) => KEY_LABELS.indexOf(a.label) - KEY_LABELS.indexOf(b.label));
+}
+
+export function formatFoundKeys(keys: readonly LabeledKey[]): readonly string[] {
   if (keys.length === 0) return [];
-  const rows = keys.map(({ resource, database, nodes, shard }) => [
+  const rows = keys.map(({ resource, database, nodes, shard, label }) => [
     formatName(resource),
     `database ${database}`,
     shard === undefined || nodes.length > 1 ? nodes.join() : `Redis Cluster, shard ${plain(shard)}`,
+    label,
   ]);
   const steps = new Set(keys.flatMap(({ howToOpen }) => howToOpen ?? []));
-  return [...table([["KEY", "LOCATION", "NODES"], ...rows]), ...Array.from(steps, plain)];
+  return [...table([["KEY", "LOCATION", "NODES", ""], ...rows]), ...Array.from(steps, plain)];
 }
 
 export interface SimilarKeys {
@@ -48,7 +69,8 @@ export async function findSimilarKeys(
   try {
     const result = await session.call("GET /keys", { query: { contains: resource, timeoutMs: TIMEOUT_MS }, signal });
     const keys = result.keys.filter((key) => key.resource !== resource || key.howToOpen !== null);
-    const lines = [...formatFoundKeys(keys.slice(0, SHOWN_KEYS_MAX))];
+    const labeled = await labelFoundKeys(keys, session);
+    const lines = [...formatFoundKeys(labeled.slice(0, SHOWN_KEYS_MAX))];
     if (keys.length > 0) lines.unshift("Other keys contain this name. The lock that you mean may be one of them:");
     for (const { kind, message } of result.gaps)
       if (kind !== "result_limit") lines.push(`Search for similar keys incomplete: ${plain(message)}`);
@@ -69,12 +91,13 @@ export async function noteSimilarKeys(
   resource: string,
   given: Pick<Arguments, "values" | "signal" | "output">,
   session: Session,
-): Promise<void> {
+): Promise<{ readonly isAbsent: boolean }> {
   const answers = await Promise.all(session.context.cluster.masters.map((master) => master.read([resource])));
   const readings = answers.flatMap((answer) => (answer.kind === "readings" ? answer.readings : []));
-  if (readings.length === 0 || readings.some(({ type }) => type !== "none")) return;
+  if (readings.length === 0 || readings.some(({ type }) => type !== "none")) return { isAbsent: false };
   const { lines } = await findSimilarKeys(resource, given, session);
   for (const line of lines) given.output.note(line);
+  return { isAbsent: true };
 }
 
 /** For a list search without a match. */

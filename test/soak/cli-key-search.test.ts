@@ -100,3 +100,37 @@ test("a rule over cache entries warns, and commands name the rule", async () => 
   expect((await run("why", "cache:1")).out).toContain("cache:* marks this key as not a lock");
   expect((await run("force-expire", "cache:1", "--dry-run")).err).toContain("The rule cache:*");
 });
+
+test("guidance for an absent key names the lock first, and a dry run is conditional", async () => {
+  await server.client.mset("cache:invoice:7", "{}", "shop_database_lock:invoice:7", randomUUID());
+  const { code, err } = await run("force-expire", "invoice:7", "--reason", "stuck", "--yes");
+  expect(code).toBe(2);
+  expect(err).toMatch(/lock:invoice:7 .*confirmed lock\ncache:invoice:7.*does not exist/s);
+  expect(err).not.toContain("--holder");
+  expect((await run("force-expire", "shop_database_lock:invoice:7", "--dry-run")).out).toMatch(
+    /would be deleted +no TTL/,
+  );
+});
+
+test("guidance for a rule has prefixed keys, examples and the command to undo it", async () => {
+  await set(0, "shop:payout:1");
+  expect((await run("rules", "add", "payout:*")).err).toMatch(
+    /shop:payout:1 .*possible lock.*rules remove .payout:\*/s,
+  );
+  expect((await run("rules", "add", "shop:payout:*", "--expected-hold", "1m")).err).toContain("  shop:payout:1");
+  expect((await run("rules", "add", "shop:payout:*", "--yes")).err).toMatch(
+    /To undo.*rules add .*--expected-hold 60000ms/,
+  );
+});
+
+test("guidance after a partial force-expire removes the remaining key", async () => {
+  const token = randomUUID();
+  for (const { client } of commands.servers) await client.set("lock:partial", token);
+  const { holder } = JSON.parse((await commands.run(["show", "lock:partial", "--json"])).out);
+  const words = ["force-expire", "lock:partial", "--holder", holder.fingerprint, "--reason", "stuck", "--yes"];
+  await server.client.config("SET", "min-replicas-to-write", "1");
+  const partial = await commands.run(words).finally(() => server.client.config("SET", "min-replicas-to-write", "0"));
+  expect(partial).toMatchObject({ code: 3, err: expect.stringMatching(/may remain on a\..*repeat this command/) });
+  expect((await commands.run(words)).code).toBe(0);
+  expect(await server.client.exists("lock:partial")).toBe(0);
+});

@@ -1,6 +1,6 @@
 import { followKeySearch, type KeySearchResult } from "@/lib/api/contract";
 import { type Command, EXIT, UsageError } from "../command";
-import { formatFoundKeys } from "../similar-keys";
+import { formatFoundKeys, labelFoundKeys } from "../similar-keys";
 import { durationOf, plain } from "../text";
 
 const TIMEOUT_MS = 60_000;
@@ -21,7 +21,8 @@ export const find: Command = {
     }
     if (result === undefined) return EXIT.unknown;
     const { keys, complete, gaps, nextCursor } = result;
-    output.answer(result, () => formatFoundKeys(keys).forEach(output.print));
+    const labeled = await labelFoundKeys(keys, session);
+    output.answer(result, () => formatFoundKeys(labeled).forEach(output.print));
     for (const { message } of gaps) output.note(`Incomplete: ${plain(message)}`);
     if (nextCursor !== null && !signal.aborted) output.note("Use a longer --timeout to scan all keys.");
     const { patterns } = session.context.caller.person;

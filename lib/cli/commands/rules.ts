@@ -1,6 +1,8 @@
-import { type RuleList, readableKey } from "@/lib/api/contract";
+import { formatCommand, type Rule, type RuleList, readableKey } from "@/lib/api/contract";
+import { getCliProgram } from "@/lib/config";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import type { Session } from "../session";
+import { findSimilarKeys } from "../similar-keys";
 import { durationOf, plain, table, time } from "../text";
 import { readingDone } from "./list";
 
@@ -38,13 +40,50 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
   if (values.yes !== true) {
     await session.inventory.start();
     await readingDone(session, output, signal);
-    const { confirmed, possible, warnings } = await session.call("GET /rules/preview", { query: { pattern, kind } });
+    const { confirmed, possible, examples, warnings, notes } = await session.call("GET /rules/preview", {
+      query: { pattern, kind },
+    });
     output.note(`Matching locks: ${confirmed} confirmed, ${possible} possible.`);
+    for (const name of examples) output.note(`  ${readableKey(name)}`);
+    for (const note of notes) output.note(plain(note));
+    if (confirmed + possible === 0 && warnings.length === 0)
+      await noteNoMatch(pattern, { values, output, signal }, session);
     if (warnings.length > 0)
       throw new UsageError(`${plain(warnings.join(" "))} Nothing was saved. Add --yes to save the rule anyway.`);
   }
   if (signal.aborted) return EXIT.refused;
-  return printRules(await session.call("POST /rules", { body: { pattern, kind, expectedHoldMs, runbookUrl } }), output);
+  const replaced = session.context.cluster.rules.all.find((rule) => rule.pattern === pattern);
+  const list = await session.call("POST /rules", { body: { pattern, kind, expectedHoldMs, runbookUrl } });
+  const saved = list.rules.find((rule) => rule.pattern === pattern);
+  if (saved !== undefined) {
+    const effect = kind === "locks" ? "are now confirmed locks" : "are no longer listed";
+    const cluster = typeof values.cluster === "string" ? values.cluster : null;
+    const undo = formatCommand(getCliProgram(), ["rules", ...buildUndoWords(saved, replaced)], cluster);
+    output.note(`Rule saved: matching keys ${effect}. To undo, run: ${plain(undo)}`);
+  }
+  return printRules(list, output);
+}
+
+function buildUndoWords({ id, pattern }: Rule, replaced: Rule | undefined): string[] {
+  if (replaced === undefined)
+    return ["remove", pattern.startsWith("-") || readableKey(pattern) !== pattern ? id : pattern];
+  const words = ["add", pattern, "--yes"];
+  if (replaced.kind === "not_locks") words.push("--not-locks");
+  if (replaced.expectedHoldMs !== null) words.push("--expected-hold", `${replaced.expectedHoldMs}ms`);
+  if (replaced.runbookUrl !== null) words.push("--runbook", replaced.runbookUrl);
+  return words;
+}
+
+/** A pattern taken from a log often lacks the framework's prefix. */
+async function noteNoMatch(
+  pattern: string,
+  given: Pick<Arguments, "values" | "output" | "signal">,
+  session: Session,
+): Promise<void> {
+  given.output.note("No listed lock matches now. A pattern must match the whole key name, including any prefix.");
+  const [literal = ""] = pattern.split(/\\.|\[[^\]]*\]|[*?]/).sort((a, b) => b.length - a.length);
+  if (literal === "") return;
+  for (const line of (await findSimilarKeys(literal, given, session)).lines) given.output.note(line);
 }
 
 function printRules(list: RuleList, output: Output): number {

@@ -53,7 +53,11 @@ function takeAway(
       const resource = resourceOf(words[0]);
       if (hasEscapes(words[0] ?? "")) output.note("Escapes in a name are not decoded. Use the ~ID that list prints.");
       const isDryRun = values["dry-run"] === true;
-      await noteSimilarKeys(resource, { values, output, signal }, session);
+      const { isAbsent } = await noteSimilarKeys(resource, { values, output, signal }, session);
+      if (isAbsent && values.holder === undefined)
+        throw new UsageError(
+          `Nothing was done. The key ${formatName(resource)} does not exist on any node that responded.`,
+        );
       if (!isDryRun && values.yes === true) requireUnattendedOptions(values);
       const fingerprint = await holderOf(values, { resource, output }, session);
       // After the holder was printed, so that the caller can pass it next time.
@@ -87,6 +91,7 @@ function takeAway(
       });
       output.answer(answer, () => printAnswer(answer, output));
       if (!mustAsk && unconfirmed === null) printCautions(answer, output);
+      if (answer.outcome === "partial") output.note(explainPartial(answer, fingerprint));
       if (values.emergency === true) await noteEmergencyAudit(session, output);
       return answer.outcome === "none" ? EXIT.refused : answer.outcome === "partial" ? EXIT.unknown : EXIT.done;
     },
@@ -121,15 +126,31 @@ export async function holderOf(
   return found;
 }
 
+function explainPartial({ nodes }: ForceExpireAnswer | RevokeAnswer, fingerprint: string): string {
+  const missed = nodes.filter(({ result }) => result === "unreachable").map(({ node }) => node);
+  const check =
+    missed.length === 0
+      ? "The lock was not changed on every node. Check it with show."
+      : `The lock may remain on ${missed.join(", ")}. When ${missed.length === 1 ? "that node is" : "those nodes are"} available again, check it with show.`;
+  return `${check} If the same holder is still there, repeat this command with --holder ${fingerprint}.`;
+}
+
+function formatTtl({ result, remainingMs }: ForceExpireAnswer["nodes"][number], isDryRun: boolean): string {
+  if (result === "gone" || (result === "deleted" && !isDryRun)) return "";
+  // A key that changed during the action was not read again.
+  const wasRead = isDryRun && result !== "unreachable";
+  return remainingMs === null && wasRead ? "no TTL" : time(remainingMs);
+}
+
 function printAnswer(
   { dryRun, outcome, nodes, oldHolderMayActForMs, freeFromMs }: ForceExpireAnswer | RevokeAnswer,
   output: Output,
 ): void {
-  const rows = nodes.map(({ node, result, remainingMs, reason }) => [
-    node,
-    result,
-    (result === "deleted" && !dryRun) || result === "gone" ? "" : time(remainingMs),
-    reason ?? "",
+  const rows = nodes.map((row) => [
+    row.node,
+    dryRun && (row.result === "deleted" || row.result === "revoked") ? `would be ${row.result}` : row.result,
+    formatTtl(row, dryRun),
+    row.reason ?? "",
   ]);
   for (const line of table([["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], ...rows])) output.print(line);
   output.print(
