@@ -28,6 +28,8 @@ import {
 
 /** New evidence by time alone is looked for so often, milliseconds: it goes through all locks. */
 const EVIDENCE_EVERY_MS = 500;
+/** The interval grows with the number of locks: 2 s for 100,000. */
+const EVIDENCE_LOCKS_PER_MS = 50;
 /** Usual durations change with every release. Each time one of so many parts of all locks is compared with them. */
 const USUAL_PARTS = 10;
 
@@ -114,7 +116,7 @@ export class LockStore {
     const { incidents } = this.#options;
     incidents?.tick(now, readAt);
     yield* incidents?.wanted() ?? [];
-    if (now - this.#evidenceAt < EVIDENCE_EVERY_MS) return;
+    if (now - this.#evidenceAt < Math.max(EVIDENCE_EVERY_MS, this.size / EVIDENCE_LOCKS_PER_MS)) return;
     this.#evidenceAt = now;
     this.history.settle(readAt);
     for (let left = Math.ceil(this.size / USUAL_PARTS); left > 0; left -= 1) {

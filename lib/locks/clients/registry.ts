@@ -13,6 +13,8 @@ const POLL_EVERY_MS = 1000;
 const PAUSE_MS_MIN = 200;
 /** Checks whose result rarely changes run in one of this many polls. */
 const SLOW_POLLS = 10;
+/** The search for a key prefix visits every lock, so it runs less often when there are more than this. */
+const PREFIX_ROWS_PER_POLL = 5000;
 /** After this time without a subscription, a client's record is no longer expected to change. */
 const LONG_ABSENT_MS = 3000;
 /** How long a one-shot command waits for a status. */
@@ -223,6 +225,7 @@ export class ClientRegistry implements ClientDirectory {
     const rows = [...this.#setup.rows.values()].filter(
       ({ fingerprint, states }) => findTag(fingerprint, states) !== null && !this.#find(fingerprint, states),
     );
+    this.#nextPrefixPoll = this.#polls + Math.min(SLOW_POLLS, this.#setup.rows.size / PREFIX_ROWS_PER_POLL);
     const [row] = rotate(rows, Math.floor(this.#polls / SLOW_POLLS), 1);
     if (row?.fingerprint == null) return;
     await this.records.lookUp(row.resource, row.fingerprint, findTag(row.fingerprint, row.states)?.clientId);

@@ -280,6 +280,30 @@ const CHANGES_MIN = 1000;
 /** More arguments than this do not fit on the stack; joining that many pieces takes several times as long. */
 const ARGUMENTS_MAX = 20_000;
 
+/** The names in a list that is read in pages. They are updated with it, since collecting them for each first page is slow. */
+const resourcesByList = new WeakMap<readonly LockRow[], readonly string[]>();
+
+/**
+ * Copies the items between two edits as one piece: a loop over a hundred thousand rows would take most of the time.
+ *
+ * @param edits in ascending order; one without a row removes the item at its index
+ */
+function applyEdits<Item extends LockRow | string>(
+  items: readonly Item[],
+  edits: readonly { readonly at: number; readonly row: LockRow | null }[],
+  toItem: (row: LockRow) => Item,
+): readonly Item[] {
+  const pieces: (readonly Item[])[] = [];
+  let from = 0;
+  for (const { at, row } of edits) {
+    if (at > from) pieces.push(items.slice(from, at));
+    if (row !== null) pieces.push([toItem(row)]);
+    from = row === null ? at + 1 : at;
+  }
+  pieces.push(items.slice(from));
+  return pieces.length > ARGUMENTS_MAX ? pieces.flat() : ([] as Item[]).concat(...pieces);
+}
+
 /** The rows that fit a filter, sorted. Changes are merged when the rows are read. */
 class SortedRows {
   readonly #order: Order;
@@ -314,9 +338,6 @@ class SortedRows {
     return this.#rows;
   }
 
-  /**
-   * Copies the rows between two changes as one piece: a loop over a hundred thousand rows would take most of the time.
-   */
   #update(): void {
     const { compare } = this.#order;
     const placeOf = (row: LockRow) => firstPlace(this.#rows, (other) => compare(other, row) >= 0);
@@ -327,16 +348,15 @@ class SortedRows {
     });
     const added = this.#added.filter(({ isCurrent }) => isCurrent).sort(compare);
     const joins = added.map((row) => ({ at: placeOf(row), row }));
-    const pieces: (readonly LockRow[])[] = [];
-    let from = 0;
     // Sorting is stable: at one place the new rows stay in order, and come before the old one is cut out.
-    for (const { at, row } of [...joins, ...cuts].sort((a, b) => a.at - b.at)) {
-      if (at > from) pieces.push(this.#rows.slice(from, at));
-      if (row !== null) pieces.push([row]);
-      from = row === null ? at + 1 : at;
-    }
-    pieces.push(this.#rows.slice(from));
-    this.#rows = pieces.length > ARGUMENTS_MAX ? pieces.flat() : ([] as LockRow[]).concat(...pieces);
+    const edits = [...joins, ...cuts].sort((a, b) => a.at - b.at);
+    const resources = resourcesByList.get(this.#rows);
+    this.#rows = applyEdits(this.#rows, edits, (row) => row);
+    if (resources !== undefined)
+      resourcesByList.set(
+        this.#rows,
+        applyEdits(resources, edits, (row) => row.resource),
+      );
     this.#added = [];
     this.#gone = [];
   }
@@ -374,7 +394,8 @@ class KeptOrders {
   /** @param now monotonic milliseconds @returns the name of the order */
   add(listing: string, rows: readonly LockRow[], now: number): string {
     const id = randomUUID();
-    const resources = rows.map(({ resource }) => resource);
+    const resources = resourcesByList.get(rows) ?? rows.map(({ resource }) => resource);
+    resourcesByList.set(rows, resources);
     this.#orders.set(id, { listing, resources, isCompleted: false, isFollowed: false, usedAt: now });
     this.#size += resources.length + OWN_SIZE;
     this.#makeRoom(id, now);

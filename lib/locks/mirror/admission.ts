@@ -46,7 +46,9 @@ export class Admission {
     const { table, patterns, layouts, masters, listsEverything } = setup;
     this.#setup = setup;
     const mustRead = (resource: string): boolean =>
-      layouts.needsAnyValue(resource) || patterns.isMarkedAs("locks", resource) || table.find(resource) !== undefined;
+      layouts.needsAnyValue(resource) ||
+      patterns.isMarkedAs("locks", resource) ||
+      table.findScanned(resource) !== undefined;
     this.filter = listsEverything ? undefined : { mustRead, readsExpiring: masters.length > 1 };
   }
 

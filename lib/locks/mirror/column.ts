@@ -84,11 +84,16 @@ export class NodeColumn {
     });
   }
 
-  /** The keys that a scan reads. */
-  get selection(): Pick<ScanStep, "match" | "prefixes" | "filter"> {
-    const { all } = this.#setup.patterns;
-    const { filter } = this.#setup.admission;
-    return all.length > 1 ? { match: "*", prefixes: prefixesOf(all), filter } : { match: all[0] ?? "*", filter };
+  /** The keys that a scan reads. During the first one, most locks were already read because another node's scan found them. */
+  selectKeys(startedAt: MonotonicMs): Omit<ScanStep, "cursor" | "count"> {
+    const { table, nodeIndex, patterns, admission } = this.#setup;
+    const { all } = patterns;
+    const { filter } = admission;
+    const isKnown = (resource: string): boolean =>
+      !this.#hasBeenRead && (table.findScanned(resource)?.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt;
+    return all.length > 1
+      ? { match: "*", prefixes: prefixesOf(all), isKnown, filter }
+      : { match: all[0] ?? "*", isKnown, filter };
   }
 
   /** The node has answered a step of a scan. */

@@ -7,6 +7,10 @@ const ROWS_MAX = 250_000;
 /** The nodes' keys of one lock expire about together. The first one of them counts, or one that expires so much earlier, milliseconds. */
 const TOGETHER_MS = 50;
 
+/** Length of the name prefixes that `findScanned` compares, and the size of their table. */
+const PREFIX_LENGTH = 4;
+const PREFIX_HASHES = 4093;
+
 type Seen = readonly (StoredKey | null)[];
 
 const NOTHING: Seen = [];
@@ -42,6 +46,8 @@ interface RowDue extends Due {
 /** The stored keys of all nodes: one row for each resource, with one key for each node. */
 export class KeyTable {
   readonly #rows = new Map<string, Row>();
+  /** By `hashPrefix`: 1 if a row ever had such a name. */
+  readonly #prefixes = new Uint8Array(PREFIX_HASHES);
   readonly #counts: number[];
   /** By the index of the node. */
   readonly #forbidden: { count: number; example: string }[];
@@ -79,6 +85,11 @@ export class KeyTable {
     return this.#rows.get(resource);
   }
 
+  /** As `find`, but much faster for a name that begins unlike every row, as most names in a scan do. */
+  findScanned(resource: string): Row | undefined {
+    return this.#prefixes[hashPrefix(resource)] === 0 ? undefined : this.find(resource);
+  }
+
   /** The key of a resource on each node; empty when no node has it. */
   row(resource: string): Seen {
     return this.find(resource)?.seen ?? NOTHING;
@@ -104,6 +115,7 @@ export class KeyTable {
     const row = new Row(resource, this.#counts.length, rank);
     this.ranks[rank] += 1;
     this.#rows.set(resource, row);
+    this.#prefixes[hashPrefix(resource)] = 1;
     return row;
   }
 
@@ -178,6 +190,12 @@ export class KeyTable {
     }
     return changed;
   }
+}
+
+function hashPrefix(name: string): number {
+  let hash = 0;
+  for (let at = 0; at < PREFIX_LENGTH && at < name.length; at += 1) hash = hash * 31 + name.charCodeAt(at);
+  return hash % PREFIX_HASHES;
 }
 
 /** Overlong names that are counted. */

@@ -78,7 +78,7 @@ export class Scanner {
   ): Promise<PassEnd> {
     const { cursor: from, startedAt } = this.#left ?? { cursor: "0", startedAt: this.#clock.now() };
     this.#left = null;
-    for (let step: Step | null = this.#ask(from); step !== null; ) {
+    for (let step: Step | null = this.#ask(from, startedAt); step !== null; ) {
       const answer: ScanAnswer = await step.answer;
       if (isVoid()) return "void";
       if (answer.kind !== "page") {
@@ -88,21 +88,21 @@ export class Scanner {
           if (answer.kind === "timeout") this.#left = { cursor: step.cursor, startedAt };
           return "failed";
         }
-        step = this.#ask(step.cursor); // once more, from the same place
+        step = this.#ask(step.cursor, startedAt); // once more, from the same place
         continue;
       }
-      this.#noteLooked(step.count);
+      const { keys, roundTripMs } = this.#column.master.status();
+      this.#noteLooked(step.count, keys);
       const { sentAt } = step;
-      const { roundTripMs } = this.#column.master.status();
       // One round trip for the names, one for the keys.
       const restMs = this.#stride.answered(this.#clock.now() - sentAt, budget, 2 * (roundTripMs ?? 0));
       const cursor: string | null = answer.cursor === "0" ? null : answer.cursor;
       // The node reads the next keys while these are stored.
-      step = cursor === null || restMs > 0 ? null : this.#ask(cursor);
+      step = cursor === null || restMs > 0 ? null : this.#ask(cursor, startedAt);
       onOthers(this.#column.take(answer.readings, sentAt));
       if (cursor === null || step !== null) continue;
       await this.#pause(restMs);
-      step = this.#ask(cursor);
+      step = this.#ask(cursor, startedAt);
     }
     if (!(await this.#column.readUnseen(startedAt))) return "failed";
     if (isVoid()) return "void";
@@ -110,20 +110,20 @@ export class Scanner {
     return "ended";
   }
 
-  #ask(cursor: string): Step {
+  #ask(cursor: string, startedAt: MonotonicMs): Step {
     const count = this.#stride.keys;
     return {
       cursor,
       count,
       sentAt: this.#clock.now(),
-      answer: this.#column.master.scan({ ...this.#column.selection, cursor, count }),
+      answer: this.#column.master.scan({ ...this.#column.selectKeys(startedAt), cursor, count }),
     };
   }
 
-  #noteLooked(count: number): void {
+  #noteLooked(count: number, total: number | null): void {
     this.#looked += count;
     const seconds = Math.max(1, this.#clock.now() - this.#startedAt) / 1000;
-    const keys = this.#column.master.status().keys ?? this.#looked;
+    const keys = total ?? this.#looked;
     this.#keysPerSecond = Math.round(Math.min(this.#looked, Math.max(keys, 1)) / seconds);
   }
 
@@ -136,8 +136,7 @@ export class Scanner {
 const KEYS = 500;
 const KEYS_MAX = 1000;
 const KEYS_MIN = 25;
-/** After a step that took less the next one is larger; after one that took more, milliseconds, and longer than usual, it is back at `KEYS`. */
-const QUICK_MS = 5;
+/** After a faster step the next one is larger. After one that took twice as long, and longer than usual, it is back at `KEYS`. */
 const SLOW_MS = 20;
 /**
  * A step takes up to so many times as long as the quickest one on a node that has nothing else to do: its keys are longer, or other nodes that
@@ -177,8 +176,8 @@ export class StepSize {
   answered(tookMs: number, { restFactor, ignoresIdle }: Budget, roundTripMs = 0): number {
     this.#quickestMs = Math.min(this.#quickestMs, tookMs);
     const idleMs = Math.min(IDLE_SPREAD * this.#quickestMs, SLOW_MS + roundTripMs);
-    if (tookMs < QUICK_MS || this.#keys < KEYS) this.#setKeys(Math.min(KEYS_MAX, this.#keys * 2));
-    else if (tookMs > Math.max(SLOW_MS, idleMs)) this.#setKeys(KEYS);
+    if (tookMs < SLOW_MS || this.#keys < KEYS) this.#setKeys(Math.min(KEYS_MAX, this.#keys * 2));
+    else if (tookMs > Math.max(2 * SLOW_MS, idleMs)) this.#setKeys(KEYS);
     this.#owedMs += restFactor * (ignoresIdle ? Math.max(0, tookMs - idleMs) : tookMs);
     if (this.#owedMs < REST_MS_MIN) return 0;
     const restMs = this.#owedMs;

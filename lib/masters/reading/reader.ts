@@ -52,7 +52,7 @@ export class KeyReader {
   }
 
   /** One step of a scan, its keys already read. */
-  async scan({ cursor: from, match, count, prefixes = [], filter }: ScanStep): Promise<ScanAnswer> {
+  async scan({ cursor: from, match, count, prefixes = [], isKnown, filter }: ScanStep): Promise<ScanAnswer> {
     if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
     const request = this.#connection.send("SCAN", from, "MATCH", match, "COUNT", count);
     const reply = await withinLimit(request, this.#limits.readMs);
@@ -61,7 +61,7 @@ export class KeyReader {
     const [next, keys] = Array.isArray(reply.value) ? reply.value : [];
     if (!Array.isArray(keys)) return UNEXPECTED;
     const cursor = String(next);
-    const names = selectNames(keys, prefixes);
+    const names = selectNames(keys, prefixes).filter((name) => !isKnown?.(name));
     const [firstKey] = names;
     if (firstKey === undefined) return { kind: "page", cursor, readings: [] };
     const answer = await this.#read(names, filter);

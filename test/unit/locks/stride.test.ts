@@ -36,7 +36,7 @@ test("a node that is far away is not taken for a busy one", () => {
 test("a node that is slow for long gets shorter steps, and again long ones when it is quick", () => {
   const stride = new StepSize();
   rests(stride, [1, 1]);
-  rests(stride, [30]);
+  rests(stride, [50]);
   expect(stride.keys).toBe(500);
   rests(stride, [2]);
   expect(stride.keys).toBe(1000);
