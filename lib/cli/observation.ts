@@ -118,7 +118,7 @@ export async function completeDetail(
     ...lock,
     stuck: isStuck(lock),
     mayNotBeLock: lock.mayNotBeLock && lock.certainty === "possible",
-    advice: isDisputed ? null : await confirmAdvice(lock, stored),
+    advice: lock.forceExpireUnfinished ? reading.advice : isDisputed ? null : await confirmAdvice(lock, stored),
     hints: isDisputed ? [...lock.hints, `A console last reported the verdict ${found.verdict}.`] : lock.hints,
   };
 }

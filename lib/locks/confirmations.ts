@@ -45,13 +45,17 @@ export class Confirmations {
     this.#configured = (options.patterns ?? []).filter((pattern) => /[^*?:]/.test(pattern)).map(globMatcher);
   }
 
-  /** @param hasWaiters clients are queued for the lock */
+  /**
+   * @param hasWaiters clients are queued for the lock
+   * @param wasOnSeveralMasters according to the audit log
+   */
   prove(
     resource: string,
     states: readonly NodeKeyState[],
     before: Earlier | undefined,
     context: ViewContext,
     hasWaiters: boolean,
+    wasOnSeveralMasters = false,
   ): Proof {
     const earlier = before ?? this.#unreachable.get(resource);
     const observedBy =
@@ -59,6 +63,7 @@ export class Confirmations {
       inheritProof(earlier, states) ??
       // The value that a revoke writes is a token on every master, whatever the key was before.
       findKeyProof(resource, earlier === undefined ? states : states.filter(({ key }) => !isRevoked(key)), context) ??
+      (wasOnSeveralMasters ? "masters" : null) ??
       (hasWaiters || (this.#cycles.get(resource)?.isRepeated === true && hasToken(states)) ? "behavior" : null);
     const rule = this.#options.rules?.match(resource) ?? null;
     if (rule !== null) return { observedBy, confirmedBy: rule.kind === "locks" ? "rule" : null };

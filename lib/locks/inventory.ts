@@ -262,7 +262,16 @@ export class Inventory {
     const holding = this.clients.findHolder(lock.holder?.fingerprint ?? null, states)?.holding ?? null;
     const rule = this.#options.rules?.match(lock.resource) ?? null;
     const unknown = this.#options.rules?.isLoaded === false && { rulesUnavailable: true as const };
-    return { ...lock, ...unknown, rule, holding, lastRenewedAt, mayNotBeLock: hasKey && lock.certainty === "possible" };
+    const forced = this.#store.forced.isUnfinished(lock, lastRenewedAt) && { forceExpireUnfinished: true as const };
+    return {
+      ...lock,
+      ...unknown,
+      ...forced,
+      rule,
+      holding,
+      lastRenewedAt,
+      mayNotBeLock: hasKey && lock.certainty === "possible",
+    };
   }
 
   /** Reads resources again at once, because the console just acted on them, and publishes what came of it. */
@@ -277,6 +286,11 @@ export class Inventory {
   noteAction(entry: AuditEntry): void {
     for (const each of entriesByLock(entry)) this.#store.noteAction(each);
     this.#causes.noteAction(entry);
+  }
+
+  /** Adds a force-expire from before the start, for verdicts and advice only. */
+  noteForceExpire(entry: AuditEntry): void {
+    for (const each of entriesByLock(entry)) this.#store.noteForceExpire(each);
   }
 
   /** When the last known key of a node expires, milliseconds from now; null = never, or unknown. */

@@ -15,6 +15,7 @@ import { Placements } from "./timeline/placements";
 import { expiryOf } from "./timeline/renewal-times";
 import { type Claim, claimsAfter, isEnough, type Known } from "./verdict/claims";
 import { hasExpiryMoved, hasLostKey, hasSameKeys, isExtended, promisedBy, promisedForMs } from "./verdict/compare";
+import { ForcedTokens } from "./verdict/forced-tokens";
 import {
   assess,
   completeReading,
@@ -42,6 +43,7 @@ export type Judgement =
 /** The published locks with their past. */
 export class LockStore {
   readonly history: History;
+  readonly forced = new ForcedTokens();
   readonly #options: LockStoreOptions;
   readonly rows = new LockRows((row, context, isBrief) => this.#renewed(row, context, isBrief));
   readonly queues: QueueWatch = new QueueWatch(this.rows.all);
@@ -88,7 +90,7 @@ export class LockStore {
   viewOf(resource: string, states: readonly NodeKeyState[], context: ViewContext): LockState {
     const before = this.#lastRead(resource);
     const alike = completeReading(unifyFingerprints(states, before?.states), before?.states, context);
-    const known = this.#known(resource, before, claimsAfter(before, alike, context));
+    const known = this.#known(resource, before, this.#findClaims(resource, before, alike, context));
     const judged = judgedAt(alike, context, known);
     const { maxTtlMs } = this.#options;
     const facts = this.history.factsOf(resource);
@@ -106,7 +108,13 @@ export class LockStore {
     for (const { asRead } of this.rows.all.values()) asRead.moreAt = Number.NEGATIVE_INFINITY;
   }
 
+  noteForceExpire(entry: AuditEntry): void {
+    const row = this.#lastRead(entry.target);
+    if (this.forced.note(entry) && row !== undefined) row.moreAt = Number.NEGATIVE_INFINITY;
+  }
+
   noteAction(entry: AuditEntry): void {
+    this.noteForceExpire(entry);
     this.history.noteAction(entry);
     this.#options.incidents?.noteAction(entry);
   }
@@ -158,7 +166,7 @@ export class LockStore {
       return { kind: "same" };
     }
     this.#watch(resource, before, states, context);
-    const known = this.#known(resource, before, claimsAfter(before, states, context));
+    const known = this.#known(resource, before, this.#findClaims(resource, before, states, context));
     const judged = judgedAt(states, context, known);
     const { verdict, recognition } = judged;
     const isThere = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
@@ -208,11 +216,28 @@ export class LockStore {
     return { kind: isSame ? "same" : "changed" };
   }
 
+  /** The audit log decides what the readings leave open. */
+  #findClaims(
+    resource: string,
+    before: LockRow | undefined,
+    states: readonly NodeKeyState[],
+    context: ViewContext,
+  ): readonly Claim[] {
+    let claims = claimsAfter(before, states, context);
+    for (const audited of this.forced.findClaims(resource, states, context)) {
+      const read = claims.find(({ fingerprint }) => fingerprint === audited.fingerprint);
+      if (read === undefined || read.kind === "undetermined")
+        claims = [...claims.filter((claim) => claim !== read), audited];
+    }
+    return claims;
+  }
+
   #prove(resource: string, states: readonly NodeKeyState[], before: LockRow | undefined, context: ViewContext): Proof {
     const hasWaiters =
       before !== undefined &&
       (this.queues.measureStall(resource, before) ?? this.waits.measureStall(resource, before.fingerprint)) !== null;
-    return this.#confirmations.prove(resource, states, before, context, hasWaiters);
+    const wasOnSeveralMasters = this.forced.findClaims(resource, states, context).length > 0;
+    return this.#confirmations.prove(resource, states, before, context, hasWaiters, wasOnSeveralMasters);
   }
 
   /** The evidence from a lock's keys and past, its holder and its waiters. */

@@ -17,6 +17,7 @@ import { BootError, type ClusterConfig, type Config } from "./env";
 import { EventHub } from "./events/hub";
 import { admitOwnCluster, announceAddresses, announceGuard, guardOf } from "./guard";
 import { startMeasuring } from "./measuring";
+import { loadPastForceExpires } from "./past-force-expires";
 import { discoveryOf, incidentsOf, inventoryOf, patternsRead } from "./readings";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
@@ -86,7 +87,7 @@ export function openCluster(
   storedRules.follow(console.stopping);
   let stopMeasuring = async (): Promise<void> => undefined;
   const begin = async (): Promise<void> => {
-    await connected(masters);
+    await Promise.all([connected(masters), loadPastForceExpires({ store, audit }, inventory)]);
     announceGuard(guard, config);
     if (embedded !== null && guard.mode !== "off") await admitOwnCluster(masters);
     if (readsAll) await inventory.start();

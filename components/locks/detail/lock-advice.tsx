@@ -1,12 +1,13 @@
-import { ADVICE_LABELS, type Advice } from "@/lib/api/contract";
+import { type LockDetail, labelAdvice } from "@/lib/api/contract";
 import { TextWithDurations } from "../../ui/time-left";
 
 /** The server's advice, always with its check. */
-export function LockAdvice({ advice: { action, reason, check } }: { readonly advice: Advice }) {
+export function LockAdvice({ lock }: { readonly lock: LockDetail }) {
+  const { reason, check } = lock.advice;
   return (
     <section aria-label="Advice" className="grid gap-1.5">
       <p>
-        <b className="font-semibold">Advice: {ADVICE_LABELS[action]}.</b>{" "}
+        <b className="font-semibold">Advice: {labelAdvice(lock.advice, lock)}.</b>{" "}
         <TextWithDurations>{reason}</TextWithDurations>
       </p>
       {check !== null && (

@@ -75,7 +75,7 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
               {lock.revoked && <p>Revoked: cannot be extended, and blocks other clients until it expires.</p>}
               <OldHolderWarning lock={lock} />
               {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
-              {lock.verdict !== "free" && <LockAdvice advice={lock.advice} />}
+              {lock.verdict !== "free" && <LockAdvice lock={lock} />}
               <LockActions lock={lock}>{lock.verdict !== "free" && <SilenceButton resource={resource} />}</LockActions>
             </div>
             {children}

@@ -70,6 +70,7 @@ export async function expireSeenLock(
   const lock = await readSeenLock(context, request);
   const chosen = nodes === "all" ? lock.nodes : chosenNodes(lock.nodes, nodes);
   const oldHolderMs = oldHolderMayActForMs(context, lock);
+  const token = auditToken(lock, context.cluster.wallClock());
   const results = await changeNodes(context, resource, chosen, {
     done: "deleted",
     apply: ({ master, recipe }) => master.releaseLock({ ...recipe, expiresAt: lock.expiresAt }),
@@ -84,7 +85,19 @@ export async function expireSeenLock(
     ...lock.cautions,
   };
   if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
-  return { answer, outcome: answer.outcome, details: { fingerprint, nodes: results, ...auditClient(lock.client) } };
+  return {
+    answer,
+    outcome: answer.outcome,
+    details: { fingerprint, nodes: results, ...token, ...auditClient(lock.client) },
+  };
+}
+
+/** The expiry tells a key that outlives the force-expire from a renewed one. Left out unless this is a confirmed lock with a unique token. */
+function auditToken({ nodes, cautions }: SeenLock, now: number): { readonly tokenExpiresAt?: number | null } {
+  if (cautions.warnings.length > 0) return {};
+  const ttls = nodes.map(({ isSeen, key }) => (isSeen ? (key?.remainingMs ?? Number.POSITIVE_INFINITY) : 0));
+  const expiresAt = Math.round(now + Math.max(...ttls));
+  return { tokenExpiresAt: Number.isFinite(expiresAt) ? expiresAt : null };
 }
 
 /** @throws AppError not_found for a name that is not configured */

@@ -22,12 +22,25 @@ export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
   force_expire: "Force-expire",
 };
 
+interface Observed {
+  readonly verdict: string;
+  readonly hasBaseline: boolean;
+  readonly holding?: { readonly intent?: string | null } | null;
+}
+
+/** Without a baseline, `none` for a held lock is not an all-clear. */
+export function labelAdvice({ action }: Advice, { verdict, hasBaseline, holding }: Observed): string {
+  const isUnknown =
+    action === "none" && !hasBaseline && !holding?.intent && (verdict === "held" || verdict === "at_risk");
+  return isUnknown ? "Unknown" : ADVICE_LABELS[action];
+}
+
 /** How advice and alerts name a process. Clients choose their own names, so control characters are escaped. */
 export function describeClient({ name, pid, host }: Pick<HolderClient, "name" | "pid" | "host">): string {
   return `${readableKey(name)} (PID ${pid} on ${readableKey(host)})`;
 }
 
 /** Advice as one line of text, always with its check. */
-export function formatAdvice({ action, reason, check }: Advice): string {
-  return `${ADVICE_LABELS[action]}. ${reason}${check === null ? "" : ` Check first: ${check}`}`;
+export function formatAdvice({ action, reason, check }: Advice, label: string = ADVICE_LABELS[action]): string {
+  return `${label}. ${reason}${check === null ? "" : ` Check first: ${check}`}`;
 }

@@ -111,6 +111,8 @@ export const lockDetailSchema = lockSchema.extend({
   advice: adviceSchema,
   /** The rules are not loaded, so one may apply although `rule` is null. */
   rulesUnavailable: z.literal(true).optional(),
+  /** An operator force-expired this unique token, and keys that were not renewed since remain. */
+  forceExpireUnfinished: z.literal(true).optional(),
   /** What the holder waits for, down to the root blocker. */
   blocking: blockingSchema.nullable().optional(),
   /** Null without `holder.client`. */

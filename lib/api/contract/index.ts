@@ -31,6 +31,7 @@ export * from "./notes";
 export * from "./openapi";
 export * from "./past";
 export * from "./person";
+export * from "./placement";
 export * from "./readable-key";
 export * from "./resource-id";
 export * from "./rules";

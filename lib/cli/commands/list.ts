@@ -1,5 +1,6 @@
 import {
   formatLockStatus,
+  isAssumedHeld,
   type LockList,
   type LockState,
   nodeMeant,
@@ -132,6 +133,9 @@ function printLocks({ locks, total }: LockList, session: Session, output: Output
   printTable("LOCK", confirmed, session, output);
   if (confirmed.length > 0 && possible.length > 0) output.print("");
   printTable("POSSIBLE LOCK", possible, session, output);
+  if (locks.some(isAssumedHeld)) {
+    output.note("(assumed): only one node has the key. If its client locks on a quorum, the key is a leftover.");
+  }
   if (isIncomplete && total === 0) return; // "0 locks" would read as an all-clear.
   const count = `${locks.length === total ? total : `${locks.length} of ${total}`} ${total === 1 ? "lock" : "locks"}`;
   if (possible.length === 0) output.note(count);
@@ -146,7 +150,7 @@ function printTable(heading: string, locks: readonly LockState[], { inventory }:
   const hasClients = locks.some((lock) => lock.holder?.client || countWaiters(lock) > 0);
   const rows = locks.map((lock) => [
     formatName(lock.resource),
-    formatLockStatus(lock),
+    `${formatLockStatus(lock)}${isAssumedHeld(lock) ? " (assumed)" : ""}`,
     nodesText(lock),
     holderText(lock),
     validityText(lock),

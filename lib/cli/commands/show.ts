@@ -1,4 +1,11 @@
-import { CONFIRMATION_TEXTS, codedIdOf, formatAdvice, formatLockStatus, readableKey } from "@/lib/api/contract";
+import {
+  CONFIRMATION_TEXTS,
+  codedIdOf,
+  formatAdvice,
+  formatLockStatus,
+  labelAdvice,
+  readableKey,
+} from "@/lib/api/contract";
 import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import { type CommandDetail, completeDetail, READING_LIMITS, referToConsole } from "../observation";
@@ -87,11 +94,10 @@ function printAssessment(lock: CommandDetail, scope: string | null, output: Outp
   output.print(`Advice: ${plain(advice)}`);
 }
 
-function describeAdvice({ advice, verdict, hasBaseline, holding }: CommandDetail): string {
+function describeAdvice({ advice, ...lock }: CommandDetail): string {
   if (advice === null)
     return "Unknown. The console has stored no advice for the lock's current state. Try again in 10 seconds.";
-  const isUnobserved = advice.action === "none" && !hasBaseline && (verdict === "held" || verdict === "at_risk");
-  return isUnobserved && !holding?.intent ? `Unknown. ${advice.reason}` : formatAdvice(advice);
+  return formatAdvice(advice, labelAdvice(advice, lock));
 }
 
 /** `scope` is the database that "free" applies to, if the lock may be elsewhere */

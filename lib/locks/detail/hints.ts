@@ -1,4 +1,4 @@
-import type { LockState } from "@/lib/api/contract";
+import { isAssumedHeld, type LockState } from "@/lib/api/contract";
 import type { Layouts } from "@/lib/masters/layouts";
 
 /** What no other field says of a lock: how its client differs from the rest. */
@@ -15,6 +15,11 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
     const locks = isOneServer ? "locks on one server" : "may lock on one server";
     hints.push(
       `${client} ${locks} (${alone.join(", ")}). The console acquires on a quorum, which may be free, so both could hold the lock.`,
+    );
+  }
+  if (isAssumedHeld(lock)) {
+    hints.push(
+      '"Held" is an assumption: only one node has the key. If its client locks on a quorum, the key is a leftover.',
     );
   }
   if (lock.verdict === "free" && lock.nodes.some(({ reading }) => reading === "foreign")) {

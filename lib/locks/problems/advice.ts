@@ -18,8 +18,12 @@ const DISCONNECTED_MS = 10_000;
 /** How long a holder gets to clean up before a release request counts as ignored. */
 const CLEANUP_MS = 10_000;
 
+const IF_EXITED = "If it has exited without leaving the lock on purpose, force-expire the lock or wait for its TTL.";
+
 /** Everything that advice depends on. */
-export interface AdviceFacts extends LockState, Pick<LockDetail, "rule" | "rulesUnavailable"> {
+export interface AdviceFacts
+  extends LockState,
+    Pick<LockDetail, "rule" | "rulesUnavailable" | "forceExpireUnfinished"> {
   readonly lastRenewedAt: number | null;
   readonly mayNotBeLock: boolean;
   readonly holding?: LockHolding | null;
@@ -31,7 +35,7 @@ type SafeAdvice = Advice &
 
 interface Rule {
   readonly when: (lock: AdviceFacts) => boolean;
-  readonly advice: SafeAdvice | ((holder: string) => SafeAdvice);
+  readonly advice: SafeAdvice | ((holder: string, lock: AdviceFacts) => SafeAdvice);
 }
 
 const none = (reason: string): SafeAdvice => ({ action: "none", reason, check: null });
@@ -47,6 +51,16 @@ const revoke = (reason: string, holder: string): SafeAdvice => ({
 /** The first matching rule wins. Reasons contain no times or counts, so they also apply to a group of locks and stay true in a notification. */
 const RULES: readonly Rule[] = [
   {
+    when: (lock) =>
+      lock.forceExpireUnfinished === true && hasLastingKey(lock) && !lock.mayNotBeLock && !lock.rulesUnavailable,
+    advice: (holder) => ({
+      action: "force_expire",
+      reason:
+        "An operator already force-expired this token, but some nodes still have it and cannot grant the lock. Force-expire it again to delete the remaining keys.",
+      check: `Has the work of ${holder} stopped, or are its writes protected by a fencing token?`,
+    }),
+  },
+  {
     when: (lock) => lock.nodes.length === 1 && isUndecided(lock),
     advice: wait("The server cannot be read, so the holder is unknown. Restore the connection first."),
   },
@@ -60,6 +74,12 @@ const RULES: readonly Rule[] = [
     advice: wait("The lock was revoked. The old holder may keep working until it expires."),
   },
   { when: (lock) => lock.rule?.kind === "not_locks", advice: none("A rule marks this key as not a lock.") },
+  {
+    when: (lock) => lock.verdict === "leftover" && !isAbnormal(lock) && hasLastingKey(lock),
+    advice: none(
+      "The remaining keys block no client now. Until they expire, their nodes cannot grant this lock, so it tolerates fewer node failures.",
+    ),
+  },
   {
     when: (lock) => lock.verdict === "leftover" && !isAbnormal(lock),
     advice: none("The remaining keys block no client and will expire."),
@@ -89,7 +109,10 @@ const RULES: readonly Rule[] = [
   },
   {
     when: (lock) => !isAbnormal(lock) && lock.usualHoldMs === null && !lock.rule?.expectedHoldMs,
-    advice: none("No baseline yet: too few holds were observed to tell whether this one is unusually long."),
+    advice: (holder, lock) =>
+      none(
+        `No baseline yet: too few holds were observed to tell whether this one is unusually long.${lock.mayNotBeLock ? "" : ` If clients are blocked, check whether ${holder} is running. ${describeNextSteps(lock)}`}`,
+      ),
   },
   { when: (lock) => !isAbnormal(lock), advice: none("Nothing unusual was observed.") },
   {
@@ -163,7 +186,7 @@ const RULES: readonly Rule[] = [
     when: (lock) => has(lock, "holder_disconnected"),
     advice: (holder) =>
       investigate(
-        `The holder is disconnected, which does not prove that it has stopped. Check whether ${holder} is still running.`,
+        `The holder is disconnected, which does not prove that it has stopped. Check whether ${holder} is still running. ${IF_EXITED}`,
       ),
   },
   {
@@ -182,9 +205,10 @@ const RULES: readonly Rule[] = [
   },
   {
     when: (lock) => has(lock, "stopped_renewing"),
-    advice: investigate(
-      "Renewals have stopped. The holder may have exited, or be paused or partitioned and still working. Check its process.",
-    ),
+    advice: (_holder, lock) =>
+      investigate(
+        `Renewals have stopped. The holder may have exited, or be paused or partitioned and still working. ${describeNextSteps(lock)}`,
+      ),
   },
   {
     when: (lock) => !lock.holder?.client && isRenewing(lock) && (has(lock, "queue_stalled") || has(lock, "held_long")),
@@ -194,8 +218,10 @@ const RULES: readonly Rule[] = [
   },
   {
     when: (lock) => has(lock, "queue_stalled"),
-    advice: (holder) =>
-      investigate(`Clients are waiting and the queue is not moving. Check whether ${holder} is making progress.`),
+    advice: (holder, lock) =>
+      investigate(
+        `Clients are waiting and the queue is not moving. Check whether ${holder} is making progress. ${describeNextSteps(lock)}`,
+      ),
   },
   {
     when: (lock) => has(lock, "long_expiry"),
@@ -205,9 +231,10 @@ const RULES: readonly Rule[] = [
   },
   {
     when: (lock) => has(lock, "held_long") || has(lock, "never_renewed"),
-    advice: investigate(
-      "The lock was expected to be released or renewed sooner, but this may be a slow job. Check whether the holder is making progress.",
-    ),
+    advice: (_holder, lock) =>
+      investigate(
+        `The lock was expected to be released or renewed sooner, but this may be a slow job. Check whether the holder is making progress. ${describeNextSteps(lock)}`,
+      ),
   },
   {
     when: (lock) => has(lock, "above_max_ttl"),
@@ -225,7 +252,7 @@ export function advise(lock: AdviceFacts): Advice {
   const advice = RULES.find(({ when }) => when(lock))?.advice ?? OTHERWISE;
   if (typeof advice !== "function") return advice;
   const client = lock.holder?.client;
-  return advice(client ? describeClient(client) : "the holder");
+  return advice(client ? describeClient(client) : "the holder", lock);
 }
 
 /** Advice for a group. Anything but `investigate` must hold for every lock, since operators act on the whole group. */
@@ -250,6 +277,20 @@ export function pickByAdvice<Lock extends { readonly resource: string }>(
   const actions = locks.slice(0, BULK_ITEMS_MAX).map(({ resource }) => adviseLock(resource).action);
   const best = order.find((action) => actions.includes(action));
   return locks[best === undefined ? 0 : actions.indexOf(best)];
+}
+
+/** How to check on a holder, and what follows from the answer. */
+function describeNextSteps({ holder }: LockState): string {
+  const how = holder?.client
+    ? "Look at the logs of its process."
+    : "Find its process by searching your application's logs for the lock name or its job.";
+  return `${how} ${IF_EXITED}`;
+}
+
+function hasLastingKey({ nodes }: LockState): boolean {
+  return nodes.some(
+    ({ type, remainingMs }) => type !== null && (remainingMs === null || remainingMs > EXPIRES_SOON_MS),
+  );
 }
 
 function blocksOthers(lock: LockState): boolean {

@@ -1,0 +1,28 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Inventory } from "@/lib/locks";
+import type { OpenRecord } from "./record";
+import { log } from "./telemetry/log";
+
+const PERIOD_MS = 7 * 24 * 3_600_000;
+/** An action has two entries: its intent and its outcome. */
+const ENTRIES_MAX = 500;
+const WAIT_MS_MAX = 1500;
+
+/** Tells the inventory of force-expires from before this process started. With a slow or unavailable database, they follow later. */
+export async function loadPastForceExpires(
+  { store, audit }: Pick<OpenRecord, "store" | "audit">,
+  inventory: Inventory,
+): Promise<void> {
+  const load = async (): Promise<void> => {
+    if (!store.isAvailable) return;
+    try {
+      const filter = { action: "lock.force_expired", from: Date.now() - PERIOD_MS, limit: ENTRIES_MAX };
+      for (const entry of [...(await audit.list(filter))].reverse()) inventory.noteForceExpire(entry);
+      unsubscribe();
+    } catch (error) {
+      log("warn", "Earlier force-expires could not be read from the audit log.", {}, error);
+    }
+  };
+  const unsubscribe = store.onChange(() => void load());
+  await Promise.race([load(), sleep(WAIT_MS_MAX, undefined, { ref: false })]);
+}
