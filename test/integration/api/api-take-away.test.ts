@@ -38,6 +38,16 @@ describe("force-expire", () => {
     expect(await plan()).toBeGreaterThan(40_000);
   });
 
+  test("is advised again for keys that nodes restore, until they are renewed", async () => {
+    await setByHand("restored");
+    const expiresAt = Date.now() + (await server("d").client.pttl("restored"));
+    await dataOf(act("restored", "force-expire", body), forceExpireAnswerSchema);
+    for (const name of "de") await server(name).client.set("restored", TOKEN, "PXAT", expiresAt);
+    expect(await detail("restored")).toMatchObject({ forceExpireUnfinished: true, advice: { action: "force_expire" } });
+    await server("d").client.pexpireat("restored", expiresAt + 30_000);
+    expect((await detail("restored")).advice.action).toBe("none");
+  });
+
   test("leaves a lock alone that changed hands", async () => {
     await setByHand("stuck", "abcde", "f".repeat(40));
     expect(await errorOf(act("stuck", "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
