@@ -140,6 +140,26 @@ test("locks are listed with all their votes before the first scan ends", async (
   expect(inventory?.scan().complete).toBe(0);
 });
 
+test("a slow node's first scan skips the locks that were read for other nodes, and keeps their votes", async () => {
+  await repeat(40, (index) => set(ALL, `lock:${index}`, TOKEN));
+  await set([0], "lock:only-here", TOKEN);
+  const slow = masters[0] as MasterNode;
+  const scan = slow.scan.bind(slow);
+  const countHeld = async () => (await list()).filter(({ votes }) => votes === 3).length;
+  const scanned = new Set<string>();
+  vi.spyOn(slow, "scan").mockImplementation(async (step) => {
+    if (step.cursor === "0") return { kind: "page", cursor: "rest", readings: [] };
+    await until(async () => (await countHeld()) === 40, "the locks that the other nodes found");
+    const page = await scan({ ...step, cursor: "0" });
+    if (page.kind === "page") for (const { resource } of page.readings) scanned.add(resource);
+    return page;
+  });
+  await start();
+  await poll(() => inventory?.scan().complete).toBe(3);
+  expect([...scanned]).toEqual(["lock:only-here"]);
+  expect(await countHeld()).toBe(40);
+});
+
 test("a lock with a long name is listed, or counted in an incomplete list", async () => {
   const [long, longer, hash] = ["a".repeat(2000), "b".repeat(20_000), "c".repeat(20_000)];
   for (const name of [long, longer]) await set(ALL, name, TOKEN);
