@@ -3,10 +3,8 @@ import { usePathname, useSearchParams } from "next/navigation";
 import { DropdownMenu } from "radix-ui";
 import { belowProxy } from "@/lib/web";
 import { Badge } from "../ui/badge";
+import { MENU_ITEM, MenuContent, MenuSeparator } from "../ui/menu";
 import { type ClusterName, useClusters } from "./clusters-context";
-
-const ITEM_LOOK =
-  "flex min-h-9 cursor-pointer items-center gap-2 rounded-md px-2.5 outline-none data-[highlighted]:bg-track";
 
 /** Shows the same page for another cluster. Nothing without several clusters. */
 export function ClusterSwitch() {
@@ -25,35 +23,25 @@ export function ClusterSwitch() {
         <EnvironmentBadge of={current} />
         <ChevronsUpDown aria-hidden className="size-3.5 shrink-0 text-mute" />
       </DropdownMenu.Trigger>
-      <DropdownMenu.Portal>
-        <DropdownMenu.Content
-          align="start"
-          sideOffset={6}
-          className="z-50 max-h-[70dvh] min-w-56 max-w-[90vw] overflow-y-auto rounded-xl border border-line bg-raised p-1.5 text-ink shadow-float"
-        >
-          {all.map((cluster) => (
-            <DropdownMenu.Item key={cluster.id} asChild>
-              {/* A page load, not a change of page: see `clusterOfPage`. */}
-              <a
-                href={pathFor(cluster.id)}
-                aria-current={cluster === current ? "true" : undefined}
-                className={ITEM_LOOK}
-              >
-                <Check aria-hidden className={`size-4 shrink-0 ${cluster === current ? "" : "invisible"}`} />
-                <span className="wrap-anywhere min-w-0 flex-1">{cluster.label}</span>
-                <EnvironmentBadge of={cluster} />
-              </a>
-            </DropdownMenu.Item>
-          ))}
-          <DropdownMenu.Separator className="my-1.5 h-px bg-line" />
-          <DropdownMenu.Item asChild>
-            <a href={belowProxy("/clusters")} className={ITEM_LOOK}>
-              <LayoutGrid aria-hidden className="size-4 text-mute" />
-              All clusters
+      <MenuContent align="start">
+        {all.map((cluster) => (
+          <DropdownMenu.Item key={cluster.id} asChild>
+            {/* A page load, not a change of page: see `clusterOfPage`. */}
+            <a href={pathFor(cluster.id)} aria-current={cluster === current ? "true" : undefined} className={MENU_ITEM}>
+              <Check aria-hidden className={`size-4 shrink-0 ${cluster === current ? "" : "invisible"}`} />
+              <span className="wrap-anywhere min-w-0 flex-1">{cluster.label}</span>
+              <EnvironmentBadge of={cluster} />
             </a>
           </DropdownMenu.Item>
-        </DropdownMenu.Content>
-      </DropdownMenu.Portal>
+        ))}
+        <MenuSeparator />
+        <DropdownMenu.Item asChild>
+          <a href={belowProxy("/clusters")} className={MENU_ITEM}>
+            <LayoutGrid aria-hidden className="size-4 text-mute" />
+            All clusters
+          </a>
+        </DropdownMenu.Item>
+      </MenuContent>
     </DropdownMenu.Root>
   );
 }

@@ -1,17 +1,14 @@
 import { Check, type LucideIcon, Monitor, Moon, SlidersHorizontal, Sun } from "lucide-react";
 import { useTheme } from "next-themes";
 import { DropdownMenu } from "radix-ui";
-import type { ReactNode } from "react";
 import { announcementChoice, useIsMuted, useServerTime, useZone, type Zone, zoneChoice, zoneName } from "@/lib/web";
+import { MENU_ITEM, MenuContent, MenuLabel, MenuSeparator } from "../ui/menu";
 
 const THEMES: readonly { readonly name: string; readonly label: string; readonly icon: LucideIcon }[] = [
   { name: "system", label: "System", icon: Monitor },
   { name: "light", label: "Light", icon: Sun },
   { name: "dark", label: "Dark", icon: Moon },
 ];
-
-const ITEM_LOOK =
-  "flex min-h-8 cursor-pointer items-center gap-2 rounded-md px-2.5 outline-none data-[highlighted]:bg-track";
 
 /** Theme, time zone and announcements. They are stored in this browser. */
 export function SettingsMenu() {
@@ -24,19 +21,13 @@ export function SettingsMenu() {
       >
         <SlidersHorizontal aria-hidden className="size-4" />
       </DropdownMenu.Trigger>
-      <DropdownMenu.Portal>
-        <DropdownMenu.Content
-          align="end"
-          sideOffset={6}
-          className="z-50 w-60 rounded-xl border border-line bg-raised p-1.5 text-ink shadow-float"
-        >
-          <Themes />
-          <Line />
-          <Zones />
-          <Line />
-          <Announcements />
-        </DropdownMenu.Content>
-      </DropdownMenu.Portal>
+      <MenuContent className="w-60">
+        <Themes />
+        <MenuSeparator />
+        <Zones />
+        <MenuSeparator />
+        <Announcements />
+      </MenuContent>
     </DropdownMenu.Root>
   );
 }
@@ -45,9 +36,9 @@ function Themes() {
   const { theme, setTheme } = useTheme();
   return (
     <DropdownMenu.RadioGroup aria-label="Theme" value={theme ?? "system"} onValueChange={setTheme}>
-      <Title>Theme</Title>
+      <MenuLabel>Theme</MenuLabel>
       {THEMES.map(({ name, label, icon: Icon }) => (
-        <DropdownMenu.RadioItem key={name} value={name} className={ITEM_LOOK}>
+        <DropdownMenu.RadioItem key={name} value={name} className={MENU_ITEM}>
           <Icon aria-hidden className="size-4 text-mute" />
           {label}
           <Chosen />
@@ -68,12 +59,12 @@ function Zones() {
       value={useZone()}
       onValueChange={(zone) => zoneChoice.choose(zone as Zone)}
     >
-      <Title>Time zone</Title>
-      <DropdownMenu.RadioItem value="local" className={ITEM_LOOK}>
+      <MenuLabel>Time zone</MenuLabel>
+      <DropdownMenu.RadioItem value="local" className={MENU_ITEM}>
         Local time <span className="text-mute">({zoneName("local", hourMs)})</span>
         <Chosen />
       </DropdownMenu.RadioItem>
-      <DropdownMenu.RadioItem value="utc" className={ITEM_LOOK}>
+      <DropdownMenu.RadioItem value="utc" className={MENU_ITEM}>
         UTC
         <Chosen />
       </DropdownMenu.RadioItem>
@@ -85,25 +76,17 @@ function Announcements() {
   const isMuted = useIsMuted();
   return (
     <>
-      <Title>Screen reader</Title>
+      <MenuLabel>Screen reader</MenuLabel>
       <DropdownMenu.CheckboxItem
         checked={!isMuted}
         onCheckedChange={(isOn) => announcementChoice.choose(isOn ? "on" : "muted")}
-        className={ITEM_LOOK}
+        className={MENU_ITEM}
       >
         Announce status changes
         <Chosen />
       </DropdownMenu.CheckboxItem>
     </>
   );
-}
-
-function Title({ children }: { readonly children: ReactNode }) {
-  return <DropdownMenu.Label className="px-2.5 pt-1.5 pb-0.5 text-[12.5px] text-mute">{children}</DropdownMenu.Label>;
-}
-
-function Line() {
-  return <DropdownMenu.Separator className="my-1.5 h-px bg-line" />;
 }
 
 function Chosen() {

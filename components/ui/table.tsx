@@ -62,16 +62,13 @@ export function SortableColumnHead({ direction, onSort, className, children }: S
 }
 
 type CellProps = {
-  readonly colSpan?: number;
   readonly children?: ReactNode;
   readonly isWrapping?: boolean;
   readonly className?: string;
 };
 
-export function Cell({ children, colSpan, isWrapping = false, className }: CellProps) {
+export function Cell({ children, isWrapping = false, className }: CellProps) {
   return (
-    <td colSpan={colSpan} className={clsx("px-2.5 py-2 align-middle", !isWrapping && "whitespace-nowrap", className)}>
-      {children}
-    </td>
+    <td className={clsx("px-2.5 py-2 align-middle", !isWrapping && "whitespace-nowrap", className)}>{children}</td>
   );
 }
