@@ -1,10 +1,12 @@
 "use client";
 
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
+import type { ReactNode } from "react";
 import type { CauseList, Cluster } from "@/lib/api/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { formatPossibleCount } from "../locks/possible-locks";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
+import { assessAllClear } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Badge } from "../ui/badge";
 import { type ClusterName, useClusters } from "./clusters-context";
@@ -72,9 +74,10 @@ function State({ cluster, causes }: { readonly cluster: Cluster; readonly causes
   );
 }
 
-/** The most urgent causes; nothing is "fine" before every key was read. */
-function Attention({ cluster: { reading }, causes: { causes, total, possible } }: Parameters<typeof State>[0]) {
-  if (total === 0 && possible === 0 && reading.complete) {
+/** The most urgent issues, and why others may be missing. */
+function Attention({ cluster, causes: { causes, total, possible } }: Parameters<typeof State>[0]) {
+  const { reading, databaseOutage } = cluster;
+  if (total === 0 && assessAllClear(cluster, possible).isClear) {
     return (
       <p className="flex items-center gap-1.5 text-ok">
         <CircleCheck aria-hidden className="size-4" />
@@ -100,13 +103,18 @@ function Attention({ cluster: { reading }, causes: { causes, total, possible } }
         );
       })}
       {total > CAUSES_MAX && <li className="text-mute">and {total - CAUSES_MAX} more</li>}
-      {possible > 0 && <li>{formatPossibleCount(possible)} to review</li>}
-      {!reading.complete && (
-        <li className="flex items-start gap-1.5 text-unk">
-          <CircleQuestionMark aria-hidden className="mt-0.5 size-4 shrink-0" />
-          Scan incomplete: locks may be missing
-        </li>
-      )}
+      {databaseOutage?.rulesLoaded === false && <Caveat>Rules not loaded: issues may be missing or wrong</Caveat>}
+      {possible > 0 && <Caveat>{formatPossibleCount(possible)} to review</Caveat>}
+      {!reading.complete && <Caveat>Scan incomplete: locks may be missing</Caveat>}
     </ul>
+  );
+}
+
+function Caveat({ children }: { readonly children: ReactNode }): ReactNode {
+  return (
+    <li className="flex items-start gap-1.5 text-unk">
+      <CircleQuestionMark aria-hidden className="mt-0.5 size-4 shrink-0" />
+      {children}
+    </li>
   );
 }

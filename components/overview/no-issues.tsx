@@ -3,17 +3,15 @@ import type { ReactNode } from "react";
 import type { Cluster } from "@/lib/api/contract";
 import { useIncidents } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
+import { assessAllClear } from "./all-clear";
 
 type Props = { readonly cluster: Cluster; readonly confirmed: number; readonly possible: number };
 
-/** Shown while there are no issues. That is an all-clear only when every key is read and every possible lock reviewed. */
+/** Shown while there are no issues. */
 export function NoIssues({ cluster, confirmed, possible }: Props): ReactNode {
   const { data: incidents } = useIncidents();
   const latest = incidents?.incidents.find(({ kind }) => kind === "double_holder");
-  const lacksRules = cluster.databaseOutage?.rulesLoaded === false;
-  const isClear = !lacksRules && possible === 0 && cluster.reading.complete;
-  const doubt = possible > 0 ? "Review needed" : "Scan incomplete";
-  const title = isClear ? "No issues" : lacksRules ? "Rules not loaded" : doubt;
+  const { isClear, title } = assessAllClear(cluster, possible);
   const Icon = isClear ? CircleCheck : CircleQuestionMark;
   const locks = `${confirmed.toLocaleString("en-US")} ${possible > 0 ? "confirmed " : ""}${confirmed === 1 ? "lock" : "locks"}`;
   return (
