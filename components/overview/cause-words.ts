@@ -31,7 +31,8 @@ export const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
 };
 
 /** An issue about one client is labelled with its status. */
-export function getCauseLook({ kind, client }: Cause): KindLook {
+export function getCauseLook({ kind, client, unconfirmed }: Cause): KindLook {
+  if (unconfirmed) return { ...KIND_LOOKS[kind], word: "possible outage" };
   if (kind !== "client" || client === undefined) return KIND_LOOKS[kind];
   return { ...KIND_LOOKS.client, word: `${client.status} client`, icon: STATUS_LOOKS[client.status].icon };
 }
@@ -52,11 +53,16 @@ const TROUBLES: Readonly<Record<NonNullable<Cause["trouble"]>, readonly [one: st
 };
 
 /** What a cause is about: "Node d is down", "40 × shipment:*", or the name of the only lock. */
-export function causeTitle({ kind, client, trouble, nodes, names, locks, shardOutage }: Cause): string {
+export function causeTitle({ kind, client, trouble, troubles, nodes, names, locks, shardOutage }: Cause): string {
   if (shardOutage !== undefined) return shardOutage;
   if (trouble !== null) {
-    const [one, many] = TROUBLES[trouble];
-    return nodes.length === 1 ? `Node ${nodes[0]} ${one}` : `${nodes.length} nodes ${many}`;
+    return (troubles ?? [{ trouble, nodes }])
+      .map((part, index) => {
+        const [one, many] = TROUBLES[part.trouble];
+        if (part.nodes.length > 1) return `${part.nodes.length} nodes ${many}`;
+        return `${index === 0 ? "Node" : "node"} ${part.nodes[0]} ${one}`;
+      })
+      .join(", ");
   }
   if (kind === "client" && client !== undefined) return client.name;
   const name = readableKey(names ?? "");

@@ -32,8 +32,8 @@ export const CAUSE_KINDS = [
   "expiry",
 ] as const;
 
-/** What is wrong with the nodes of a cause. */
-const NODE_TROUBLES = ["down", "loading", "quarantined", "drained", "not_voting", "slow", "faulty"] as const;
+/** What is wrong with the nodes of a cause, worst first. */
+export const NODE_TROUBLES = ["down", "loading", "quarantined", "drained", "not_voting", "slow", "faulty"] as const;
 
 const epochMs = z.number().int().nonnegative();
 const remainingMs = z.number().nonnegative();
@@ -60,7 +60,12 @@ export const causeSchema = z.strictObject({
   freeFromMs: remainingMs.nullable(),
   /** The nodes that have the problem. */
   nodes: z.array(z.string()),
+  /** The worst state among the nodes. */
   trouble: z.enum(NODE_TROUBLES).nullable(),
+  /** The nodes by state, worst first; left out when all have the same. */
+  troubles: z.array(z.strictObject({ trouble: z.enum(NODE_TROUBLES), nodes: z.array(z.string()) })).optional(),
+  /** The outage is not certain, because the missing nodes may be replicas. */
+  unconfirmed: z.literal(true).optional(),
   /** The headline for a Redis Cluster with unread shards. */
   shardOutage: z.string().optional(),
   /** A search that finds its locks with `GET /locks`, and perhaps others. */

@@ -11,6 +11,7 @@ import {
   EVIDENCE_KINDS,
   getLockStatus,
   isStuck,
+  NODE_TROUBLES,
   namePatternOf,
   OWN_SIGNS,
   resourceIdOf,
@@ -35,14 +36,13 @@ type Kind = Cause["kind"];
 type Trouble = NonNullable<Cause["trouble"]>;
 
 /** The locks of one cause. */
-interface Group {
+interface Group extends Pick<Cause, "troubles" | "unconfirmed" | "shardOutage"> {
   readonly key: string;
   readonly kind: Kind;
   readonly pattern: string | null;
   readonly holder: string | null;
   readonly nodes: readonly string[];
   readonly trouble: Trouble | null;
-  readonly shardOutage?: string;
   readonly locks: ProblemLock[];
   readonly counts: Cause["counts"];
   readonly signs: Set<string>;
@@ -105,22 +105,38 @@ function newGroup(facts: Pick<Group, "key" | "kind"> & Partial<Group>): Group {
   return { ...nothing, locks: [], counts, signs: new Set(), ...facts };
 }
 
-/** Nodes with the same problem are one cause, also without a lock. */
+/** The states that a failed node passes through until it votes again. */
+const FAILURE_STAGES: readonly Trouble[] = ["down", "loading", "quarantined"];
+
+/**
+ * Failed nodes are one cause, which keeps its ID while they recover. Without a quorum it includes every unavailable node.
+ * Other nodes share a cause when their problem is the same.
+ */
 function nodeGroups(cluster: Cluster): readonly Group[] {
-  const { nodes } = cluster;
-  const isOutage = assessAvailability(cluster).canLose < 0 && describeUnknownRoles(cluster) === undefined;
-  const named = new Map<Trouble, string[]>();
-  for (const node of nodes) {
+  const hasQuorum = assessAvailability(cluster).canLose >= 0;
+  const blocksQuorum = (node: ClusterNode): boolean => !hasQuorum && !node.voting && !node.openToOthers && !node.isCopy;
+  const byKey = new Map<string, ClusterNode[]>();
+  for (const node of cluster.nodes) {
     const trouble = troubleOf(node);
-    if (trouble !== null) named.set(trouble, [...(named.get(trouble) ?? []), node.id]);
+    if (trouble === null) continue;
+    const key = `nodes ${FAILURE_STAGES.includes(trouble) || blocksQuorum(node) ? "down" : trouble}`;
+    byKey.set(key, [...(byKey.get(key) ?? []), node]);
   }
-  return [...named].map(([trouble, ids]) => {
-    const isUnavailable = nodes.some(
-      (node) => ids.includes(node.id) && !node.voting && !node.openToOthers && !node.isCopy,
-    );
-    const kind = isOutage && isUnavailable ? "no_quorum" : "nodes";
-    const shardOutage = ids.length === 1 ? describeShardOutage(nodes.find(({ id }) => id === ids[0])) : undefined;
-    return newGroup({ key: `nodes ${trouble}`, kind, nodes: ids, trouble, shardOutage });
+  return [...byKey].map(([key, members]) => {
+    const troubles = NODE_TROUBLES.map((trouble) => ({
+      trouble,
+      nodes: members.filter((node) => troubleOf(node) === trouble).map(({ id }) => id),
+    })).filter(({ nodes }) => nodes.length > 0);
+    const isOutage = members.some(blocksQuorum);
+    return newGroup({
+      key,
+      kind: isOutage ? "no_quorum" : "nodes",
+      nodes: members.map(({ id }) => id),
+      trouble: troubles[0]?.trouble ?? null,
+      troubles: troubles.length > 1 ? troubles : undefined,
+      unconfirmed: isOutage && describeUnknownRoles(cluster) !== undefined ? true : undefined,
+      shardOutage: members.length === 1 ? describeShardOutage(members[0]) : undefined,
+    });
   });
 }
 
@@ -202,6 +218,8 @@ function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
     client,
     nodes: [...nodes],
     trouble,
+    troubles: group.troubles,
+    unconfirmed: group.unconfirmed,
     shardOutage: group.shardOutage,
     search: kind === "client" ? `is:stuck process:${client?.id}` : searchOf(kind, pattern),
     advice: trouble === null ? adviseGroup(leading ? [leading] : locks, adviseLock) : null,

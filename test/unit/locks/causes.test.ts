@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import type { Cluster, Evidence } from "@/lib/api/contract";
+import { causeTitle, getCauseLook } from "@/components/overview/cause-words";
+import type { Cluster, ClusterNode, Evidence } from "@/lib/api/contract";
 import { causesOf, type ProblemLock } from "@/lib/locks/problems/group";
 import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 
@@ -66,6 +67,40 @@ test("what follows from stopped nodes is one cause, with the nodes and every loc
   expect(causes).toHaveLength(1);
   expect(causes[0]).toMatchObject({ kind: "no_quorum", trouble: "down", nodes: silent, locks: 264, freeFromMs: null });
   expect(causes[0]?.items).toHaveLength(3);
+});
+
+const DOWN = { state: "down", voting: false } as const;
+const QUARANTINED = { condition: "quarantined", voting: false } as const;
+const DRAINED = { condition: "drained", voting: false } as const;
+
+function withNodes(changes: Readonly<Record<string, Partial<ClusterNode>>>): Cluster {
+  const nodes = NODE_IDS.map((id) => clusterNode(id, changes[id]));
+  const voting = nodes.filter((node) => node.voting).length;
+  return clusterOf({ nodes, voting, canLose: voting - 3, embedded: false });
+}
+
+test("an outage is one cause, whatever makes each node unavailable", () => {
+  const locks = [lock("a:1", { verdict: "possibly_held", silent: ["d", "e"] }), lock("b:1", { verdict: "leftover" })];
+  const causes = grouped(locks, withNodes({ b: DRAINED, c: QUARANTINED, d: DOWN, e: DOWN }));
+  expect(causes).toMatchObject([{ kind: "no_quorum", trouble: "down", nodes: ["b", "c", "d", "e"], locks: 2 }]);
+  expect(causes.map(causeTitle)).toEqual(["2 nodes are down, node c is quarantined, node b is drained"]);
+});
+
+test("an outage keeps its ID until the last node has recovered", () => {
+  const id = grouped([], without("c", "d", "e"))[0]?.id;
+  expect(grouped([], withNodes({ d: QUARANTINED, e: DOWN }))).toMatchObject([{ id, kind: "nodes", trouble: "down" }]);
+  expect(grouped([], withNodes({ e: QUARANTINED }))).toMatchObject([{ id, trouble: "quarantined" }]);
+});
+
+test("with a quorum, drained and slow nodes are not part of a failure", () => {
+  const causes = grouped([], withNodes({ c: { state: "slow" }, d: DRAINED, e: DOWN }));
+  expect(causes.map(causeTitle)).toEqual(["Node e is down", "Node d is drained", "Node c is slow"]);
+});
+
+test("missing nodes that may be replicas rank as an outage, labelled as possible", () => {
+  const unread = { ...DOWN, role: null };
+  const causes = grouped([], withNodes({ b: unread, c: unread, d: unread, e: unread }));
+  expect(causes.map((cause) => [cause.kind, getCauseLook(cause).word])).toEqual([["no_quorum", "possible outage"]]);
 });
 
 test("a lock that is stuck by itself stays a cause of its own while a node is down", () => {
