@@ -42,7 +42,7 @@ export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster
   return (
     <section
       aria-labelledby="invitation"
-      className="grid gap-5 rounded-xl border border-line bg-panel px-5 py-5 sm:px-6"
+      className="@container grid gap-5 rounded-xl border border-line bg-panel px-5 py-5 sm:px-6"
     >
       <div>
         <h2 id="invitation" className="font-semibold text-[18px] tracking-tight">
@@ -54,7 +54,7 @@ export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster
         </p>
       </div>
       <DemonstrationButton cluster={cluster} isProminent />
-      <ul className="grid gap-x-8 gap-y-4 border-line border-t pt-4 md:grid-cols-2">
+      <ul className="grid gap-x-8 gap-y-4 border-line border-t pt-4 @2xl:grid-cols-2">
         <Step icon={<ServerOff />} title="Test the quorum">
           Stop two <StepLink href="/nodes">nodes</StepLink>, then a third, and watch the lock status.
         </Step>

@@ -121,7 +121,7 @@ function Card({ cause, takenAt, isSelected, onOpen }: CardProps): ReactNode {
       <span className={clsx("wrap-anywhere line-clamp-2 font-semibold text-[14px]", trouble === null && "font-mono")}>
         {causeTitle(cause)}
       </span>
-      <span title={facts} className="truncate text-mute">
+      <span title={facts} className="wrap-anywhere line-clamp-4 text-mute">
         {facts}
       </span>
       {advice !== null && (

@@ -78,10 +78,10 @@ function Overview({ cluster, list, page }: Props): ReactNode {
       <div
         className={clsx(
           "grid grid-cols-1 items-start gap-4",
-          hasPanel && "md:grid-cols-[minmax(15rem,1fr)_minmax(0,2.2fr)]",
+          hasPanel && "md:grid-cols-[minmax(20rem,1fr)_minmax(0,1.75fr)] md:grid-rows-[auto_1fr]",
         )}
       >
-        <div className={outsidePanel}>
+        <div className={clsx(outsidePanel, hasPanel && "md:row-span-2")}>
           {list.total === 0 ? (
             <NoIssues cluster={cluster} confirmed={confirmed} possible={possible} />
           ) : (
@@ -89,6 +89,7 @@ function Overview({ cluster, list, page }: Props): ReactNode {
           )}
           <PossibleLocksNotice count={possible} />
           <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
+          {isInviting ? <DemonstrationInvitation cluster={cluster} /> : <CurrentLocks isCompact={hasPanel} />}
         </div>
         {hasPanel && (
           <div ref={panel} tabIndex={-1} className={clsx("min-w-0 outline-none", !isOpen && "max-md:hidden")}>
@@ -103,14 +104,13 @@ function Overview({ cluster, list, page }: Props): ReactNode {
             <IssuePanel selection={selection} list={list} cluster={cluster} />
           </div>
         )}
-      </div>
-      <div className={outsidePanel}>
-        {isInviting ? <DemonstrationInvitation cluster={cluster} /> : <CurrentLocks />}
-        <div className="grid grid-cols-1 gap-3 text-[13px] md:grid-cols-2">
-          <IncidentsPanel />
-          <RecentActions />
+        <div className={outsidePanel}>
+          <div className="grid grid-cols-1 gap-3 text-[13px] lg:grid-cols-2">
+            <IncidentsPanel />
+            <RecentActions />
+          </div>
+          {!isInviting && <DemonstrationButton cluster={cluster} />}
         </div>
-        {!isInviting && <DemonstrationButton cluster={cluster} />}
       </div>
     </>
   );

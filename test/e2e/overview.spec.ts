@@ -60,6 +60,7 @@ test("the unusual one of 300 locks is found and force-expired with four clicks, 
   await expect(panel.getByRole("region", { name: "Per-node state" })).toContainText("4d 3h");
   await expect(panel.getByRole("region", { name: "Advice" })).toBeInViewport({ ratio: 1 });
   await expect(panel.getByRole("button", { name: "Force-expire…" })).toBeInViewport({ ratio: 1 });
+  await expect(page.getByRole("region", { name: "Current locks" }).getByRole("timer").first()).toBeInViewport();
   await click(panel.getByRole("button", { name: "Force-expire…" }));
   const dialog = page.getByRole("dialog");
   await click(dialog.getByRole("button", { name: "holder crashed" }));

@@ -13,13 +13,18 @@ import { type RowsProps, useFrozenOrder } from "./rows";
 const FILTER: ListFilter = { q: "", preset: "all", sort: "attention" };
 const ROWS_MAX = 10;
 
+type Props = {
+  /** The list is in a column too narrow for the table. */
+  readonly isCompact: boolean;
+};
+
 /** The Overview's list: locks with issues, then the oldest. Possible locks fill the remaining rows. */
-export function CurrentLocks(): ReactNode {
+export function CurrentLocks({ isCompact }: Props): ReactNode {
   const state = useLocks(FILTER, { offset: 0, limit: WINDOW_ROWS });
   return (
     <Panel title="Current locks" aside={<PanelLink href="/locks">All locks</PanelLink>}>
       {state.kind === "ready" ? (
-        <Groups page={state.data} isStale={state.staleBecause !== null} />
+        <Groups page={state.data} isStale={state.staleBecause !== null} isCompact={isCompact} />
       ) : (
         <PanelWaiting state={state} what="locks" />
       )}
@@ -27,7 +32,11 @@ export function CurrentLocks(): ReactNode {
   );
 }
 
-function Groups({ page, isStale }: { readonly page: LockPage; readonly isStale: boolean }): ReactNode {
+function Groups({
+  page,
+  isStale,
+  isCompact,
+}: Props & { readonly page: LockPage; readonly isStale: boolean }): ReactNode {
   const [isPointerOver, setIsPointerOver] = useState(false);
   const { rows, gone, waiting } = useFrozenOrder(page.rows, isPointerOver, FILTER.sort);
   const { listeners, tooltip } = useVerdictTooltip((status) =>
@@ -45,9 +54,9 @@ function Groups({ page, isStale }: { readonly page: LockPage; readonly isStale: 
     >
       <div {...listeners} className="grid grid-cols-1 gap-2">
         {shown.length === 0 && <p className="text-mute">{isComplete ? "No locks" : "No locks found so far"}</p>}
-        <Group caption="Confirmed locks" rows={confirmed} gone={gone} />
+        <Group caption="Confirmed locks" rows={confirmed} gone={gone} isCompact={isCompact} />
         {possible.length > 0 && <h3 className="font-semibold text-[13px] text-mute">Possible locks</h3>}
-        <Group caption="Possible locks" rows={possible} gone={gone} />
+        <Group caption="Possible locks" rows={possible} gone={gone} isCompact={isCompact} />
         {(page.total > shown.length || waiting > 0) && (
           <p className="text-[13px] text-mute">
             Showing {shown.filter(({ id }) => !gone.has(id)).length} of {page.total.toLocaleString("en-US")}
@@ -60,10 +69,13 @@ function Groups({ page, isStale }: { readonly page: LockPage; readonly isStale: 
   );
 }
 
-function Group(props: Pick<RowsProps, "rows" | "gone"> & { readonly caption: string }): ReactNode {
+function Group({
+  isCompact,
+  ...props
+}: Props & Pick<RowsProps, "rows" | "gone"> & { readonly caption: string }): ReactNode {
   const isNarrow = useIsNarrow();
   if (props.rows.length === 0) return null;
-  if (!isNarrow) return <ShortLocksTable {...props} />;
+  if (!isNarrow && !isCompact) return <ShortLocksTable {...props} />;
   return (
     <ul aria-label={props.caption} className="divide-y divide-line">
       {props.rows.map((lock) => (
