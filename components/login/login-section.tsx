@@ -12,7 +12,7 @@ const PROBLEMS: Readonly<Record<LoginProblem, string>> = {
     "Clock skew between this console and the identity provider is too large. Ask an administrator to synchronize the clocks.",
   client_refused:
     "The identity provider rejected this console. Ask an administrator to check REDLOCK_OIDC_CLIENT_ID and REDLOCK_OIDC_CLIENT_SECRET.",
-  cancelled: "The login was cancelled, or the identity provider denied access. Try again.",
+  cancelled: "The login was canceled, or the identity provider denied access. Try again.",
   expired: "The login link expired or was already used. Log in again.",
   no_role:
     "None of your groups has access to this console, nor does your email address. Ask an administrator to check REDLOCK_OIDC_ROLES and the console log.",

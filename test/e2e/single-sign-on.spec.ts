@@ -80,7 +80,7 @@ test("a person without a role, a cancelled login and the back button get a sente
   await expect(problem).toContainText("None of your groups has access to this console");
   await page.getByRole("link", { name: "Log in as another user" }).click();
   await page.getByRole("button", { name: "Cancel" }).click();
-  await expect(problem).toContainText("The login was cancelled");
+  await expect(problem).toContainText("The login was canceled");
   await page.goto(`${running.url}${PATH}/login/oidc?state=old&code=old`);
   await expect(problem).toContainText("Log in again");
 });
