@@ -22,7 +22,7 @@ export function Receivers({ webhooks }: { readonly webhooks: readonly Webhook[] 
       </ul>
       {webhooks.length === 0 && (
         <p className="mt-2 text-mute">
-          No webhooks. Configure Slack, Teams or JSON webhooks in <code>REDLOCK_ALERTS</code>.
+          No webhooks. Configure Slack, Teams, Alertmanager or JSON webhooks in <code>REDLOCK_ALERTS</code>.
         </p>
       )}
     </Panel>

@@ -36,6 +36,8 @@ export const ACTION_CHOICES: Readonly<Record<string, string>> = {
   demonstration: "Demo actions",
   lab: "Lab actions",
   ...WORDS,
+  "demonstration.started": "Start demo",
+  "demonstration.stopped": "Stop demo",
 };
 
 /** Label of an action. Unknown actions are shown by their name. */

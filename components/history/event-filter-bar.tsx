@@ -1,10 +1,21 @@
 import { X } from "lucide-react";
-import { HISTORY_KINDS } from "@/lib/api/contract";
+import { HISTORY_KINDS, type HistoryKind } from "@/lib/api/contract";
 import { badgeLook } from "../ui/badge";
 import { inputLook } from "../ui/field";
 import { ACTION_CHOICES } from "./action-words";
-import { EVENT_LOOKS } from "./event-looks";
 import { useEventFilter } from "./use-event-filter";
+
+const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {
+  action: "Actions (audit log)",
+  outage: "Outages",
+  double_holder: "Double holders, overlaps",
+  stuck: "Stuck locks",
+  ttl: "Unusual TTLs",
+  node: "Nodes",
+  gap: "No data",
+};
+
+const SELECT_LOOK = inputLook("min-h-7! w-auto! py-0.5! text-[13px] max-sm:min-w-32 max-sm:flex-1");
 
 export function EventFilterBar() {
   const { filter, setFilter } = useEventFilter();
@@ -13,29 +24,25 @@ export function EventFilterBar() {
     { name: "user", value: filter.actor, drop: () => setFilter({ actor: null }) },
   ].filter(({ value }) => value !== null);
   return (
-    <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
-      <fieldset className="flex flex-wrap gap-1.5">
-        <legend className="sr-only">Event type</legend>
-        {[null, ...HISTORY_KINDS].map((kind) => (
-          <button
-            key={kind}
-            type="button"
-            aria-pressed={kind === filter.kind}
-            onClick={() => setFilter({ kind })}
-            className={badgeLook(
-              "plain",
-              "min-h-7 px-3 text-[12.5px] hover:bg-hover aria-pressed:border-edge aria-pressed:bg-track aria-pressed:font-semibold aria-pressed:text-ink",
-            )}
-          >
-            {kind === null ? "all" : EVENT_LOOKS[kind].word}
-          </button>
+    <>
+      <select
+        aria-label="Event type"
+        value={filter.kind ?? ""}
+        onChange={({ target }) => setFilter({ kind: HISTORY_KINDS.find((kind) => kind === target.value) ?? null })}
+        className={SELECT_LOOK}
+      >
+        <option value="">All types</option>
+        {HISTORY_KINDS.map((kind) => (
+          <option key={kind} value={kind}>
+            {KIND_LABELS[kind]}
+          </option>
         ))}
-      </fieldset>
+      </select>
       <select
         aria-label="Action"
         value={filter.action ?? ""}
         onChange={({ target }) => setFilter({ action: target.value || null })}
-        className={inputLook("w-auto! min-h-8 py-1")}
+        className={SELECT_LOOK}
       >
         <option value="">All actions</option>
         {Object.entries(ACTION_CHOICES).map(([action, words]) => (
@@ -51,14 +58,14 @@ export function EventFilterBar() {
         onChange={({ target }) => setFilter({ q: target.value })}
         placeholder="Lock, node, user or reason"
         autoComplete="off"
-        className={inputLook("min-h-8 min-w-40 flex-1 py-1")}
+        className={inputLook("min-h-7! min-w-48 flex-1 py-0.5! text-[13px]")}
       />
       {chosen.map(({ name, value, drop }) => (
         <button
           key={name}
           type="button"
           onClick={drop}
-          className={badgeLook("plain", "min-h-7 max-w-full px-3 text-[12.5px]")}
+          className={badgeLook("plain", "min-h-7 max-w-80 px-3 text-[12.5px]")}
         >
           <span className="truncate">
             {name}: {value}
@@ -67,6 +74,6 @@ export function EventFilterBar() {
           <span className="sr-only">Remove filter</span>
         </button>
       ))}
-    </div>
+    </>
   );
 }

@@ -21,24 +21,23 @@ function keyOf(event: HistoryEvent): string {
 const SHOWN_AT_ONCE = 100;
 
 export function EventList({ history: { from, to, events } }: { readonly history: History }) {
-  const { filter } = useEventFilter();
+  const { filter, isFiltered } = useEventFilter();
   const [shown, setShown] = useState(SHOWN_AT_ONCE);
   return (
-    <section aria-label="Events" className="grid gap-2.5">
-      <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
-        <h2 className="mr-auto font-semibold text-[15px]">Events</h2>
+    <section aria-label="Events" className="grid grid-cols-1 gap-2">
+      <div className="flex flex-wrap items-center gap-2">
+        <h2 className="mr-2 font-semibold text-[15px]">Events</h2>
+        <EventFilterBar />
         <ExportButtons range={{ from, to }} filter={filter} isEmpty={events.length === 0} />
       </div>
-      <EventFilterBar />
       {events.length === 0 ? (
         <EmptyState icon={<SearchX />} title="No events">
-          Widen the time range or remove a filter.
+          {isFiltered
+            ? "Remove a filter or widen the time range."
+            : "Outages, stuck locks and the audit log appear here."}
         </EmptyState>
       ) : (
-        <ol
-          aria-label="Events"
-          className="divide-y divide-line rounded-xl border border-line bg-panel px-3 shadow-card"
-        >
+        <ol aria-label="Events" className="divide-y divide-line rounded-xl border border-line bg-panel px-3">
           {events.slice(0, shown).map((event) => (
             <EventRow key={keyOf(event)} event={event} to={to} />
           ))}

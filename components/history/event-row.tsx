@@ -21,32 +21,36 @@ export function EventRow({ event, to }: Props) {
   const { subject, text } = eventWords(event);
   const line = (
     <>
-      <span className="text-mute">
+      <span className="text-mute tabular-nums">
         <ClockTime at={event.at} />
       </span>
       <span className={`flex items-center gap-1.5 font-semibold ${color}`}>
         <Icon aria-hidden className="size-4 shrink-0" />
         {word}
       </span>
-      <span className="min-w-0 break-words">
+      <span className="wrap-anywhere min-w-0 max-md:order-last max-md:basis-full">
         {event.kind === "action" && event.emergency && (
           <span className="mr-2">
             <Badge tone="risk">emergency</Badge>
           </span>
         )}
-        {subject !== "" && <b className="mr-2 font-mono font-semibold text-[13px]">{subject}</b>}
+        {subject !== "" && (
+          <b className="mr-2 inline-block max-w-[min(100%,56ch)] truncate align-bottom font-mono font-semibold group-open:inline group-open:whitespace-normal max-md:not-group-open:line-clamp-2 max-md:whitespace-normal">
+            {subject}
+          </b>
+        )}
         <span className="text-mute">
           <TextWithDurations>{text}</TextWithDurations>
         </span>
         {event.kind === "action" && event.reason !== null && <span> “{event.reason}”</span>}
       </span>
-      <span className="text-[13px] text-mute">
+      <span className="wrap-anywhere ml-auto max-w-56 text-mute">
         {event.kind === "action" ? event.actor : <span className="whitespace-nowrap">{lengthWords(event, to)}</span>}
       </span>
     </>
   );
   return (
-    <li id={event.kind === "double_holder" ? `incident-${event.incident.id}` : undefined} className="py-0.5">
+    <li id={event.kind === "double_holder" ? `incident-${event.incident.id}` : undefined} className="text-[13px]">
       <Opened line={line}>
         {event.kind === "action" && <ActionDetails event={event} />}
         {event.kind === "double_holder" && <HoldersDetails incident={event.incident} />}
@@ -61,7 +65,11 @@ function MomentButton({ at }: { readonly at: number }) {
   return (
     <button
       type="button"
-      onClick={() => chooseMoment(at)}
+      onClick={() => {
+        chooseMoment(at);
+        // The snapshot opens under the timeline, which may be far above this row.
+        window.scrollTo({ top: 0 });
+      }}
       className="min-h-6 w-fit font-semibold text-[13px] text-accent underline-offset-4 hover:underline"
     >
       Show snapshot
@@ -74,14 +82,18 @@ function Opened({ line, children }: { readonly line: ReactNode; readonly childre
   const [isOpen, setIsOpen] = useState(false);
   return (
     <details className="group" onToggle={({ currentTarget }) => setIsOpen(currentTarget.open)}>
-      <summary className="grid cursor-pointer list-none grid-cols-[1rem_minmax(0,1fr)] items-baseline gap-x-2 rounded py-2 hover:bg-hover [&::-webkit-details-marker]:hidden">
+      <summary className="grid cursor-pointer list-none grid-cols-[1rem_minmax(0,1fr)] items-start gap-x-2 rounded py-1.5 hover:bg-hover [&::-webkit-details-marker]:hidden">
         <ChevronRight
           aria-hidden
-          className="size-4 self-center text-mute transition-transform group-open:rotate-90 motion-reduce:transition-none"
+          className="mt-0.5 size-4 text-mute transition-transform group-open:rotate-90 motion-reduce:transition-none"
         />
-        <span className="grid gap-x-4 gap-y-0.5 md:grid-cols-[9.5rem_9.5rem_minmax(0,1fr)_auto]">{line}</span>
+        <span className="flex flex-wrap items-start gap-x-3 gap-y-0.5 md:grid md:grid-cols-[minmax(8.5rem,max-content)_8.5rem_minmax(0,1fr)_auto]">
+          {line}
+        </span>
       </summary>
-      {isOpen && <div className="mb-3 grid gap-3 rounded-lg bg-track p-3 md:ml-6">{children}</div>}
+      {isOpen && (
+        <div className="wrap-anywhere mb-3 grid grid-cols-1 gap-3 rounded-lg bg-track p-3 md:ml-6">{children}</div>
+      )}
     </details>
   );
 }

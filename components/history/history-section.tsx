@@ -1,14 +1,13 @@
 "use client";
 
 import { useEffect } from "react";
-import type { AuditList, History } from "@/lib/api/contract";
+import type { AuditList } from "@/lib/api/contract";
 import { useAudit, useCluster, useHistory, useRecordProblem } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
-import { CopyButton } from "../ui/copy-button";
 import { Loaded } from "../ui/states";
-import { TextWithDurations } from "../ui/time-left";
 import { EventList } from "./event-list";
-import { CustomRange, RangeButtons } from "./range-choice";
+import { CustomRange, RangeButtons, ZoomButtons } from "./range-choice";
+import { Summary } from "./summary";
 import { Timeline } from "./timeline";
 import { useEventFilter } from "./use-event-filter";
 import { useTimeRange } from "./use-range";
@@ -22,16 +21,19 @@ export function HistorySection() {
   const isDatabaseDown = Boolean(useCluster().data?.databaseOutage);
   useOpenedIncident(state.kind === "ready");
   return (
-    <div className="grid gap-3">
-      <h1 className="sr-only">History</h1>
-      <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
+    <div className="grid grid-cols-1 gap-3">
+      <div className="relative flex flex-wrap items-center gap-2">
+        <h1 className="mr-auto font-semibold text-[20px]">History</h1>
+        {range !== null && (
+          <p className="mr-1 text-[13px] text-mute">
+            <ClockTime at={range.from} /> to <ClockTime at={range.to} />
+          </p>
+        )}
         <RangeButtons />
         {range !== null && (
           <>
             <CustomRange range={range} />
-            <p className="text-mute">
-              <ClockTime at={range.from} /> to <ClockTime at={range.to} />
-            </p>
+            <ZoomButtons range={range} />
           </>
         )}
       </div>
@@ -39,11 +41,13 @@ export function HistorySection() {
       {isDatabaseDown && state.kind !== "ready" ? (
         <p className="text-mute">History is unavailable until the database is back.</p>
       ) : (
-        <Loaded state={state} what="history" className="grid gap-3">
+        <Loaded state={state} what="history" className="grid grid-cols-1 gap-3">
           {(history) => (
             <>
-              <Summary history={history} />
-              <Timeline history={history} />
+              <div className="rounded-xl border border-line bg-panel">
+                <Summary history={history} />
+                <Timeline history={history} />
+              </div>
               <EventList history={history} />
             </>
           )}
@@ -90,30 +94,5 @@ function Unreadable({ lines, firstByte, begins }: NonNullable<AuditList["unreada
       cannot be read, so actions may be missing. They remain in the file, starting at byte {firstByte} with{" "}
       <code>{begins}</code>.
     </p>
-  );
-}
-
-/** What happened, in sentences that can be copied into a ticket with a link to the same range. */
-function Summary({ history: { summary, from, to } }: { readonly history: History }) {
-  const textForTicket = () => {
-    const link = new URL(window.location.href);
-    // The link must show the same tomorrow, when "last night" is another one.
-    link.searchParams.delete("range");
-    link.searchParams.set("from", new Date(from).toISOString());
-    link.searchParams.set("to", new Date(to).toISOString());
-    return `${summary}\n${link}`;
-  };
-  return (
-    <section
-      aria-label="Summary"
-      className="flex flex-wrap items-start justify-between gap-x-6 gap-y-2 rounded-xl border border-line bg-panel px-4 py-3.5 shadow-card"
-    >
-      <p className="min-w-60 flex-1 break-words text-[15px]">
-        <TextWithDurations>{summary}</TextWithDurations>
-      </p>
-      <CopyButton text={textForTicket} what="summary">
-        Copy summary
-      </CopyButton>
-    </section>
   );
 }

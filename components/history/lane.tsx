@@ -4,7 +4,7 @@ import type { Span } from "./spans";
 import type { TimeScale } from "./time-axis";
 
 /** Widths of the columns beside the time axis. Everything that is drawn over all lanes uses them too. */
-export const LANES_LOOK = "[--label:5.5rem] [--note:0rem] lg:[--note:10rem]";
+export const LANES_LOOK = "[--label:5rem] [--note:0rem] lg:[--label:7rem] lg:[--note:9rem]";
 export const OVER_ALL_LANES = "absolute inset-y-0 right-(--note) left-(--label)";
 
 type Props = {
@@ -18,9 +18,9 @@ type Props = {
 export function Lane({ label, note, className, children }: Props) {
   return (
     <div className="grid grid-cols-[var(--label)_minmax(0,1fr)_var(--note)] items-center">
-      <span className="truncate pr-3 text-[13px]">{label}</span>
+      <span className="truncate pr-3 text-[12px] leading-4">{label}</span>
       <span className={clsx("relative block", className)}>{children}</span>
-      <span className="truncate pl-4 text-[13px] text-mute max-lg:hidden">{note}</span>
+      <span className="truncate pl-4 text-[12px] leading-4 text-mute max-lg:hidden">{note}</span>
     </div>
   );
 }

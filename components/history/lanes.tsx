@@ -4,7 +4,7 @@ import type { History } from "@/lib/api/contract";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { useIsNarrow } from "../ui/use-media";
 import { Bar, LANES_LOOK, Lane, OVER_ALL_LANES } from "./lane";
-import { LocksLane } from "./locks-lane";
+import { LocksLane, LocksLegend } from "./locks-lane";
 import { MarkersLane } from "./markers-lane";
 import { type QuorumLook, quorumLook, spansOf } from "./spans";
 import { TimeAxis, type TimeScale } from "./time-axis";
@@ -12,7 +12,7 @@ import { TimeAxis, type TimeScale } from "./time-axis";
 export const QUORUM_LOOKS: Readonly<Record<QuorumLook, string>> = {
   full: "inset-y-0 bg-ok",
   reduced: "inset-y-0 bg-risk",
-  lost: "-inset-y-1 rounded bg-bad",
+  lost: "-inset-y-0.5 rounded bg-bad",
   unknown: "hidden",
 };
 
@@ -40,15 +40,15 @@ export function Lanes({ history, scale, children }: Props) {
   const { events } = history;
   return (
     <div className={clsx("relative", LANES_LOOK)}>
-      <div aria-hidden className="grid gap-1.5 px-4 pt-8 pb-3">
-        <div className="absolute inset-x-4 top-3 bottom-3">
+      <div aria-hidden className="grid px-4 pt-7 pb-7">
+        <div className="absolute inset-x-4 top-2 bottom-7">
           <div className={OVER_ALL_LANES}>
             <TimeAxis scale={scale} count={isNarrow ? 3 : 8} />
           </div>
         </div>
         <Lane
           label={<b className="font-semibold">{history.nodes.length > 1 ? "Quorum" : "Available"}</b>}
-          className="h-4 overflow-x-clip"
+          className="h-2.5 overflow-x-clip"
         >
           {quorum.map((span) => (
             <Bar key={span.from} scale={scale} span={span} className={QUORUM_LOOKS[quorumLook(span)]} />
@@ -85,8 +85,12 @@ export function Lanes({ history, scale, children }: Props) {
           scale={scale}
           events={events.filter(({ kind }) => ["outage", "double_holder", "stuck", "ttl"].includes(kind))}
         />
+        <div className="absolute inset-x-4 bottom-1 flex gap-x-2 whitespace-nowrap text-[11px] text-mute sm:gap-x-3 sm:pl-(--label) sm:text-[12px]">
+          <LocksLegend locks={history.locks} />
+          <span className="ml-auto max-md:hidden">Drag to zoom, click for a snapshot</span>
+        </div>
       </div>
-      <div className="absolute inset-x-4 top-8 bottom-3">
+      <div className="absolute inset-x-4 top-7 bottom-7">
         <div className={OVER_ALL_LANES}>
           {quorum
             .filter(({ voting }) => voting === null)

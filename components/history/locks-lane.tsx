@@ -1,5 +1,6 @@
 import { scaleLinear } from "@visx/scale";
 import { AreaStack } from "@visx/shape";
+import type { ReactNode } from "react";
 import type { History } from "@/lib/api/contract";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 import { Lane } from "./lane";
@@ -26,22 +27,10 @@ export function LocksLane({ history: { locks, stepMs }, scale }: Props) {
   const totals = locks.map((counts) => LAYERS.reduce((sum, { name }) => sum + counts[name], 0));
   const most = Math.max(1, ...totals);
   const height = scaleLinear({ domain: [0, most], range: [HEIGHT, 0] });
-  const seen = LAYERS.filter(({ name }) => locks.some((counts) => counts[name] > 0)).toReversed();
-  const legend = seen.map(({ name, look: { icon: Icon, text, word } }) => (
-    <span key={name} className={`flex items-center gap-1 text-[12px] ${text}`}>
-      <Icon aria-hidden className="size-3 shrink-0" />
-      {word}
-    </span>
-  ));
   return (
     <Lane
-      className="h-24"
-      label={
-        <>
-          <b className="font-semibold">Locks</b>
-          {legend}
-        </>
-      }
+      className="my-1 h-10 [@media(min-height:900px)]:h-24"
+      label={<b className="font-semibold">Locks</b>}
       note={locks.length > 0 && `min ${inEnglish(Math.min(...totals))}, max ${inEnglish(Math.max(...totals))}`}
     >
       <svg viewBox={`0 0 100 ${HEIGHT}`} preserveAspectRatio="none" aria-hidden className="absolute inset-0 size-full">
@@ -64,6 +53,18 @@ export function LocksLane({ history: { locks, stepMs }, scale }: Props) {
       </svg>
     </Lane>
   );
+}
+
+export function LocksLegend({ locks }: Pick<History, "locks">): ReactNode {
+  const seen = LAYERS.filter(({ name }) => locks.some((counts) => counts[name] > 0)).toReversed();
+  return seen.map(({ name, look, fill }) => (
+    <span key={name} className="flex items-center gap-1">
+      <svg aria-hidden className="size-2">
+        <rect width="100%" height="100%" className={fill} />
+      </svg>
+      {look.word}
+    </span>
+  ));
 }
 
 /** Times that were measured without a gap. A single step is left out now and then, since timers are late. */

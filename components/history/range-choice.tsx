@@ -1,9 +1,11 @@
-import { type FormEvent, useState } from "react";
+import { ZoomIn, ZoomOut } from "lucide-react";
+import { type FormEvent, type ReactNode, useRef, useState } from "react";
 import { readMoment } from "@/lib/api/contract";
 import { formatInput, useZone } from "@/lib/web";
 import { Button } from "../ui/button";
 import { inputLook } from "../ui/field";
-import { RANGES, type RangeName, type TimeRange } from "./range";
+import { Problem } from "../ui/states";
+import { RANGES, type RangeName, type TimeRange, zoomed } from "./range";
 import { useRange } from "./use-range";
 
 /** Two times in the reader's zone. */
@@ -11,6 +13,14 @@ export function CustomRange({ range }: { readonly range: TimeRange }) {
   const { chooseOwn } = useRange();
   const zone = useZone();
   const [problem, setProblem] = useState<string | null>(null);
+  const button = useRef<HTMLButtonElement>(null);
+  // Fixed while the form is open: a relative range advances, which would overwrite what is being typed.
+  const [initial, setInitial] = useState<TimeRange | null>(null);
+  const close = (): void => {
+    setInitial(null);
+    setProblem(null);
+    button.current?.focus();
+  };
   const choose = (event: FormEvent<HTMLFormElement>) => {
     event.preventDefault();
     const given = new FormData(event.currentTarget);
@@ -21,37 +31,65 @@ export function CustomRange({ range }: { readonly range: TimeRange }) {
     });
     const isRange = from !== undefined && to !== undefined && from < to;
     setProblem(isRange ? null : "The end must be after the start.");
-    if (isRange) chooseOwn({ from, to });
+    if (!isRange) return;
+    chooseOwn({ from, to });
+    close();
   };
   return (
-    <details className="relative">
-      <summary className="flex min-h-9 list-none items-center rounded-lg border border-line bg-panel px-3 text-mute hover:bg-hover hover:text-ink [&::-webkit-details-marker]:hidden">
-        Custom range
-      </summary>
-      <form
-        key={`${range.from} ${zone}`}
-        onSubmit={choose}
-        className="absolute left-0 z-20 mt-1 grid w-72 gap-2 rounded-xl border border-line bg-raised p-3 shadow-float"
+    <>
+      <Button
+        ref={button}
+        size="small"
+        aria-expanded={initial !== null}
+        onClick={() => (initial === null ? setInitial(range) : close())}
       >
-        {(["from", "to"] as const).map((name) => (
-          <label key={name} className="grid gap-1 text-[13px]">
-            {name === "from" ? "From" : "To"}
-            <input
-              type="datetime-local"
-              name={name}
-              required
-              defaultValue={formatInput(range[name], zone)}
-              className={inputLook()}
-            />
-          </label>
-        ))}
-        {problem !== null && <p className="text-[13px] text-bad">{problem}</p>}
-        <Button type="submit" look="primary" size="small">
-          Apply
-        </Button>
-      </form>
-    </details>
+        Custom range
+      </Button>
+      {initial !== null && (
+        <form
+          key={zone}
+          onSubmit={choose}
+          onKeyDown={({ key }) => key === "Escape" && close()}
+          className="absolute top-full z-20 mt-1 grid w-72 gap-2 rounded-xl border border-line bg-raised p-3 shadow-float sm:right-0"
+        >
+          {(["from", "to"] as const).map((name) => (
+            <label key={name} className="grid gap-1 text-[13px]">
+              {name === "from" ? "From" : "To"}
+              <input
+                type="datetime-local"
+                name={name}
+                required
+                defaultValue={formatInput(initial[name], zone)}
+                className={inputLook()}
+              />
+            </label>
+          ))}
+          <Problem text={problem} className="text-[13px]" />
+          <Button type="submit" look="primary" size="small">
+            Apply
+          </Button>
+        </form>
+      )}
+    </>
   );
+}
+
+export function ZoomButtons({ range }: { readonly range: TimeRange }): ReactNode {
+  const { at, chooseOwn } = useRange();
+  return [
+    { label: "Zoom in", icon: ZoomIn, factor: 0.25 },
+    { label: "Zoom out", icon: ZoomOut, factor: 4 },
+  ].map(({ label, icon: Icon, factor }) => (
+    <Button
+      key={label}
+      size="small"
+      aria-label={label}
+      title={label}
+      onClick={() => chooseOwn(zoomed(range, at, factor))}
+    >
+      <Icon aria-hidden className="size-4" />
+    </Button>
+  ));
 }
 
 const WORDS: Readonly<Record<RangeName | "auto", string>> = {
@@ -65,7 +103,7 @@ const WORDS: Readonly<Record<RangeName | "auto", string>> = {
 export function RangeButtons() {
   const { name, choose } = useRange();
   return (
-    <fieldset className="flex rounded-lg border border-line bg-panel p-0.5">
+    <fieldset className="flex rounded-lg border border-line bg-panel p-px max-sm:w-full">
       <legend className="sr-only">Range</legend>
       {(["auto", ...RANGES] as const).map((each) => (
         <button
@@ -73,7 +111,7 @@ export function RangeButtons() {
           type="button"
           aria-pressed={each === name}
           onClick={() => choose(each)}
-          className="min-h-8 rounded-md px-3 text-mute hover:bg-hover hover:text-ink aria-pressed:bg-track aria-pressed:font-semibold aria-pressed:text-ink"
+          className="min-h-6 grow rounded-md px-3 text-[13px] max-sm:min-h-8 text-mute hover:bg-hover hover:text-ink aria-pressed:bg-track aria-pressed:font-semibold aria-pressed:text-ink"
         >
           {WORDS[each]}
         </button>

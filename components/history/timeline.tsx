@@ -1,35 +1,25 @@
-import { ZoomIn, ZoomOut } from "lucide-react";
 import type { History } from "@/lib/api/contract";
 import { useZone } from "@/lib/web";
-import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { Lanes } from "./lanes";
 import { LAYERS } from "./locks-lane";
 import { MomentPanel } from "./moment-panel";
-import { zoomed } from "./range";
 import { timeScaleOf } from "./time-axis";
 import { TimeCursor } from "./time-cursor";
 import { useRange } from "./use-range";
 
 /** The chart, and the state at the chosen moment. */
 export function Timeline({ history }: { readonly history: History }) {
-  const { at, chooseOwn } = useRange();
+  const { at } = useRange();
   const scale = timeScaleOf(history, useZone());
   return (
-    <section aria-label="Timeline" className="relative rounded-xl border border-line bg-panel shadow-card">
+    <section aria-label="Timeline" className="relative">
       <Lanes history={history} scale={scale}>
         <TimeCursor scale={scale} />
       </Lanes>
-      <div className="flex flex-wrap items-center gap-2 px-4 pb-3">
-        <Button size="small" onClick={() => chooseOwn(zoomed(history, at, 0.25))}>
-          <ZoomIn aria-hidden className="size-4" /> Zoom in
-        </Button>
-        <Button size="small" onClick={() => chooseOwn(zoomed(history, at, 4))}>
-          <ZoomOut aria-hidden className="size-4" /> Zoom out
-        </Button>
-        <span className="text-[13px] text-mute max-sm:hidden">Drag to zoom, click for a snapshot</span>
+      <div className="sr-only">
+        <CountsTable locks={history.locks} />
       </div>
-      <CountsTable locks={history.locks} />
       {at !== null && at >= history.from && at <= history.to && <MomentPanel at={at} />}
     </section>
   );
@@ -42,7 +32,7 @@ const ROWS_MAX = 24;
 function CountsTable({ locks }: Pick<History, "locks">) {
   const every = Math.max(1, Math.ceil(locks.length / ROWS_MAX));
   return (
-    <table className="sr-only">
+    <table>
       <caption>Locks over time</caption>
       <thead>
         <tr>

@@ -15,6 +15,7 @@ export function useEventFilter() {
   const [{ person, ...rest }, setParameters] = useQueryStates(PARAMETERS);
   return {
     filter: { ...rest, actor: person },
+    isFiltered: [person, ...Object.values(rest)].some(Boolean),
     setFilter: ({ actor, ...more }: Partial<EventFilter>) =>
       void setParameters({
         ...more,

@@ -6,6 +6,7 @@ import type { Range } from "./timelines";
 
 /** Entries of one kind that are named; the others are counted. */
 const NAMED_MAX = 3;
+const NAME_LENGTH_MAX = 100;
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Of shorter periods the length is given too, since both ends may be the same minute, milliseconds. */
 const SHORT_MS = 10 * 60 * 1000;
@@ -71,7 +72,7 @@ function nodeSentences(failures: Happened["nodeFailures"], words: Words, { to }:
 
 function stuckSentences(stuck: readonly Stuck[]): readonly string[] {
   const names = [...new Set(stuck.flatMap(({ event, resources }) => (event.kind === "stuck" ? resources : [])))];
-  return names.length === 0 ? [] : [`${count(names.length, "stuck lock")}: ${listNames(names.map(readableKey))}.`];
+  return names.length === 0 ? [] : [`${count(names.length, "stuck lock")}: ${listNames(names.map(shortenName))}.`];
 }
 
 function requestSentences(byActor: readonly ReleaseRequests[]): readonly string[] {
@@ -79,6 +80,12 @@ function requestSentences(byActor: readonly ReleaseRequests[]): readonly string[
   const total = (field: "requests" | "released"): number => byActor.reduce((sum, row) => sum + row[field], 0);
   const actors = listNames(byActor.map(({ actor }) => actor));
   return [`${count(total("requests"), "release request")} by ${actors} (${total("released")} confirmed released).`];
+}
+
+/** One huge name must not bury the other facts. The events have it in full. */
+function shortenName(resource: string): string {
+  const characters = [...readableKey(resource)];
+  return characters.slice(0, NAME_LENGTH_MAX).join("") + (characters.length > NAME_LENGTH_MAX ? "…" : "");
 }
 
 function listNames(names: readonly string[]): string {
@@ -99,7 +106,7 @@ function holderSentences(incidents: readonly DoubleHolder[], noun: string, words
   if (incidents.length === 0) return [];
   const named = incidents
     .slice(0, NAMED_MAX)
-    .map(({ at, lock }) => `${readableKey(lock.resource)} at ${words.time(at)}`);
+    .map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
   const more = incidents.length > NAMED_MAX ? ", …" : "";
   const number = incidents.length === 1 ? `One ${noun}` : count(incidents.length, noun);
   return [`${number}: ${named.join(", ")}${more}.`];

@@ -91,6 +91,23 @@ describe("the history page", () => {
     await waitFor(() => expect(lastQuery(requests)?.has("actor")).toBe(false));
   });
 
+  it("marks the timeline's counts as filtered, so that hidden incidents are no all-clear", async () => {
+    const requests = open([FREED]);
+    await userEvent.selectOptions(await screen.findByLabelText("Event type"), "Actions (audit log)");
+    await waitFor(() => expect(lastQuery(requests)?.get("kind")).toBe("action"));
+    expect(screen.getByText("Incidents").closest("div")?.textContent).toBe("Incidents0 (filtered)");
+  });
+
+  it("keeps the custom range form while the range changes, and closes it when applied", async () => {
+    const requests = open([], {}, "?from=2026-01-10T00:00:00Z&to=2026-01-10T08:00:00Z");
+    await userEvent.click(await screen.findByRole("button", { name: "Custom range" }));
+    await userEvent.click(screen.getByRole("button", { name: "Zoom in" }));
+    await waitFor(() => expect(Number(lastQuery(requests)?.get("from"))).toBe(Date.parse("2026-01-10T03:00:00Z")));
+    await userEvent.click(screen.getByRole("button", { name: "Apply" }));
+    await waitFor(() => expect(Number(lastQuery(requests)?.get("from"))).toBe(Date.parse("2026-01-10T00:00:00Z")));
+    expect(screen.queryByLabelText("From")).toBeNull();
+  });
+
   it("shows a moment and a shorter range around it, with the keyboard alone", async () => {
     const moment = { voting: 2, n: 5, problems: 0, locks: [], doubleHolders: [] };
     const nodes = [{ node: "c", state: "unreachable", since: null }];
