@@ -1,6 +1,5 @@
 "use client";
 
-import { ArrowLeft } from "lucide-react";
 import { useParams } from "next/navigation";
 import { useState } from "react";
 import type { ClientDetail } from "@/lib/api/contract";
@@ -9,10 +8,10 @@ import { ActionDialog } from "../locks/actions/action-dialog";
 import { WatchedLockStatus } from "../locks/lock-status";
 import { type ReleaseTarget, RequestReleaseDialog } from "../locks/request-release";
 import { useBlockedReason } from "../locks/use-blocked-reason";
+import { BackLink } from "../ui/back-link";
 import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
-import { Link } from "../ui/link";
 import { Paged } from "../ui/paged";
 import { Panel, PanelLink } from "../ui/panel";
 import { Loaded, Problem } from "../ui/states";
@@ -30,13 +29,7 @@ export function ClientSection() {
   return (
     <div className="grid gap-4">
       <div>
-        <Link
-          href="/clients"
-          className="inline-flex min-h-6 items-center gap-1 text-[13px] text-mute underline-offset-4 hover:text-ink hover:underline"
-        >
-          <ArrowLeft aria-hidden className="size-3.5" />
-          All clients
-        </Link>
+        <BackLink href="/clients">All clients</BackLink>
         <div className="mt-1 flex min-h-9 flex-wrap items-start justify-between gap-x-6 gap-y-3">
           <h1 className="wrap-anywhere min-w-0 font-semibold text-[20px]">{state.data?.name ?? "Client"}</h1>
           {state.kind === "ready" && <BulkActions client={state.data} />}

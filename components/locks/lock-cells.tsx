@@ -57,15 +57,22 @@ export const StatusDetails = memo(function StatusDetails({ lock }: Props): React
   );
 });
 
+/** The name that an unidentified holder's token reveals; null for none. */
+export function getHolderLabel(holder: LockState["holder"]): string | null {
+  if (holder === null) return null;
+  return holder.shortLabel === undefined ? holder.label : holder.shortLabel;
+}
+
 type HolderProps = Props & { readonly hasProcess?: boolean };
 
 /** Name of the holder if it is known, otherwise the holder ID. `hasProcess` adds a line with host and PID, or with the library. */
 export const HolderName = memo(function HolderName({ lock, hasProcess = false }: HolderProps) {
   const { holder, resemblance } = lock;
+  const label = getHolderLabel(holder);
   if (isPossibleLock(lock) && resemblance !== undefined) {
     return (
       <span title={RESEMBLANCES[resemblance].reason}>
-        {holder?.label ?? <span className="font-mono">{holder?.fingerprint}</span>}{" "}
+        {label ?? <span className="font-mono">{holder?.fingerprint}</span>}{" "}
         <span className={hasProcess ? "block text-[12px] text-mute" : undefined}>
           {RESEMBLANCES[resemblance].label}
         </span>
@@ -93,9 +100,9 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false }:
     <>
       <span
         title={`${holder.label === null ? "" : `${holder.label}, `}holder ID ${holder.fingerprint}`}
-        className={holder.label === null ? "font-mono" : undefined}
+        className={label === null ? "font-mono" : undefined}
       >
-        {holder.label ?? holder.fingerprint}
+        {label ?? holder.fingerprint}
       </span>{" "}
       {hasProcess && lock.layout !== null && (
         <span className="block truncate text-[12px] text-mute">

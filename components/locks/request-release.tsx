@@ -8,6 +8,7 @@ import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
 import { ReasonedForm } from "../ui/reasoned-form";
 import { ResourceName } from "../ui/resource-name";
 import { useAct } from "../ui/use-act";
+import { DatabaseNotice } from "./database-notice";
 import { useBlockedReason } from "./use-blocked-reason";
 
 const WAIT_MS = 5000;
@@ -62,7 +63,8 @@ export function RequestReleaseDialog({ target: { id, resource, fingerprint, labe
   const [result, setResult] = useState<Awaited<ReturnType<typeof requestRelease>> | null>(null);
   const { isBusy, problem, act } = useAct();
   const blocked = useBlockedReason(resource);
-  const isProduction = useCluster().data?.environment === "production";
+  const cluster = useCluster().data;
+  const isProduction = cluster?.environment === "production";
   const outcome = result && OUTCOMES[result.mayHaveExpired ? "expired" : result.outcome];
   const send = async (reason: string) => setResult(await requestRelease(id, { fingerprint, reason, waitMs: WAIT_MS }));
   return (
@@ -95,10 +97,12 @@ export function RequestReleaseDialog({ target: { id, resource, fingerprint, labe
           problem={problem}
           action={{ label: "Request release", look: "primary" }}
           templates={REASONS}
-          commands={[["request-release", lockWord(resource), "--holder", fingerprint]]}
+          commands={cluster?.databaseOutage ? [] : [["request-release", lockWord(resource), "--holder", fingerprint]]}
           retreat={isBusy ? "Close" : "Cancel"}
           onAct={(reason) => act(() => send(reason))}
-        />
+        >
+          <DatabaseNotice />
+        </ReasonedForm>
       ) : (
         <DialogActions>
           <CloseButton look="primary" autoFocus>

@@ -12,6 +12,7 @@ import { Problem } from "../ui/states";
 import { Cell, ColumnHead, Table } from "../ui/table";
 import { TimeLeft } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
+import { DatabaseNotice } from "./database-notice";
 import { useBlockedReason } from "./use-blocked-reason";
 
 const DURATIONS_MS = [2000, TRACE_MS_DEFAULT, 15_000, TRACE_MS_MAX];
@@ -60,6 +61,7 @@ function TraceDialog({ lock, blocked, onClose }: DialogProps) {
       <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
         {trace === null && (
           <>
+            <DatabaseNotice />
             <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">
               <b className="font-semibold">Cost.</b> {TRACE_COST}
             </p>

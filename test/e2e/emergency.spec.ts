@@ -38,8 +38,11 @@ test("the dialog's emergency command releases a lock while PostgreSQL is down", 
   await expect(page.getByText("REDLOCK_DATABASE_URL")).toHaveCount(1);
 
   await openPage(page, `${running.url}/locks/orders%3A42`);
-  await page.getByRole("button", { name: /^Force-expire…/ }).click();
   const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Trace…" }).click();
+  await expect(dialog).toContainText("Database unavailable.");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("button", { name: /^Force-expire…/ }).click();
   await expect(dialog).toContainText("Database unavailable.");
   await dialog.getByLabel("Reason").fill("it's $dead");
   await dialog.getByRole("button", { name: /^Force-expire$/ }).click();

@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import { type BulkReport, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { type Command, lockWord } from "../../ui/command-line";
 import { ReasonedForm } from "../../ui/reasoned-form";
+import { DatabaseNotice } from "../database-notice";
 import { useBlockedReason } from "../use-blocked-reason";
 import { Cautions, listCautions, OverlapWarning } from "./cautions";
 import { LocksTable } from "./locks-table";
@@ -53,14 +54,11 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
         retreat="Cancel"
         onAct={(reason) => onConfirm(reason, ignoresExpiry)}
       >
-        {isDatabaseDown && (
-          <p role="note" className="rounded-lg bg-risk-soft px-3.5 py-2.5">
-            <b className="text-risk">Database unavailable.</b> The console refuses this action until it can be audited.{" "}
-            {verb === "revoke"
-              ? "Only force-expire has an emergency command."
-              : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
-          </p>
-        )}
+        <DatabaseNotice>
+          {verb === "revoke"
+            ? "Only force-expire has an emergency command."
+            : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
+        </DatabaseNotice>
         {only?.answer && <Cautions answer={only.answer} />}
         {only?.answer?.warnings?.some(({ kind }) => kind === "constant_value") && (
           <label className="flex items-center gap-2">

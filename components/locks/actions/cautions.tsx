@@ -1,7 +1,7 @@
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import type { BulkReport, TakeAwayVerb } from "@/lib/web";
-import { TextWithDurations, TimeLeft } from "../../ui/time-left";
+import { ageOf, type BulkReport, formatCountdown, type TakeAwayVerb, useTicking } from "@/lib/web";
+import { TextWithDurations, TimeLeft, Timer } from "../../ui/time-left";
 import { getCountdownStart } from "./outcomes";
 
 type Answer = NonNullable<BulkReport["answer"]>;
@@ -39,7 +39,7 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
   const { answer } = latest;
   const takenAt = getCountdownStart(latest);
   if (answer === null) return null;
-  const { oldHolderMayActForMs, freeFromMs } = answer;
+  const { oldHolderMayActForMs } = answer;
   const mayOverlap = verb === "force-expire" && oldHolderMayActForMs !== 0;
   return (
     <p className={`rounded-lg px-3 py-2 text-[13.5px] ${mayOverlap ? "bg-risk-soft" : "bg-track"}`}>
@@ -59,15 +59,28 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
           {mayOverlap ? " and overlap with the next holder, unless the resource checks fencing tokens." : "."}
         </>
       )}
-      {reports.length === 1 && (
-        <>
-          {" "}
-          Available in:{" "}
-          <b>
-            <TimeLeft remainingMs={freeFromMs} takenAt={takenAt} never="unknown" over="0s" />
-          </b>
-        </>
-      )}
+      {reports.length === 1 && <Availability answer={answer} takenAt={takenAt} />}
     </p>
+  );
+}
+
+function Availability({ answer, takenAt }: { readonly answer: Answer; readonly takenAt: number | null }): ReactNode {
+  const { freeFromMs, dryRun } = answer;
+  const text = useTicking((now) => {
+    if (freeFromMs === null) return "unknown";
+    const leftMs = freeFromMs - ageOf({ takenAt }, now);
+    if (leftMs > 0) return `in ${formatCountdown(leftMs)}`;
+    return dryRun ? "immediately" : "now";
+  });
+  return (
+    <>
+      {" "}
+      <span className="whitespace-nowrap">
+        Available to others:{" "}
+        <b>
+          <Timer text={text} />
+        </b>
+      </span>
+    </>
   );
 }

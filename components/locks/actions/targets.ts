@@ -1,6 +1,7 @@
 import type { LockState } from "@/lib/api/contract";
 import type { BulkItem } from "@/lib/web";
 import { formatProcess } from "../../clients/client-identity";
+import { getHolderLabel } from "../lock-cells";
 import { tokensOf } from "../pips";
 
 export interface ActionItem extends BulkItem {
@@ -15,7 +16,7 @@ export function toActionItems({ id, resource, nodes, holder }: LockState): reado
   const tokens = tokensOf(nodes, holder?.fingerprint ?? null);
   const [fingerprint] = tokens;
   if (fingerprint === undefined) return [];
-  const name = holder?.client ? `${holder.client.name} on ${formatProcess(holder.client)}` : holder?.label;
+  const name = holder?.client ? `${holder.client.name} on ${formatProcess(holder.client)}` : getHolderLabel(holder);
   return [{ id, resource, fingerprint, tokens, holderName: fingerprint === holder?.fingerprint ? name : null }];
 }
 

@@ -6,7 +6,7 @@ import { STATUS_LOOKS, StatusBadge, StatusSince } from "../../clients/client-sta
 import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
 import { TimeLeft, TimeSince } from "../../ui/time-left";
-import { ClientName } from "../lock-cells";
+import { ClientName, getHolderLabel } from "../lock-cells";
 import { Facts } from "./facts";
 
 type Props = { readonly lock: Timed<LockDetail> };
@@ -28,6 +28,7 @@ export function LockHolder({ lock }: Props): ReactNode {
   const client = holder?.client ?? null;
   const owned = revoked ? null : ownedByConsole;
   const identity = client && <ClientIdentity client={client} />;
+  const name = getHolderLabel(holder);
   const nobody = revoked
     ? "Revoked"
     : verdict === "leftover" || verdict === "split"
@@ -42,7 +43,7 @@ export function LockHolder({ lock }: Props): ReactNode {
   return (
     <>
       <p className="wrap-anywhere font-semibold">
-        {nobody ?? (owned ? "This console" : (identity ?? holder?.label ?? "Unidentified"))}
+        {nobody ?? (owned ? "This console" : (identity ?? name ?? "Unidentified"))}
       </p>
       {client !== null && (
         <p title={STATUS_LOOKS[client.status].meaning} className="flex flex-wrap items-center gap-x-2">
@@ -51,7 +52,7 @@ export function LockHolder({ lock }: Props): ReactNode {
       )}
       <Facts
         facts={{
-          "Acquired by": nobody && (identity ?? holder?.label),
+          "Acquired by": nobody && (identity ?? name),
           Label: holding?.label,
           Note: ownedByConsole?.note,
           Acquired: formatTime(holding?.acquiredAt),
@@ -71,6 +72,7 @@ export function LockHolder({ lock }: Props): ReactNode {
               <CopyButton text={holder.fingerprint} what="holder ID" />
             </>
           ),
+          "From token": holder?.label !== name && holder?.label,
           Library: holder && !revoked && <ClientName lock={lock} />,
         }}
       />

@@ -58,40 +58,49 @@ function HoldTimes({ usual: { holds, holdMs, renewals } }: { readonly usual: Usu
   );
 }
 
-/** The running time beside its reference. The server's text omits it, or every list row would change each second. */
-function Measurement({ lock, evidence: { kind, numbers } }: Props & { readonly evidence: Evidence }): ReactNode {
-  const { expectedHoldMs, usualP99Ms, fullMs, forMs, everyMs, stalledMs, limitMs } = numbers;
-  const render = (label: string, ageMs?: number, reference?: string, referenceMs?: number): ReactNode =>
-    ageMs !== undefined && (
-      <b className="block font-semibold">
-        {label} <TimeSince ageMs={ageMs} takenAt={lock.takenAt} />
-        {referenceMs !== undefined && (
-          <>
-            , {reference} <Duration ms={referenceMs} />
-          </>
-        )}
-      </b>
+/** Findings about a running time are built from their numbers: the server's text omits that time, or every list row would change each second. */
+function Finding({ lock, evidence: { kind, numbers, text } }: Props & { readonly evidence: Evidence }): ReactNode {
+  const { expectedHoldMs, usualP99Ms, usualAtPercentP99, fullMs, forMs, everyMs, stalledMs, limitMs, waiters } =
+    numbers;
+  const sentence = <TextWithDurations>{text}</TextWithDurations>;
+  const compare = (label: string, ms?: number): ReactNode =>
+    ms !== undefined && (
+      <>
+        , {label} <Duration ms={ms} />
+      </>
+    );
+  const render = (label: string, ageMs: number | undefined, reference: ReactNode, note?: string): ReactNode =>
+    ageMs === undefined ? (
+      sentence
+    ) : (
+      <>
+        <b title={text} className="font-semibold">
+          {label} <TimeSince ageMs={ageMs} takenAt={lock.takenAt} />
+          {reference}
+        </b>
+        {note !== undefined && <span className="text-mute"> ({note})</span>}
+      </>
     );
   switch (kind) {
     case "held_long":
-      return render(
-        "Held",
-        seenForMs(lock),
-        expectedHoldMs === undefined ? "p99" : "expected",
-        expectedHoldMs ?? usualP99Ms,
-      );
+      return render("Held", seenForMs(lock), compare("expected", expectedHoldMs) || compare("p99", usualP99Ms));
     case "never_renewed":
-      return render("Not renewed for", seenForMs(lock), "TTL", fullMs);
+      return render(
+        "Not renewed for",
+        seenForMs(lock),
+        compare("TTL", fullMs),
+        `first renewal p99: ${usualAtPercentP99}% of TTL`,
+      );
     case "stopped_renewing":
-      return render("Not renewed for", forMs, "usual interval", everyMs);
+      return render("Not renewed for", forMs, compare("usual interval", everyMs));
     case "queue_stalled":
-      return render("Queue stalled", stalledMs, "threshold", limitMs);
+      return render("Queue stalled", stalledMs, compare("threshold", limitMs), `${waiters} waiting`);
     case "holder_disconnected":
-      return render("Disconnected for", forMs);
+      return render("Holder disconnected for", forMs, null, "may have exited, or be partitioned and still working");
     case "holder_unresponsive":
-      return render("Unresponsive for", forMs);
+      return render("Holder unresponsive for", forMs, null, "may be paused, busy or partitioned");
     default:
-      return null;
+      return sentence;
   }
 }
 
@@ -122,8 +131,7 @@ function EvidenceList({ lock }: Props): ReactNode {
         <li key={finding.kind} className="grid grid-cols-[1rem_minmax(0,1fr)] items-baseline gap-x-2">
           <TriangleAlert aria-hidden className="size-4 translate-y-0.5 text-risk" />
           <span>
-            <Measurement lock={lock} evidence={finding} />
-            <TextWithDurations>{finding.text}</TextWithDurations>
+            <Finding lock={lock} evidence={finding} />
           </span>
         </li>
       ))}

@@ -81,7 +81,7 @@ const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
         {head("resource", "Resource")}
         {head("verdict", "Status", "w-[136px] pr-0")}
         <ColumnHead className="w-[104px] pr-0 max-[52rem]:hidden">Nodes</ColumnHead>
-        {head("holder", "Holder", "w-[136px] max-lg:hidden")}
+        {head("holder", "Holder", "w-[136px] max-lg:hidden xl:w-[176px] 2xl:w-[280px]")}
         {head("remaining", "Validity left", "w-[104px]")}
         {head("since", "Age", "w-[96px] max-xl:hidden")}
         <ColumnHead className="w-[184px] text-right">Actions</ColumnHead>

@@ -58,6 +58,8 @@ export const lockSchema = z.strictObject({
     .strictObject({
       fingerprint: z.string(),
       label: z.string().nullable(),
+      /** The host or process in `label`, without times and counts; null if it names none. Left out if `label` needs no shortening. */
+      shortLabel: z.string().nullable().optional(),
       client: holderClientSchema.nullable().optional(),
     })
     .nullable(),

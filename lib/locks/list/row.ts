@@ -139,7 +139,13 @@ export class LockRow implements Searched<Moment>, Proof {
 
   get holder(): LockState["holder"] {
     const { fingerprint, recognition } = this;
-    return fingerprint === null ? null : { fingerprint, label: recognition?.holderLabel ?? null, client: this.client };
+    if (fingerprint === null) return null;
+    return {
+      fingerprint,
+      label: recognition?.holderLabel ?? null,
+      shortLabel: recognition?.holderProcess,
+      client: this.client,
+    };
   }
 
   /** The part of the holder's name that its locks have in common. */

@@ -155,6 +155,7 @@ export function lockStateOf(
         : {
             fingerprint: verdict.fingerprint,
             label: recognition?.holderLabel ?? null,
+            shortLabel: recognition?.holderProcess,
             client: context.clients?.findClient(verdict.fingerprint, states) ?? null,
           },
     votes: verdict.votes,

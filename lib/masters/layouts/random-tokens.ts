@@ -151,5 +151,5 @@ function describeUuid1Host(value: string): string | null {
   const octets = value.slice(20).match(/../g) ?? [];
   // The multicast bit marks a random node ID, which Python generates per process when it finds no MAC address.
   const isRandom = (Number.parseInt(octets[0] ?? "", 16) & 1) === 1;
-  return isRandom ? null : `host with address ${octets.join(":")}`;
+  return isRandom ? null : `MAC ${octets.join(":")}`;
 }

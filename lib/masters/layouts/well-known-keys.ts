@@ -99,6 +99,7 @@ export const wellKnownKeys: readonly Layout[] = [
     key: /^lock\./,
     value: /^(\d{13})$/,
     holder: (match) => `until ${isoTime(Number(match[1]))} (client clock)`,
+    holderProcess: () => null,
     // Its key expires at this time. A past time may be another client's acquisition time, and the key still blocks SET NX.
     isLikely: ({ value, at }) => at === undefined || livesUntil(value) > at,
   }),

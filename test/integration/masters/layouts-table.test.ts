@@ -73,7 +73,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     holder: "web-01, since 2025-12-01T06:00:00.000Z",
   }),
   "redis-py": string("orders", "32e39800ce4f11f0925a0242ac110002", "redis-py", {
-    holder: "host with address 02:42:ac:11:00:02, since 2025-12-01T00:46:40.000Z",
+    holder: "MAC 02:42:ac:11:00:02, since 2025-12-01T00:46:40.000Z",
   }),
   "python-redis-lock": string("lock:report", "AbCdEfGhIjKlMnOpQrSt+/12", "python-redis-lock", {
     leaves: ["lock-signal:report"],

@@ -63,7 +63,7 @@ describe("a lock's page", () => {
       evidence: [{ kind: "held_long", text, numbers: { heldMs: 9000, usualP99Ms: 4100 } }],
     });
     const reasons = within(screen.getByRole("list", { name: "Evidence" }));
-    expect(reasons.getByRole("listitem").textContent).toBe(`Held 3m 5s, p99 4.1s${text}`);
+    expect(reasons.getByRole("listitem").textContent).toBe("Held 3m 5s, p99 4.1s");
     expect(document.body.textContent).toContain("p50 0.9s, p99 4.1s (40 holds, renewals p50 1)");
   });
 

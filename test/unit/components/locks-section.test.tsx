@@ -30,6 +30,12 @@ describe("the list of locks", () => {
     expect(screen.getByRole("status", { name: "Loading locks" })).toBeTruthy();
   });
 
+  it("shows the holder ID when the token reveals only a time", async () => {
+    const holder = { fingerprint: "1c77d0ab", label: "since 2025-12-01T00:46:40.000Z", shortLabel: null };
+    open(list(lockList([{ ...held, holder }])));
+    expect((await screen.findByTitle(/^since 2025/)).textContent).toBe("1c77d0ab");
+  });
+
   it("says what failed and what to do", async () => {
     open(() => [{ code: "internal", message: "The list broke.", requestId: "r-9" }, 500]);
     const alert = await screen.findByRole("alert");
