@@ -14,6 +14,10 @@ export function DayStrip() {
   const time = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
   return (
     <div className={styles.day}>
+      <p className={styles.hours}>
+        <span>Outages, last 24h</span>
+        {parts.some(({ look }) => look === "unknown") && <span>Hatched: no data</span>}
+      </p>
       <div className={styles.strip} role="img" aria-label={`Last 24 hours. ${history.summary}`}>
         {parts.map(({ look, from, share }) => (
           <i key={from} data-look={look} style={{ left: `${100 * from}%`, width: `${100 * share}%` }} />

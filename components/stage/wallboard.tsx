@@ -1,4 +1,4 @@
-import { useEffect, useState } from "react";
+import { Fragment, useEffect, useState } from "react";
 import { assessAvailability, type Cluster } from "@/lib/api/contract";
 import { useCauses, useServerTime } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
@@ -6,7 +6,7 @@ import { formatPossibleCount, REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
-import { causeFacts, causeTitle, KIND_LOOKS } from "../overview/cause-words";
+import { causeFacts, causeTitle, getCauseLook, KIND_LOOKS } from "../overview/cause-words";
 import { Link, useGoTo } from "../ui/link";
 import { DayStrip } from "./day-strip";
 import { useStageKeys } from "./use-stage-keys";
@@ -28,6 +28,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
   const isStale = staleBecause !== null || state.kind !== "ready";
   const { causes, total, possible } = isStale ? { causes: [], total: 0, possible: 0 } : state.data;
   const { locking, title, meaning } = clusterStatus(cluster);
+  const { n, quorum } = assessAvailability(cluster);
   const names = shortenNodeIds(cluster.nodes.map(({ id }) => id));
   const summarize = (): { readonly look: string; readonly text: string } => {
     if (staleBecause !== null) return { look: "unknown", text: HEADLINES.unknown };
@@ -42,6 +43,9 @@ export function Wallboard({ cluster, staleBecause }: Props) {
       : { look: "unknown", text: "Scan incomplete" };
   };
   const { look, text } = summarize();
+  // Nobody scrolls a wallboard, so notices take the place of issues.
+  const notices = [possible > 0, cluster.databaseOutage, !cluster.reading.complete].filter(Boolean).length;
+  const shown = Math.max(1, CAUSES_MAX - notices);
   return (
     <div className={styles.wall} data-state={look} data-idle={useIsPointerIdle() || undefined}>
       <h1 className={styles.word}>{text}</h1>
@@ -50,14 +54,16 @@ export function Wallboard({ cluster, staleBecause }: Props) {
         {[...cluster.nodes]
           .sort((a, b) => Number(b.voting) - Number(a.voting))
           .map((node, place) => (
-            <span
-              key={node.id}
-              className={styles.node}
-              data-off={(!node.voting && nodeLook(node).tone !== "ok") || undefined}
-              data-line={(assessAvailability(cluster).n > 1 && place === cluster.quorum) || undefined}
-            >
-              {names.get(node.id)}
-            </span>
+            <Fragment key={node.id}>
+              <span className={styles.node} data-off={(!node.voting && nodeLook(node).tone !== "ok") || undefined}>
+                {names.get(node.id)}
+              </span>
+              {n > 1 && place + 1 === quorum && (
+                <span className={styles.line}>
+                  <span>Quorum</span>
+                </span>
+              )}
+            </Fragment>
           ))}
         <b>
           {label !== undefined && `${label}: `}
@@ -65,13 +71,13 @@ export function Wallboard({ cluster, staleBecause }: Props) {
         </b>
       </p>
       <ul className={styles.causes}>
-        {causes.slice(0, CAUSES_MAX).map((cause) => (
-          <li key={cause.id}>
-            <span className={look === "works" ? KIND_LOOKS[cause.kind].color : ""}>{causeTitle(cause)}</span>:{" "}
-            {cause.kind === "no_expiry" ? KIND_LOOKS.no_expiry.word : causeFacts(cause)}
+        {causes.slice(0, shown).map((cause) => (
+          <li key={cause.id} className={styles.cause}>
+            <span className={look === "works" ? KIND_LOOKS[cause.kind].color : ""}>{getCauseLook(cause).word}</span>{" "}
+            <b>{causeTitle(cause)}</b> <small>{causeFacts(cause)}</small>
           </li>
         ))}
-        {total > CAUSES_MAX && <li>and {total - CAUSES_MAX} more</li>}
+        {total > shown && <li>and {total - shown} more</li>}
         {possible > 0 && (
           <li>
             <Link href={REVIEW_PATH} className="underline">

@@ -106,12 +106,12 @@ function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { read
         {up} of {nodes.length} up
       </span>{" "}
       <span className={styles.counts}>{tokens.map(({ owner, count }) => `${owner} on ${count}`).join(", ")}</span>{" "}
-      <i
-        aria-hidden
-        className={styles.meter}
-        style={{ ...tint(leader?.client ?? null), "--count": leader?.count ?? 0 } as CSSProperties}
-      />
-      <b>{up < quorum ? `No quorum: ${quorum} needed` : `Quorum: ${quorum}`}</b>
+      <span className={styles.meter} style={tint(leader?.client ?? null)}>
+        <b>{up < quorum ? `No quorum: ${quorum} needed` : `Quorum: ${quorum}`}</b>
+        {nodes.map(({ id }, slot) => (
+          <i key={id} data-slot={slot < (leader?.count ?? 0) ? "token" : slot < up ? "up" : "missing"} />
+        ))}
+      </span>
     </p>
   );
 }

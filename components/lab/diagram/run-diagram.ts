@@ -109,10 +109,14 @@ function describeClient(client: SceneClient, { run, past, atMs, resource }: Mome
   let status: Label;
   if (belief === undefined) {
     status = process === "killed" ? { text: "No lock" } : describeLastAction(own, exchange, run);
-    notes.push({
-      text: exchange?.hasReplies === true && own.at(-1)?.kind === "raw" ? exchange.about : client.text,
-      tone: "mute",
-    });
+    const last = findLastAction(own);
+    if (last?.kind === "refused" && last.votes.length > 1 && exchange?.hasReplies !== false) {
+      const count = last.votes.filter(({ kind }) => kind === "granted").length;
+      notes.push({ text: `${count} ${count === 1 ? "vote" : "votes"}, ${quorumOf(last.votes.length)} needed` });
+    } else {
+      const isRaw = exchange?.hasReplies === true && own.at(-1)?.kind === "raw";
+      notes.push({ text: isRaw ? exchange.about : client.text, tone: "mute" });
+    }
   } else {
     const { untilMs, heldOn, known, isNew } = belief;
     const hasQuorum = heldOn >= quorumOf(Math.max(1, known));
@@ -132,10 +136,14 @@ function describeClient(client: SceneClient, { run, past, atMs, resource }: Mome
   return { id: name, process, status, notes, links, validityShare: belief?.left ?? 0, votes };
 }
 
+function findLastAction(own: readonly LabEvent[]): LabEvent | undefined {
+  return own.findLast(({ kind }) => kind !== "fault" && kind !== "looked");
+}
+
 /** Status of a client without a lock. */
 function describeLastAction(own: readonly LabEvent[], exchange: SceneClient["exchange"], { claims }: LabRun): Label {
   if (exchange?.hasReplies === false) return { text: "Waiting for votes" };
-  const last = own.findLast(({ kind }) => kind !== "fault" && kind !== "looked");
+  const last = findLastAction(own);
   switch (last?.kind) {
     case "refused":
       return { text: "Refused", tone: "bad", title: last.text };
