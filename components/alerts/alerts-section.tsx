@@ -74,23 +74,16 @@ function AlertState({ alert: { endedAt, isUnconfirmed, isSilenced } }: { readonl
 function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
   const { title, text, nextStep, page, since, endedAt, runbookUrl } = alert;
   return (
-    <li className="flex items-start gap-x-4 gap-y-2 py-2.5 max-sm:flex-col">
-      <div className="wrap-anywhere grid min-w-0 flex-1 gap-0.5">
-        <p className="flex flex-wrap items-center gap-x-2.5 gap-y-1">
-          <AlertState alert={alert} />
-          <Link href={page} className="min-w-0 font-semibold underline-offset-4 hover:underline">
+    <li className="grid grid-cols-[minmax(0,1fr)_auto] items-start gap-x-3 gap-y-1 py-2 text-[13px] md:grid-cols-[6rem_minmax(0,1fr)_auto_6.5rem]">
+      <p className="flex flex-wrap gap-1">
+        <AlertState alert={alert} />
+      </p>
+      <div className="wrap-anywhere grid gap-0.5 max-md:order-1 max-md:col-span-2">
+        <p className="flex flex-wrap items-center gap-x-2.5">
+          <Link href={page} className="min-w-0 font-semibold text-[14px] leading-6 underline-offset-4 hover:underline">
             {title}
           </Link>
           <RunbookLink url={runbookUrl} />
-          <span className="text-[13px] text-mute">
-            {endedAt === null ? (
-              <>
-                since <ClockTime at={since} />
-              </>
-            ) : (
-              <TimeAgo at={endedAt} />
-            )}
-          </span>
         </p>
         {endedAt === null && (
           <>
@@ -103,7 +96,20 @@ function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
           </>
         )}
       </div>
-      {endedAt === null && <SilenceButton alert={alert} size="small" />}
+      <p className="text-mute leading-6">
+        {endedAt === null ? (
+          <>
+            since <ClockTime at={since} />
+          </>
+        ) : (
+          <TimeAgo at={endedAt} />
+        )}
+      </p>
+      {endedAt === null && (
+        <div className="order-2">
+          <SilenceButton alert={alert} size="small" />
+        </div>
+      )}
     </li>
   );
 }

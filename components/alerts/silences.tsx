@@ -39,7 +39,7 @@ function SilenceRow({ silence, alerts }: RowProps): ReactNode {
   return (
     <li className="flex items-center gap-3 py-2">
       <div className="wrap-anywhere min-w-0 flex-1">
-        <p className="font-semibold">
+        <p className="line-clamp-3 font-semibold" title={silence.resource ?? silence.pattern}>
           <Scope silence={silence} alerts={alerts} />
         </p>
         <p className="text-[13px] text-mute">

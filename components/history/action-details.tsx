@@ -2,6 +2,7 @@ import { type HistoryEvent, type HolderClient, readableKey, resourceIdOf } from 
 import { useAction } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { Button } from "../ui/button";
+import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
 import { useEventFilter } from "./use-event-filter";
@@ -54,6 +55,9 @@ interface LockOutcome {
   readonly client?: unknown;
 }
 
+/** Fields in epoch milliseconds. */
+const TIME_FIELDS = ["until", "tokenExpiresAt"];
+
 /** Further fields of an entry, with each node's reply on a line of its own. */
 function DetailsList({ title, details }: { readonly title: string; readonly details: unknown }) {
   const fields = Object.entries(isRecord(details) ? details : {});
@@ -66,9 +70,11 @@ function DetailsList({ title, details }: { readonly title: string; readonly deta
           <div key={name} className="contents">
             <dt className="text-mute">{name}</dt>
             <dd className="min-w-0 break-words font-mono">
-              {linesOf(value).map((line) => (
-                <p key={line}>{line}</p>
-              ))}
+              {typeof value === "number" && TIME_FIELDS.includes(name) && !Number.isNaN(new Date(value).getTime()) ? (
+                <ClockTime at={value} />
+              ) : (
+                linesOf(value).map((line) => <p key={line}>{line}</p>)
+              )}
             </dd>
           </div>
         ))}

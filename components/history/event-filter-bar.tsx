@@ -58,7 +58,7 @@ export function EventFilterBar() {
         onChange={({ target }) => setFilter({ q: target.value })}
         placeholder="Lock, node, user or reason"
         autoComplete="off"
-        className={inputLook("min-h-7! min-w-48 flex-1 py-0.5! text-[13px]")}
+        className={inputLook("min-h-7! min-w-40 flex-1 py-0.5! text-[13px]")}
       />
       {chosen.map(({ name, value, drop }) => (
         <button

@@ -97,8 +97,8 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
 /** How long it lasted; null for an event of one moment. @param to end of the range */
 export function lengthWords(event: HistoryEvent, to: number): string | null {
   if (!("until" in event)) return null;
-  const length = formatDuration((event.until ?? to) - event.at);
-  if (event.until === null) return `${length} so far`;
+  if (event.until === null) return `${formatDuration(Math.max(0, Math.floor((to - event.at) / 1000) * 1000))} so far`;
+  const length = formatDuration(event.until - event.at);
   // Problem locks are sampled, so the event ends at the last sample that showed it.
   if (event.kind === "stuck" || event.kind === "ttl") return `at least ${length} (sampled)`;
   return "isEndKnown" in event && !event.isEndKnown ? `at least ${length}` : length;

@@ -1,6 +1,7 @@
 import { ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { HistoryEvent } from "@/lib/api/contract";
+import { useServerTime } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { TextWithDurations } from "../ui/time-left";
@@ -19,6 +20,8 @@ type Props = {
 export function EventRow({ event, to }: Props) {
   const { icon: Icon, word, color } = getEventLook(event);
   const { subject, text } = eventWords(event);
+  // A relative range ends up to one measurement step in the future.
+  const length = useServerTime((now) => lengthWords(event, Math.min(to, now ?? to)));
   const line = (
     <>
       <span className="text-mute tabular-nums">
@@ -35,7 +38,7 @@ export function EventRow({ event, to }: Props) {
           </span>
         )}
         {subject !== "" && (
-          <b className="mr-2 inline-block max-w-[min(100%,56ch)] truncate align-bottom font-mono font-semibold group-open:inline group-open:whitespace-normal max-md:not-group-open:line-clamp-2 max-md:whitespace-normal">
+          <b className="mr-2 inline-block max-w-[min(100%,66ch)] truncate align-bottom font-mono font-semibold group-open:inline group-open:whitespace-normal max-md:not-group-open:line-clamp-2 max-md:whitespace-normal">
             {subject}
           </b>
         )}
@@ -45,7 +48,7 @@ export function EventRow({ event, to }: Props) {
         {event.kind === "action" && event.reason !== null && <span> “{event.reason}”</span>}
       </span>
       <span className="wrap-anywhere ml-auto max-w-56 text-mute">
-        {event.kind === "action" ? event.actor : <span className="whitespace-nowrap">{lengthWords(event, to)}</span>}
+        {event.kind === "action" ? event.actor : <span className="whitespace-nowrap">{length}</span>}
       </span>
     </>
   );

@@ -6,6 +6,7 @@ import { ClockTime } from "../ui/clock-time";
 import { CopyButton } from "../ui/copy-button";
 import { Link } from "../ui/link";
 import { CAUSE_LOOKS, FATE_WORDS, overlapWords } from "./cause-words";
+import { getIncidentLook } from "./event-looks";
 
 /** Two clients that held a lock at the same time: for how long, why, and what to do. */
 export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }) {
@@ -43,7 +44,7 @@ export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }
 }
 function Token({ fingerprint, label }: { readonly fingerprint: string; readonly label: string | null }) {
   return (
-    <span className="whitespace-nowrap">
+    <span>
       <code className="font-semibold">{fingerprint}</code>
       <CopyButton text={fingerprint} what="fingerprint" />
       {label !== null && ` (${label})`}
@@ -124,7 +125,7 @@ function IncidentPicture({ incident }: { readonly incident: DoubleHolder }) {
       ))}
       <span />
       <span className="relative h-5 text-[12.5px]">
-        <span className="absolute whitespace-nowrap font-semibold text-bad" style={{ left: `${secondAt}%` }}>
+        <span className={`absolute right-0 whitespace-nowrap font-semibold ${getIncidentLook(incident).color}`}>
           {isPossibleOverlap(incident) ? "Possible overlap" : "Overlap"}: {overlapWords(overlapMs)}
         </span>
       </span>

@@ -4,7 +4,7 @@ import type { Span } from "./spans";
 import type { TimeScale } from "./time-axis";
 
 /** Widths of the columns beside the time axis. Everything that is drawn over all lanes uses them too. */
-export const LANES_LOOK = "[--label:5rem] [--note:0rem] lg:[--label:7rem] lg:[--note:9rem]";
+export const LANES_LOOK = "[--label:5rem] [--note:0rem] lg:[--label:8.5rem] lg:[--note:9rem]";
 export const OVER_ALL_LANES = "absolute inset-y-0 right-(--note) left-(--label)";
 
 type Props = {

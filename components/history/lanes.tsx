@@ -58,8 +58,9 @@ export function Lanes({ history, scale, children }: Props) {
           <Lane
             key={node}
             label={
-              <span title={node} className="text-mute">
-                {labels.get(node)}
+              // Cut at the start: node names usually differ at the end.
+              <span title={node} dir="rtl" className="block truncate text-left text-mute">
+                <bdi dir="ltr">{labels.get(node)}</bdi>
               </span>
             }
             className="h-2 overflow-hidden rounded bg-track"

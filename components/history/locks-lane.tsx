@@ -29,7 +29,7 @@ export function LocksLane({ history: { locks, stepMs }, scale }: Props) {
   const height = scaleLinear({ domain: [0, most], range: [HEIGHT, 0] });
   return (
     <Lane
-      className="my-1 h-10 [@media(min-height:900px)]:h-24"
+      className="my-1 h-10 md:[@media(min-height:900px)]:h-24"
       label={<b className="font-semibold">Locks</b>}
       note={locks.length > 0 && `min ${inEnglish(Math.min(...totals))}, max ${inEnglish(Math.max(...totals))}`}
     >
@@ -75,8 +75,10 @@ function pieces(locks: readonly Counts[], stepMs: number): Counts[][] {
     if (last === undefined || counts.at - last.at > 2 * stepMs) found.push([]);
     found.at(-1)?.push(counts);
   }
-  // The last count of a piece is valid until the end of its step.
-  return found.map((piece) => piece.concat(piece.slice(-1).map((counts) => ({ ...counts, at: counts.at + stepMs }))));
+  // A count covers its whole step. A slope would show a change before it happened.
+  return found.map((piece) =>
+    piece.flatMap((counts, index) => [counts, { ...counts, at: piece[index + 1]?.at ?? counts.at + stepMs }]),
+  );
 }
 
 function inEnglish(count: number): string {

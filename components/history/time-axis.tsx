@@ -26,15 +26,16 @@ export function timeScaleOf({ from, to }: TimeRange, zone: Zone): TimeScale {
 
 /** The labels, with a line through all lanes below each. */
 export function TimeAxis({ scale, count }: { readonly scale: TimeScale; readonly count: number }) {
-  return scale.marks(count).map(({ at, label }) => (
-    <span key={at} className="absolute inset-y-0 border-line border-l" style={{ left: `${scale.shareOf(at)}%` }}>
-      <span
-        className="absolute -top-0.5 left-0 whitespace-nowrap bg-panel px-1 text-[12.5px] text-mute tabular-nums"
-        // At the right end the label would make a narrow page wider.
-        style={{ transform: `translateX(${scale.shareOf(at) > 96 ? -100 : -50}%)` }}
-      >
-        {label}
+  // The scale may return more marks than requested, and a label at the right end would widen a narrow page.
+  const marks = scale.marks(count).filter(({ at }) => scale.shareOf(at) <= 94);
+  const every = Math.ceil(marks.length / count);
+  return marks
+    .filter((_, index) => index % every === 0)
+    .map(({ at, label }) => (
+      <span key={at} className="absolute inset-y-0 border-line border-l" style={{ left: `${scale.shareOf(at)}%` }}>
+        <span className="absolute -top-0.5 left-0 -translate-x-1/2 whitespace-nowrap bg-panel px-1 text-[12px] text-mute tabular-nums">
+          {label}
+        </span>
       </span>
-    </span>
-  ));
+    ));
 }

@@ -81,12 +81,18 @@ function isUnreachable(node: ClusterNode): boolean {
   return !isAnswering(node) && node.state !== "loading";
 }
 
+/** Nodes with the same fault share a sentence. */
 function describeFaults(nodes: readonly ClusterNode[]): string {
-  return nodes
-    .map(
-      ({ id, faults, state, condition, shards }) =>
-        ` ${shards ? "Redis Cluster via" : "Node"} ${id}: ${faults[0] ?? `${state === "loading" ? state : condition}.`}`,
-    )
+  const byFault = new Map<string, readonly ClusterNode[]>();
+  for (const node of nodes) {
+    const fault = node.faults[0] ?? `${node.state === "loading" ? node.state : node.condition}.`;
+    byFault.set(fault, [...(byFault.get(fault) ?? []), node]);
+  }
+  return [...byFault]
+    .map(([fault, group]) => {
+      const noun = group.length === 1 ? "Node" : "Nodes";
+      return ` ${group.every(({ shards }) => shards) ? "Redis Cluster via" : noun} ${namesOf(group)}: ${fault}`;
+    })
     .join("");
 }
 
