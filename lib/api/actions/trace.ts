@@ -15,7 +15,7 @@ import { recorded } from "./record";
 
 const EARLY_END = {
   byte_limit: "The trace ended early at its byte limit, because the node is busy. Clients may be missing.",
-  cancelled: "The trace was cancelled. Clients may be missing.",
+  cancelled: "The trace was canceled. Clients may be missing.",
   connection_lost: "The trace ended early, because the connection was lost. Clients may be missing.",
 };
 

@@ -22,7 +22,7 @@ import type { Presences } from "./identity/presence";
 import type { ProcessClient } from "./identity/process-client";
 
 const CLOSED: Fault = { kind: "unreachable", reason: "closed" };
-const CANCELLED: Fault = { kind: "unreachable", reason: "cancelled before it was sent" };
+const CANCELLED: Fault = { kind: "unreachable", reason: "canceled before it was sent" };
 
 type SharedNode = LockNode & { readonly presences?: Presences; use?(): Promise<void> | null };
 type Verb<Request, Vote> = (request: Request, sink: VoteSink<Vote | Fault>, nodeIndex: number) => void;

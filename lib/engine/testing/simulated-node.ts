@@ -23,7 +23,7 @@ import type { SimulatedStore } from "./simulated-store";
 import type { SimulatedClock } from "./test-clock";
 
 const CLOSED: Fault = { kind: "unreachable", reason: "connection closed" };
-const CANCELLED: Fault = { kind: "error", reason: "cancelled before its script was sent" };
+const CANCELLED: Fault = { kind: "error", reason: "canceled before its script was sent" };
 
 type Cancellable = Partial<Pick<AcquireRequest, "isCancelled">>;
 

@@ -37,6 +37,6 @@ export async function runScript(
   const rest = [input.keys.length, ...input.keys, ...input.args];
   const reply = await send("EVALSHA", script.sha, ...rest);
   if (reply.kind !== "error" || !reply.reason.startsWith("NOSCRIPT")) return reply;
-  if (!mayContinue()) return { kind: "not_sent", reason: "cancelled before the script was loaded" };
+  if (!mayContinue()) return { kind: "not_sent", reason: "canceled before the script was loaded" };
   return send("EVAL", script.source, ...rest);
 }

@@ -22,7 +22,7 @@ const CHARACTERS_MAX = 16_384;
 
 /** For a batch without votes: guard mode "off". */
 const NO_VOTES: WordsText = { keyCount: 0, keys: "", argCount: 2, args: bulk(0) + bulk("off") };
-const CANCELLED: Reply = { kind: "not_sent", reason: "cancelled before it was sent" };
+const CANCELLED: Reply = { kind: "not_sent", reason: "canceled before it was sent" };
 const NEVER: Exchange = { sentAt: 0, receivedAt: 0 };
 
 /** How sharded servers refuse a script with keys in several hash slots, before they run it. */
