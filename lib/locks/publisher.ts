@@ -37,8 +37,8 @@ export class Publisher implements ColumnListener {
   readonly #columns: readonly NodeColumn[];
   readonly #store: LockStore;
   readonly #listeners = new Set<(difference: LockDifference) => void>();
-  /** To be judged. */
   readonly #serverChanges = new ServerChanges();
+  /** To be judged. */
   readonly #backlog: Backlog;
   /** Locks that wait for a second reading, and up to when all nodes must be known by then; minus infinity where nodes agree. */
   readonly #unconfirmed = new Map<string, number>();

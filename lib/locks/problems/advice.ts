@@ -111,7 +111,7 @@ const RULES: readonly Rule[] = [
     when: (lock) => !isAbnormal(lock) && lock.usualHoldMs === null && !lock.rule?.expectedHoldMs,
     advice: (holder, lock) =>
       none(
-        `No baseline yet: too few holds were observed to tell whether this one is unusually long.${lock.mayNotBeLock ? "" : ` If clients are blocked, check whether ${holder} is running. ${describeNextSteps(lock)}`}`,
+        `No baseline yet: too few holds were observed to tell whether this one is unusually long.${lock.mayNotBeLock || lock.holder?.client?.status === "responsive" ? "" : ` If clients are blocked, check whether ${holder} is running. ${describeNextSteps(lock)}`}`,
       ),
   },
   { when: (lock) => !isAbnormal(lock), advice: none("Nothing unusual was observed.") },
@@ -281,6 +281,7 @@ export function pickByAdvice<Lock extends { readonly resource: string }>(
 
 /** How to check on a holder, and what follows from the answer. */
 function describeNextSteps({ holder }: LockState): string {
+  if (holder?.client?.status === "responsive") return "Its process is running, so look at its logs.";
   const how = holder?.client
     ? "Look at the logs of its process."
     : "Find its process by searching your application's logs for the lock name or its job.";
