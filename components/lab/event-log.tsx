@@ -21,7 +21,7 @@ export function EventLog({ run }: { readonly run: LabRun }) {
   }, [events.length]);
   return (
     <details className="mt-4" open>
-      <summary className="cursor-pointer font-semibold">Record: {events.length} events</summary>
+      <summary className="cursor-pointer font-semibold">Event log: {events.length} events</summary>
       {overlaps.length > 0 && (
         <ul aria-label="Two holders" className="mt-2 font-semibold text-bad">
           {overlaps.map((overlap) => (

@@ -1,6 +1,7 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import type { Lab, LabRun, LabScenario } from "@/lib/api/contract";
 import { isRunOn, type LabSeen, startLabRun, useForbiddenReason, useKeptRun, useLab, useLabRun } from "@/lib/web";
+import { ContestTable } from "../lab/contest-table";
 import { RunButtons, whyNotDriver } from "../lab/controls/run-buttons";
 import { choiceOf, formatChoice, runQuery, useChoice } from "../lab/controls/use-choice";
 import { stateWords } from "../lab/lab-words";
@@ -109,7 +110,8 @@ function Steps({ run, scenario, isPredicting }: StepsProps): ReactNode {
     const text = run.state === "met" ? scenario.expected : stateWords(run);
     // A rejected write is the point of a fencing scenario, so the conclusion returns to it.
     const rejected = run.events.find((event) => event.kind === "write" && !event.isAccepted);
-    const shown = steps.find((step) => rejected !== undefined && step.atMs >= rejected.atMs) ?? steps.at(-1);
+    const shown =
+      steps.find((step) => rejected !== undefined && step.atMs >= rejected.atMs) ?? rejected ?? steps.at(-1);
     steps.push({ text, atMs: shown?.atMs ?? run.tookMs });
   }
   const [index, setIndex] = useState(0);
@@ -117,6 +119,10 @@ function Steps({ run, scenario, isPredicting }: StepsProps): ReactNode {
   const { text, atMs } = steps[index] ?? { text: stateWords(run), atMs: run.tookMs };
   const guide = useGuide(run, scenario);
   const gate = isPredicting && guide.gate !== null && guide.gate.atMs < atMs ? guide.gate : null;
+  const shownMs = gate?.atMs ?? Math.min(atMs, run.tookMs);
+  const past = run.events.filter((event) => event.atMs <= shownMs);
+  // The lock is free after a round of contention, so the step shows the round's last acquisition.
+  const lastWin = past.findLast((event) => event.kind === "granted" && event.contest !== undefined);
   const isLast = index + 1 >= steps.length;
   const isAdvancing = isPlaying && gate === null && !isLast;
   useEffect(() => {
@@ -144,7 +150,13 @@ function Steps({ run, scenario, isPredicting }: StepsProps): ReactNode {
           />
         </div>
       )}
-      <LabScene run={run} atMs={gate?.atMs ?? Math.min(atMs, run.tookMs)} />
+      {past.some(({ kind }) => kind === "contest") ? (
+        <div className={styles.results}>
+          <ContestTable events={past} />
+        </div>
+      ) : (
+        <LabScene run={run} atMs={lastWin?.atMs ?? shownMs} />
+      )}
       {isLast && <Score questions={scenario.questions} predictions={guide.predictions} answers={run.answers} />}
       <div className={styles.foot}>
         <button type="button" className={styles.quiet} onClick={() => move(index - 1)}>

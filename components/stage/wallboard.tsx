@@ -6,6 +6,7 @@ import { formatPossibleCount, REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
+import { assessAllClear } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook, KIND_LOOKS } from "../overview/cause-words";
 import { Link, useGoTo } from "../ui/link";
 import { DayStrip } from "./day-strip";
@@ -36,11 +37,8 @@ export function Wallboard({ cluster, staleBecause }: Props) {
     if (isStale) return { look: "unknown", text: HEADLINES.unknown };
     if (total > 0)
       return { look: "works", text: `${total.toLocaleString("en-US")} ${total === 1 ? "issue" : "issues"}` };
-    if (cluster.databaseOutage?.rulesLoaded === false) return { look: "unknown", text: "Rules not loaded" };
-    if (possible > 0) return { look: "unknown", text: "Review needed" };
-    return cluster.reading.complete
-      ? { look: "works", text: "No issues" }
-      : { look: "unknown", text: "Scan incomplete" };
+    const { isClear, title: text } = assessAllClear(cluster, possible);
+    return { look: isClear ? "works" : "unknown", text };
   };
   const { look, text } = summarize();
   // Nobody scrolls a wallboard, so notices take the place of issues.

@@ -141,7 +141,21 @@ function isSilent({ votes }: Refusal): boolean {
   return !votes.some(({ kind }) => kind === "refused" || kind === "quarantined");
 }
 
+/** Why nodes withheld their votes, short enough for a headline. The event log has the full replies. */
+export function summarizeRefusal({ votes }: Pick<Try, "votes">): string {
+  const nodesByReason = new Map<string, string[]>();
+  for (const { node, kind, code } of votes) {
+    if (kind === "granted" || kind === "pending") continue;
+    const reason = code === "clock" ? "excluded for clock skew" : kind === "refused" ? "already locked" : kind;
+    nodesByReason.set(reason, [...(nodesByReason.get(reason) ?? []), node]);
+  }
+  const reasons = [...nodesByReason].map(
+    ([reason, nodes]) => `${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")} ${reason}`,
+  );
+  return reasons.join("; ") || "the votes arrived too late";
+}
+
 /** The reply of each node. */
-export function votesInWords({ votes }: Pick<Try, "votes">): string {
+function votesInWords({ votes }: Pick<Try, "votes">): string {
   return votes.map(({ node, text }) => `${node} ${text}`).join("; ");
 }

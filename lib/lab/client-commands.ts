@@ -152,7 +152,9 @@ export class ClientCommands {
     if (url === undefined) throw new Error(`unknown node ${node}`);
     const answer = await sendRaw(Number(new URL(url).port), words, this.#task.nodeTimeoutMs);
     const own = { client: this.#task.name, node, command: words.join(" "), answer };
-    this.#report({ kind: "raw", ...own, atMs: this.#now() });
+    const [command, , value] = words;
+    const holder = command === "SET" && value !== undefined ? fingerprintOf(value) : undefined;
+    this.#report({ kind: "raw", ...own, holder, atMs: this.#now() });
     return answer;
   }
 

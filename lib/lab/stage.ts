@@ -8,6 +8,7 @@ import {
 } from "@/lib/api/contract";
 import { type EmbeddedCluster, openLinks, startEmbeddedCluster } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
+import { fingerprintOf } from "@/lib/engine/redis";
 import { SeededRandom } from "@/lib/engine/testing";
 import { AbortableWait } from "./abortable-wait";
 import { Actor } from "./actor";
@@ -185,10 +186,11 @@ export class Stage {
 
   /** Applies an operator's action to a lock on every node. @returns the number of nodes on which it was done */
   async operate(action: "force-expire" | "revoke", resource: string): Promise<number> {
-    const outcomes = await this.abortable.wait(
-      this.#observer.operate(action, resource, `operator-${this.#options.seed}`),
-    );
-    for (const { node, outcome } of outcomes) this.record.note({ kind: "operator", node, resource, action, outcome });
+    const replacement = `operator-${this.#options.seed}`;
+    const holder = action === "revoke" ? fingerprintOf(replacement) : undefined;
+    const outcomes = await this.abortable.wait(this.#observer.operate(action, resource, replacement));
+    for (const { node, outcome } of outcomes)
+      this.record.note({ kind: "operator", node, resource, action, outcome, holder });
     return outcomes.filter(({ outcome }) => outcome === "done").length;
   }
 

@@ -12,6 +12,8 @@ export interface DiagramNode {
   readonly name: string;
   /** idle: running, but not voting. */
   readonly state: "up" | "idle" | "down";
+  /** Not among the nodes of this lock, so it does not count toward the quorum. */
+  readonly isUnused?: boolean;
   /** Shown if the node is not up or has no key. */
   readonly status: string;
   /** `client` is null for a token of no known client. */

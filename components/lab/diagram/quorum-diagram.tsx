@@ -48,7 +48,9 @@ export function QuorumDiagram({ diagram, onNode, renderAction }: Props): ReactNo
       style={{ "--nodes": nodes.length, "--quorum": quorum ?? 0 } as CSSProperties}
     >
       <div className={styles.cluster}>
-        {quorum !== null && <Tally lock={diagram.lock} nodes={nodes} quorum={quorum} />}
+        {quorum !== null && (
+          <Tally lock={diagram.lock} nodes={nodes.filter(({ isUnused }) => !isUnused)} quorum={quorum} />
+        )}
         <ul aria-label="Nodes" className={styles.nodes}>
           {nodes.map((node) => (
             <li key={node.id}>
@@ -106,7 +108,10 @@ function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { read
         {up} of {nodes.length} up
       </span>{" "}
       <span className={styles.counts}>{tokens.map(({ owner, count }) => `${owner} on ${count}`).join(", ")}</span>{" "}
-      <span className={styles.meter} style={tint(leader?.client ?? null)}>
+      <span
+        className={styles.meter}
+        style={{ ...tint(leader?.client ?? null), "--nodes": nodes.length } as CSSProperties}
+      >
         <b>{up < quorum ? `No quorum: ${quorum} needed` : `Quorum: ${quorum}`}</b>
         {nodes.map(({ id }, slot) => (
           <i key={id} data-slot={slot < (leader?.count ?? 0) ? "token" : slot < up ? "up" : "missing"} />

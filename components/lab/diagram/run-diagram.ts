@@ -36,13 +36,31 @@ export function buildRunDiagram(run: LabRun, atMs: number): Diagram & Pick<Scene
     .map(({ client }) => client)
     .filter((client) => !clients.some(({ name, process }) => name === client && process === "killed"));
   // Clients may use fewer nodes than the run has, such as a master without its replica.
-  const n = requests.findLast(({ askedMs, votes }) => askedMs <= atMs && votes.length > 0)?.votes.length ?? run.n;
+  const request = requests.findLast(({ askedMs, votes }) => askedMs <= atMs && votes.length > 0);
+  const n = request?.votes.length ?? run.n;
+  const nodes = scene.nodes.map((sceneNode): DiagramNode => {
+    const node = describeNode(sceneNode, moment);
+    if (request === undefined) return node;
+    const vote = request.votes.find((each) => each.node === node.id);
+    if (vote === undefined && n > 1) {
+      return {
+        ...node,
+        isUnused: true,
+        notes: [...node.notes, { text: `not used by ${labClientName(request.client)}` }],
+      };
+    }
+    const isQuarantined =
+      vote?.kind === "quarantined" &&
+      clients.some(({ name, exchange }) => name === request.client && exchange !== null);
+    return isQuarantined ? { ...node, notes: [...node.notes, { text: "quarantined", tone: "risk" }] } : node;
+  });
+  const showsLedgers = shownWrites.length > 0 || (ledgers.length > 0 && holders.length < 2);
   return {
     lock: resource,
     quorum: n > 1 ? quorumOf(n) : null,
-    nodes: scene.nodes.map((node) => describeNode(node, moment)),
-    clients: clients.map((client) => describeClient(client, moment)),
-    resources: ledgers.length > 0 || resource === undefined ? ledgers : [describeHolders(resource, holders)],
+    nodes,
+    clients: clients.map((client) => describeClient(client, nodes, moment)),
+    resources: showsLedgers || resource === undefined ? ledgers : [describeHolders(resource, holders)],
     more: scene.more,
   };
 }
@@ -60,19 +78,26 @@ function findRefusedClient(token: string, { events }: LabRun): string | null {
   const seen = events.find((event) => event.kind === "node" && event.keys.some(({ holder }) => holder === token));
   if (seen?.kind !== "node") return null;
   const resource = seen.keys.find(({ holder }) => holder === token)?.resource;
-  const [request, ...others] = events
+  const pending = events
     .filter((event) => event.kind === "refused")
-    .filter((event) => event.resource === resource && event.askedMs <= seen.atMs && seen.atMs <= event.atMs)
-    .filter(({ votes }) => votes.some(({ node, kind }) => node === seen.node && kind === "granted"));
+    .filter((event) => event.resource === resource && event.askedMs <= seen.atMs && seen.atMs <= event.atMs);
+  const granted = pending.filter(({ votes }) =>
+    votes.some(({ node, kind }) => node === seen.node && kind === "granted"),
+  );
+  // The vote may have been lost on its way back.
+  const [request, ...others] = granted.length > 0 ? granted : pending;
   return request !== undefined && others.length === 0 ? request.client : null;
 }
 
 function describeNode({ name, state, troubles, keys }: SceneNode, { run, resource }: Moment): DiagramNode {
   const describeKey = ({ holder, expiry, isSeen }: SceneNode["keys"][number]) => {
-    const grant = run.events.find((event) => event.kind === "granted" && event.holder === holder);
-    const client = grant?.kind === "granted" ? grant.client : findRefusedClient(holder, run);
+    const origin = run.events
+      .filter((event) => event.kind === "granted" || event.kind === "raw" || event.kind === "operator")
+      .find((event) => event.holder === holder);
+    const client = origin === undefined ? findRefusedClient(holder, run) : "client" in origin ? origin.client : null;
+    const owner = client !== null ? labClientName(client) : origin?.kind === "operator" ? "revoked" : holder;
     const ttl = !isSeen ? "just set" : expiry === null ? "no TTL" : `TTL ${formatCountdown(expiry.leftMs)}`;
-    return { token: holder, client, owner: client === null ? holder : labClientName(client), ttl };
+    return { token: holder, client, owner, ttl };
   };
   const live = keys.filter(({ expiry }) => expiry === null || expiry.leftMs > 0);
   const key = live.find((each) => resource === undefined || each.resource === resource);
@@ -91,10 +116,19 @@ function describeNode({ name, state, troubles, keys }: SceneNode, { run, resourc
   };
 }
 
-function describeClient(client: SceneClient, { run, past, atMs, resource }: Moment): DiagramClient {
-  const { name, process, beliefs, links } = client;
+function describeClient(
+  client: SceneClient,
+  nodes: readonly DiagramNode[],
+  { run, past, atMs, resource }: Moment,
+): DiagramClient {
+  const { name, process, beliefs } = client;
+  // Every link of a crowd has some latency, whose marks would hide the votes.
+  const links = client.links.filter(({ look }) => run.crowd === null || look !== "late");
   const about = client.exchange?.about ?? "";
-  const exchange = about.startsWith("acquire ") && about !== `acquire ${resource}` ? null : client.exchange;
+  // In a crowd, the lock changes hands many times while a reply is still visible.
+  const isOutdated = run.crowd !== null && beliefs.length === 0;
+  const exchange =
+    isOutdated || (about.startsWith("acquire ") && about !== `acquire ${resource}`) ? null : client.exchange;
   const otherRequests = new Set(
     past.flatMap((event) =>
       "askedMs" in event && "resource" in event && "id" in event && event.resource !== resource ? [event.id] : [],
@@ -112,7 +146,8 @@ function describeClient(client: SceneClient, { run, past, atMs, resource }: Mome
     const last = findLastAction(own);
     if (last?.kind === "refused" && last.votes.length > 1 && exchange?.hasReplies !== false) {
       const count = last.votes.filter(({ kind }) => kind === "granted").length;
-      notes.push({ text: `${count} ${count === 1 ? "vote" : "votes"}, ${quorumOf(last.votes.length)} needed` });
+      const needed = quorumOf(last.votes.length);
+      notes.push({ text: count < needed ? `${count} ${count === 1 ? "vote" : "votes"}, ${needed} needed` : last.text });
     } else {
       const isRaw = exchange?.hasReplies === true && own.at(-1)?.kind === "raw";
       notes.push({ text: isRaw ? exchange.about : client.text, tone: "mute" });
@@ -129,20 +164,29 @@ function describeClient(client: SceneClient, { run, past, atMs, resource }: Mome
   const fence = own.findLast((event) => event.kind === "granted")?.fence;
   if (fence !== undefined)
     notes.push({ text: `Fencing token ${formatFence(fence, run.events)}`, title: String(fence) });
+  // A vote is not drawn once the node has lost the holder's key, or has another client's.
+  const isLost = ({ node, tone }: DiagramClient["votes"][number]): boolean => {
+    const key = nodes.find(({ id }) => id === node)?.key ?? null;
+    return tone === "yes" && (key === null ? belief !== undefined : key.client !== name);
+  };
   // A confirmed release must not look like a vote for the lock.
-  const votes = (exchange?.votes ?? []).map((vote) =>
-    vote.kind === "released" ? { ...vote, tone: "neutral" as const } : vote,
-  );
+  const votes = (exchange?.votes ?? [])
+    .filter((vote) => !isLost(vote))
+    .map((vote) => (vote.kind === "released" ? { ...vote, tone: "neutral" as const } : vote));
   return { id: name, process, status, notes, links, validityShare: belief?.left ?? 0, votes };
 }
 
 function findLastAction(own: readonly LabEvent[]): LabEvent | undefined {
-  return own.findLast(({ kind }) => kind !== "fault" && kind !== "looked");
+  const last = own.findLast(({ kind }) => kind !== "fault" && kind !== "looked");
+  // Late replies and the cleanup do not change that a lock was lost.
+  return (
+    own.find((event) => event.kind === "lost" && last !== undefined && "id" in last && event.id === last.id) ?? last
+  );
 }
 
 /** Status of a client without a lock. */
 function describeLastAction(own: readonly LabEvent[], exchange: SceneClient["exchange"], { claims }: LabRun): Label {
-  if (exchange?.hasReplies === false) return { text: "Waiting for votes" };
+  if (exchange?.hasReplies === false && exchange.about.startsWith("acquire ")) return { text: "Waiting for votes" };
   const last = findLastAction(own);
   switch (last?.kind) {
     case "refused":

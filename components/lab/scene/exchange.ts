@@ -38,7 +38,8 @@ function votesOf(event: LabEvent): readonly LabVote[] | null {
   if ("votes" in event) return event.votes;
   if (event.kind !== "raw") return null;
   const { node, answer } = event;
-  return [{ node, kind: answer === null ? "timeout" : "answered", text: answer ?? "timeout" }];
+  const kind = answer === null ? "timeout" : answer === "+OK" ? "granted" : answer === "$-1" ? "refused" : "answered";
+  return [{ node, kind, text: answer ?? "timeout" }];
 }
 
 function aboutOf(event: LabEvent): string {
@@ -48,10 +49,10 @@ function aboutOf(event: LabEvent): string {
 }
 
 const NO_ANSWER: readonly string[] = ["timeout", "unreachable", "pending"];
-const YES: readonly string[] = ["granted", "extended", "healed", "released", "answered"];
+const YES: readonly string[] = ["granted", "extended", "healed", "released"];
 
 export function toneOf(kind: string): Tone {
   if (NO_ANSWER.includes(kind)) return "silent";
-  if (kind === "gone") return "neutral";
+  if (kind === "gone" || kind === "answered") return "neutral";
   return YES.includes(kind) ? "yes" : "no";
 }

@@ -131,6 +131,8 @@ const labEventSchema = z.discriminatedUnion("kind", [
     resource: z.string(),
     action: z.enum(["force-expire", "revoke"]),
     outcome: z.string(),
+    /** Fingerprint of the token that a revoke writes. */
+    holder: z.string().optional(),
   }),
   /** A command sent without the engine, as a careless client does. `answer` is null when there was none in time. */
   z.strictObject({
@@ -140,6 +142,8 @@ const labEventSchema = z.discriminatedUnion("kind", [
     node: z.string(),
     command: z.string(),
     answer: z.string().nullable(),
+    /** Fingerprint of the value that a SET writes. */
+    holder: z.string().optional(),
   }),
   /** A step that is not possible on this machine, and so is neither played nor checked. */
   z.strictObject({ ...common, kind: z.literal("left_out"), text: z.string(), because: z.string() }),

@@ -1,6 +1,6 @@
 import { formatDuration, LAB_NODES_MAX, type LabEvent, type LabVote } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { votesInWords } from "../actor";
+import { summarizeRefusal } from "../actor";
 import { judge } from "../judge";
 import { BARE_MAJORITY } from "../questions";
 import { grantTo, of, whetherGranted } from "../reading";
@@ -153,21 +153,22 @@ async function minority(stage: Stage): Promise<void> {
     stage.show(
       found.length === 0
         ? "Bob is refused. The skewed node treats his first request as stale, but the cause is not known yet."
-        : `Bob is refused: ${votesInWords({ votes: found })}.`,
+        : `Bob is refused: ${summarizeRefusal(asked)}.`,
     );
     if (found.length > 0) break;
     await stage.pauseMs(AGAIN_MS);
     // Also reads the clocks: on a busy machine the first readings may have been too slow to be used.
     await rival.reach(nodes);
   }
-  let votes = 0;
+  const granted: string[] = [];
   for (const node of nodes) {
     const answer = await careless.raw(node, ["SET", DOOR, "careless", "NX", "PX", String(TTL_MS)]);
-    if (answer === "+OK") votes += 1;
+    if (answer === "+OK") granted.push(node);
   }
-  const isMost = votes >= stage.quorum;
+  await stage.untilTaken(DOOR, granted);
+  const isMost = granted.length >= stage.quorum;
   stage.show(
-    `Xavier got ${votes} of ${nodes.length} votes${isMost ? ", enough to hold the lock alongside Alice" : ""}.`,
+    `Xavier got ${granted.length} of ${nodes.length} votes${isMost ? ", enough to hold the lock alongside Alice" : ""}.`,
   );
   await setClocks(stage, wrong, 0);
   await holder.network.mend(others);

@@ -65,7 +65,7 @@ export const contention: Scenario = {
   async play(stage) {
     const crowd = await Promise.all(
       Array.from({ length: PROCESSES }, (_, index) =>
-        stage.enter(`P${index + 1}`, "runs several clients, each with its own connections", {
+        stage.enter(`P${index + 1}`, "process with several clients", {
           nodeTimeoutMs: NODE_TIMEOUT_MS,
         }),
       ),
@@ -160,7 +160,7 @@ function conclude(stage: Stage, crowd: LabCrowd, rounds: readonly Results[]): vo
   stage.record.note({ kind: "contest", name, crowd, wins, tookMs: ROUNDS * ROUND_MS, ...sumsOf(rounds.flat()) });
   const winners = wins.filter((each) => each > 0).length;
   const won = wins.reduce((sum, each) => sum + each, 0);
-  stage.show(`${name}: ${won} acquisitions by ${winners} of the clients.`);
+  stage.show(`${name}: ${won} ${won === 1 ? "acquisition" : "acquisitions"} by ${winners} of the clients.`);
 }
 
 /** How many clients each process has. */

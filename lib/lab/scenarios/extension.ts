@@ -91,7 +91,7 @@ export const extension: Scenario = {
       (events) => of(events, "lost").find((event) => event.id === id),
       "Alice to lose her lock",
     );
-    stage.show(`Alice has no quorum and stops her job after ${ended.steps} steps.`);
+    stage.show(`Alice cannot reach a quorum to extend her lock, and stops her job after ${ended.steps} steps.`);
     await worker.network.mend(lost);
     for (const node of few.slice(1)) await machines.restart(node);
     await next.reach(nodes.filter((node) => !few.includes(node) || node === healed));
@@ -122,7 +122,7 @@ export const extension: Scenario = {
         ended.atMs > cutAt &&
         extensions.every(({ askedMs }) => askedMs < cutAt) &&
         ended.lastStepMs <= Math.max(...extensions.map(({ untilMs }) => untilMs)) + SLACK_MS,
-      "Bob acquired the lock only afterwards, with no overlap":
+      "Bob acquired the lock only afterward, with no overlap":
         ended !== undefined && next !== undefined && next.atMs > ended.lastStepMs && overlaps.length === 0,
     };
   },

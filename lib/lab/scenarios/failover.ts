@@ -1,5 +1,5 @@
 import { labClientName } from "@/lib/api/contract";
-import { votesInWords } from "../actor";
+import { summarizeRefusal } from "../actor";
 import { whenGuarded } from "../questions";
 import { countOf, grantTo, hadTwoHolders, nodesThatWere, of, type Refusal, triesOf, whetherGranted } from "../reading";
 import type { Scenario } from "../scenario";
@@ -122,7 +122,7 @@ async function act(stage: Stage, { names, primary, replica, resource, guardTtlMs
   stage.show(`Node ${primary} is down. Node ${replica} is now the master.`);
   await rival.reach([replica]);
   const onRefused = (refusal: Refusal): void =>
-    stage.show(`${labClientName(names[1])} is refused: ${votesInWords(refusal)}.`);
+    stage.show(`${labClientName(names[1])} is refused: ${summarizeRefusal(refusal)}.`);
   const taken = await rival.acquireWhenFree(resource, TTL_MS, { onRefused });
   stage.show(
     taken.atMs < held.untilMs

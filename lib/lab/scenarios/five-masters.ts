@@ -6,6 +6,8 @@ import type { Scenario } from "../scenario";
 import { DOOR, SECOND_DOOR, type Stage } from "../stage";
 
 const TTL_MS = 5000;
+/** Time for the nodes to be read before the next attempt changes them. */
+const SHOW_MS = 220;
 
 /** How many nodes may be missing, and that one more is too many. */
 export const fiveMasters: Scenario = {
@@ -58,10 +60,9 @@ export const fiveMasters: Scenario = {
     if (rival !== null)
       stage.show(`Alice uses all ${nodes.length} nodes. Bob uses ${fewer.length}.`, "node_lists_differ");
     for (let down = 0; down <= victims.length; down += 1) {
-      await Promise.all([
-        tries(stage, all, { resource: DOOR, down }),
-        ...(rival === null ? [] : [tries(stage, rival, { resource: SECOND_DOOR, down })]),
-      ]);
+      // In turn, because the diagram shows one lock at a time.
+      if (rival !== null) await tries(stage, rival, { resource: SECOND_DOOR, down });
+      await tries(stage, all, { resource: DOOR, down });
       const victim = victims[down];
       if (victim === undefined) break;
       await stage.machines.kill(victim);
@@ -100,12 +101,9 @@ async function tries(stage: Stage, client: Actor, { resource, down }: { resource
     ? client.acquire(resource, TTL_MS)
     : client.tryAcquire(resource, TTL_MS));
   const sight = `${known - down} of ${known} nodes up, quorum ${quorum}: ${labClientName(name)}`;
-  if (outcome.kind === "refused") {
-    stage.show(`${sight} is refused.`);
-    return;
-  }
-  stage.show(`${sight} acquires the lock.`);
-  await client.release(outcome.id);
+  stage.show(`${sight} ${outcome.kind === "refused" ? "is refused" : "acquires the lock"}.`);
+  await stage.pauseMs(SHOW_MS);
+  if (outcome.kind === "granted") await client.release(outcome.id);
 }
 
 /** The highest number of masters that were down when a client was still granted its lock; -1 = never granted. */

@@ -1,5 +1,5 @@
 import { labClientName } from "@/lib/api/contract";
-import { votesInWords } from "../actor";
+import { summarizeRefusal } from "../actor";
 import type { Stage } from "../stage";
 
 /** How long two holders are kept at once, so that it is visible, milliseconds. */
@@ -73,7 +73,7 @@ export async function restartVoters(stage: Stage, act: RestartAct): Promise<void
       `${labClientName(holder.name)}'s lock expired before ${labClientName(rival.name)} could request it: this machine is too slow right now.`,
     );
   if (first.kind === "refused") {
-    stage.show(`${labClientName(rival.name)} is refused: ${votesInWords(first)}.`);
+    stage.show(`${labClientName(rival.name)} is refused: ${summarizeRefusal(first)}.`);
     if (isGivenBack) await releaseHeld();
   }
   const taken = first.kind === "granted" ? first : await rival.acquireWhenFree(resource, ttlMs);

@@ -162,7 +162,7 @@ export const FORGERIES: Readonly<Partial<Record<LabScenarioId, Forgeries>>> = {
       })),
       changed("lost", (event) => ({ ...event, lastStepMs: event.lastStepMs + 5000 })),
     ],
-    "Bob acquired the lock only afterwards, with no overlap": [grantedBeside("B", "A"), without("lost")],
+    "Bob acquired the lock only afterward, with no overlap": [grantedBeside("B", "A"), without("lost")],
   },
   partition: {
     "Alice acquired the lock on the majority side": [without("granted", isBy("A"))],

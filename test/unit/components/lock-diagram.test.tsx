@@ -44,6 +44,38 @@ it("shows a split vote by client, and a hold on another lock only as a note", ()
   expect(within(screen.getByRole("listitem", { name: "Alice" })).getByText("Other lock: lab:door")).toBeTruthy();
 });
 
+it.each<[string, LabEvent]>([
+  ["Xavier", { kind: "raw", atMs: 200, client: "X", node: "a", command: "SET lab:door x", answer: "+OK", holder: "f" }],
+  [
+    "revoked",
+    { kind: "operator", atMs: 200, node: "a", resource: "lab:door", action: "revoke", outcome: "done", holder: "f" },
+  ],
+])("labels a key that no acquire wrote: %s", (owner, origin) => {
+  const keys = [{ resource: "lab:door", holder: "f", expiry: null }];
+  const events: LabEvent[] = [
+    ...RUN.events.slice(0, 5),
+    origin,
+    { kind: "node", atMs: 201, node: "a", state: "up", keys },
+  ];
+  expect(buildRunDiagram({ ...RUN, events }, 300).nodes[0]?.key?.owner).toBe(owner);
+});
+
+it("counts only the nodes that the client uses toward its quorum", () => {
+  const nodes = [..."abcde"].map(
+    (node): LabEvent => ({ kind: "node", atMs: 0, node, state: node < "c" ? "down" : "up", keys: [] }),
+  );
+  const votes = [..."abcd"].map((node) => ({ node, kind: node < "c" ? "unreachable" : "granted", text: "" }));
+  const events: LabEvent[] = [
+    ...nodes,
+    { kind: "client", atMs: 0, client: "B", text: "", pid: null },
+    { kind: "refused", askedMs: 1, atMs: 2, client: "B", id: "B:1", resource: "lab:door", text: "no quorum", votes },
+  ];
+  render(<QuorumDiagram diagram={buildRunDiagram({ ...RUN, events, claims: [], overlaps: [] }, 3)} />);
+  for (const text of ["2 of 4 up", "No quorum: 3 needed", "not used by Bob", "2 votes, 3 needed"]) {
+    expect(screen.getByText(text)).toBeTruthy();
+  }
+});
+
 it("free play shows votes until the next reading, and sends one release per request", async () => {
   let count = 0;
   const seen = stubApi({
