@@ -12,10 +12,10 @@ export function ClusterSwitch() {
   const pathFor = usePathFor();
   if (current === null) return null;
   return (
-    <DropdownMenu.Root>
+    <DropdownMenu.Root modal={false}>
       <DropdownMenu.Trigger
         aria-label={`Cluster: ${current.label}`}
-        className="inline-flex min-h-8 min-w-0 max-w-64 xl:max-w-80 items-center gap-1.5 rounded-lg border border-line bg-panel px-2.5 font-semibold hover:bg-hover"
+        className="inline-flex min-h-8 min-w-0 max-w-[min(20rem,78vw)] items-center gap-1.5 rounded-lg border border-line bg-panel px-2.5 font-semibold hover:bg-hover"
       >
         <span title={current.label} className="truncate">
           {current.label}

@@ -5,6 +5,7 @@ import type { ReactNode } from "react";
 import type { CauseList, Cluster } from "@/lib/api/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { formatPossibleCount } from "../locks/possible-locks";
+import { clusterStatus } from "../nodes/cluster-status";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
 import { assessAllClear } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
@@ -12,6 +13,7 @@ import { Badge } from "../ui/badge";
 import { type ClusterName, useClusters } from "./clusters-context";
 
 const CAUSES_MAX = 3;
+const BORDERS = { ok: "border-line", risk: "border-risk", bad: "border-bad" } as const;
 
 /** The first page of a console with several clusters: the state of each. */
 export function ClustersSection() {
@@ -32,14 +34,12 @@ export function ClustersSection() {
 
 function Card({ name: { id, label, environment } }: { readonly name: ClusterName }) {
   const state = useClusterState(id);
-  const isProduction = environment === "production";
+  const border = BORDERS[state.kind === "ready" ? clusterStatus(state.data.cluster).tone : "ok"];
   return (
     <section
       aria-label={label}
       data-cluster={id}
-      className={`relative grid h-full content-start gap-3 rounded-xl border bg-panel px-4 py-3 shadow-card hover:bg-hover ${
-        isProduction ? "border-bad border-t-4" : "border-line"
-      }`}
+      className={`relative grid h-full content-start gap-3 rounded-xl border bg-panel px-4 py-3 shadow-card hover:bg-hover ${border}`}
     >
       <div className="flex flex-wrap items-center justify-between gap-2">
         <h2 className="wrap-anywhere min-w-0 font-semibold text-[17px]">
@@ -51,7 +51,7 @@ function Card({ name: { id, label, environment } }: { readonly name: ClusterName
             {label}
           </a>
         </h2>
-        {environment !== null && <Badge tone={isProduction ? "alarm" : "plain"}>{environment}</Badge>}
+        {environment !== null && <Badge tone={environment === "production" ? "alarm" : "plain"}>{environment}</Badge>}
       </div>
       {state.kind === "loading" && <p className="text-mute">Loading…</p>}
       {state.kind === "failed" && (
@@ -93,11 +93,10 @@ function Attention({ cluster, causes: { causes, total, possible } }: Parameters<
           <li key={cause.id} className="flex items-start gap-1.5">
             <Icon aria-hidden className={`mt-0.5 size-4 shrink-0 ${color}`} />
             <span className="wrap-anywhere min-w-0">
-              <b className={color}>{word}:</b> {causeTitle(cause)}
-              {/* Without all keys it is not known that no lock is affected. */}
-              {(reading.complete || cause.locks > 0) && (
-                <span className="block text-[13px] text-mute">{causeFacts(cause)}</span>
-              )}
+              <span className="line-clamp-3">
+                <b className={color}>{word}:</b> {causeTitle(cause)}
+              </span>
+              <span className="line-clamp-3 text-[13px] text-mute">{causeFacts(cause)}</span>
             </span>
           </li>
         );

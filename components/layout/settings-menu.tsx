@@ -13,7 +13,7 @@ const THEMES: readonly { readonly name: string; readonly label: string; readonly
 /** Theme, time zone and announcements. They are stored in this browser. */
 export function SettingsMenu() {
   return (
-    <DropdownMenu.Root>
+    <DropdownMenu.Root modal={false}>
       <DropdownMenu.Trigger
         aria-label="Settings: theme, time zone, announcements"
         title="Settings"

@@ -48,11 +48,14 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
         meaning: "Other clients can acquire locks; this console cannot.",
       };
     }
+    // A quarantine stops every client with the restart guard, not only this console.
+    const quarantined = nodes.filter(({ openToOthers, condition }) => openToOthers && condition === "quarantined");
+    const others = quarantined.length > canLose ? "Only clients without the restart guard" : "Other clients";
     return {
       locking: "unknown",
       tone: "risk",
       title: "This console cannot acquire or extend locks",
-      meaning: `${n === 1 ? `${single} up` : `${votes} for this console`}. Other clients may still acquire locks.`,
+      meaning: `${n === 1 ? `${single} up` : votes}. ${others} may still acquire locks.`,
     };
   }
   if (n === 1) return { locking: "works", tone: "ok", title: `${single} up`, meaning: "Locks can be acquired." };

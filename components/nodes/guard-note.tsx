@@ -33,7 +33,7 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
   return (
     <div className="flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-3">
       <ShieldAlert aria-hidden className="size-5 text-risk" />
-      <p className="min-w-0 grow basis-80">
+      <p className="min-w-0 grow basis-64">
         <b>
           {barred.length === 1 ? "Node" : "Nodes"} {barred.map(({ id }) => id).join(", ")}{" "}
           {cluster.n === 1 ? "is blocked by the restart guard" : "cannot vote"}

@@ -26,7 +26,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
   return (
     <article
       aria-label={`Node ${node.id}`}
-      className="flex h-full flex-col rounded-xl border border-line bg-panel px-4 py-3.5"
+      className="flex h-full flex-col rounded-xl border border-line bg-panel px-4 py-3"
     >
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1">
         <h2 title={node.id} className="wrap-anywhere font-semibold text-[17px]">
@@ -89,7 +89,7 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
   ].filter((setting) => setting !== null);
   return (
     <>
-      <dl className="mt-3 grid grid-cols-2 gap-x-4 gap-y-2">
+      <dl className="mt-2 flex flex-wrap gap-x-4 gap-y-2">
         <Fact name="Latency">{node.roundTripMs === null ? null : formatRoundTrip(node.roundTripMs)}</Fact>
         <Fact name="Keys">{node.keys?.toLocaleString("en-US") ?? null}</Fact>
         <Fact name="Clock offset">{clockOffsetMs === null ? null : `${clockOffsetMs.toFixed(1)}ms`}</Fact>
@@ -100,7 +100,7 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
           </Fact>
         )}
       </dl>
-      <div className="mt-3 text-[13px] text-mute">
+      <div className="mt-2 text-[13px] text-mute">
         <p className="flex min-w-0 items-center">
           <code className="wrap-anywhere text-ink">{node.address}</code>
           <CopyButton text={node.address} what={`address of node ${node.id}`} />
@@ -128,7 +128,7 @@ function processWords({ state, pid, link }: NonNullable<ClusterNode["process"]>)
 function Fact({ name, children }: { readonly name: string; readonly children: ReactNode }) {
   if (children === null) return null;
   return (
-    <div className="min-w-0">
+    <div className="min-w-16">
       <dt className="text-[12.5px] text-mute">{name}</dt>
       <dd className="truncate font-semibold">{children}</dd>
     </div>

@@ -1,5 +1,6 @@
 "use client";
 
+import clsx from "clsx";
 import { Presentation } from "lucide-react";
 import type { Cluster } from "@/lib/api/contract";
 import { type Timed, useCluster } from "@/lib/web";
@@ -43,7 +44,7 @@ function Nodes({ cluster }: { readonly cluster: Timed<Cluster> }) {
       </div>
       <GuardNote cluster={cluster} />
       <HiddenNodesNotice hidden={hidden} n={cluster.n} onShow={showAll} />
-      <ul className="grid gap-4 sm:grid-cols-2 xl:grid-cols-3">
+      <ul className={clsx("grid gap-4", cluster.nodes.length > 1 && "sm:grid-cols-2 xl:grid-cols-3")}>
         {shown.map((node) => (
           <li key={node.id} id={`node-${node.id}`} className="min-w-0">
             <NodeCard node={node} cluster={cluster} onHide={() => hide(node.id)} />

@@ -71,11 +71,11 @@ export function causeTitle({ kind, client, trouble, troubles, nodes, names, lock
 
 /** What is known of a cause besides its title, without times. */
 export function causeFacts({ kind, trouble, locks, counts, holder, evidence, client, names }: Cause): string {
-  if (trouble !== null) return locks === 0 ? "no locks affected" : affectedWords(locks, counts);
+  if (trouble !== null) return locks === 0 ? NOTHING_MORE[kind] : affectedWords(locks, counts);
   const count = locks === 1 ? "1 lock" : `${locks.toLocaleString("en-US")} locks`;
   if (kind === "deadlock") return `${count} whose holders wait for each other`;
   if (kind === "client" && client !== undefined) {
-    return `${formatProcess(client)}, holds ${count}: ${readableKey(names ?? "")}`;
+    return `${formatProcess(client)}, holds ${locks === 1 ? readableKey(names ?? "") : count}`;
   }
   const signs = evidence
     .filter((sign) => sign !== "no_expiry" && sign !== "minority")
@@ -85,14 +85,14 @@ export function causeFacts({ kind, trouble, locks, counts, holder, evidence, cli
 }
 
 const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
-  no_quorum: "",
+  no_quorum: "affected locks unknown",
   split: "no token has a quorum",
   deadlock: "",
   client: "",
   stuck: "",
   no_expiry: "never expires",
   unclear: "holder unknown: too few responses",
-  nodes: "",
+  nodes: "no known locks affected",
   leftover: "key on a minority of nodes",
   at_risk: "no spare node",
   expiry: "",

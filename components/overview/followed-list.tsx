@@ -21,7 +21,9 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
         >
           <p className="flex flex-wrap items-center gap-x-1.5 font-semibold">
             <Gavel aria-hidden className="size-4 shrink-0 text-mute" />
-            <ResourceName name={action.resource} />
+            <span className="line-clamp-2">
+              <ResourceName name={action.resource} />
+            </span>
             {action.locks > 1 && `and ${(action.locks - 1).toLocaleString("en-US")} more`}{" "}
             {action.action === "lock.revoked" ? "revoked" : "force-expired"}
           </p>

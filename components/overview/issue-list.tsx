@@ -118,7 +118,7 @@ function Card({ cause, takenAt, isSelected, onOpen }: CardProps): ReactNode {
           </span>
         )}
       </span>
-      <span className={clsx("wrap-anywhere line-clamp-2 font-semibold text-[14px]", trouble === null && "font-mono")}>
+      <span className={clsx("wrap-anywhere font-semibold text-[14px]", trouble === null && "line-clamp-3 font-mono")}>
         {causeTitle(cause)}
       </span>
       <span title={facts} className="wrap-anywhere line-clamp-4 text-mute">

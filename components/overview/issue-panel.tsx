@@ -67,7 +67,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
     events.findLast(({ kind }) => kind === "forced" || kind === "revoked") ??
     events.find(({ kind }) => kind === "released" || kind === "expired" || kind === "handed_over");
   return (
-    <div className="grid min-w-0 gap-3" onClickCapture={selection.pin}>
+    <div className="grid min-w-0 grid-cols-1 gap-3" onClickCapture={selection.pin}>
       {selection.isOver ? (
         <IssueOutcome
           outcome={assessLockIssue(state, items, list.causes)}
@@ -85,7 +85,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
             "Advice differs between the locks in this issue."
           ) : (
             <>
-              <span>
+              <span className="line-clamp-3">
                 The advice for this issue applies to another lock: <ResourceName name={advised.resource} />
               </span>
               <Button size="small" onClick={() => selection.chooseLock(advised.id)}>
@@ -102,7 +102,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
               aria-label="Lock in this issue"
               value={item.id}
               onChange={(event) => selection.chooseLock(event.target.value)}
-              className="min-h-8 min-w-0 max-w-64 rounded-lg border border-edge bg-panel px-2 font-mono"
+              className="min-h-8 min-w-0 max-w-full truncate xl:max-w-md rounded-lg border border-edge bg-panel px-2 font-mono"
             >
               {items.map(({ id, resource }) => (
                 <option key={id} value={id}>

@@ -24,12 +24,12 @@ export function NodePanel({ cause, cluster }: { readonly cause: Cause; readonly 
         <QuorumWords cluster={cluster} />
       </Row>
       <Row title="Affected locks">
-        <p className="font-semibold first-letter:uppercase">
-          {cause.locks > 0 || cluster.reading.complete ? causeFacts(cause) : "None found; scan incomplete"}
-        </p>
+        <p className="font-semibold first-letter:uppercase">{causeFacts(cause)}</p>
         {cause.locks > 0 && (
           <>
-            <p className="text-mute">Restore the nodes first. Force-expiring these locks does not help.</p>
+            <p className="text-mute">
+              Restore the {nodes.length === 1 ? "node" : "nodes"} first. Force-expiring these locks does not help.
+            </p>
             <PanelLink href={`/locks?q=${encodeURIComponent(cause.search)}`}>View locks</PanelLink>
           </>
         )}
