@@ -13,7 +13,7 @@ export function StaleBanner() {
   if (staleBecause === null) return null;
   return (
     <div role="alert" className="border-bad border-b bg-bad-soft">
-      <p className="mx-auto flex max-w-[1240px] items-start gap-2 px-4 py-2 md:px-6">
+      <p className="mx-auto flex max-w-[1600px] items-start gap-2 px-4 py-2 md:px-6">
         <CloudOff aria-hidden className="mt-0.5 size-4 shrink-0 text-bad" />
         <span>
           <b className="text-bad">Stale data:</b> {staleBecause}. Countdowns are paused and actions are disabled.
@@ -30,7 +30,7 @@ export function DatabaseBanner(): ReactNode {
   if (outage === undefined) return null;
   return (
     <div role="status" className="border-line border-b bg-risk-soft">
-      <div className="mx-auto flex max-w-[1240px] items-start gap-2 px-4 py-2 md:px-6">
+      <div className="mx-auto flex max-w-[1600px] items-start gap-2 px-4 py-2 md:px-6">
         <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
         <div className="min-w-0 break-words">
           <p>
@@ -53,7 +53,7 @@ export function UnreadBanner() {
   if (isHome || title === null) return null;
   return (
     <div role="status" className="border-line border-b bg-risk-soft">
-      <p className="mx-auto flex max-w-[1240px] items-start gap-2 px-4 py-2 md:px-6">
+      <p className="mx-auto flex max-w-[1600px] items-start gap-2 px-4 py-2 md:px-6">
         <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
         <span>
           <b className="text-risk">{title}.</b>{" "}

@@ -28,7 +28,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
           </Suspense>
         </OfCluster>
       </ExceptLogin>
-      <main id="main" tabIndex={-1} className="mx-auto w-full max-w-[1240px] flex-1 px-4 py-5 outline-none md:px-6">
+      <main id="main" tabIndex={-1} className="mx-auto w-full max-w-[1600px] flex-1 px-4 py-5 outline-none md:px-6">
         <Suspense>{children}</Suspense>
       </main>
       <ExceptLogin>

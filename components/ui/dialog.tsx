@@ -23,7 +23,7 @@ export function Dialog({ title, description, isOpen = true, onOpenChange, childr
     >
       <div className="sticky top-0 z-10 flex items-start justify-between gap-3 border-line border-b bg-raised py-3 pr-3 pl-5">
         <div className="min-w-0">
-          <RadixDialog.Title className="wrap-anywhere line-clamp-2 font-semibold text-[17px]">
+          <RadixDialog.Title className="wrap-anywhere line-clamp-4 sm:line-clamp-2 font-semibold text-[17px]">
             {title}
           </RadixDialog.Title>
           <RadixDialog.Description className="wrap-anywhere mt-0.5 line-clamp-6 text-mute">

@@ -21,7 +21,7 @@ export function Field({ label, hint, error = null, children }: Props) {
         {label}
       </label>
       {children({ id, "aria-describedby": `${id}-notes`, "aria-invalid": error !== null })}
-      <div id={`${id}-notes`} className="text-[13px]">
+      <div id={`${id}-notes`} className="text-[13px] empty:hidden">
         {error !== null && <p className="text-bad">{error}</p>}
         {hint !== undefined && <p className="text-mute">{hint}</p>}
       </div>
