@@ -48,9 +48,11 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
         meaning: "Other clients can acquire locks; this console cannot.",
       };
     }
-    // A quarantine stops every client with the restart guard, not only this console.
-    const quarantined = nodes.filter(({ openToOthers, condition }) => openToOthers && condition === "quarantined");
-    const others = quarantined.length > canLose ? "Only clients without the restart guard" : "Other clients";
+    // A quarantine or drain stops every client with the restart guard, not only this console.
+    const guarded = nodes.filter(
+      ({ openToOthers, condition }) => openToOthers && (condition === "quarantined" || condition === "drained"),
+    );
+    const others = guarded.length > canLose ? "Only clients without the restart guard" : "Other clients";
     return {
       locking: "unknown",
       tone: "risk",

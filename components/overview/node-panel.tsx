@@ -3,7 +3,7 @@ import type { Cause, Cluster } from "@/lib/api/contract";
 import type { Timed } from "@/lib/web";
 import { QuorumWords } from "../nodes/quorum-pips";
 import { PanelLink } from "../ui/panel";
-import { TextWithDurations, TimeLeft } from "../ui/time-left";
+import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
 import { causeFacts, causeTitle, KIND_LOOKS } from "./cause-words";
 
 /** An issue with nodes: its impact, the affected locks and each node's fault. */
@@ -36,13 +36,18 @@ export function NodePanel({ cause, cluster }: { readonly cause: Cause; readonly 
       </Row>
       <Row title="Faults">
         <ul className="grid gap-2">
-          {nodes.map(({ id, address, faults, quarantinedForMs }) => (
+          {nodes.map(({ id, address, state, faults, lastAnswerMsAgo, quarantinedForMs }) => (
             <li key={id}>
               <b className="font-semibold">{id}</b>{" "}
               {address !== id && <code className="text-[12.5px] text-mute">{address}</code>}
               <p>
                 <TextWithDurations>{faults[0] ?? "This console cannot acquire locks on it."}</TextWithDurations>
               </p>
+              {state === "down" && lastAnswerMsAgo !== null && (
+                <p>
+                  Last response <TimeSince ageMs={lastAnswerMsAgo} takenAt={cluster.takenAt} /> ago
+                </p>
+              )}
               {quarantinedForMs > 0 && (
                 <p>
                   Quarantine ends in <TimeLeft remainingMs={quarantinedForMs} takenAt={cluster.takenAt} />

@@ -109,7 +109,7 @@ function newGroup(facts: Pick<Group, "key" | "kind"> & Partial<Group>): Group {
 const FAILURE_STAGES: readonly Trouble[] = ["down", "loading", "quarantined"];
 
 /**
- * Failed nodes are one cause, which keeps its ID while they recover. Without a quorum it includes every unavailable node.
+ * Failed nodes are one cause, which keeps its ID while they recover. Without a quorum it includes every unavailable or drained node.
  * Other nodes share a cause when their problem is the same.
  */
 function nodeGroups(cluster: Cluster): readonly Group[] {
@@ -119,7 +119,8 @@ function nodeGroups(cluster: Cluster): readonly Group[] {
   for (const node of cluster.nodes) {
     const trouble = troubleOf(node);
     if (trouble === null) continue;
-    const key = `nodes ${FAILURE_STAGES.includes(trouble) || blocksQuorum(node) ? "down" : trouble}`;
+    const isPartOfOutage = blocksQuorum(node) || (trouble === "drained" && cluster.canLose < 0);
+    const key = `nodes ${FAILURE_STAGES.includes(trouble) || isPartOfOutage ? "down" : trouble}`;
     byKey.set(key, [...(byKey.get(key) ?? []), node]);
   }
   return [...byKey].map(([key, members]) => {

@@ -70,8 +70,8 @@ test("what follows from stopped nodes is one cause, with the nodes and every loc
 });
 
 const DOWN = { state: "down", voting: false } as const;
-const QUARANTINED = { condition: "quarantined", voting: false } as const;
-const DRAINED = { condition: "drained", voting: false } as const;
+const QUARANTINED = { condition: "quarantined", voting: false, openToOthers: true } as const;
+const DRAINED = { condition: "drained", voting: false, openToOthers: true } as const;
 
 function withNodes(changes: Readonly<Record<string, Partial<ClusterNode>>>): Cluster {
   const nodes = NODE_IDS.map((id) => clusterNode(id, changes[id]));
@@ -81,9 +81,9 @@ function withNodes(changes: Readonly<Record<string, Partial<ClusterNode>>>): Clu
 
 test("an outage is one cause, whatever makes each node unavailable", () => {
   const locks = [lock("a:1", { verdict: "possibly_held", silent: ["d", "e"] }), lock("b:1", { verdict: "leftover" })];
-  const causes = grouped(locks, withNodes({ b: DRAINED, c: QUARANTINED, d: DOWN, e: DOWN }));
-  expect(causes).toMatchObject([{ kind: "no_quorum", trouble: "down", nodes: ["b", "c", "d", "e"], locks: 2 }]);
-  expect(causes.map(causeTitle)).toEqual(["2 nodes are down, node c is quarantined, node b is drained"]);
+  const causes = grouped(locks, withNodes({ a: DOWN, b: DRAINED, c: QUARANTINED, d: DOWN, e: DOWN }));
+  expect(causes).toMatchObject([{ kind: "no_quorum", trouble: "down", nodes: NODE_IDS, locks: 2 }]);
+  expect(causes.map(causeTitle)).toEqual(["3 nodes are down, node c is quarantined, node b is drained"]);
 });
 
 test("an outage keeps its ID until the last node has recovered", () => {
