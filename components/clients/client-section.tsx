@@ -90,9 +90,9 @@ function Summary({ client }: Props) {
       {client.notes.map((note) => (
         <IdentityNote key={note} text={note} />
       ))}
-      <dl className="mt-1 grid grid-cols-2 gap-3 border-line border-t pt-3 md:grid-cols-5">
+      <dl className="mt-1 grid grid-cols-2 gap-3 border-line border-t pt-3 md:grid-cols-6">
         {Object.entries(facts).map(([name, value]) => (
-          <div key={name}>
+          <div key={name} className="first:col-span-2">
             <dt className="text-[13px] text-mute">{name}</dt>
             <dd className="wrap-anywhere">{value}</dd>
           </div>
@@ -148,7 +148,9 @@ function HeldLocks({ client }: Props) {
 
 function AwaitedLocks({ client: { awaited, waits, status, takenAt } }: Props) {
   return (
-    <Panel title={`Waiting for (${waits.toLocaleString("en-US")})`}>
+    <Panel
+      title={status !== "responsive" && waits === 0 ? "Waiting for" : `Waiting for (${waits.toLocaleString("en-US")})`}
+    >
       {status !== "responsive" && <p className="pb-1 text-mute">Unknown: no response from the client</p>}
       {status === "responsive" && awaited.length === 0 && <p className="text-mute">No waits reported.</p>}
       <Paged items={awaited} what="awaited locks">

@@ -4,7 +4,7 @@ import { Cpu, Search } from "lucide-react";
 import { parseAsBoolean, parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
 import type { ClientList, ClientSummary } from "@/lib/api/contract";
 import { useClients } from "@/lib/web";
-import { badgeLook } from "../ui/badge";
+import { FILTER_CHIP } from "../locks/list/list-controls";
 import { Button } from "../ui/button";
 import { inputLook } from "../ui/field";
 import { Paged } from "../ui/paged";
@@ -78,7 +78,7 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
               type="button"
               aria-pressed={each === status}
               onClick={() => void setView({ status: each })}
-              className={badgeLook(each === status ? "accent" : "plain", "min-h-7 px-3 text-[12.5px] hover:bg-hover")}
+              className={FILTER_CHIP}
             >
               {each ?? "all"} {filterByStatus(each).length.toLocaleString("en-US")}
             </button>
@@ -131,7 +131,10 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
 function ClientRow({ client }: { readonly client: ClientSummary }) {
   const status = (
     <div title={client.statusReason ?? undefined} className="flex flex-wrap items-center gap-x-2">
-      <StatusBadge status={client.status} holds={client.holds} /> <StatusSince at={client.statusSince} />
+      <StatusBadge status={client.status} holds={client.holds} />{" "}
+      <span className="max-md:hidden">
+        <StatusSince at={client.statusSince} />
+      </span>
     </div>
   );
   return (
@@ -151,7 +154,9 @@ function ClientRow({ client }: { readonly client: ClientSummary }) {
         {status}
       </Cell>
       <Cell className={client.holds === 0 ? "text-mute" : "font-semibold"}>{client.holds.toLocaleString("en-US")}</Cell>
-      <Cell className={client.waits === 0 ? "text-mute" : "font-semibold"}>{client.waits.toLocaleString("en-US")}</Cell>
+      <Cell className={client.waits === 0 ? "text-mute" : "font-semibold"}>
+        {client.status !== "responsive" && client.waits === 0 ? "unknown" : client.waits.toLocaleString("en-US")}
+      </Cell>
     </tr>
   );
 }

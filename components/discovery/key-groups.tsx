@@ -96,7 +96,7 @@ function GroupNumbers({ group: { keys, type, expiring, nodes } }: CellProps) {
   );
 }
 
-function LooksLike({ group: { looksLikeLock, label } }: CellProps) {
+function LooksLike({ group: { looksLikeLock, label, rule } }: CellProps) {
   const { icon: Icon, word, color } = LOOKS[looksLikeLock];
   return (
     <div>
@@ -104,7 +104,8 @@ function LooksLike({ group: { looksLikeLock, label } }: CellProps) {
         <Icon aria-hidden className="size-4 shrink-0" />
         {word}
       </p>
-      {label !== null && <p className="text-[13px] text-mute">{label}</p>}
+      {/* Without a rule, the evidence names the library. */}
+      {label !== null && rule != null && <p className="text-[13px] text-mute">{label}</p>}
     </div>
   );
 }

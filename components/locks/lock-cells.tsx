@@ -39,6 +39,7 @@ export const ResourceLink = memo(function ResourceLink({
 export const StatusDetails = memo(function StatusDetails({ lock }: Props): ReactNode {
   const evidence = lock.evidence.filter(({ kind }) => kind !== "no_expiry" && kind !== "minority");
   const details = [
+    isPossibleLock(lock) && getLockStatus(lock) !== "possible" ? "possible lock" : null,
     getSecondaryVerdict(lock),
     lock.noExpiry && getLockStatus(lock) !== "no_expiry" ? "no TTL" : null,
     lock.revoked && getLockStatus(lock) !== "revoked" ? "revoked" : null,
@@ -50,7 +51,7 @@ export const StatusDetails = memo(function StatusDetails({ lock }: Props): React
   return (
     <span
       title={[details, ...evidence.map(({ text }) => text)].join("\n")}
-      className="block truncate text-[12px] text-mute leading-[15px]"
+      className="block truncate text-[12px] text-mute leading-[15px] in-[td]:-mt-1 in-[td]:mb-1"
     >
       {details}
     </span>
@@ -87,10 +88,13 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false }:
       <span title={`${name} on ${process}, ${status}, holder ID ${holder.fingerprint}`}>
         {name}
         {hasProcess && (
-          <span className="block truncate text-[12px] text-mute">
+          <span className="flex gap-1 text-[12px] text-mute">
             {" "}
             {status !== "responsive" && `${status} · `}
-            {process}
+            {/* Cut at the start, because the host names of pods differ only at the end. */}
+            <span dir="rtl" className="truncate">
+              <bdi dir="ltr">{process}</bdi>
+            </span>
           </span>
         )}
       </span>
@@ -140,6 +144,7 @@ export function HeldFor({ lock, times, hasLabel = false }: TimedProps & { readon
       const silent = silentNodes(lock).join(", ");
       return (
         <span title={silent === "" ? undefined : `No response from ${silent}`} className="text-mute">
+          {hasLabel && <span className="block text-[12px]">Validity left </span>}
           unknown
         </span>
       );

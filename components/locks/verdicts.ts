@@ -144,7 +144,7 @@ const READING_WORDS = {
   token: "Key on",
   free: "No key on",
   unknown: "No response from",
-  foreign: "Unrecognised key on",
+  foreign: "Unrecognized key on",
 } as const;
 
 /** The votes behind a verdict, for example "Token on 3 of 5 nodes, quorum 3". */

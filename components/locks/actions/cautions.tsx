@@ -40,6 +40,9 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
   const takenAt = getCountdownStart(latest);
   if (answer === null) return null;
   const { oldHolderMayActForMs } = answer;
+  const mayOutlastTtl = reports.some((report) =>
+    report.answer?.warnings?.some(({ kind }) => kind === "holder_not_notified"),
+  );
   const mayOverlap = verb === "force-expire" && oldHolderMayActForMs !== 0;
   return (
     <p className={`rounded-lg px-3 py-2 text-[13.5px] ${mayOverlap ? "bg-risk-soft" : "bg-track"}`}>
@@ -47,7 +50,8 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
         "No holder has validity left."
       ) : (
         <>
-          {reports.length === 1 ? "The old holder" : "Old holders"} may keep working{" "}
+          {reports.length === 1 ? "The old holder" : "Old holders"}{" "}
+          {mayOutlastTtl ? "may consider the lock valid" : "may keep working"}{" "}
           <b>
             <TimeLeft
               before="for up to "

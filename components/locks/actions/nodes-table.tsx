@@ -50,6 +50,9 @@ export function NodesTable({ report }: { readonly report: BulkReport }): ReactNo
                     never={result === "deleted" ? "no TTL" : "unknown"}
                   />
                 )}
+                {result === "unreachable" && remainingMs !== null && (
+                  <span className="block text-mute"> estimated</span>
+                )}
               </Cell>
             </tr>
           ))}

@@ -39,7 +39,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
         />
       </Clock>
       <Clock
-        label="Available in"
+        label={free === 0 ? "Available" : "Available in"}
         note={mayBeRenewed ? "if not renewed" : undefined}
         value={
           free === 0 ? "now" : <TimeLeft remainingMs={free} takenAt={takenAt} never={neverWord(lock)} over="now" />

@@ -79,7 +79,10 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
               <LockActions lock={lock}>{lock.verdict !== "free" && <SilenceButton resource={resource} />}</LockActions>
             </div>
             {children}
-            {isPage && lock.verdict === "free" && <KeySearch text={resource} />}
+            {/* A name that was never seen may be misspelled or lack its prefix. */}
+            {isPage && lock.verdict === "free" && lock.timeline.every(({ fingerprint }) => fingerprint === null) && (
+              <KeySearch text={resource} />
+            )}
             {isPossibleLock(lock) && <LockCertainty lock={lock} />}
             <Details lock={lock} heading={isPage ? "h2" : "h3"} />
             {!isPossibleLock(lock) && <LockCertainty lock={lock} />}
@@ -117,7 +120,12 @@ function Details({ lock, heading: Heading }: DetailsProps): ReactNode {
         "Per-node state",
         <>
           <p>
-            {!lock.revoked && !lock.stuck && !isPossibleLock(lock) && meaningOf(lock, lock.quorum === 1)}{" "}
+            {!isFree &&
+              !lock.forceExpireUnfinished &&
+              !lock.revoked &&
+              !lock.stuck &&
+              !isPossibleLock(lock) &&
+              meaningOf(lock, lock.quorum === 1)}{" "}
             <span className="text-mute">{arithmeticOf(lock, lock.quorum === 1)}</span>
           </p>
           <NodeMatrix lock={lock} />

@@ -21,7 +21,7 @@ export function NodeMatrix({ lock }: Props) {
     return (
       <ul className="divide-y divide-line">
         {lock.nodes.map((reading) => (
-          <li key={reading.node} className="grid gap-1 py-2.5">
+          <li key={reading.node} className="grid py-1.5">
             <span className="flex items-center flex-wrap gap-x-2">
               <b>{reading.node}</b> {pipOf(reading)} {READING_WORDS[reading.reading]}
               {reading.fingerprint !== null && <Token reading={reading} />}
@@ -33,7 +33,7 @@ export function NodeMatrix({ lock }: Props) {
               </span>
             </span>
             <span className="text-[13px] text-mute">
-              <Obstacle lock={lock} node={reading.node} />
+              Can acquire: <Obstacle lock={lock} node={reading.node} />
               {reading.roundTripMs !== null && ` · ${formatRoundTrip(reading.roundTripMs)}`}
             </span>
           </li>
@@ -109,10 +109,10 @@ function Obstacle({ lock, node }: ObstacleProps) {
   // If only the key is in the way, the table already shows its remaining time.
   const isLater = freeInMs !== null && freeInMs > (own?.remainingMs ?? 0);
   if (canAcquire === null) return <span className="text-unk">{reason}</span>;
+  if (canAcquire) return <b className="text-ok">Yes</b>;
   return (
     <span>
-      <b className={canAcquire ? "text-ok" : "text-ink"}>{canAcquire ? "Yes." : "No."}</b>{" "}
-      <TextWithDurations>{reason}</TextWithDurations>
+      <b className="text-ink">No.</b> <TextWithDurations>{reason}</TextWithDurations>
       {isLater && (
         <>
           {" "}

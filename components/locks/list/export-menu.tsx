@@ -6,6 +6,7 @@ import type { ListFilter } from "@/lib/api/contract";
 import { asApiError, type ExportFormat, exportLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { download } from "../../ui/download";
+import { MENU_ITEM, MenuContent, MenuLabel } from "../../ui/menu";
 
 const FORMATS: readonly { readonly format: ExportFormat; readonly label: string; readonly hint: string }[] = [
   { format: "csv", label: "CSV", hint: "for spreadsheets" },
@@ -49,27 +50,17 @@ export function ExportMenu({ total, filter }: Props) {
           {isWorking ? "Exporting…" : "Export"}
         </Button>
       </DropdownMenu.Trigger>
-      <DropdownMenu.Portal>
-        <DropdownMenu.Content
-          align="end"
-          sideOffset={4}
-          className="z-40 min-w-56 rounded-lg border border-line bg-raised p-1 shadow-float"
-        >
-          <DropdownMenu.Label className="px-2.5 py-1.5 text-[13px] text-mute">
-            {total.toLocaleString("en-US")} matching {total === 1 ? "row" : "rows"}
-          </DropdownMenu.Label>
-          {FORMATS.map(({ format, label, hint }) => (
-            <DropdownMenu.Item
-              key={format}
-              onSelect={() => void save(format)}
-              className="flex min-h-8 cursor-pointer items-center gap-3 rounded-md px-2.5 data-[highlighted]:bg-hover"
-            >
-              <span className="w-11 font-semibold">{label}</span>
-              <span className="text-[13px] text-mute">{hint}</span>
-            </DropdownMenu.Item>
-          ))}
-        </DropdownMenu.Content>
-      </DropdownMenu.Portal>
+      <MenuContent>
+        <MenuLabel>
+          {total.toLocaleString("en-US")} matching {total === 1 ? "row" : "rows"}
+        </MenuLabel>
+        {FORMATS.map(({ format, label, hint }) => (
+          <DropdownMenu.Item key={format} onSelect={() => void save(format)} className={MENU_ITEM}>
+            <span className="w-11 font-semibold">{label}</span>
+            <span className="text-[13px] text-mute">{hint}</span>
+          </DropdownMenu.Item>
+        ))}
+      </MenuContent>
     </DropdownMenu.Root>
   );
 }

@@ -30,7 +30,7 @@ export function SearchBox({ value, onChange }: SearchProps) {
         list="search-words"
         value={value}
         onChange={(event) => onChange(event.target.value)}
-        placeholder="Search, for example orders: verdict:at_risk ttl<5s"
+        placeholder="Search: orders is:stuck ttl<5s"
         maxLength={SEARCH_MAX}
         autoComplete="off"
         spellCheck={false}
@@ -54,6 +54,11 @@ const LABELS: Readonly<Record<Preset, string>> = {
   leftover: "leftover",
 };
 
+export const FILTER_CHIP: string = badgeLook(
+  "plain",
+  "aria-pressed:border-ink aria-pressed:bg-track aria-pressed:text-ink min-h-7 px-2 text-[12px] hover:bg-hover sm:px-3 sm:text-[12.5px]",
+);
+
 type ChipsProps = {
   readonly chosen: Preset;
   readonly page: LockPage;
@@ -73,10 +78,7 @@ export function PresetChips({ chosen, page, onChoose }: ChipsProps) {
           type="button"
           aria-pressed={preset === chosen}
           onClick={() => onChoose(preset)}
-          className={badgeLook(
-            "plain",
-            "aria-pressed:border-ink aria-pressed:bg-track aria-pressed:text-ink min-h-7 px-2 text-[12px] hover:bg-hover sm:px-3 sm:text-[12.5px]",
-          )}
+          className={FILTER_CHIP}
         >
           {LABELS[preset]} {formatCount(preset, page)}
         </button>

@@ -20,20 +20,22 @@ type HeadProps = { readonly all: SelectAll; readonly sort: Sort; readonly onSort
 export function LocksTable({ sort, onSort, ...props }: RowsProps & Omit<HeadProps, "all">) {
   const { placed, endPx } = useDrawnRows(props, TABLE_ROW_PX, TABLE_ROW_PX);
   return (
-    <Table isFixed isWideOnly caption="Locks" rows={props.total + 1}>
-      <Head all={props.all} sort={sort} onSort={onSort} />
-      <tbody>
-        {placed.flatMap(({ index, gapPx, row }) => [
-          gapPx > 0 && <Gap key={`before ${index}`} heightPx={gapPx} />,
-          row === undefined ? (
-            <UnknownRow key={`unknown ${index}`} index={index} />
-          ) : (
-            <LockRow key={row.lock.id} {...row} />
-          ),
-        ])}
-        {endPx > 0 && <Gap heightPx={endPx} />}
-      </tbody>
-    </Table>
+    <div className="@container">
+      <Table isFixed isWideOnly caption="Locks" rows={props.total + 1}>
+        <Head all={props.all} sort={sort} onSort={onSort} />
+        <tbody>
+          {placed.flatMap(({ index, gapPx, row }) => [
+            gapPx > 0 && <Gap key={`before ${index}`} heightPx={gapPx} />,
+            row === undefined ? (
+              <UnknownRow key={`unknown ${index}`} index={index} />
+            ) : (
+              <LockRow key={row.lock.id} {...row} />
+            ),
+          ])}
+          {endPx > 0 && <Gap heightPx={endPx} />}
+        </tbody>
+      </Table>
+    </div>
   );
 }
 
@@ -44,14 +46,16 @@ export function ShortLocksTable({
   gone,
 }: Pick<RowsProps, "rows" | "gone"> & { readonly caption: string }): ReactNode {
   return (
-    <Table isFixed isWideOnly caption={caption}>
-      <Head />
-      <tbody>
-        {rows.map((lock, index) => (
-          <LockRow key={lock.id} index={index} lock={lock} isGone={gone.has(lock.id)} />
-        ))}
-      </tbody>
-    </Table>
+    <div className="@container">
+      <Table isFixed isWideOnly caption={caption}>
+        <Head />
+        <tbody>
+          {rows.map((lock, index) => (
+            <LockRow key={lock.id} index={index} lock={lock} isGone={gone.has(lock.id)} />
+          ))}
+        </tbody>
+      </Table>
+    </div>
   );
 }
 
@@ -79,9 +83,9 @@ const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
           </ColumnHead>
         )}
         {head("resource", "Resource")}
-        {head("verdict", "Status", "w-[136px] pr-0")}
+        {head("verdict", "Status", "w-[136px] pr-0 @min-[1480px]:w-[240px]")}
         <ColumnHead className="w-[104px] pr-0 max-[52rem]:hidden">Nodes</ColumnHead>
-        {head("holder", "Holder", "w-[136px] max-lg:hidden xl:w-[176px] 2xl:w-[280px]")}
+        {head("holder", "Holder", "w-[136px] max-lg:hidden @min-[1210px]:w-[176px] @min-[1480px]:w-[300px]")}
         {head("remaining", "Validity left", "w-[104px]")}
         {head("since", "Age", "w-[96px] max-xl:hidden")}
         <ColumnHead className="w-[184px] text-right">Actions</ColumnHead>

@@ -4,6 +4,7 @@ import { type FocusEvent, memo, type ReactNode, useRef, useState } from "react";
 import { type LockState, readableKey, suggestPattern } from "@/lib/api/contract";
 import { MarkButtons } from "../../rules/rule-buttons";
 import { Button } from "../../ui/button";
+import { MENU_ITEM, MenuContent } from "../../ui/menu";
 import { listQuickActions, type QuickAction } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
 import { isPossibleLock } from "../verdicts";
@@ -78,31 +79,29 @@ function ActionMenu({
           <DropdownMenu.Trigger asChild>
             <span aria-hidden className="absolute inset-0" />
           </DropdownMenu.Trigger>
-          <DropdownMenu.Portal>
-            <DropdownMenu.Content
-              align="end"
-              sideOffset={4}
-              aria-label={label}
-              aria-labelledby={undefined}
-              onFocus={focusFirstItem}
-              onCloseAutoFocus={finish}
-              className="z-40 min-w-44 max-w-72 rounded-lg border border-line bg-raised p-1 shadow-float"
-            >
-              {actions.map((action) => (
-                <DropdownMenu.Item
-                  key={action.kind}
-                  disabled={action.disabledReason !== null}
-                  onSelect={() => {
-                    chosen.current = action;
-                  }}
-                  className="cursor-pointer rounded-md px-2.5 py-1.5 data-[disabled]:cursor-not-allowed data-[highlighted]:bg-hover data-[disabled]:text-mute"
-                >
+
+          <MenuContent
+            aria-label={label}
+            aria-labelledby={undefined}
+            onFocus={focusFirstItem}
+            onCloseAutoFocus={finish}
+          >
+            {actions.map((action) => (
+              <DropdownMenu.Item
+                key={action.kind}
+                disabled={action.disabledReason !== null}
+                onSelect={() => {
+                  chosen.current = action;
+                }}
+                className={MENU_ITEM}
+              >
+                <span>
                   {action.label}…
                   {action.disabledReason !== null && <span className="block text-[12px]">{action.disabledReason}</span>}
-                </DropdownMenu.Item>
-              ))}
-            </DropdownMenu.Content>
-          </DropdownMenu.Portal>
+                </span>
+              </DropdownMenu.Item>
+            ))}
+          </MenuContent>
         </DropdownMenu.Root>
       )}
     </span>

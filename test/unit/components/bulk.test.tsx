@@ -109,7 +109,7 @@ describe("selecting locks", () => {
     await userEvent.click(several);
     expect(several.checked).toBe(false);
     expect(several.getAttribute("aria-disabled")).toBe("true");
-    await box(/^Select hash:1 \(unavailable: unrecognised key/);
+    await box(/^Select hash:1 \(unavailable: unrecognized key/);
     await userEvent.click(await box("Select all"));
     expect(await screen.findByText("3 selected")).toBeTruthy();
   });
