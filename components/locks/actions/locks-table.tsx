@@ -51,7 +51,7 @@ function Row({ report, isPreview }: { readonly report: BulkReport; readonly isPr
   return (
     <tr className="border-line border-b align-top last:border-b-0">
       <th scope="row" className="px-2.5 py-2 text-left align-top font-normal">
-        <code className="block wrap-anywhere">
+        <code title={item.resource} className="wrap-anywhere line-clamp-6">
           <ResourceName name={item.resource} />
         </code>
         <code className="text-[12.5px] text-mute">{item.fingerprint}</code>

@@ -61,7 +61,7 @@ export const LockCard = memo(function LockCard({
         <ResourceLink lock={lock} clamp={hasFixedHeight ? "line-clamp-2" : "line-clamp-5"} />
       </div>
       {isGone ? (
-        <span className="h-[66px] text-mute">gone</span>
+        <span className="h-[66px] text-mute">no longer listed</span>
       ) : (
         <>
           <div className="flex h-8 items-center gap-3 text-[13px] leading-4">

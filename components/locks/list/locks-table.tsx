@@ -139,7 +139,7 @@ const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false,
       </Cell>
       <Cell className={DENSE_CELL}>
         {isGone ? (
-          <span className="text-mute">gone</span>
+          <span className="text-mute">no longer listed</span>
         ) : (
           <>
             <StatusLabel lock={lock} />
