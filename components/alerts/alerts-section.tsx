@@ -74,7 +74,7 @@ function AlertState({ alert: { endedAt, isUnconfirmed, isSilenced } }: { readonl
 function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
   const { title, text, nextStep, page, since, endedAt, runbookUrl } = alert;
   return (
-    <li className="grid grid-cols-[minmax(0,1fr)_auto] items-start gap-x-3 gap-y-1 py-2 text-[13px] md:grid-cols-[6rem_minmax(0,1fr)_auto_6.5rem]">
+    <li className="grid grid-cols-[minmax(0,1fr)_auto] items-start gap-x-3 gap-y-1 py-2 text-[13px] md:grid-cols-[6.25rem_minmax(0,1fr)_auto_6.5rem]">
       <p className="flex flex-wrap gap-1">
         <AlertState alert={alert} />
       </p>

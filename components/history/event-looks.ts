@@ -100,6 +100,7 @@ export function lengthWords(event: HistoryEvent, to: number): string | null {
   if (event.until === null) return `${formatDuration(Math.max(0, Math.floor((to - event.at) / 1000) * 1000))} so far`;
   const length = formatDuration(event.until - event.at);
   // Problem locks are sampled, so the event ends at the last sample that showed it.
-  if (event.kind === "stuck" || event.kind === "ttl") return `at least ${length} (sampled)`;
+  if (event.kind === "stuck" || event.kind === "ttl")
+    return event.until === event.at ? "1 sample" : `at least ${length} (sampled)`;
   return "isEndKnown" in event && !event.isEndKnown ? `at least ${length}` : length;
 }

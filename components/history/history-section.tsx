@@ -5,6 +5,7 @@ import type { AuditList } from "@/lib/api/contract";
 import { useAudit, useCluster, useHistory, useRecordProblem } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 import { Loaded } from "../ui/states";
+import { Duration } from "../ui/time-left";
 import { EventList } from "./event-list";
 import { CustomRange, RangeButtons, ZoomButtons } from "./range-choice";
 import { Summary } from "./summary";
@@ -26,7 +27,7 @@ export function HistorySection() {
         <h1 className="mr-auto font-semibold text-[20px]">History</h1>
         {range !== null && (
           <p className="mr-1 text-[13px] text-mute">
-            <ClockTime at={range.from} /> to <ClockTime at={range.to} />
+            <ClockTime at={range.from} /> to <ClockTime at={range.to} /> (<Duration ms={range.to - range.from} />)
           </p>
         )}
         <RangeButtons />

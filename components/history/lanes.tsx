@@ -86,8 +86,14 @@ export function Lanes({ history, scale, children }: Props) {
           scale={scale}
           events={events.filter(({ kind }) => ["outage", "double_holder", "stuck", "ttl"].includes(kind))}
         />
-        <div className="absolute inset-x-4 bottom-1 flex gap-x-2 whitespace-nowrap text-[11px] text-mute sm:gap-x-3 sm:pl-(--label) sm:text-[12px]">
+        <div className="absolute inset-x-4 bottom-1 flex flex-wrap gap-x-2 text-[11px] max-sm:leading-3 text-mute sm:gap-x-3 sm:pl-(--label) sm:text-[12px]">
           <LocksLegend locks={history.locks} />
+          {quorum.some(({ voting }) => voting === null) && (
+            <span className="flex items-center gap-1">
+              <i className="hatch size-2.5" />
+              no data
+            </span>
+          )}
           <span className="ml-auto max-md:hidden">Drag to zoom, click for a snapshot</span>
         </div>
       </div>

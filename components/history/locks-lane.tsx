@@ -31,7 +31,8 @@ export function LocksLane({ history: { locks, stepMs }, scale }: Props) {
     <Lane
       className="my-1 h-10 md:[@media(min-height:900px)]:h-24"
       label={<b className="font-semibold">Locks</b>}
-      note={locks.length > 0 && `min ${inEnglish(Math.min(...totals))}, max ${inEnglish(Math.max(...totals))}`}
+      // Each step has the peak of each status, so their sum can count a lock twice.
+      note={locks.length > 0 && `max ${inEnglish(Math.max(...locks.map(({ held }) => held)))} held`}
     >
       <svg viewBox={`0 0 100 ${HEIGHT}`} preserveAspectRatio="none" aria-hidden className="absolute inset-0 size-full">
         {pieces(locks, stepMs).map((piece) => (
