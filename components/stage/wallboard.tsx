@@ -53,7 +53,11 @@ export function Wallboard({ cluster, staleBecause }: Props) {
           .sort((a, b) => Number(b.voting) - Number(a.voting))
           .map((node, place) => (
             <Fragment key={node.id}>
-              <span className={styles.node} data-off={(!node.voting && nodeLook(node).tone !== "ok") || undefined}>
+              <span
+                className={styles.node}
+                data-long={node.id.length > 3 || undefined}
+                data-off={(!node.voting && nodeLook(node).tone !== "ok") || undefined}
+              >
                 {names.get(node.id)}
               </span>
               {n > 1 && place + 1 === quorum && (
@@ -65,6 +69,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
           ))}
         <b>
           {label !== undefined && `${label}: `}
+          {staleBecause !== null && <span>Stale data: </span>}
           {staleBecause ?? (locking === "unknown" ? `${title}. ${meaning}` : meaning)}
         </b>
       </p>
@@ -84,7 +89,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
             : not checked for issues
           </li>
         )}
-        {cluster.databaseOutage && <li>Database unavailable. Locks and nodes are live.</li>}
+        {staleBecause === null && cluster.databaseOutage && <li>Database unavailable. Locks and nodes are live.</li>}
         {!cluster.reading.complete && <li>Some keys could not be read, so locks may be missing.</li>}
       </ul>
       <DayStrip />

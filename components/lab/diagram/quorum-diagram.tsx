@@ -10,6 +10,8 @@ import { type Wire, Wires } from "./wires";
 const HUES = [300, 220, 345, 260];
 /** With more clients, their row wraps on a phone. */
 const NARROW_CLIENTS_MAX = 4;
+/** Longer node names go above the disc, characters. */
+const DISC_NAME_MAX = 6;
 
 type Props = {
   readonly diagram: Diagram;
@@ -55,6 +57,7 @@ export function QuorumDiagram({ diagram, onNode, renderAction }: Props): ReactNo
           {nodes.map((node) => (
             <li key={node.id}>
               <Notes notes={node.notes} />
+              {node.name.length > DISC_NAME_MAX && <b className="wrap-anywhere">{node.name}</b>}
               <Disc node={node} onNode={onNode} />
             </li>
           ))}
@@ -128,9 +131,11 @@ function Disc({ node, onNode }: { readonly node: DiagramNode } & Pick<Props, "on
   const look = { className: styles.disc, style: tint(key?.client ?? null), "data-state": isHolding ? "token" : state };
   const content = (
     <>
-      <strong title={id} data-long={name.length > 3 || undefined}>
-        {name}
-      </strong>{" "}
+      {name.length <= DISC_NAME_MAX && (
+        <strong title={id} data-long={name.length > 3 || undefined}>
+          {name}
+        </strong>
+      )}{" "}
       <b data-long={first.length > 7 || undefined}>{first}</b> <span>{second}</span>
     </>
   );

@@ -169,8 +169,9 @@ function describeClient(
     const key = nodes.find(({ id }) => id === node)?.key ?? null;
     return tone === "yes" && (key === null ? belief !== undefined : key.client !== name);
   };
+  const isOtherRelease = about === "release" && !own.some(({ kind }) => kind === "granted");
   // A confirmed release must not look like a vote for the lock.
-  const votes = (exchange?.votes ?? [])
+  const votes = (isOtherRelease ? [] : (exchange?.votes ?? []))
     .filter((vote) => !isLost(vote))
     .map((vote) => (vote.kind === "released" ? { ...vote, tone: "neutral" as const } : vote));
   return { id: name, process, status, notes, links, validityShare: belief?.left ?? 0, votes };
