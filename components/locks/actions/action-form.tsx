@@ -89,6 +89,7 @@ function BulkPreview({ verb, preview }: Omit<Props, "onConfirm">): ReactNode {
   const countCautions = ({ answer }: BulkReport): number => (answer === null ? 0 : listCautions(answer).length);
   // A warning that most keys share must not bury the keys that have others too.
   const flagged = targets.filter((one) => countCautions(one) > 0).sort((a, b) => countCautions(b) - countCautions(a));
+  const possible = targets.filter(({ answer }) => answer?.warnings?.some(({ kind }) => kind === "may_not_be_lock"));
   return (
     <>
       <p className="flex flex-wrap gap-x-4">
@@ -98,6 +99,11 @@ function BulkPreview({ verb, preview }: Omit<Props, "onConfirm">): ReactNode {
         {skipped.length > 0 && <span>{skipped.length.toLocaleString("en-US")} skipped</span>}
         {flagged.length > 0 && (
           <b className="text-risk">{flagged.length.toLocaleString("en-US")} with warnings, listed first</b>
+        )}
+        {possible.length > 0 && (
+          <b className="text-bad">
+            {possible.length.toLocaleString("en-US")} may not be {possible.length === 1 ? "a lock" : "locks"}
+          </b>
         )}
         <span className="text-mute">Other tokens are not affected.</span>
       </p>
