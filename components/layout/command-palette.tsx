@@ -91,7 +91,10 @@ function Row({ entry, onChoose }: { readonly entry: PaletteEntry; readonly onCho
       className="flex min-h-9 cursor-pointer items-center gap-2.5 rounded-lg px-2.5 py-1.5 aria-disabled:cursor-not-allowed aria-disabled:text-mute data-[selected=true]:bg-track"
     >
       <Icon aria-hidden className="size-4 shrink-0 text-mute" />
-      <span className={`min-w-0 flex-1 truncate ${id.startsWith("lock ") ? "font-mono" : ""}`} title={label}>
+      <span
+        className={`min-w-0 flex-1 wrap-anywhere line-clamp-3 ${id.startsWith("lock ") ? "font-mono" : ""}`}
+        title={label}
+      >
         {label}
       </span>
       <span className="max-w-[45%] shrink-0 truncate text-[13px] text-mute">{disabledReason ?? note}</span>

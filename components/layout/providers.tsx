@@ -27,7 +27,11 @@ export function Providers({ nonce, clusters, cliProgram, children }: Props) {
           </CliProgram>
         </ClustersProvider>
       </NuqsAdapter>
-      <Toaster position="bottom-right" toastOptions={{ className: "border-line! bg-raised! text-ink!" }} />
+      <Toaster
+        style={{ fontFamily: "inherit" }}
+        position="bottom-right"
+        toastOptions={{ className: "border-line! bg-raised! text-ink!" }}
+      />
     </ThemeProvider>
   );
 }

@@ -92,7 +92,9 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
       <dl className="mt-2 flex flex-wrap gap-x-4 gap-y-2">
         <Fact name="Latency">{node.roundTripMs === null ? null : formatRoundTrip(node.roundTripMs)}</Fact>
         <Fact name="Keys">{node.keys?.toLocaleString("en-US") ?? null}</Fact>
-        <Fact name="Clock offset">{clockOffsetMs === null ? null : `${clockOffsetMs.toFixed(1)}ms`}</Fact>
+        <Fact name="Clock offset">
+          {clockOffsetMs === null ? null : `${(Math.round(clockOffsetMs * 10) / 10).toFixed(1)}ms`}
+        </Fact>
         <Fact name="Uptime">{uptimeMs === null ? null : <TimeSince ageMs={uptimeMs} takenAt={takenAt} />}</Fact>
         {state !== "up" && (
           <Fact name="Last response">

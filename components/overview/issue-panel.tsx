@@ -117,7 +117,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
             )}
             {/* Releasing one lock ends a deadlock. */}
             {!selection.isOver && cause.locks > 1 && cause.kind !== "deadlock" && (
-              <span className="flex flex-wrap gap-2 sm:ml-auto">
+              <span className="flex flex-wrap gap-2">
                 {(["revoke", "force-expire"] as const).map((verb) => (
                   <Button
                     key={verb}
