@@ -8,6 +8,12 @@ interface ProxySettings {
   readonly noProxy: string | null;
 }
 
+/**
+ * Placeholders for invalid proxies, so that undici still selects the route of each request. They are never resolved or contacted. With
+ * `https:`, undici opens every connection to them through `clientFactory`.
+ */
+const INVALID_PROXIES = { HTTP_PROXY: "https://http-proxy.invalid", HTTPS_PROXY: "https://https-proxy.invalid" };
+
 /** A `fetch` that uses the configured proxy. Without one, undici is not loaded. */
 export function createOutboundFetch({
   httpProxy,
@@ -24,6 +30,14 @@ export function createOutboundFetch({
       noProxy: noProxy ?? "",
       // Many proxies allow CONNECT only to port 443. HTTPS is still tunneled.
       proxyTunnel: false,
+      clientFactory(proxy: URL, options: object): Dispatcher {
+        const [variable] = Object.entries(INVALID_PROXIES).find(([, origin]) => origin === proxy.origin) ?? [];
+        if (variable === undefined) return new undici.Pool(proxy, options);
+        const message = `${variable} must be a URL such as http://proxy.example.com:3128, with any credentials percent-encoded. SOCKS is not supported. Correct it, or add the host to NO_PROXY.`;
+        return new undici.Pool(proxy, {
+          connect: (_, done) => queueMicrotask(() => done(new ProxyError(message), null)),
+        });
+      },
     });
     try {
       return (await undici.fetch(url, { ...(init as ProxiedRequestInit), dispatcher })) as unknown as Response;
@@ -39,17 +53,27 @@ class ProxyError extends Error {
 }
 
 /** Checked on use: the variable may be meant for other programs, and must not stop a console that sends nothing. */
-function parseProxyUrl(variable: string, text: string | null): string {
+function parseProxyUrl(variable: keyof typeof INVALID_PROXIES, text: string | null): string {
   if (!text) return "";
   const url = (text.includes("://") ? text : `http://${text}`).replace(/%(?![\da-f]{2})/gi, "%25");
-  if (/^https?:\/\/[^/?#]+\/?$/i.test(url) && URL.canParse(url)) return url;
-  throw new ProxyError(
-    `${variable} must be a URL such as http://proxy.example.com:3128, with any credentials percent-encoded.`,
-  );
+  return isProxyUrl(url) ? url : INVALID_PROXIES[variable];
+}
+
+function isProxyUrl(url: string): boolean {
+  // `${NAME}` is a variable that the settings file could not expand.
+  if (!/^https?:\/\/[^/?#]+\/?$/i.test(url) || /\$\{\w+\}/.test(url)) return false;
+  try {
+    // undici decodes the credentials, and throws unless they are UTF-8.
+    decodeURIComponent(url);
+    return /^[\w.:[\]-]+$/.test(new URL(url).host);
+  } catch {
+    return false;
+  }
 }
 
 /** undici reports the proxy's status only in the message of a nested cause. */
 function findProxyRefusal(error: unknown): ProxyError | null {
+  if (error instanceof ProxyError) return error;
   if (!(error instanceof Error)) return null;
   const status = /^Proxy [\w ]+\((\d{3})\)/.exec(error.message)?.[1];
   if (status === undefined) return findProxyRefusal(error.cause);
