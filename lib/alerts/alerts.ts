@@ -10,6 +10,7 @@ import { markUnconfirmed, sightOf } from "./problems";
 import { type Channel, isSuperseded, progress } from "./progress";
 import { isAlertSilenced } from "./silences";
 import { type AlertState, type Message, type Mute, readState, type StoredAlert } from "./state";
+import type { StateFileOptions } from "./state-file";
 import { StateRow } from "./state-row";
 import { type Webhook, webhooksById } from "./webhook";
 
@@ -33,7 +34,7 @@ export interface AlertsOptions extends OutboxOptions {
   /** Called when the store begins to fail, and for each failure of `facts`. */
   readonly onFailure: (error: unknown) => void;
   /** File for a local copy of the state. */
-  readonly copyPath?: string;
+  readonly copy?: StateFileOptions;
   readonly everyMs?: number;
 }
 
@@ -58,7 +59,7 @@ export class Alerts {
     this.#options = options;
     this.#everyMs = options.everyMs ?? EVERY_MS;
     this.#leadership = new Leadership(randomUUID(), MISSED_MAX * this.#everyMs);
-    this.#row = new StateRow(options.store, options.onFailure, options.copyPath);
+    this.#row = new StateRow(options.store, options.onFailure, options.copy);
     this.#webhooks = webhooksById(options.webhooks);
     this.#outbox = new Outbox(this.#webhooks, options, () => {
       // Also after losing the leadership, or the new leader would send the message again.

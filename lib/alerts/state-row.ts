@@ -1,7 +1,7 @@
 import type { Store } from "@/lib/history";
 import { mergeStates } from "./merge";
 import { type AlertState, readState } from "./state";
-import { type StateCopy, StateFile } from "./state-file";
+import { type StateCopy, StateFile, type StateFileOptions } from "./state-file";
 
 interface Snapshot {
   /** The stored state, including this console's unwritten changes. */
@@ -25,10 +25,10 @@ export class StateRow {
   #copy: StateCopy;
 
   /** @param onFailure called when the database or the file begins to fail */
-  constructor(store: Store, onFailure: (error: unknown) => void, copyPath?: string) {
+  constructor(store: Store, onFailure: (error: unknown) => void, file?: StateFileOptions) {
     this.#store = store;
     this.#onFailure = onFailure;
-    this.#file = copyPath === undefined ? null : new StateFile(copyPath, onFailure);
+    this.#file = file === undefined ? null : new StateFile(file, onFailure);
     this.#copy = this.#file?.load() ?? { stored: null, unwritten: null };
   }
 

@@ -8,7 +8,7 @@ export { readHolds } from "./past/read-holds";
 export { readIncidents } from "./past/read-incidents";
 export { readMoment } from "./past/read-moment";
 export { AUDIT_SPOOL_FOLDER, AuditSpool, importAuditFile } from "./pending/audit-spool";
-export { listFiles as listPendingFiles } from "./pending/files";
+export { identifyDatabase, listFiles as listPendingFiles } from "./pending/files";
 export { HistorySpool } from "./pending/history-spool";
 export { ActionRecord } from "./store/action-record";
 export { isDatabaseFailure, isTransient } from "./store/availability";

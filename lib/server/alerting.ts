@@ -1,9 +1,11 @@
 import { join } from "node:path";
 import { Alerts, type Facts } from "@/lib/alerts";
 import type { ClusterSummary, LockState } from "@/lib/api/contract";
+import { identifyDatabase } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import type { ClusterConfig } from "./env";
 import { createOutboundFetch } from "./outbound-fetch";
+import { storePlaceOf } from "./record";
 import { log } from "./telemetry/log";
 
 /** Time for the inventory to apply rules that were loaded after the start. */
@@ -26,7 +28,9 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
   return new Alerts({
     store: parts.store,
     // A SQLite database is in the same folder, so a copy would fail with it.
-    copyPath: parts.store.isFile ? undefined : join(dataDir, `alerts-${id}.json`),
+    copy: parts.store.isFile
+      ? undefined
+      : { path: join(dataDir, `alerts-${id}.json`), database: identifyDatabase(storePlaceOf(config)) },
     webhooks: alerts,
     frame: { cluster: label, linkTo },
     fetch: createOutboundFetch(config),

@@ -43,7 +43,7 @@ describe.skipIf(programs === null)("alerts without the database", () => {
     const alerts: Alerts = new Alerts({
       store,
       everyMs: 100,
-      copyPath: join(folder, name),
+      copy: { path: join(folder, name), database: "test" },
       frame: { cluster: "main", linkTo: (page) => page },
       webhooks: [{ url: receiver.url, form: "json", causes: ["no_quorum"], afterMs: 0, name: "webhook" }],
       onFailure: () => undefined,

@@ -1,0 +1,37 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { StateRow } from "@/lib/alerts/state-row";
+import { Store } from "@/lib/history";
+
+// Stored format: later versions must read these samples unchanged.
+const PROBLEM = '"cause":"no_quorum","title":"No quorum","text":"1 of 3","nextStep":"Check","page":"/nodes","since":10';
+const STORED = '{"leader":null,"beat":0,"alerts":[],"mutes":[],"maintenance":[],"messages":[]}';
+const UNWRITTEN = `{"leader":"l1","beat":3,"maintenance":["c"],
+"alerts":[{"id":"no_quorum",${PROBLEM},"nodes":["a"],"locks":[],"until":null,"goneAt":null,"told":{"w1":{"since":10,"ends":0,"at":20}}}],
+"mutes":[{"id":"s1","at":5,"until":99,"person":"ann","reason":"deploy","cause":"pattern:orders:*","node":null}],
+"messages":[{"id":"m1",${PROBLEM},"alertId":"no_quorum","event":"began","webhook":"w1","at":20,"tries":1,"nextAt":30,"failure":"HTTP status 503."}]}`;
+
+test.each([
+  ["without a database name", { stored: STORED, unwritten: UNWRITTEN }],
+  ["with a database name", { database: "db:5432/locks", stored: STORED, unwritten: UNWRITTEN }],
+])("an alerts file %s opens whole, and then applies only to that database", async (_, sample) => {
+  const folder = mkdtempSync(join(tmpdir(), "redlock-alerts-"));
+  const path = join(folder, "alerts-main.json");
+  writeFileSync(path, JSON.stringify(sample));
+  const store = Store.create({ kind: "file", path: join(folder, "console.db") }, { cluster: "main", console: "test" });
+  onTestFinished(() => store.close().then(() => rmSync(folder, { recursive: true })));
+  const failures: string[] = [];
+  const open = (database: string) => new StateRow(store, (error) => failures.push(String(error)), { path, database });
+
+  const row = open("db:5432/locks");
+  const duringOutage = await row.read();
+  expect(duringOutage.state).toEqual(JSON.parse(UNWRITTEN));
+  await row.save(duringOutage, null);
+
+  await store.connect(async () => undefined);
+  expect((await open("db:5432/staging").read()).state).toEqual(JSON.parse(STORED));
+  expect((await open("db:5432/locks").read()).state).toEqual({ ...JSON.parse(UNWRITTEN), beat: 0 });
+  expect(failures).toEqual([expect.stringContaining("belongs to the database db:5432/locks")]);
+});
