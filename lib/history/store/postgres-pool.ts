@@ -20,7 +20,7 @@ export async function createPool(url: string, timeouts: Timeouts): Promise<Postg
     getTypeParser: (oid: number) => (oid === pg.types.builtins.INT8 ? Number : pg.types.getTypeParser(oid)),
   };
   const pool = new pg.Pool({
-    connectionString: url,
+    connectionString: resolveSslMode(url),
     max: CONNECTIONS_MAX,
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
     query_timeout: timeouts.statementMs,
@@ -68,6 +68,12 @@ export async function createPool(url: string, timeouts: Timeouts): Promise<Postg
     },
     end: () => pool.end(),
   };
+}
+
+/** pg treats these modes as `verify-full`, but warns that its next major version will verify less. */
+function resolveSslMode(url: string): string {
+  if (/[?&]uselibpqcompat=true(&|#|$)/.test(url)) return url;
+  return url.replace(/(?<=[?&]sslmode=)(prefer|require|verify-ca)(?=&|#|$)/g, "verify-full");
 }
 
 type Send = (text: string, values?: unknown[]) => Promise<unknown>;

@@ -11,7 +11,7 @@ const ROOM_BYTES_MIN = 256 * 1024;
 /** SQLite's own codes for errors of the file system. */
 const FILE_ERRORS: Readonly<Record<string, string>> = { SQLITE_FULL: "ENOSPC", SQLITE_READONLY: "EROFS" };
 
-/** Why the store cannot be written, and what to do about it: a sentence for the operator. */
+/** Why the store cannot be read or written, and what to do about it: a sentence for the operator. */
 export class WriteFailure extends Error {
   override readonly name = "WriteFailure";
 
@@ -33,7 +33,7 @@ export class WriteFailure extends Error {
     if (place.kind === "file") return new WriteFailure(sentenceOf(FILE_ERRORS[code] ?? code, place.path), cause);
     const { text } = diagnosePostgres(cause);
     const advice = isTransient(cause) ? " Check the database; a running console retries automatically." : "";
-    return new WriteFailure(`The database at REDLOCK_DATABASE_URL cannot be written: ${text}.${advice}`, cause);
+    return new WriteFailure(`A request to the database at REDLOCK_DATABASE_URL failed: ${text}.${advice}`, cause);
   }
 
   static ofFullDisk(path: string): WriteFailure {
@@ -80,6 +80,6 @@ function sentenceOf(code: string, path: string): string {
     case "EPERM":
       return `Permission denied for ${path}. Grant the console's user write access; the console retries automatically.`;
     default:
-      return `${path} cannot be written (${code}). Check the disk; the console retries automatically.`;
+      return `${path} cannot be accessed (${code}). Check the disk; the console retries automatically.`;
   }
 }

@@ -90,7 +90,7 @@ test("a record says so while PostgreSQL is away, and goes on when it is back", a
   const record = await recordAt({ kind: "postgres", url: await postgres.newDatabase() });
   await record.append(entry("1"));
   await postgres.crash();
-  await expect(record.append(entry("2"))).rejects.toThrow(/REDLOCK_DATABASE_URL cannot be written/);
+  await expect(record.append(entry("2"))).rejects.toThrow(/REDLOCK_DATABASE_URL failed/);
   await postgres.restart();
   await expect.poll(() => record.problem(), { timeout: 10_000 }).toBeNull();
   await record.append(entry("3"));

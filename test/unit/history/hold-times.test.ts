@@ -20,7 +20,7 @@ test("a hold that ends during a write is in the next one, with the others when t
     await writing;
   };
   times.note("orders:*", 100);
-  await expect(writeTo(closed, 0, 200)).rejects.toThrow("cannot be written");
+  await expect(writeTo(closed, 0, 200)).rejects.toThrow("cannot be accessed");
   await writeTo(store, 1, 300);
   await times.write(store, 2);
   expect((await readHolds(store, "orders:*", 3)).times).toEqual([
