@@ -5,6 +5,7 @@ import { afterAll, expect, test } from "vitest";
 import type { AuditEntry, LockState } from "@/lib/api/contract";
 import { ActionRecord, Measurements, readHistory, Store } from "@/lib/history";
 import { heapBytes } from "../bench/support/bench";
+import { writeMeasurement } from "../support/fakes/made-history";
 import { paced } from "../support/paced";
 
 /** Set it to 60 for an hour. */
@@ -49,7 +50,7 @@ test(
         if (index % (10 * WRITES_PER_SECOND) !== 0) return;
         const nodes = [{ node: "a", state: index % 3 === 0 ? "unreachable" : "admitted" }];
         const problemLocks = Array.from({ length: 100 }, (_, each) => lock(written + each));
-        await measurements.add({
+        await writeMeasurement(measurements, {
           at: Date.now(),
           nodes,
           voting: 1,

@@ -10,6 +10,7 @@ import { countRows } from "@/lib/history/store/copy";
 import type { StoreDatabase } from "@/lib/history/store/database";
 import { createPool } from "@/lib/history/store/postgres-pool";
 import { findProgram } from "@/lib/setup/soak-programs.mjs";
+import { writeMeasurement } from "../support/fakes/made-history";
 import { entry, filePlace, measurement, NOW, OWNER } from "../support/servers/both-stores";
 import { Authority } from "../support/servers/certificates";
 import { startPgBouncer } from "../support/servers/pgbouncer";
@@ -28,7 +29,7 @@ async function record(url: string, id = "new"): Promise<number> {
   const store = await Store.open(at(url), OWNER);
   try {
     await (await ActionRecord.open(store, null)).append(entry(id));
-    await new Measurements(store).add(measurement(NOW));
+    await writeMeasurement(new Measurements(store), measurement(NOW));
     return await countRows(store.database, "actions");
   } finally {
     await store.close();

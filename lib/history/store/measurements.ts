@@ -49,12 +49,6 @@ export class Measurements {
     return [...this.#pending.values()];
   }
 
-  /** Observes and flushes. @throws WriteFailure */
-  add(measurement: Measurement): Promise<void> {
-    this.observe(measurement);
-    return this.flush();
-  }
-
   /** Queues the rows of a measurement, without using the database. */
   observe({ at, nodes, voting, n, counts, problems, problemLocks, doubleHolders }: Measurement): void {
     // Changes alone fill the queue. Dropping one would extend the state before it, so the history gets a gap instead.

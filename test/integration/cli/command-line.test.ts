@@ -8,6 +8,7 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import { Measurements, Store, writeCurrentAdvice } from "@/lib/history";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { recordIn } from "../../support/console/record";
+import { writeMeasurement } from "../../support/fakes/made-history";
 import { Authority, tlsArguments } from "../../support/servers/certificates";
 import { freePort, startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -68,7 +69,7 @@ describe("one reading is no all-clear", () => {
     const measurements = new Measurements(store);
     const flag = (at: number, ...kinds: readonly string[]) => {
       const problemLocks = kinds.length === 0 ? [] : [{ ...lock, evidence: kinds.map((kind) => ({ kind })) }];
-      return measurements.add({
+      return writeMeasurement(measurements, {
         at,
         nodes: [],
         voting: 3,

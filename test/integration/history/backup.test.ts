@@ -30,6 +30,7 @@ import {
 } from "@/lib/history";
 import { withConnection } from "@/lib/history/store/database";
 import { readSchemaVersion } from "@/lib/history/store/migrator";
+import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 import { postgresPrograms } from "../../support/servers/postgres";
 
@@ -71,7 +72,7 @@ async function fill(store: Store, audit: ActionRecord): Promise<void> {
   const problemLocks = NAMES.map((resource) => ({ ...stuck, resource }));
   const doubleHolders = problemLocks.map((lock) => ({ id: lock.resource, at: NOW, lock }) as unknown as DoubleHolder);
   const nodes = NAMES.map((node) => ({ node, state: "admitted" }));
-  await new Measurements(store).add(measurement(NOW, { problemLocks, doubleHolders, nodes }));
+  await writeMeasurement(new Measurements(store), measurement(NOW, { problemLocks, doubleHolders, nodes }));
   await audit.problem();
 }
 

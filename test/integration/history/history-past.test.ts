@@ -9,6 +9,7 @@ import {
   Store,
   trimHistory,
 } from "@/lib/history";
+import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
 // What the pages read from the store about the past.
@@ -35,7 +36,7 @@ describeStores("the past", (newPlace) => {
     const measurements = new Measurements(store);
     const at = async (fromS: number, toS: number, voting: number) => {
       for (let second = fromS; second < toS; second += 10) {
-        await measurements.add(measurement(NOW + 1000 * second, { voting }));
+        await writeMeasurement(measurements, measurement(NOW + 1000 * second, { voting }));
       }
     };
     await at(0, 60, 3);
@@ -71,8 +72,8 @@ describeStores("the past", (newPlace) => {
 
   test("shows the seconds between a crash and the next start, also right after it", async () => {
     const store = await Store.open(await newPlace(), OWNER);
-    await new Measurements(store).add(measurement(NOW, { voting: 1 }));
-    await new Measurements(store).add(measurement(NOW + 4000));
+    await writeMeasurement(new Measurements(store), measurement(NOW, { voting: 1 }));
+    await writeMeasurement(new Measurements(store), measurement(NOW + 4000));
     const { events } = await readHistory(store, { from: NOW, to: NOW + 10_000, tz: "UTC" });
     expect(events).toMatchObject([
       { kind: "gap", at: NOW + 1, until: NOW + 4000 },
@@ -90,7 +91,7 @@ describeStores("the past", (newPlace) => {
     await record.append({ ...entry("2"), ...more, phase: "intent", outcome: null });
     const run = { problems: 1, problemLocks: [stuck] };
     for (let second = 0; second <= 60; second += 10)
-      await new Measurements(store).add(measurement(NOW + 1000 * second, run));
+      await writeMeasurement(new Measurements(store), measurement(NOW + 1000 * second, run));
     const find = async (filter: object) => {
       const { events } = await readHistory(store, { from: NOW - 1, to: NOW + 60_000, tz: "UTC", ...filter });
       return events.map((event) => (event.kind === "action" ? event.target : event.kind));
@@ -127,9 +128,12 @@ describeStores("the past", (newPlace) => {
     const store = await Store.open(await newPlace(), OWNER);
     const measurements = new Measurements(store);
     const nodes = [{ node: "a", state: "unreachable" }];
-    await measurements.add(measurement(NOW, { problems: 1, problemLocks: [stuck] }));
-    await measurements.add(measurement(NOW + 10_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }));
-    await measurements.add(measurement(NOW + 20_000, { nodes, voting: 2 }));
+    await writeMeasurement(measurements, measurement(NOW, { problems: 1, problemLocks: [stuck] }));
+    await writeMeasurement(
+      measurements,
+      measurement(NOW + 10_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }),
+    );
+    await writeMeasurement(measurements, measurement(NOW + 20_000, { nodes, voting: 2 }));
     const { voting, nodes: states, problems, locks } = await readMoment(store, NOW + 10_000);
     expect([voting, problems, locks.map(({ resource }) => resource)]).toEqual([2, 1, ["job"]]);
     expect(states.map(({ node, state }) => `${node} ${state}`)).toEqual(["a unreachable", "b admitted", "c admitted"]);

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { ActionRecord, Measurements, Notes, Store, trimStore } from "@/lib/history";
+import { writeMeasurement } from "../../support/fakes/made-history";
 import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
 // Measurements and their limits, on a file of SQLite and on a PostgreSQL server.
@@ -9,10 +10,13 @@ describeStores("the store", (newPlace) => {
   test("keeps what changed of the nodes, counts per ten seconds, and locks with a problem", async () => {
     const store = await Store.open(await newPlace(), OWNER);
     const measurements = new Measurements(store);
-    await measurements.add(measurement(NOW));
-    await measurements.add(measurement(NOW + 4000, { problems: 1, problemLocks: [stuck] }));
+    await writeMeasurement(measurements, measurement(NOW));
+    await writeMeasurement(measurements, measurement(NOW + 4000, { problems: 1, problemLocks: [stuck] }));
     const nodes = [{ node: "a", state: "unreachable" }];
-    await measurements.add(measurement(NOW + 12_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }));
+    await writeMeasurement(
+      measurements,
+      measurement(NOW + 12_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }),
+    );
 
     const { database } = store;
     expect(
@@ -56,12 +60,13 @@ describeStores("the store", (newPlace) => {
     const store = await Store.open(place, OWNER);
     // Its last row is older, and says what it still sees.
     const other = await Store.open(place, { ...OWNER, console: "another" });
-    await new Measurements(other).add(measurement(NOW - 25 * DAY_MS, { voting: 3 }));
+    await writeMeasurement(new Measurements(other), measurement(NOW - 25 * DAY_MS, { voting: 3 }));
     await other.close();
     const record = await ActionRecord.open(store, "");
     await record.append({ ...entry("old"), at: 1 });
     const measurements = new Measurements(store);
-    for (const days of [30, 20, 1]) await measurements.add(measurement(NOW - days * DAY_MS, { voting: days % 3 }));
+    for (const days of [30, 20, 1])
+      await writeMeasurement(measurements, measurement(NOW - days * DAY_MS, { voting: days % 3 }));
     expect(await trimStore(store, NOW, { retentionMs: 7 * DAY_MS, maxBytes: 1e9 })).toBe(0);
     const { database } = store;
     expect(await database.selectFrom("lock_counts").select("at").execute()).toEqual([{ at: NOW - DAY_MS }]);

@@ -1,5 +1,5 @@
 import type { Insertable } from "kysely";
-import { BUCKET_MS, type Store } from "@/lib/history";
+import { BUCKET_MS, type Measurement, type Measurements, type Store } from "@/lib/history";
 import type { Tables } from "@/lib/history/store/tables";
 
 // Measurements and actions as a console would have written them, without waiting for the time to pass.
@@ -23,6 +23,11 @@ interface MadeHistory {
   /** Times in which no console was running. */
   readonly gaps?: readonly { readonly at: number; readonly forMs: number }[];
   readonly actionsPerHour?: number;
+}
+
+export function writeMeasurement(measurements: Measurements, measurement: Measurement): Promise<void> {
+  measurements.observe(measurement);
+  return measurements.flush();
 }
 
 export async function writeHistory(store: Store, made: MadeHistory): Promise<void> {

@@ -3,6 +3,7 @@ import type { DoubleHolder, History } from "@/lib/api/contract";
 import { ActionRecord, Measurements, readHistory, Store } from "@/lib/history";
 import { nodeFailuresIn, outagesIn } from "@/lib/history/past/outages";
 import { summaryOf } from "@/lib/history/past/summary";
+import { writeMeasurement } from "../../support/fakes/made-history";
 import { entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
 const at = (time: string) => Date.parse(`2026-12-20T${time}Z`);
@@ -74,7 +75,7 @@ test("summarizes stuck locks and release requests, whatever the event filter", a
   for (const outcome of ["released", "still_held", "refused"])
     await record.append({ ...entry(outcome), at: NOW, action: "lock.release_requested", outcome });
   const lock = { ...stuck, evidence: [{ kind: "stopped_renewing" as const, text: "", numbers: {} }] };
-  await new Measurements(store).add(measurement(NOW, { problems: 1, problemLocks: [lock] }));
+  await writeMeasurement(new Measurements(store), measurement(NOW, { problems: 1, problemLocks: [lock] }));
   const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "gap" });
   expect(summary).toContain(`1 stuck lock: ${stuck.resource}. 2 release requests by ann (1 confirmed released).`);
   await record.close();
