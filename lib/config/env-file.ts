@@ -10,17 +10,23 @@ const LINE = new RegExp(
 );
 /** `$NAME`, `${NAME}`, and `${NAME:-default}`. */
 const VARIABLE = /\\\$(?=[\w{])|\$\{(\w+)(?::?-([^}]*))?\}|\$([A-Za-z_]\w*)/g;
+/** Other programs read these too, so a mistake in them must not stop the console. */
+const PROXY_VARIABLE = /^(https?|no)_proxy$/i;
 
 /**
  * The variables of the file, whose values still have their quotes and comments. Errors in variables of other programs only count where a setting of
  * the console uses them.
  *
  * @param env other variables, which take precedence over those of the file
- * @returns each error begins with its line number
+ * @returns each error and warning begins with its line number
  */
-export function parseEnvFile(text: string, env: Variables): { settings: Map<string, string>; errors: string[] } {
+export function parseEnvFile(
+  text: string,
+  env: Variables,
+): { settings: Map<string, string>; errors: string[]; warnings: string[] } {
   const settings = new Map<string, string>();
   const errors: string[] = [];
+  const warnings: string[] = [];
   /** Errors in the values of other programs. */
   const foreignErrors = new Map<string, string[]>();
   const content = text.replace(/\r\n?/g, "\n");
@@ -29,6 +35,8 @@ export function parseEnvFile(text: string, env: Variables): { settings: Map<stri
     const at = (sentence: string) => `line ${content.slice(0, index).split("\n").length}: ${sentence}`;
     if (name === undefined) {
       if (/^\s*(#|;|\/\/|$)/.test(line)) last = "";
+      else if (PROXY_VARIABLE.test(last) && !/^\s*(export\s+)?redlock_|\bredis[a-z+]*:\/\//i.test(line))
+        warnings.push(at("ignored: expected NAME=value. Quote multi-line values."));
       // After a variable of another program it may be the rest of its list.
       else if (isSetting(last) || /redlock|\bredis[a-z+]*:\/\//i.test(line))
         errors.push(at("expected NAME=value. Quote multi-line values."));
@@ -47,14 +55,19 @@ export function parseEnvFile(text: string, env: Variables): { settings: Map<stri
         wrong.push(at(`${written} is not set. For the literal text, use \\${written}.`));
       return known ?? written;
     });
+    const isRedefined = settings.has(name) && settings.get(name) !== replaced;
     if (!isSetting(name)) foreignErrors.set(name, wrong);
-    else {
-      if (settings.has(name) && settings.get(name) !== replaced) wrong.push(at(`${name} is set twice: keep one.`));
+    else if (PROXY_VARIABLE.test(name)) {
+      foreignErrors.set(name, wrong);
+      warnings.push(...wrong);
+      if (isRedefined) warnings.push(at(`${name} is set twice: the last value applies.`));
+    } else {
+      if (isRedefined) wrong.push(at(`${name} is set twice: keep one.`));
       errors.push(...wrong);
     }
     settings.set(name, replaced);
   }
-  return { settings, errors };
+  return { settings, errors, warnings: [...new Set(warnings)] };
 }
 
 /** In double quotes `\n` is the end of a line. */

@@ -32,6 +32,8 @@ interface Description<Value> {
   readonly defaultText?: string;
   /** Can also be given as `NAME_FILE`. Displayed as `***` unless it has `show`. */
   readonly secret?: true;
+  /** Other programs read the variable too, so its value is checked on use instead of at startup. */
+  readonly shared?: true;
   show?(value: Value): string;
 }
 
@@ -82,7 +84,7 @@ export function readTable<Rows extends Table>(
 }
 
 /** The text of a setting, for a secret also from its file. An empty value counts as not set. */
-export function readText({ variable, secret }: Setting, env: Variables, context: ReadContext): string | null {
+export function readText({ variable, secret, shared }: Setting, env: Variables, context: ReadContext): string | null {
   const fail = (message: string): null => {
     context.errors.push(message);
     context.unreadable.add(variable);
@@ -90,7 +92,7 @@ export function readText({ variable, secret }: Setting, env: Variables, context:
   };
   const unquote = (name: string, text = env[name] ?? ""): string | null => {
     const value = bareText(text);
-    if (hasLoneQuote(value)) fail(`${name} has an unmatched quote.`);
+    if (!shared && hasLoneQuote(value)) fail(`${name} has an unmatched quote.`);
     return value || null;
   };
   const fileVariable = `${variable}_FILE`;

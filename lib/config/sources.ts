@@ -121,8 +121,9 @@ function readFile({ root, file, env, isOptional, errors, warnings }: FileRequest
     // Docker mounts a missing file as an empty folder.
     if (entry?.isDirectory() && readdirSync(path).length === 0)
       warnings.push(`${file} is an empty folder, not a file.`);
-    const { settings, errors: wrong } = parseEnvFile(readTextFile(path), env);
-    for (const sentence of wrong) errors.push(`${file}, ${sentence}`);
+    const { settings, ...problems } = parseEnvFile(readTextFile(path), env);
+    for (const sentence of problems.errors) errors.push(`${file}, ${sentence}`);
+    for (const sentence of problems.warnings) warnings.push(`${file}, ${sentence}`);
     const found = settingsIn(
       Object.fromEntries(
         [...settings].map(([name, value]) => [/_proxy$/.test(name) ? name : name.toUpperCase(), value]),

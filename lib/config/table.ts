@@ -156,15 +156,21 @@ export const CONSOLE_SETTINGS = {
   httpProxy: optional("HTTP_PROXY", schema.text, {
     value: "URL",
     help: "proxy for http:// webhooks and single sign-on",
+    shared: true,
     secret: true,
   }),
   httpsProxy: optional("HTTPS_PROXY", schema.text, {
     value: "URL",
     help: "proxy for https:// webhooks and single sign-on",
     defaultText: "HTTP_PROXY",
+    shared: true,
     secret: true,
   }),
-  noProxy: optional("NO_PROXY", schema.text, { value: "HOSTS", help: "hosts and domains reached without the proxy" }),
+  noProxy: optional("NO_PROXY", schema.text, {
+    value: "HOSTS",
+    help: "hosts and domains reached without the proxy",
+    shared: true,
+  }),
   logLevel: setting("REDLOCK_LOG_LEVEL", schema.oneOf("debug", "info", "warn", "error"), "info", {
     value: "LEVEL",
     help: "debug, info, warn or error",
