@@ -1,35 +1,8 @@
 import { resolve } from "node:path";
-import * as z from "zod";
-import { AppError, formatCommand } from "@/lib/api/contract";
-import { FLAGS, getCliProgram, readSettings } from "@/lib/config";
-import type { Output, Values } from "./command";
+import { getCliProgram, readSettings } from "@/lib/config";
+import type { Output } from "./command";
 import type { Session } from "./session";
 import { plain } from "./text";
-
-/** Settings that hold no secret, unless as part of a URL. */
-const PRINTABLE_FLAG = /-(file|ms)$|^(data-dir|nodes|database-url|guard|layouts|read-only|log-level)$/;
-const PASSWORD = /\/\/[^/@]*:.*@|redis[^,]*:\/\/.*@|pass|secret/i;
-const offerSchema = z.object({ emergencyCommand: z.string() });
-
-/** Completes the emergency command in a refusal with the setting flags of this invocation. Other errors are returned unchanged. */
-export function addSettingFlags(error: unknown, values: Values): unknown {
-  if (!AppError.is(error) || !offerSchema.safeParse(error.details).success) return error;
-  let message = values.cluster === undefined ? error.message.replace(/ --cluster \S+$/, "") : error.message;
-  let note = "";
-  for (const { name, variable } of FLAGS.filter((flag) => values[flag.name] !== undefined)) {
-    if (name === "env-file") continue; // Already in the command.
-    const value = String(values[name]);
-    const hasPassword = ["nodes", "database-url"].includes(name) && PASSWORD.test(value);
-    if (PRINTABLE_FLAG.test(name) && !hasPassword) {
-      message = formatCommand(message, [`--${name}=${value}`], null);
-      continue;
-    }
-    // An empty flag is an error, so the command cannot fall back to other nodes or another database.
-    message += ` --${name}="$${variable}"`;
-    note = "(Set the variables in the command below first: they replace flags that may hold secrets.) ";
-  }
-  return new AppError(error.code, note + message, { cause: error });
-}
 
 /** Like `session.call`, with the same checks, but auditing through the data folder. */
 export function createEmergencyCall(session: Session): Session["call"] {

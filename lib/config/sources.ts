@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { describeFileError, inHome, readTextFile } from "@/lib/engine/node-url";
 import { type EnvironmentResult, readEnvironment } from "./config";
 import { parseEnvFile } from "./env-file";
+import { describeInvocation, type Invocation } from "./invocation";
 import { isSetting } from "./names";
 import { COMMAND_LINE, mergeSources } from "./precedence";
 import { bareText } from "./quotes";
@@ -39,10 +40,11 @@ export function getCliProgram(): string {
   return shared.__redlockLauncherDefaults === undefined ? "npm start --" : "npx redlock-console";
 }
 
-/** Absolute path of the file that replaces the `.env` files, if one was selected. */
-export function getEnvFilePath(): string | undefined {
-  const file = selectEnvFile(process.env);
-  return file ? resolve(/* turbopackIgnore: true */ inHome(file)) : undefined;
+/** The flags and variables that a command needs to use the same nodes, database and permissions as this process. */
+export function getInvocation(env: Variables = process.env): Invocation {
+  const file = selectEnvFile(env);
+  const REDLOCK_ENV_FILE = file && resolve(/* turbopackIgnore: true */ inHome(file));
+  return describeInvocation({ ...shared.__redlockFlags, REDLOCK_ENV_FILE }, Object.fromEntries(settingsIn(env)));
 }
 
 function selectEnvFile(env: Variables): string {

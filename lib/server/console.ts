@@ -4,7 +4,7 @@ import type { Access } from "@/lib/access";
 import { type ActionContext, type Caller, type ConsoleServices, releaseOwnLock } from "@/lib/api/actions";
 import type { ClusterSummary } from "@/lib/api/contract";
 import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
-import { getCliProgram, getEnvFilePath } from "@/lib/config";
+import { getCliProgram, getInvocation } from "@/lib/config";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
 import { Lab } from "@/lib/lab";
 import { accessOf } from "./access";
@@ -58,7 +58,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     requests,
     tracing,
     cliProgram: getCliProgram(),
-    envFile: getEnvFilePath(),
+    invocation: getInvocation(),
     lab: createLab(config),
     access: accessOf(config, records),
     stopping: requests.stopping,

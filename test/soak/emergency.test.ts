@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { AuditEntry } from "@/lib/api/contract";
 import { createLocalCall } from "@/lib/api/run-endpoint";
-import { readEnvironment } from "@/lib/config";
+import { readEnvironment, setFlags } from "@/lib/config";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { ActionRecord, listPendingFiles, Store } from "@/lib/history";
 import { openAsAdmin } from "../support/console/admin-context";
@@ -63,6 +63,48 @@ test("a database outage has another exit code than a held lock, and nothing is c
   } finally {
     await postgres.restart();
   }
+});
+
+test("sslmode=require causes no library warning, and a failed read is not reported as a write", async () => {
+  const { err } = await cli.start(["list"], createSettings(`${await postgres.newDatabase()}?sslmode=require`)).finished;
+  expect(err).toContain("does not support SSL");
+  expect(err).not.toMatch(/SECURITY WARNING|written/);
+});
+
+test("a console's emergency command has its flags, and variables in place of secrets", async () => {
+  const url = (await postgres.newDatabase()).replace("@", ":S3CRET@");
+  const flags = {
+    ...createSettings(url),
+    REDLOCK_NODES: cli.nodes.join(","),
+    REDLOCK_NODE_TIMEOUT_MS: "10000",
+    PORT: "4000",
+  };
+  setFlags(flags);
+  onTestFinished(() => setFlags({}));
+  await setLock("lock:flags");
+  const context = await openAsAdmin(readEnvironment(flags).config);
+  onTestFinished(() => context.console.shutdown());
+  await postgres.crash();
+  onTestFinished(() => postgres.restart());
+  const body = { fingerprint: fingerprintOf(TOKEN), reason: "crashed" };
+  const message = await createLocalCall(context, "command")("POST /locks/{id}/force-expire", {
+    params: { id: "lock:flags" },
+    body,
+  }).then(String, String);
+  expect(message).toContain("EMERGENCY_DATABASE_URL to the value of --database-url");
+  expect(message).not.toMatch(/S3CRET|--port|--cluster/);
+
+  const run = (variables: Record<string, string>) => {
+    const script = `printf '%s\\n' ${/force-expire --emergency.*/.exec(message)?.[0]}`;
+    const words = execFileSync("sh", ["-c", script], { encoding: "utf8", env: { ...process.env, ...variables } });
+    return cli.run(words.trim().split("\n"), { REDLOCK_NODES: cli.nodes[0] ?? "" });
+  };
+  expect(await run({})).toMatchObject({ code: 2, err: expect.stringContaining("--database-url is empty") });
+  expect(await run({ EMERGENCY_DATABASE_URL: url })).toMatchObject({
+    code: 0,
+    err: expect.stringContaining(flags.REDLOCK_DATA_DIR),
+  });
+  expect(await countKeys("lock:flags")).toBe(0);
 });
 
 test("the command in a refusal works without the database, with the usual safeguards, and is audited once", async () => {

@@ -35,8 +35,11 @@ export interface ConsoleServices {
   readonly lab: Lab;
   /** How this installation's CLI is started, for commands in messages. */
   readonly cliProgram: string;
-  /** Absolute path of the settings file, if one was selected. */
-  readonly envFile?: string;
+  /** The flags and environment variables that such a command needs. A null value must not be shown. */
+  readonly invocation: {
+    readonly flags: readonly { readonly name: string; readonly value: string | null }[];
+    readonly variables: readonly string[];
+  };
   /** Aborts when the console begins to stop. */
   readonly stopping: AbortSignal;
   /** All clusters, regardless of the caller's permissions. */

@@ -3,7 +3,7 @@ import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
 import { resourceIdOf } from "@/lib/api/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { addSettingFlags, createEmergencyCall, noteEmergencyAudit } from "../emergency";
+import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, noteSimilarKeys } from "../similar-keys";
@@ -86,9 +86,7 @@ function takeAway(
       // If this dry run is refused, the action reports the refusal and records it in the audit log.
       const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
       if (unconfirmed !== null) printCautions({ ...unconfirmed, dryRun: false }, output);
-      const answer = await act(false).catch((error: unknown) => {
-        throw addSettingFlags(error, values);
-      });
+      const answer = await act(false);
       output.answer(answer, () => printAnswer(answer, output));
       if (!mustAsk && unconfirmed === null) printCautions(answer, output);
       if (answer.outcome === "partial") output.note(explainPartial(answer, fingerprint));

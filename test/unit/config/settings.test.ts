@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { listSettings, readSettings, setFlags, setLauncherDefaults, settingsLines } from "@/lib/config";
+import { getInvocation, listSettings, readSettings, setFlags, setLauncherDefaults, settingsLines } from "@/lib/config";
 
 let folder: string;
 beforeEach(() => {
@@ -164,5 +164,39 @@ test("an installed console has its own data folder, and takes PORT only from a f
   expect(read({ REDLOCK_ENV_FILE: ".env", REDLOCK_DATA_DIR: "/mine" }).config).toMatchObject({
     port: 4000,
     dataDir: "/mine",
+  });
+});
+
+test.each([
+  [
+    "HTTPS_PROXY=http://old\nHTTPS_PROXY=http://new",
+    { httpsProxy: "http://new" },
+    ["line 2: HTTPS_PROXY is set twice"],
+  ],
+  ["no_proxy=a\nno_proxy=$no_proxy,b", { noProxy: "a,b" }, ["line 2: no_proxy is set twice"]],
+  [`OTHER=\${UNSET}\nhttp_proxy=$OTHER`, { httpProxy: `\${UNSET}` }, ["is not set"]],
+  ["NO_PROXY=a,\n  redlock.example.com", { noProxy: "a" }, ["line 2: ignored"]],
+  ['HTTP_PROXY="http://proxy', { httpProxy: '"http://proxy' }, []],
+])("a mistake in a proxy variable does not stop the console: %j", (text, config, warnings) => {
+  write(`${text}\nPORT=4000\n`);
+  expect(read()).toMatchObject({
+    errors: [],
+    config: { ...config, port: 4000 },
+    warnings: warnings.map((warning) => expect.stringContaining(warning)),
+  });
+});
+
+test.each([
+  ["REDLOCK_NODES", "redis://a:1,sentinel://S3CRET@b:1/name"],
+  ["REDLOCK_NODES", "redis://a:1?password=S3CRET"],
+  ["REDLOCK_DATABASE_URL", "postgres://ann@company:S3CRET@db/locks"],
+  ["REDLOCK_CLUSTERS", '[{"id":"eu","nodes":["redis://:S3CRET@a"]}]'],
+  ["REDLOCK_PASSWORD_FILE", "S3CRET"],
+  ["REDLOCK_TOKEN", "S3CRET"],
+])("a suggested command does not show %s=%s", (variable, value) => {
+  setFlags({ [variable]: value });
+  expect(getInvocation({ [variable]: "overridden", REDLOCK_DATA_DIR: "/data", PORT: "1" })).toMatchObject({
+    flags: [{ value: null }],
+    variables: ["REDLOCK_DATA_DIR"],
   });
 });

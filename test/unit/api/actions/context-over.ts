@@ -50,6 +50,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
       lab: new Lab({ folder: "", clientProgram: "", isReadOnly: true, isAllowed: true, newId: () => "id" }),
       stopping: new AbortController().signal,
       cliProgram: "npx redlock-console",
+      invocation: { flags: [], variables: [] },
       summaries: () => [],
     },
     caller: { actor: "ann", person: { name: "ann", role: "admin", patterns: null, clusters: null } },
