@@ -5,7 +5,7 @@ import type { LostToken, NextHolder } from "./lost-token";
 
 const NEXT_STEPS: Readonly<Record<IncidentCause, string>> = {
   forced:
-    "If the old holder was still running, check what both clients did to the resource. Revoking lowers this risk: it blocks other clients until the lock expires, but does not stop the holder.",
+    "If the old holder was still running, check what both clients did to the resource. For a lock with a TTL, revoking lowers this risk: it blocks other clients until the lock expires, but does not stop the holder.",
   restarted:
     "Check what both clients did to the resource. A node that restarts empty must not grant locks for the longest TTL: use a client with a restart guard (REDLOCK_GUARD=full here), or persist locks (appendfsync always).",
   flushed:
