@@ -1,4 +1,4 @@
-import { CircleCheck, CircleDot, CircleHelp, CircleSlash } from "lucide-react";
+import { CircleCheck, CircleHelp, CircleSlash } from "lucide-react";
 import { type DiscoveryAnswer, type Rule, readableKey } from "@/lib/api/contract";
 import { useRules } from "@/lib/web";
 import { EditRuleButton, MarkButtons } from "../rules/rule-buttons";
@@ -64,9 +64,8 @@ type Group = DiscoveryAnswer["groups"][number];
 type CellProps = { readonly group: Group };
 
 const LOOKS = {
-  certain: { icon: CircleCheck, word: "Locks", color: "text-ok" },
-  probable: { icon: CircleDot, word: "Probably locks", color: "text-ink" },
-  possible: { icon: CircleHelp, word: "Possibly locks", color: "text-mute" },
+  confirmed: { icon: CircleCheck, word: "Confirmed locks", color: "text-ok" },
+  possible: { icon: CircleHelp, word: "Possible locks", color: "text-mute" },
   no: { icon: CircleSlash, word: "Not locks", color: "text-mute" },
 } as const;
 
@@ -96,8 +95,14 @@ function GroupNumbers({ group: { keys, type, expiring, nodes } }: CellProps) {
   );
 }
 
-function LooksLike({ group: { looksLikeLock, label, rule } }: CellProps) {
-  const { icon: Icon, word, color } = LOOKS[looksLikeLock];
+function LooksLike({ group: { certainty, looksLikeLock, label, rule } }: CellProps) {
+  // As in the list: a lock can be confirmed while its library is a guess.
+  const unconfirmed = looksLikeLock === "no" ? "no" : "possible";
+  const {
+    icon: Icon,
+    word,
+    color,
+  } = LOOKS[certainty === "confirmed" && looksLikeLock !== "no" ? "confirmed" : unconfirmed];
   return (
     <div>
       <p className={`flex items-center gap-1.5 whitespace-nowrap font-semibold ${color}`}>

@@ -47,9 +47,9 @@ export function DatabaseBanner(): ReactNode {
 
 /** Warns that locks may be missing. The first page shows them itself. */
 export function UnreadBanner() {
-  const reading = useCluster().data?.reading;
+  const cluster = useCluster().data;
   const isHome = usePathname() === "/";
-  const title = reading === undefined ? null : unreadTitle(reading);
+  const title = cluster === undefined ? null : unreadTitle(cluster);
   if (isHome || title === null) return null;
   return (
     <div role="status" className="border-line border-b bg-risk-soft">

@@ -35,23 +35,32 @@ export const ResourceLink = memo(function ResourceLink({
   );
 });
 
+function listExtraEvidence(lock: LockState): LockState["evidence"] {
+  return lock.evidence.filter(({ kind }) => kind !== "no_expiry" && kind !== "minority");
+}
+
 /** What the status leaves out, in one line. */
-export const StatusDetails = memo(function StatusDetails({ lock }: Props): ReactNode {
-  const evidence = lock.evidence.filter(({ kind }) => kind !== "no_expiry" && kind !== "minority");
-  const details = [
+export function formatStatusDetails(lock: LockState): string {
+  return [
     isPossibleLock(lock) && getLockStatus(lock) !== "possible" ? "possible lock" : null,
     getSecondaryVerdict(lock),
     lock.noExpiry && getLockStatus(lock) !== "no_expiry" ? "no TTL" : null,
     lock.revoked && getLockStatus(lock) !== "revoked" ? "revoked" : null,
-    ...evidence.map(({ kind }) => EVIDENCE_WORDS[kind]),
+    ...listExtraEvidence(lock).map(({ kind }) => EVIDENCE_WORDS[kind]),
   ]
     .filter((detail) => detail !== null)
     .join(", ");
+}
+
+type DetailsProps = Props & { readonly className?: string };
+
+export const StatusDetails = memo(function StatusDetails({ lock, className = "" }: DetailsProps): ReactNode {
+  const details = formatStatusDetails(lock);
   if (details === "") return null;
   return (
     <span
-      title={[details, ...evidence.map(({ text }) => text)].join("\n")}
-      className="block truncate text-[12px] text-mute leading-[15px] in-[td]:-mt-1 in-[td]:mb-1"
+      title={[details, ...listExtraEvidence(lock).map(({ text }) => text)].join("\n")}
+      className={`block truncate text-[12px] text-mute leading-[15px] in-[td]:-mt-1 in-[td]:mb-1 ${className}`}
     >
       {details}
     </span>
@@ -108,11 +117,7 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false }:
       >
         {label ?? holder.fingerprint}
       </span>{" "}
-      {hasProcess && lock.layout !== null && (
-        <span className="block truncate text-[12px] text-mute">
-          <ClientName lock={lock} isBrief />
-        </span>
-      )}
+      {hasProcess && <BriefClientName lock={lock} />}
     </>
   );
 });
@@ -189,15 +194,27 @@ export function SeenSince({ lock, times }: TimedProps) {
   );
 }
 
-type ClientProps = Props & { readonly isBrief?: boolean };
+/** The client library without its list of candidates. A question mark, which is never cut off, marks a guess. */
+function BriefClientName({ lock: { layout } }: Props): ReactNode {
+  if (layout === null) return null;
+  return (
+    <span title={`${layout.label} (${layout.confidence})`} className="flex text-[12px] text-mute">
+      <span className="truncate">{layout.label.replace(/ \([^()]*,[^()]*\)$/, "")}</span>
+      {layout.confidence !== "certain" && (
+        <span role="img" aria-label={`(${layout.confidence})`}>
+          ?
+        </span>
+      )}
+    </span>
+  );
+}
 
-/** The client library that wrote the lock. With `isBrief` the confidence comes first, where it is not cut off. */
-export const ClientName = memo(function ClientName({ lock: { layout }, isBrief = false }: ClientProps) {
+/** The client library that wrote the lock. */
+export const ClientName = memo(function ClientName({ lock: { layout } }: Props) {
   if (layout === null) return <span className="text-mute">unknown</span>;
   return (
     <span title={`${layout.label} (${layout.confidence})`}>
-      {isBrief && layout.confidence !== "certain" && (layout.confidence === "probable" ? "probably " : "possibly ")}
-      {layout.label} {!isBrief && <span className="text-mute">({layout.confidence})</span>}
+      {layout.label} <span className="text-mute">({layout.confidence})</span>
     </span>
   );
 });

@@ -74,7 +74,7 @@ function Overview({ cluster, list, page }: Props): ReactNode {
       <div className={outsidePanel}>
         <StateLine cluster={cluster} page={page} />
       </div>
-      <UnreadNotice reading={cluster.reading} />
+      <UnreadNotice cluster={cluster} />
       <div
         className={clsx(
           "grid grid-cols-1 items-start gap-4",

@@ -2,10 +2,10 @@ import { TriangleAlert } from "lucide-react";
 import type { Cluster } from "@/lib/api/contract";
 
 /** Why locks may be missing, with the next step. Unreachable nodes are a cause of their own. */
-export function UnreadNotice({ reading }: { readonly reading: Cluster["reading"] }) {
-  const problems = reading.problems.filter(({ kind }) => kind !== "unreachable");
+export function UnreadNotice({ cluster }: { readonly cluster: Cluster }) {
+  const problems = cluster.reading.problems.filter(({ kind }) => kind !== "unreachable");
   if (problems.length === 0) return null;
-  const title = unreadTitle(reading) ?? "Some keys were not scanned";
+  const title = unreadTitle(cluster) ?? "Some keys were not scanned";
   return (
     <section aria-label="Scan warnings" className="rounded-xl border border-risk bg-risk-soft px-4 py-3">
       <p className="flex items-center gap-2 font-semibold text-risk">
@@ -49,7 +49,12 @@ const TITLES: readonly (readonly [Problem["kind"], string])[] = [
  * Why locks may be missing in the lists. Null if all keys were read, if the first reading goes on, and for nodes that are unreachable: each page names
  * those itself.
  */
-export function unreadTitle({ complete, problems }: Cluster["reading"]): string | null {
-  if (complete) return null;
+export function unreadTitle({ reading, nodes }: Cluster): string | null {
+  if (reading.complete) return null;
+  // On a node whose scan is complete, another database is only a note, even while other nodes are down.
+  const noted = nodes.filter(({ mirror }) => mirror.state === "complete" && mirror.problem === "other_database");
+  const problems = reading.problems.filter(
+    ({ node, kind }) => kind !== "other_database" || !noted.some(({ id }) => id === node),
+  );
   return TITLES.find(([kind]) => problems.some((each) => each.kind === kind))?.[1] ?? null;
 }

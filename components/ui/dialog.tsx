@@ -75,6 +75,14 @@ type CardProps = Pick<Props, "onOpenChange" | "children"> & {
   readonly onClosed?: () => void;
 };
 
+/** Unlike `autoFocus`, this does not scroll past the text above the field. */
+function focusMarkedField(event: Event): void {
+  const field = event.target instanceof Element && event.target.querySelector<HTMLElement>("[data-initial-focus]");
+  if (!field) return;
+  event.preventDefault();
+  field.focus({ preventScroll: true });
+}
+
 function DialogCard({ isOpen, onOpenChange, onClosed, className, children }: CardProps) {
   // Radix returns the focus only to its own trigger, which is not used here.
   const opener = useRef<Element | null>(null);
@@ -91,6 +99,7 @@ function DialogCard({ isOpen, onOpenChange, onClosed, className, children }: Car
       <RadixDialog.Portal>
         <RadixDialog.Overlay className="dialog-veil fixed inset-0 z-40 bg-black/45" />
         <RadixDialog.Content
+          onOpenAutoFocus={focusMarkedField}
           onCloseAutoFocus={onCloseAutoFocus}
           className={`fixed left-1/2 z-50 -translate-x-1/2 rounded-xl border border-line bg-raised shadow-float ${className}`}
         >

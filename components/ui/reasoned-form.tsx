@@ -59,6 +59,7 @@ export function ReasonedForm(props: Props) {
             onChange={setText}
             maxLength={REASON_LENGTH_MAX}
             required
+            data-initial-focus
           />
           {templates.length > 0 && <Templates templates={templates} chosen={text} onChoose={setText} />}
         </div>

@@ -1,7 +1,7 @@
 import { memo, type ReactNode } from "react";
 import type { Sort, SortColumn } from "@/lib/web";
 import { Cell, ColumnHead, SortableColumnHead, Table } from "../../ui/table";
-import { HeldFor, HolderName, ResourceLink, SeenSince, StatusDetails } from "../lock-cells";
+import { formatStatusDetails, HeldFor, HolderName, ResourceLink, SeenSince, StatusDetails } from "../lock-cells";
 import { StatusLabel } from "../lock-status";
 import { LockPips } from "../pips";
 import { useRowTimes } from "../row-times";
@@ -13,6 +13,8 @@ import type { SelectAll } from "./selection";
 
 const TABLE_ROW_PX = 42;
 const DENSE_CELL = "pt-0 pr-0 pb-0 leading-4";
+/** With more nodes, the marks need both lines of their cell. */
+const ONE_LINE_NODES_MAX = 5;
 
 type HeadProps = { readonly all: SelectAll; readonly sort: Sort; readonly onSort: (sort: Sort) => void };
 
@@ -85,7 +87,11 @@ const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
         {head("resource", "Resource")}
         {head("verdict", "Status", "w-[136px] pr-0 @min-[1480px]:w-[240px]")}
         <ColumnHead className="w-[104px] pr-0 max-[52rem]:hidden">Nodes</ColumnHead>
-        {head("holder", "Holder", "w-[136px] max-lg:hidden @min-[1210px]:w-[176px] @min-[1480px]:w-[300px]")}
+        {head(
+          "holder",
+          "Holder",
+          "w-[136px] max-lg:hidden @min-[1195px]:w-[172px] @min-[1210px]:w-[186px] @min-[1480px]:w-[300px]",
+        )}
         {head("remaining", "Validity left", "w-[104px]")}
         {head("since", "Age", "w-[96px] max-xl:hidden")}
         <ColumnHead className="w-[184px] text-right">Actions</ColumnHead>
@@ -120,6 +126,8 @@ function UnknownRow({ index }: { readonly index: number }) {
 
 const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false, onToggle }: RowProps) {
   const times = useRowTimes(lock);
+  // The details continue below the node marks.
+  const hasWideDetails = lock.nodes.length <= ONE_LINE_NODES_MAX && formatStatusDetails(lock) !== "";
   return (
     <tr
       data-row
@@ -134,7 +142,7 @@ const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false,
           <SelectRow lock={lock} isGone={isGone} isSelected={isSelected} onToggle={onToggle} />
         </Cell>
       )}
-      <Cell className="pt-0 pb-0">
+      <Cell className="pt-0 pr-0 pb-0">
         <ResourceLink lock={lock} />
       </Cell>
       <Cell className={DENSE_CELL}>
@@ -143,11 +151,13 @@ const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false,
         ) : (
           <>
             <StatusLabel lock={lock} />
-            <StatusDetails lock={lock} />
+            <StatusDetails lock={lock} className={hasWideDetails ? "relative min-[52rem]:-mr-[104px]" : ""} />
           </>
         )}
       </Cell>
-      <Cell className={`${DENSE_CELL} max-[52rem]:hidden`}>{!isGone && <LockPips lock={lock} />}</Cell>
+      <Cell className={`${DENSE_CELL} max-[52rem]:hidden ${hasWideDetails ? "*:mb-4" : ""}`}>
+        {!isGone && <LockPips lock={lock} />}
+      </Cell>
       <Cell className={`${DENSE_CELL} truncate max-lg:hidden`}>
         <HolderName hasProcess lock={lock} />
       </Cell>

@@ -16,6 +16,7 @@ const LOCKS: DiscoveryAnswer["groups"][number] = {
   expiring: 12,
   covered: 0,
   nodes: ["a", "b"],
+  certainty: "confirmed",
   looksLikeLock: "probable",
   label: "node-redlock or compatible",
   why: ["12 of 12 look like node-redlock or compatible (probable)."],
@@ -24,6 +25,7 @@ const LOCKS: DiscoveryAnswer["groups"][number] = {
 const CACHE: DiscoveryAnswer["groups"][number] = {
   ...LOCKS,
   pattern: "session:*",
+  certainty: null,
   looksLikeLock: "no",
   label: null,
   expiring: 7,
@@ -76,7 +78,14 @@ it("says what looks like locks and why, the other groups too, and what is read n
   await sampled([answerOf()]);
   const table = within(await screen.findByRole("table", { name: "Key groups" }));
   const [, locks, cache] = table.getAllByRole("row").map(({ textContent }) => textContent);
-  for (const text of ["jobs:*", "jobs:1, jobs:2, jobs:3", "12 keys", "nodes a, b", "Probably locks", "12 of 12 look"]) {
+  for (const text of [
+    "jobs:*",
+    "jobs:1, jobs:2, jobs:3",
+    "12 keys",
+    "nodes a, b",
+    "Confirmed locks",
+    "12 of 12 look",
+  ]) {
     expect(locks).toContain(text);
   }
   expect(locks).toMatch(/no$/);
