@@ -86,7 +86,7 @@ function keyWords({ resource, holder, expiry }: Extract<LabEvent, { readonly kin
 
 /** Name of the client. In a contest, several clients share a process, and the id of the lock begins with the client's name. */
 function whoOf({ client, id, contest }: Extract<LabEvent, { readonly kind: "granted" | "ending" }>): string {
-  return contest === undefined ? labClientName(client) : id.replace(/:.*$/, "");
+  return labClientName(contest === undefined ? client : id.replace(/:.*$/, ""));
 }
 
 export function stateWords({ state, problem }: Pick<LabRun, "state" | "problem">): string {

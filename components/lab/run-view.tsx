@@ -54,7 +54,7 @@ export function RunView({ run, scenario, seen, onStart, next }: Props) {
         <LabScene run={run} atMs={atMs} />
         <PlaybackBar run={run} playback={playback} />
         {run.scenario === "sandbox" && isRunOn(run) && <SandboxPanel run={run} blocked={whyNotDriver(seen)} />}
-        <LabPicture run={shown} axis={axisOf(firstOf(run), edgeMs, isRunOn(run))} />
+        <LabPicture run={shown} events={run.events} axis={axisOf(firstOf(run), edgeMs, isRunOn(run))} />
       </div>
       <ContestTable events={shown.events} />
       <Legend />

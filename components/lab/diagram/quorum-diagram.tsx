@@ -1,13 +1,12 @@
 import { Database, User } from "lucide-react";
 import type { CSSProperties, ReactNode } from "react";
 import { labClientName } from "@/lib/api/contract";
+import { clientColour } from "../client-colour";
 import { linkWords } from "../scene/scene-links";
 import styles from "./diagram.module.css";
 import type { Diagram, DiagramClient, DiagramNode, Label } from "./model";
 import { type Wire, Wires } from "./wires";
 
-/** Hues of clients. Green, amber and red are reserved for states. */
-const HUES = [300, 220, 345, 260];
 /** With more clients, their row wraps on a phone. */
 const NARROW_CLIENTS_MAX = 4;
 /** Longer node names go above the disc, characters. */
@@ -90,10 +89,7 @@ function centre<Item>(item: Item, row: readonly Item[]): number {
 }
 
 function tint(client: string | null): CSSProperties {
-  if (client === null) return { "--client": "var(--mute)" } as CSSProperties;
-  // IDs end in consecutive letters or digits, starting at A or 1.
-  const hue = HUES[(client.charCodeAt(client.length - 1) - 1) % HUES.length];
-  return { "--client": `oklch(var(--client-lightness) 0.12 ${hue})` } as CSSProperties;
+  return { "--client": clientColour(client) } as CSSProperties;
 }
 
 /** The meter counts the most common token only: different tokens do not add up to a quorum. */

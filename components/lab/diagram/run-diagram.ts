@@ -4,6 +4,7 @@ import { formatCountdown } from "@/lib/web";
 import { type Scene, sceneOf } from "../scene/scene";
 import type { SceneClient } from "../scene/scene-clients";
 import type { SceneNode } from "../scene/scene-nodes";
+import { findTokenOwner } from "../token-owner";
 import type { Diagram, DiagramClient, DiagramNode, Label } from "./model";
 import { describeHolders, describeLedger, formatFence, isLateWrite } from "./resources";
 
@@ -73,29 +74,9 @@ function isFinished({ name, beliefs, links }: SceneClient, { run, past, resource
   return past.some((event) => event.kind === "client" && event.atMs > last.atMs);
 }
 
-/** A refusal records no token. It is matched by the vote of the node where it first appeared, unless ambiguous. */
-function findRefusedClient(token: string, { events }: LabRun): string | null {
-  const seen = events.find((event) => event.kind === "node" && event.keys.some(({ holder }) => holder === token));
-  if (seen?.kind !== "node") return null;
-  const resource = seen.keys.find(({ holder }) => holder === token)?.resource;
-  const pending = events
-    .filter((event) => event.kind === "refused")
-    .filter((event) => event.resource === resource && event.askedMs <= seen.atMs && seen.atMs <= event.atMs);
-  const granted = pending.filter(({ votes }) =>
-    votes.some(({ node, kind }) => node === seen.node && kind === "granted"),
-  );
-  // The vote may have been lost on its way back.
-  const [request, ...others] = granted.length > 0 ? granted : pending;
-  return request !== undefined && others.length === 0 ? request.client : null;
-}
-
 function describeNode({ name, state, troubles, keys }: SceneNode, { run, resource }: Moment): DiagramNode {
   const describeKey = ({ holder, expiry, isSeen }: SceneNode["keys"][number]) => {
-    const origin = run.events
-      .filter((event) => event.kind === "granted" || event.kind === "raw" || event.kind === "operator")
-      .find((event) => event.holder === holder);
-    const client = origin === undefined ? findRefusedClient(holder, run) : "client" in origin ? origin.client : null;
-    const owner = client !== null ? labClientName(client) : origin?.kind === "operator" ? "revoked" : holder;
+    const { client, owner } = findTokenOwner(holder, run.events);
     const ttl = !isSeen ? "just set" : expiry === null ? "no TTL" : `TTL ${formatCountdown(expiry.leftMs)}`;
     return { token: holder, client, owner, ttl };
   };

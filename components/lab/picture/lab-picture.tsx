@@ -1,11 +1,21 @@
 import { useMemo } from "react";
 import type { LabRun } from "@/lib/api/contract";
+import { findTokenOwners } from "../token-owner";
 import { lanesOf, type Stretch } from "./lanes";
 import { timelineOf } from "./timeline";
 
-/** The timeline of a run. The record below contains the same as text. @param run at the playhead */
-export function LabPicture({ run, axis: { fromMs, untilMs } }: { readonly run: LabRun; readonly axis: Stretch }) {
-  const drawing = useMemo(() => timelineOf(lanesOf(run), { fromMs, untilMs }), [run, fromMs, untilMs]);
+type Props = {
+  /** At the playhead. */
+  readonly run: LabRun;
+  /** Including those after the playhead. */
+  readonly events: LabRun["events"];
+  readonly axis: Stretch;
+};
+
+/** The timeline of a run. The event log has the same content as text. */
+export function LabPicture({ run, events, axis: { fromMs, untilMs } }: Props) {
+  const owners = useMemo(() => findTokenOwners(events), [events]);
+  const drawing = useMemo(() => timelineOf(lanesOf(run, owners), { fromMs, untilMs }), [run, owners, fromMs, untilMs]);
   const { width, height, summary, marks } = drawing;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a part that scrolls must be reachable by keyboard

@@ -1,4 +1,5 @@
 import type { LabEvent, LabRun } from "@/lib/api/contract";
+import { findTokenOwners, type TokenOwners } from "../token-owner";
 import { nodeLane, type Present, presentTokens } from "./node-lane";
 
 /** Tokens without a grant get a lane only after this time, because a refused attempt leaves some for a moment. Milliseconds. */
@@ -19,8 +20,8 @@ export interface Overlapping extends Stretch {
 
 export type Lanes = ReturnType<typeof lanesOf>;
 
-/** Groups a record into lanes. */
-export function lanesOf({ events, claims, overlaps, tookMs }: LabRun) {
+/** Groups a record into lanes. @param owners pass those of the whole run to identify requests still in progress */
+export function lanesOf({ events, claims, overlaps, tookMs }: LabRun, owners: TokenOwners = findTokenOwners(events)) {
   const spanMs = Math.max(1, tookMs);
   const granted = events.filter((event) => event.kind === "granted");
   const grants = new Map(granted.map((event) => [event.id, event]));
@@ -51,11 +52,7 @@ export function lanesOf({ events, claims, overlaps, tookMs }: LabRun) {
     overlaps: overlappingsOf({ claims, overlaps, tookMs }),
     /** Names of all locks. Each has its own row within a lane. */
     resources: unique(events.flatMap(resourcesOf)),
-    /** Fingerprints, in the order of the grants. */
-    holders: unique([
-      ...granted.map(({ holder }) => holder),
-      ...events.flatMap((event) => (event.kind === "node" ? event.keys.map(({ holder }) => holder) : [])),
-    ]),
+    owners,
   };
 }
 

@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 
 const MARKS: readonly (readonly [mark: ReactNode, meaning: string])[] = [
   [
-    <rect key="bar" {...{ x: 1, y: 2, width: 26, height: 10, rx: 3 }} fill="var(--accent)" fillOpacity={0.35} />,
+    <rect key="bar" {...{ x: 1, y: 2, width: 26, height: 10, rx: 3 }} fill="var(--mute)" fillOpacity={0.35} />,
     "Client considers its lock valid",
   ],
   [line(4), "Token on a quorum"],
@@ -15,7 +15,7 @@ const MARKS: readonly (readonly [mark: ReactNode, meaning: string])[] = [
     <text key="cross" {...{ x: 14, y: 12, fontSize: 13, textAnchor: "middle" }} fill="var(--bad)">
       ✕
     </text>,
-    "refused",
+    "Refused",
   ],
 ];
 
@@ -33,13 +33,13 @@ export function Legend() {
         ))}
       </ul>
       <p className="mt-1">
-        <i>Orphaned</i>: tokens that no client claims; they still block the lock. Node lanes show token fingerprints,
-        above a solid line (up) or a dashed line (paused). Faults are real unless the event log marks them as emulated.
+        A line without a bar: a token that is pending, left over or revoked. Node lanes: solid while up, dashed while
+        paused. Faults are real unless the event log marks them as emulated.
       </p>
     </div>
   );
 }
 
 function line(width: number): ReactNode {
-  return <line {...{ x1: 1, x2: 27, y1: 7, y2: 7 }} stroke="var(--accent)" strokeWidth={width} />;
+  return <line {...{ x1: 1, x2: 27, y1: 7, y2: 7 }} stroke="var(--mute)" strokeWidth={width} />;
 }

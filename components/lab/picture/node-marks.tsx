@@ -21,7 +21,7 @@ type Props = {
 };
 
 /** The states and the keys of one node. */
-export function NodeMarks({ lane: { states, keys }, y, place: { x, colourOf }, resources }: Props) {
+export function NodeMarks({ lane: { states, keys }, y, place: { x, colourOf, nameOwner }, resources }: Props) {
   const low = y + NODE_ROW - 5;
   const height = BARS / Math.max(1, resources.length);
   return (
@@ -46,13 +46,14 @@ export function NodeMarks({ lane: { states, keys }, y, place: { x, colourOf }, r
       {keys.map(({ resource, holder, fromMs, untilMs }) => {
         const from = x(fromMs);
         const width = Math.max(2, x(untilMs) - from);
+        const owner = nameOwner(holder);
         const top = y + 5 + height * Math.max(0, resources.indexOf(resource));
         return (
           <Fragment key={`${resource} ${holder} ${fromMs}`}>
             <TokenBar {...{ width, x: from, y: top, height: height - 1, colour: colourOf(holder) }} />
-            {width > LETTER * holder.length && (
+            {width > LETTER * (owner.length + 1) && (
               <text x={from + 6} y={top + height / 2 + 3.5} fontSize={Math.min(FONT, height - 1)} fill="var(--ink)">
-                {holder}
+                {owner}
               </text>
             )}
           </Fragment>

@@ -19,13 +19,24 @@ export interface PlacedLane {
   readonly refusals: readonly { readonly atMs: number; readonly row: number }[];
 }
 
-/** One lane for each client, and one for the tokens that no client believes in. */
-export function placedLanes({ clients, unclaimed, nodes }: Lanes): { lanes: readonly PlacedLane[]; rows: number } {
-  const strays = unclaimed.map((token) => ({ ...token, known: nodes.length }));
+/** One lane for each client, and one for the tokens of no known client. */
+export function placedLanes({ clients, unclaimed, nodes, owners }: Lanes): {
+  lanes: readonly PlacedLane[];
+  rows: number;
+} {
+  const listUnclaimed = (client: string | null): readonly Token[] =>
+    unclaimed
+      .filter(({ holder }) => (owners.get(holder)?.client ?? null) === client)
+      .map((token) => ({ ...token, known: nodes.length }));
+  const strays = listUnclaimed(null);
   let rows = 0;
   const lanes = [
-    ...clients.map(({ name, beliefs, refusals }) => ({ title: labClientName(name), beliefs, refusals })),
-    ...(strays.length === 0 ? [] : [{ title: "Orphaned", beliefs: strays, refusals: [] }]),
+    ...clients.map(({ name, beliefs, refusals }) => ({
+      title: labClientName(name),
+      beliefs: [...beliefs, ...listUnclaimed(name)],
+      refusals,
+    })),
+    ...(strays.length === 0 ? [] : [{ title: "Other tokens", beliefs: strays, refusals: [] }]),
   ].map(({ title, beliefs, refusals }) => {
     const row = rows;
     const tokens = inRows(beliefs, row);

@@ -8,8 +8,8 @@ const LINE = 20;
 const LETTERS_MAX = 120;
 
 /**
- * The colours of the light theme, because the file is mostly printed or used in a white document, and those of the tokens by their hue, as
- * Chromium draws them there.
+ * The colours of the light theme, because the file is mostly printed or used in a white document, and those of the clients by their hue,
+ * converted to sRGB.
  */
 const COLOURS: Readonly<Record<string, string>> = {
   ink: "#161a21",
@@ -18,14 +18,10 @@ const COLOURS: Readonly<Record<string, string>> = {
   ok: "#0a6f54",
   risk: "#8f5100",
   bad: "#b3261e",
-  52: "#b65500",
-  95: "#907100",
-  130: "#568502",
-  168: "#008f63",
-  215: "#0088ab",
-  262: "#4170cb",
-  318: "#9853ad",
-  345: "#af4a88",
+  220: "#006889",
+  260: "#30599d",
+  300: "#664893",
+  345: "#883b6a",
 };
 
 /** Breaks a line, because SVG does not. */

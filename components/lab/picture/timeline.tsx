@@ -1,7 +1,7 @@
 import { scaleLinear } from "@visx/scale";
 import { Fragment, type ReactNode } from "react";
 import { labClientName } from "@/lib/api/contract";
-import { tokenHues } from "../../locks/token-hue";
+import { clientColour } from "../client-colour";
 import type { Lanes, Overlapping, Stretch } from "./lanes";
 import { NODE_ROW, NodeMarks } from "./node-marks";
 import { type PlacedLane, placedLanes } from "./rows";
@@ -31,10 +31,13 @@ export interface Drawing {
  * @param axis period that the width shows; the record may end earlier
  */
 export function timelineOf(record: Lanes, axis: Stretch): Drawing {
-  const { spanMs, nodes, overlaps, clients, resources } = record;
-  const hues = tokenHues(record.holders);
+  const { spanMs, nodes, overlaps, clients, resources, owners } = record;
   const x = scaleLinear({ domain: [axis.fromMs, axis.untilMs], range: [LABEL, WIDTH - RIGHT], clamp: true });
-  const place = { x, colourOf: (holder: string) => colourOfHue(hues.get(holder) ?? 0) };
+  const place: Place = {
+    x,
+    colourOf: (holder) => clientColour(owners.get(holder)?.client ?? null),
+    nameOwner: (holder) => owners.get(holder)?.owner ?? holder,
+  };
   const { lanes, rows } = placedLanes(record);
   const nodesTop = topOf(rows);
   const height = nodesTop + NODE_ROW * nodes.length + 6;
@@ -84,11 +87,6 @@ export function axisOf(firstMs: number, edgeMs: number, isOn: boolean): Stretch 
   const stepMs = isOn ? (edgeMs <= 10_000 ? 5000 : 10_000) : 500;
   const fromMs = isOn ? 0 : Math.floor(Math.min(firstMs, edgeMs) / stepMs) * stepMs;
   return { fromMs, untilMs: Math.max(fromMs + stepMs, Math.ceil(edgeMs / stepMs) * stepMs) };
-}
-
-/** The colour of a token. */
-export function colourOfHue(hue: number): string {
-  return `oklch(var(--token-lightness) var(--token-chroma) ${hue})`;
 }
 
 function topOf(row: number): number {

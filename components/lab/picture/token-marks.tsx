@@ -16,6 +16,7 @@ export const LETTER = 7;
 export interface Place {
   readonly x: (ms: number) => number;
   readonly colourOf: (holder: string) => string;
+  readonly nameOwner: (holder: string) => string;
 }
 
 type Props = { readonly token: Token /** Top of its row. */; readonly y: number; readonly place: Place };
@@ -28,16 +29,15 @@ export function TokenMarks({ token, y, place: { x, colourOf } }: Props) {
   const span = isBelieved ? { fromMs, untilMs } : spanOf(token);
   const from = x(span.fromMs);
   const width = Math.max(2, x(span.untilMs) - from);
-  const name = [`${resource} ${holder}`, resource].find((words) => width > LETTER * words.length);
   return (
     <>
       {isBelieved && <TokenBar {...{ colour, width, x: from, y: y + BAR_TOP, height: BAR }} />}
-      {name !== undefined && (
+      {width > LETTER * resource.length && (
         <text
           {...{ x: isBelieved ? from + 5 : from, y: y + BAR_TOP + SIZE - 1, fontSize: SIZE }}
           fill={isBelieved ? "var(--ink)" : "var(--mute)"}
         >
-          {name}
+          {resource}
         </text>
       )}
       {truthLines(token, x).map(({ x1, x2, width: strokeWidth }) => {

@@ -102,8 +102,8 @@ describe("what a crowd did", () => {
     await userEvent.click(await screen.findByRole("button", { name: "Go to end" }));
     const log = within(screen.getByRole("region", { name: "Event log" }));
     const line = log.getByText(/2 acquisitions by 2 clients until 0.23s/);
-    expect(log.queryByText(/P1.3 acquired/)).toBeNull();
+    expect(log.queryByText(/Alice.3 acquired/)).toBeNull();
     await userEvent.click(line);
-    expect(await log.findByText(/P1.3 acquired lab:door in .* \(a: granted\)/)).toBeTruthy();
+    expect(await log.findByText(/Alice.3 acquired lab:door in .* \(a: granted\)/)).toBeTruthy();
   });
 });

@@ -1,13 +1,14 @@
 import { cleanup, render } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
+import { clientColour } from "@/components/lab/client-colour";
 import { recordFile, timelineFile } from "@/components/lab/controls/lab-export";
+import { LabPicture } from "@/components/lab/picture/lab-picture";
 import { lanesOf } from "@/components/lab/picture/lanes";
 import { svgText } from "@/components/lab/picture/svg-file";
-import { axisOf, colourOfHue, timelineOf } from "@/components/lab/picture/timeline";
+import { axisOf, timelineOf } from "@/components/lab/picture/timeline";
 import { advanced, movedTo, type Playhead, shownMs } from "@/components/lab/playback/playhead";
 import { gateOf, runAt, stopsOf } from "@/components/lab/playback/run-at";
 import { sceneOf } from "@/components/lab/scene/scene";
-import { tokenHues } from "@/components/locks/token-hue";
 import type { LabEvent, LabRun } from "@/lib/api/contract";
 import { LAB, RUN } from "../../support/lab/lab-page";
 
@@ -146,10 +147,9 @@ describe("an export", () => {
   });
 
   it("as SVG has each colour that a token can have in hexadecimal", () => {
-    const hues = [...tokenHues([..."abcdefgh"]).values()];
-    const marks = hues.map((hue) => <rect key={hue} fill={colourOfHue(hue)} />);
+    const marks = [..."ABCDEFGH"].map((client) => <rect key={client} fill={clientColour(client)} />);
     const text = svgText({ width: 1, height: 1, summary: "", marks }, []);
-    expect(new Set(text.match(/<rect fill="#[0-9a-f]{6}"/g)).size).toBe(8);
+    expect(text.match(/<rect fill="#[0-9a-f]{6}"/g)).toHaveLength(8);
   });
 });
 
@@ -167,6 +167,24 @@ describe("the timeline", () => {
   it("has room for the words of each tick, also when the sandbox was open to the end", () => {
     const ticks = (axisMs: number) => marksOf(RUN, 0, axisMs)("text").filter(({ text }) => /\ds$/.test(text)).length;
     expect(Math.max(...[5000, 60_000, 120_000, 300_000, 360_000].map(ticks))).toBe(13);
+  });
+
+  it("shows the token of a pending attempt with the name and colour of its client", () => {
+    const refusal = RUN.events.find((event) => event.kind === "refused");
+    if (refusal === undefined) throw new Error("no refusal");
+    const keys = [{ resource: refusal.resource, holder: "99999999", expiry: null }];
+    const events: LabEvent[] = [
+      ...RUN.events,
+      { atMs: 1000, kind: "node", node: "a", state: "up", keys },
+      { ...refusal, client: "B", askedMs: 990, atMs: 3000 },
+    ];
+    const { container } = render(
+      <LabPicture run={runAt({ ...RUN, events }, 2000)} events={events} axis={{ fromMs: 0, untilMs: 4000 }} />,
+    );
+    expect(container.textContent).not.toMatch(/99999999|Other tokens/);
+    const label = [...container.querySelectorAll("text")].at(-1);
+    expect(label?.textContent).toBe("Bob");
+    expect(label?.previousElementSibling?.getAttribute("fill")).toBe(clientColour("B"));
   });
 
   it("names a pause beside its line, not on it", () => {
