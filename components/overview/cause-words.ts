@@ -70,7 +70,9 @@ export function causeTitle({ kind, client, trouble, troubles, nodes, names, lock
 }
 
 /** What is known of a cause besides its title, without times. */
-export function causeFacts({ kind, trouble, locks, counts, holder, evidence, client, names }: Cause): string {
+export function causeFacts(cause: Cause): string {
+  const { kind, trouble, locks, counts, holder, evidence, client, names } = cause;
+  if (cause.forceExpireUnfinished) return "unfinished force-expire: keys remain on some nodes";
   if (trouble !== null) return locks === 0 ? NOTHING_MORE[kind] : affectedWords(locks, counts);
   const count = locks === 1 ? "1 lock" : `${locks.toLocaleString("en-US")} locks`;
   if (kind === "deadlock") return `${count} whose holders wait for each other`;

@@ -28,7 +28,8 @@ export function NodePanel({ cause, cluster }: { readonly cause: Cause; readonly 
         {cause.locks > 0 && (
           <>
             <p className="text-mute">
-              Restore the {nodes.length === 1 ? "node" : "nodes"} first. Force-expiring these locks does not help.
+              Restore the {nodes.length === 1 ? "node" : "nodes"} first: the holders may still be working. If a lock
+              blocks clients, open it to check its holder.
             </p>
             <PanelLink href={`/locks?q=${encodeURIComponent(cause.search)}`}>View locks</PanelLink>
           </>

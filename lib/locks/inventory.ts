@@ -157,7 +157,7 @@ export class Inventory {
     if (isFresh) await this.#freshen();
     const context = this.#publisher.context();
     return this.#causes.at(cluster, context, (resource) =>
-      advise(this.#addAdviceFacts(this.#store.published(resource, context), this.#store.statesOf(resource))),
+      this.#addAdviceFacts(this.#store.published(resource, context), this.#store.statesOf(resource)),
     );
   }
 

@@ -24,7 +24,7 @@ export const CAUSE_KINDS = [
   "unclear",
   /** Nodes that do not vote, or are slow. */
   "nodes",
-  /** A key that its client left on too few nodes. */
+  /** A key that its client left on too few nodes, or that outlived a force-expire. */
   "leftover",
   /** Held on just enough nodes. */
   "at_risk",
@@ -68,6 +68,8 @@ export const causeSchema = z.strictObject({
   unconfirmed: z.literal(true).optional(),
   /** The headline for a Redis Cluster with unread shards. */
   shardOutage: z.string().optional(),
+  /** Its locks were force-expired, but some nodes still have their keys. */
+  forceExpireUnfinished: z.literal(true).optional(),
   /** A search that finds its locks with `GET /locks`, and perhaps others. */
   search: z.string(),
   /** The latest note on one of the `items`; left out when there is none. */

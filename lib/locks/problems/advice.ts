@@ -51,8 +51,7 @@ const revoke = (reason: string, holder: string): SafeAdvice => ({
 /** The first matching rule wins. Reasons contain no times or counts, so they also apply to a group of locks and stay true in a notification. */
 const RULES: readonly Rule[] = [
   {
-    when: (lock) =>
-      lock.forceExpireUnfinished === true && hasLastingKey(lock) && !lock.mayNotBeLock && !lock.rulesUnavailable,
+    when: shouldFinishForceExpire,
     advice: (holder) => ({
       action: "force_expire",
       reason:
@@ -240,6 +239,13 @@ const RULES: readonly Rule[] = [
     when: (lock) => has(lock, "above_max_ttl"),
     advice: investigate("The TTL exceeds REDLOCK_MAX_TTL_MS. Lower the client's TTL or raise the setting."),
   },
+  {
+    when: (lock) => lock.nodes.some(({ reading }) => reading === "unknown"),
+    advice: (_holder, lock) =>
+      investigate(
+        `Some nodes did not respond or could not be read. Restore them first.${doReadingsDiffer(lock) ? " The other nodes do not all report the same key and TTL." : ""}`,
+      ),
+  },
 ];
 
 const OTHERWISE = investigate(
@@ -253,6 +259,11 @@ export function advise(lock: AdviceFacts): Advice {
   if (typeof advice !== "function") return advice;
   const client = lock.holder?.client;
   return advice(client ? describeClient(client) : "the holder", lock);
+}
+
+/** Whether the advice is to repeat a force-expire that left keys behind. */
+export function shouldFinishForceExpire(lock: AdviceFacts): boolean {
+  return lock.forceExpireUnfinished === true && hasLastingKey(lock) && !lock.mayNotBeLock && !lock.rulesUnavailable;
 }
 
 /** Advice for a group. Anything but `investigate` must hold for every lock, since operators act on the whole group. */
@@ -292,6 +303,11 @@ function hasLastingKey({ nodes }: LockState): boolean {
   return nodes.some(
     ({ type, remainingMs }) => type !== null && (remainingMs === null || remainingMs > EXPIRES_SOON_MS),
   );
+}
+
+function doReadingsDiffer(lock: LockState): boolean {
+  const read = lock.nodes.filter(({ reading }) => reading !== "unknown");
+  return has(lock, "uneven_expiry") || new Set(read.map(({ fingerprint, type }) => fingerprint ?? type)).size > 1;
 }
 
 function blocksOthers(lock: LockState): boolean {

@@ -1,16 +1,9 @@
-import {
-  type Advice,
-  type AuditEntry,
-  BULK_ITEMS_MAX,
-  type Cause,
-  type CauseList,
-  type Cluster,
-} from "@/lib/api/contract";
+import { type AuditEntry, BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/api/contract";
 import type { ViewContext } from "../context";
-import type { LockRow } from "../list/row";
 import type { LockStore } from "../lock-store";
+import { type AdviceFacts, advise, shouldFinishForceExpire } from "./advice";
 import { FollowedActions } from "./followed";
-import { causesOf, type Grouping } from "./group";
+import { causesOf } from "./group";
 
 const CAUSES_MAX = 50;
 /** Locks that the list of causes names for each. */
@@ -36,52 +29,43 @@ export class Causes {
     this.#followed.note(entry);
   }
 
-  at(cluster: Cluster, context: ViewContext, adviseLock: (resource: string) => Advice) {
+  at(cluster: Cluster, context: ViewContext, readFacts: (resource: string) => AdviceFacts) {
     const { readAt, now } = context;
     const locks = this.#store.rows.list(PROBLEMS, context);
+    const forced = this.#store.forced.listRemaining(this.#store.rows.all);
+    const group = (itemsMax: number, causesMax: number): ReturnType<typeof causesOf> =>
+      causesOf(locks, cluster, {
+        itemsMax,
+        causesMax,
+        now,
+        adviseLock: (resource) => advise(readFacts(resource)),
+        waits: this.#store.waits,
+        unfinished: new Set(forced.filter(({ resource }) => shouldFinishForceExpire(readFacts(resource)))),
+      });
     let complete: readonly Cause[] | undefined;
     return {
       /** Every lock of a listed cause. */
       listResources: (id: string): string[] => {
-        complete ??= causesOf(locks, cluster, {
-          itemsMax: Number.POSITIVE_INFINITY,
-          causesMax: CAUSES_MAX,
-          now,
-          adviseLock,
-          waits: this.#store.waits,
-        }).causes;
+        complete ??= group(Number.POSITIVE_INFINITY, CAUSES_MAX).causes;
         return complete.find((cause) => cause.id === id)?.items.map(({ resource }) => resource) ?? [];
       },
       list: (): CauseList => {
-        const { causes, total } = this.#grouped(locks, cluster, {
-          itemsMax: NAMED_MAX,
-          causesMax: CAUSES_MAX,
-          now,
-          adviseLock,
-          waits: this.#store.waits,
-        });
+        const { causes, total } = this.#grouped(locks.length + forced.length, now, () => group(NAMED_MAX, CAUSES_MAX));
         const followed = this.#followed.list(readAt, (resource) => this.#store.history.timelineOf(resource));
         const { confirmed, possible } = this.#store.rows.counters(context);
         return { readAt, causes, total, confirmed, possible, followed };
       },
       /** One cause, with as many of its locks as one action takes; null when it is over. */
       find: (id: string): Cause | null => {
-        const all = causesOf(locks, cluster, {
-          itemsMax: BULK_ITEMS_MAX,
-          causesMax: Number.POSITIVE_INFINITY,
-          now,
-          adviseLock,
-          waits: this.#store.waits,
-        });
+        const all = group(BULK_ITEMS_MAX, Number.POSITIVE_INFINITY);
         return all.causes.find((cause) => cause.id === id) ?? null;
       },
     };
   }
 
-  #grouped(locks: readonly LockRow[], cluster: Cluster, grouping: Grouping): ReturnType<typeof causesOf> {
-    const { now } = grouping;
-    if (this.#last !== null && locks.length > MANY && now - this.#last.at < SHARED_MS) return this.#last;
-    this.#last = { ...causesOf(locks, cluster, grouping), at: now };
+  #grouped(lockCount: number, now: number, group: () => ReturnType<typeof causesOf>): ReturnType<typeof causesOf> {
+    if (this.#last !== null && lockCount > MANY && now - this.#last.at < SHARED_MS) return this.#last;
+    this.#last = { ...group(), at: now };
     return this.#last;
   }
 }

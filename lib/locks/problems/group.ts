@@ -36,7 +36,7 @@ type Kind = Cause["kind"];
 type Trouble = NonNullable<Cause["trouble"]>;
 
 /** The locks of one cause. */
-interface Group extends Pick<Cause, "troubles" | "unconfirmed" | "shardOutage"> {
+interface Group extends Pick<Cause, "troubles" | "unconfirmed" | "shardOutage" | "forceExpireUnfinished"> {
   readonly key: string;
   readonly kind: Kind;
   readonly pattern: string | null;
@@ -50,7 +50,7 @@ interface Group extends Pick<Cause, "troubles" | "unconfirmed" | "shardOutage"> 
   freeAt: number;
 }
 
-export interface Grouping {
+interface Grouping {
   /** Locks that are named for each cause. */
   readonly itemsMax: number;
   readonly causesMax: number;
@@ -58,6 +58,8 @@ export interface Grouping {
   readonly now: number;
   readonly adviseLock: (resource: string) => Advice;
   readonly waits?: Pick<WaitGraph, "findDeadlock">;
+  /** Locks whose force-expire should be repeated. They are issues of their own, whether or not they have another problem. */
+  readonly unfinished?: ReadonlySet<ProblemLock>;
 }
 
 /** Kinds whose advice is that of one lock, which is listed first: the one whose action comes first here. */
@@ -84,7 +86,12 @@ export function causesOf(
   const groups = new Map(troubled.map((group) => [group.key, group]));
   const absent = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
   const hasQuorum = assessAvailability(cluster).canLose >= 0;
-  for (const lock of locks) add(lock, consequenceOf(lock, absent, hasQuorum) ?? groupFor(lock, groups, grouping));
+  const { unfinished, waits } = grouping;
+  for (const lock of unfinished ?? []) add(lock, groupFor(identifyUnfinished(lock, hasQuorum), groups));
+  for (const lock of locks) {
+    if (unfinished?.has(lock)) continue;
+    add(lock, consequenceOf(lock, absent, hasQuorum) ?? groupFor(identifyGroup(lock, waits), groups));
+  }
   const sorted = [...groups.values()].sort(byUrgency);
   return { causes: sorted.slice(0, grouping.causesMax).map((group) => causeOf(group, grouping)), total: sorted.length };
 }
@@ -165,8 +172,7 @@ function consequenceOf(lock: ProblemLock, absent: ReadonlyMap<string, Group>, ha
   return absent.get((silent ?? barred)?.node ?? "");
 }
 
-function groupFor(lock: ProblemLock, groups: Map<string, Group>, { waits }: Grouping): Group {
-  const identity = identifyGroup(lock, waits);
+function groupFor(identity: Parameters<typeof newGroup>[0], groups: Map<string, Group>): Group {
   const group = groups.get(identity.key) ?? newGroup(identity);
   groups.set(group.key, group);
   return group;
@@ -183,6 +189,16 @@ function identifyGroup(lock: ProblemLock, waits: Grouping["waits"]): Parameters<
   const pattern = namePatternOf(lock.resource) ?? lock.resource;
   const holder = lock.holderProcess;
   return { key: `${kind}\0${pattern}\0${client?.id ?? holder ?? ""}`, kind, pattern, holder };
+}
+
+function identifyUnfinished(lock: ProblemLock, hasQuorum: boolean): Parameters<typeof newGroup>[0] {
+  // Alerts select issues by kind, so the kinds that fire one are kept.
+  const own = kindOf(lock);
+  const kind = own === "no_expiry" || (own === "stuck" && hasQuorum) ? own : "leftover";
+  const pattern = namePatternOf(lock.resource) ?? lock.resource;
+  const holder = lock.holderProcess;
+  const key = `unfinished ${kind}\0${pattern}\0${lock.client?.id ?? holder ?? ""}`;
+  return { key, kind, pattern, holder, forceExpireUnfinished: true };
 }
 
 /** "a, b", or with many locks their patterns: "orders:*, report, …". */
@@ -222,7 +238,8 @@ function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
     troubles: group.troubles,
     unconfirmed: group.unconfirmed,
     shardOutage: group.shardOutage,
-    search: kind === "client" ? `is:stuck process:${client?.id}` : searchOf(kind, pattern),
+    forceExpireUnfinished: group.forceExpireUnfinished,
+    search: kind === "client" ? `is:stuck process:${client?.id}` : searchOf(group),
     advice: trouble === null ? adviseGroup(leading ? [leading] : locks, adviseLock) : null,
     evidence: EVIDENCE_KINDS.filter((each) => signs.has(each)),
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
@@ -230,12 +247,13 @@ function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
   };
 }
 
-function searchOf(kind: Kind, pattern: string | null): string {
+function searchOf({ kind, pattern, counts }: Group): string {
   if (kind === "deadlock") return "evidence:deadlock";
   if (pattern === null) return "is:problem";
   // A quote cannot be searched for, so a name with one is found by the part before it.
   const [name = ""] = pattern.replace(/\*$/, "").split('"');
-  const flag = { split: "verdict:split", leftover: "verdict:leftover", no_expiry: "no-expiry" }[kind as string];
+  const verdicts = `verdict:${VERDICTS.filter((verdict) => counts[verdict] > 0).join()}`;
+  const flag = { split: verdicts, leftover: verdicts, no_expiry: "no-expiry" }[kind as string];
   return `${flag ?? "is:problem"}${name === "" ? "" : ` "${name}"`}`;
 }
 

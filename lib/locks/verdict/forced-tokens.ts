@@ -35,6 +35,16 @@ export class ForcedTokens {
     return true;
   }
 
+  /** The locks that still show a force-expired token. The cost does not depend on the number of listed locks. */
+  listRemaining<Lock extends { readonly fingerprint: string | null }>(locks: ReadonlyMap<string, Lock>): Lock[] {
+    const remaining: Lock[] = [];
+    for (const [resource, tokens] of this.#tokens.entries()) {
+      const lock = locks.get(resource);
+      if (lock && tokens.some(({ fingerprint }) => fingerprint === lock.fingerprint)) remaining.push(lock);
+    }
+    return remaining;
+  }
+
   /** A claim for each present token that was on several masters, counting those from which it was deleted. */
   findClaims(resource: string, states: readonly NodeKeyState[], context: ViewContext): readonly Claim[] {
     const tokens = this.#tokens.get(resource);

@@ -36,6 +36,13 @@ test.each<[string, Advice["action"], boolean, AdviceFacts]>([
   expect(isStuck(facts)).toBe(stuck);
 });
 
+test("nodes that did not respond are told apart from nodes that disagree", () => {
+  const explain = (...specs: ReadingSpec[]): string => advise(lock([], { verdict: "at_risk" }, specs)).reason;
+  expect(explain(A, A, A, "?", "?")).toBe("Some nodes did not respond or could not be read. Restore them first.");
+  expect(explain(A, A, A, B, "?")).toMatch(/did not respond.*other nodes do not all report the same key/);
+  expect(explain(A, A, A, "-", "-")).toMatch(/^The nodes do not all report the same key/);
+});
+
 test("a group gets destructive advice only if each of its locks does", () => {
   const group = [{ resource: "a" }, { resource: "b" }];
   expect(adviseGroup(group, () => advise(hung))?.action).toBe("revoke");

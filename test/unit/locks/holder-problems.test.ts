@@ -50,11 +50,16 @@ function watch(
   };
   const context = () => ({ ...contextAt(now), clients });
   const lock = (resource: string) => store.published(resource, context());
-  const advice = (resource: string) =>
-    advise({ ...lock(resource), holding: holding(holders[resource] ?? ""), lastRenewedAt: 1, mayNotBeLock: false });
+  const readFacts = (resource: string) => ({
+    ...lock(resource),
+    holding: holding(holders[resource] ?? ""),
+    lastRenewedAt: 1,
+    mayNotBeLock: false,
+  });
+  const advice = (resource: string) => advise(readFacts(resource));
   const causes = () =>
     new Causes(store)
-      .at(cluster, context(), advice)
+      .at(cluster, context(), readFacts)
       .list()
       .causes.map((cause) => causeSchema.parse(cause));
   const notify = (): void => {

@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { forceExpireAnswerSchema } from "@/lib/api/actions";
+import { type Cause, causeListSchema } from "@/lib/api/contract";
+import { callApi, dataOf } from "../support/console/api";
+import { apiConsole, FINGERPRINT, TOKEN } from "../support/console/api-console";
+import { until } from "../support/until";
+
+const { act, cluster, detail, everywhere, list, server, setByHand } = apiConsole(5);
+const POLL = { timeout: 15_000 };
+
+/** Leaves out the fault that repeated restarts raise. */
+const listIssues = async (): Promise<Cause[]> =>
+  (await dataOf(callApi("causes"), causeListSchema)).causes.filter(({ trouble }) => trouble !== "faulty");
+const forceExpire = (resource: string) =>
+  dataOf(act(resource, "force-expire", { fingerprint: FINGERPRINT, reason: "crashed" }), forceExpireAnswerSchema);
+
+/** @param expiresAt epoch milliseconds; null without a TTL */
+async function forceExpireDuringOutage(resource: string, expiresAt: number | null): Promise<void> {
+  const words = [resource, TOKEN, ...(expiresAt === null ? [] : ["PXAT", expiresAt])];
+  await everywhere((client) => client.call("SET", words));
+  await detail(resource);
+  for (const name of "de") await server(name).kill();
+  await until(async () => (await cluster()).voting === 3, "two nodes to be down");
+  await forceExpire(resource);
+  for (const name of "de") {
+    await server(name).restart();
+    await server(name).client.call("SET", words);
+  }
+}
+
+test("remaining keys without a TTL keep the kind that fires an alert", async () => {
+  await forceExpireDuringOutage("lock:report", null);
+  await expect
+    .poll(listIssues, POLL)
+    .toMatchObject([{ kind: "no_expiry", forceExpireUnfinished: true, advice: { action: "force_expire" } }]);
+});
+
+test("an unfinished force-expire is one issue until its keys are gone, also during the next outage", async () => {
+  await forceExpireDuringOutage("invoice:9", Date.now() + 3_600_000);
+  // Nobody force-expired this one.
+  await setByHand("invoice:8", "de");
+  const issue = { kind: "leftover", names: "invoice:9", advice: { action: "force_expire" } };
+  await expect.poll(listIssues, POLL).toMatchObject([{ ...issue, counts: { leftover: 1 } }]);
+  const [before] = await listIssues();
+
+  await server("a").kill();
+  const outage = { kind: "nodes", items: [{ resource: "invoice:8" }] };
+  await expect.poll(listIssues, POLL).toMatchObject([outage, { ...issue, counts: { possibly_held: 1 } }]);
+  const [, during] = await listIssues();
+  expect(during).toMatchObject({ id: before?.id, advice: (await detail("invoice:9")).advice });
+  const { locks } = await list(`?q=${encodeURIComponent(during?.search ?? "")}`);
+  expect(locks.map(({ resource }) => resource)).toContain("invoice:9");
+
+  await forceExpire("invoice:9");
+  await expect.poll(listIssues, POLL).toMatchObject([outage]);
+  await server("a").restart();
+});
