@@ -126,6 +126,21 @@ describe("the Overview", () => {
     expect(notice.textContent).toContain("Locks may be in another database");
     expect(notice.textContent?.match(/Database 3/g)).toHaveLength(1);
   });
+
+  it("does not blame another database when a node is down", async () => {
+    const message = "The console reads database 0, but database 1 has 1 key.";
+    const problems = [
+      { node: "a", kind: "other_database" as const, message },
+      { node: "b", kind: "unreachable" as const, message: "Connection refused." },
+    ];
+    const cluster = clusterOf({ reading: { complete: false, problems } });
+    const scan = { state: "complete", problem: "other_database", reason: message } as const;
+    const nodes = cluster.nodes.map((node) => (node.id === "a" ? { ...node, mirror: { ...node.mirror, ...scan } } : node));
+    await open({ now: [] }, { cluster: { ...cluster, nodes } });
+    const { textContent } = screen.getByRole("region", { name: "Scan warnings" });
+    expect(textContent).toContain("Some keys were not scanned");
+    expect(textContent).toContain(message);
+  });
 });
 
 function serveLock(overrides: Partial<LockDetail>): void {
