@@ -13,7 +13,7 @@ export const INTENT_LABELS: Readonly<Record<NonNullable<LockHolding["intent"]>, 
 };
 
 export function formatProcess({ host, pid }: Identity): string {
-  return `${host}, PID ${pid}`;
+  return `${host}, PID\u00a0${pid}`;
 }
 
 export function ClientLink({ client }: { readonly client: Identity }) {

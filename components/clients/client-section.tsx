@@ -1,5 +1,6 @@
 "use client";
 
+import { SearchX } from "lucide-react";
 import { useParams } from "next/navigation";
 import { useState } from "react";
 import type { ClientDetail } from "@/lib/api/contract";
@@ -14,7 +15,7 @@ import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { Paged } from "../ui/paged";
 import { Panel, PanelLink } from "../ui/panel";
-import { Loaded, Problem } from "../ui/states";
+import { EmptyState, Loaded, Problem } from "../ui/states";
 import { TimeSince } from "../ui/time-left";
 import { IdentityNote, INTENT_LABELS, LockLink } from "./client-identity";
 import { STATUS_LOOKS, StatusBadge, StatusSince } from "./client-status";
@@ -36,15 +37,23 @@ export function ClientSection() {
         </div>
       </div>
       {state.kind === "ready" && state.staleBecause !== null && <Problem text={`Stale data: ${state.staleBecause}`} />}
-      <Loaded state={state} what="client">
-        {(client) => (
-          <>
-            <Summary client={client} />
-            <HeldLocks client={client} />
-            <AwaitedLocks client={client} />
-          </>
-        )}
-      </Loaded>
+      {state.kind === "failed" && state.error.code === "not_found" ? (
+        <div className="rounded-xl border border-line bg-panel">
+          <EmptyState icon={<SearchX />} title="Client not found">
+            {state.error.message}
+          </EmptyState>
+        </div>
+      ) : (
+        <Loaded state={state} what="client">
+          {(client) => (
+            <>
+              <Summary client={client} />
+              <HeldLocks client={client} />
+              <AwaitedLocks client={client} />
+            </>
+          )}
+        </Loaded>
+      )}
     </div>
   );
 }

@@ -52,15 +52,15 @@ function SampledNodes({ nodes }: { readonly nodes: DiscoveryAnswer["nodes"] }) {
       {nodes.map(({ node, sampled, of, complete, reason }) => {
         const Icon = complete ? CircleCheck : sampled === 0 ? CircleOff : CircleDashed;
         const all = of === null || complete ? "" : ` of ${of.toLocaleString("en-US")}`;
+        const isUnread = sampled === 0 && reason !== null;
         const keys = sampled === 1 && all === "" ? "key" : "keys";
         return (
           <li key={node} className={`flex items-start gap-1.5 ${reason === null ? "" : "text-risk"}`}>
             <Icon aria-hidden className="mt-0.5 size-4 shrink-0" />
             <span>
-              <b>{node}</b>: {sampled.toLocaleString("en-US")}
-              {all} {keys}
+              <b>{node}</b>: {isUnread ? "not sampled" : `${sampled.toLocaleString("en-US")}${all} ${keys}`}
               {complete && " (complete)"}
-              {reason !== null && ` · incomplete: ${reason}`}
+              {reason !== null && ` · ${isUnread ? "" : "incomplete: "}${reason}`}
             </span>
           </li>
         );

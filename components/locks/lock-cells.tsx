@@ -68,8 +68,10 @@ export const StatusDetails = memo(function StatusDetails({ lock, className = "" 
 });
 
 /** The name that an unidentified holder's token reveals; null for none. */
-export function getHolderLabel(holder: LockState["holder"]): string | null {
-  if (holder === null) return null;
+export function getHolderLabel(lock: LockState): string | null {
+  const { holder, resemblance } = lock;
+  // A random value can match a token format by chance.
+  if (holder === null || (isPossibleLock(lock) && resemblance === "token")) return null;
   return holder.shortLabel === undefined ? holder.label : holder.shortLabel;
 }
 
@@ -78,11 +80,11 @@ type HolderProps = Props & { readonly hasProcess?: boolean };
 /** Name of the holder if it is known, otherwise the holder ID. `hasProcess` adds a line with host and PID, or with the library. */
 export const HolderName = memo(function HolderName({ lock, hasProcess = false }: HolderProps) {
   const { holder, resemblance } = lock;
-  const label = getHolderLabel(holder);
+  const label = getHolderLabel(lock);
   if (isPossibleLock(lock) && resemblance !== undefined) {
     return (
       <span title={RESEMBLANCES[resemblance].reason}>
-        {label ?? <span className="font-mono">{holder?.fingerprint}</span>}{" "}
+        {label ?? (hasProcess && <span className="font-mono">{holder?.fingerprint}</span>)}{" "}
         <span className={hasProcess ? "block text-[12px] text-mute" : undefined}>
           {RESEMBLANCES[resemblance].label}
         </span>
@@ -93,13 +95,14 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false }:
   if (holder.client != null) {
     const { name, status } = holder.client;
     const process = formatProcess(holder.client);
+    const isStatusInDetails = lock.evidence.some(({ kind }) => kind === `holder_${status}`);
     return (
       <span title={`${name} on ${process}, ${status}, holder ID ${holder.fingerprint}`}>
         {name}
         {hasProcess && (
           <span className="flex gap-1 text-[12px] text-mute">
             {" "}
-            {status !== "responsive" && `${status} · `}
+            {status !== "responsive" && !isStatusInDetails && `${status} · `}
             {/* Cut at the start, because the host names of pods differ only at the end. */}
             <span dir="rtl" className="truncate">
               <bdi dir="ltr">{process}</bdi>

@@ -5,7 +5,7 @@ import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";
 import { ResourceName } from "../ui/resource-name";
 
-const OLD_HOLDERS = "A holder may keep working until its revoked lock expires.";
+const OLD_HOLDERS = "A holder may consider its revoked lock valid until it expires.";
 
 type Props = { readonly followed: readonly Followed[]; readonly label?: string; readonly isInline?: boolean };
 

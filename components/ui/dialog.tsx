@@ -10,16 +10,17 @@ type Props = {
   readonly isOpen?: boolean;
   /** Left out: only what is in the dialog ends it. */
   readonly onOpenChange?: (isOpen: boolean) => void;
+  readonly isWide?: boolean;
   readonly children: ReactNode;
 };
 
 /** A modal dialog. When it closes, the focus returns to the element that had it before. */
-export function Dialog({ title, description, isOpen = true, onOpenChange, children }: Props) {
+export function Dialog({ title, description, isOpen = true, isWide = false, onOpenChange, children }: Props) {
   return (
     <DialogCard
       isOpen={isOpen}
       onOpenChange={onOpenChange}
-      className="dialog-card top-1/2 max-h-[calc(100dvh-2rem)] w-[min(640px,calc(100vw-1.5rem))] -translate-y-1/2 overflow-y-auto overscroll-contain"
+      className={`dialog-card top-1/2 max-h-[calc(100dvh-2rem)] w-[calc(100vw-1.5rem)] -translate-y-1/2 overflow-y-auto overscroll-contain ${isWide ? "max-w-[960px]" : "max-w-[640px]"}`}
     >
       <div className="sticky top-0 z-10 flex items-start justify-between gap-3 border-line border-b bg-raised py-3 pr-3 pl-5">
         <div className="min-w-0">

@@ -68,4 +68,4 @@ export { commandLabRun, isRunOn, startLabRun, stopLabRun, takeOverLabRun, useKep
 export { useIssueLock, useLock } from "./use-lock";
 export { type LockPage, presetCounts, useLockPage, useLocks, useLocksNamed } from "./use-locks";
 export { addNote, endNote, useNotes } from "./use-notes";
-export { deleteRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./use-rules";
+export { deleteRule, isApplyingOwnRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./use-rules";

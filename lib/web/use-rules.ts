@@ -7,6 +7,15 @@ import { type Loadable, useData } from "./use-data";
 
 /** Another console may change the rules. */
 const REFRESH_MS = 5000;
+/** The list reflects a rule with one of its next updates, which may also arrive before the response. */
+const APPLY_MS = 3000;
+
+let savedAt = Number.NEGATIVE_INFINITY;
+
+/** Whether the user has just saved a rule in this tab. */
+export function isApplyingOwnRule(): boolean {
+  return performance.now() - savedAt < APPLY_MS;
+}
 
 export function useRules(): Loadable<RuleList> {
   return useData(keys.rules, () => call("GET /rules", {}), { refreshInterval: REFRESH_MS });
@@ -31,7 +40,9 @@ function getPreviewKey(pattern: string, kind: Rule["kind"]): string {
 
 /** Replaces the rule with the same pattern. @throws ApiError */
 export async function saveRule(body: Sent<"POST /rules">["body"]): Promise<RuleList> {
+  savedAt = performance.now();
   const list = await call("POST /rules", { body });
+  savedAt = performance.now();
   await showRules(list);
   return list;
 }

@@ -40,6 +40,7 @@ export function ActionDialog({ verb, items: initialItems, onDone, onClose }: Pro
   );
   return (
     <Dialog
+      isWide={only === undefined}
       title={
         <>
           {ACTIONS[verb].label}{" "}

@@ -9,7 +9,10 @@ import { LocksTable } from "./locks-table";
 import { NodesTable } from "./nodes-table";
 import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
 
-const REASONS: readonly string[] = ["holder crashed", "wrong TTL", "left over from a deploy"];
+const REASONS: Readonly<Record<TakeAwayVerb, readonly string[]>> = {
+  revoke: ["job is hung", "holder crashed", "left over from a deploy"],
+  "force-expire": ["holder crashed", "wrong TTL", "left over from a deploy"],
+};
 
 type Props = {
   readonly verb: TakeAwayVerb;
@@ -49,7 +52,7 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
         }
         blocked={blocked}
         action={{ label: only ? label : `${label} ${targets.length.toLocaleString("en-US")}`, look }}
-        templates={REASONS}
+        templates={REASONS[verb]}
         commands={isDatabaseDown ? [] : targets.map(toCommand)}
         retreat="Cancel"
         onAct={(reason) => onConfirm(reason, ignoresExpiry)}

@@ -30,7 +30,7 @@ export function Cautions({ answer }: { readonly answer: Answer }) {
 
 type OverlapProps = { readonly verb: TakeAwayVerb; readonly reports: readonly BulkReport[] };
 
-/** How long the previous holders may keep working, and when a single lock becomes available. */
+/** How long the previous holders may consider their locks valid, and when a single lock becomes available. */
 export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
   if (reports.length === 0) return null;
   const findEnd = ({ answer, takenAt }: BulkReport): number =>
@@ -40,9 +40,6 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
   const takenAt = getCountdownStart(latest);
   if (answer === null) return null;
   const { oldHolderMayActForMs } = answer;
-  const mayOutlastTtl = reports.some((report) =>
-    report.answer?.warnings?.some(({ kind }) => kind === "holder_not_notified"),
-  );
   const mayOverlap = verb === "force-expire" && oldHolderMayActForMs !== 0;
   return (
     <p className={`rounded-lg px-3 py-2 text-[13.5px] ${mayOverlap ? "bg-risk-soft" : "bg-track"}`}>
@@ -50,8 +47,7 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
         "No holder has validity left."
       ) : (
         <>
-          {reports.length === 1 ? "The old holder" : "Old holders"}{" "}
-          {mayOutlastTtl ? "may consider the lock valid" : "may keep working"}{" "}
+          {reports.length === 1 ? "The old holder may consider the lock" : "Old holders may consider their locks"} valid{" "}
           <b>
             <TimeLeft
               before="for up to "

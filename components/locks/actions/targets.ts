@@ -12,11 +12,12 @@ export interface ActionItem extends BulkItem {
 }
 
 /** The lock with its current holder; empty if no node has a token. */
-export function toActionItems({ id, resource, nodes, holder }: LockState): readonly ActionItem[] {
+export function toActionItems(lock: LockState): readonly ActionItem[] {
+  const { id, resource, nodes, holder } = lock;
   const tokens = tokensOf(nodes, holder?.fingerprint ?? null);
   const [fingerprint] = tokens;
   if (fingerprint === undefined) return [];
-  const name = holder?.client ? `${holder.client.name} on ${formatProcess(holder.client)}` : getHolderLabel(holder);
+  const name = holder?.client ? `${holder.client.name} on ${formatProcess(holder.client)}` : getHolderLabel(lock);
   return [{ id, resource, fingerprint, tokens, holderName: fingerprint === holder?.fingerprint ? name : null }];
 }
 

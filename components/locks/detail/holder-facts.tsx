@@ -11,12 +11,12 @@ import { Facts } from "./facts";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
-/** How long the holder of a revoked lock may keep working. Renders nothing for other locks. */
+/** How long the holder of a revoked lock may consider it valid. Renders nothing for other locks. */
 export function OldHolderWarning({ lock: { oldHolderMayActForMs, takenAt } }: Props) {
   if (oldHolderMayActForMs === undefined) return null;
   return (
     <p className="font-semibold text-risk">
-      The old holder may keep working{" "}
+      The old holder may consider the lock valid{" "}
       <TimeLeft before="for up to " remainingMs={oldHolderMayActForMs} takenAt={takenAt} never="with no known end" />.
     </p>
   );
@@ -28,7 +28,7 @@ export function LockHolder({ lock }: Props): ReactNode {
   const client = holder?.client ?? null;
   const owned = revoked ? null : ownedByConsole;
   const identity = client && <ClientIdentity client={client} />;
-  const name = getHolderLabel(holder);
+  const name = getHolderLabel(lock);
   const nobody = revoked
     ? "Revoked"
     : verdict === "leftover" || verdict === "split"

@@ -1,6 +1,7 @@
 import { type FocusEvent, type RefObject, useMemo, useRef, useState } from "react";
 import type { LockState } from "@/lib/api/contract";
-import type { Timed } from "@/lib/web";
+import { isApplyingOwnRule, type Timed } from "@/lib/web";
+import { isPossibleLock } from "../verdicts";
 import type { SelectAll, Selection } from "./selection";
 
 export interface RowsProps {
@@ -52,11 +53,14 @@ export function useFrozenOrder(
   const kept = useRef<{ readonly reason: string; readonly rows: RowsProps["rows"] } | null>(null);
   return useMemo(() => {
     const before = kept.current;
-    if (!isFrozen || before === null || before.rows.length === 0 || before.reason !== reason) {
+    const present = new Map(locks.map((lock) => [lock.id, lock]));
+    // The user expects the keys that they have just classified to leave.
+    const isClassified =
+      isApplyingOwnRule() && before?.rows.some((lock) => isPossibleLock(lock) && !present.has(lock.id));
+    if (!isFrozen || isClassified || before === null || before.rows.length === 0 || before.reason !== reason) {
       kept.current = { reason, rows: locks };
       return { rows: locks, gone: new Set<string>(), waiting: 0 };
     }
-    const present = new Map(locks.map((lock) => [lock.id, lock]));
     const rows = before.rows.map((lock) => present.get(lock.id) ?? lock);
     const gone = new Set(rows.flatMap(({ id }) => (present.has(id) ? [] : [id])));
     kept.current = { reason, rows };

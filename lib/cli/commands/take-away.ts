@@ -152,7 +152,7 @@ function printAnswer(
   ]);
   for (const line of table([["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], ...rows])) output.print(line);
   output.print(
-    `Old holder may keep working for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}\nAvailable in: ${time(freeFromMs)}`,
+    `Old holder may consider the lock valid for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}\nAvailable in: ${time(freeFromMs)}`,
   );
   if (!dryRun) output.print(`Outcome: ${outcome}`);
 }

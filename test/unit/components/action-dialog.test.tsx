@@ -47,7 +47,7 @@ describe("force-expire", () => {
     expect(within(table).getAllByText("key will be deleted")).toHaveLength(3);
     expect(within(table).getByText("no key")).toBeTruthy();
     expect(within(table).getByText("connection refused")).toBeTruthy();
-    expect(screen.getByText(/old holder may keep working/i).textContent).toMatch(/15\.\ds/);
+    expect(screen.getByText(/old holder may consider the lock valid/i).textContent).toMatch(/15\.\ds/);
     expect(seen.filter(({ method }) => method === "POST").map(({ body }) => body.dryRun)).toEqual([true]);
   });
 

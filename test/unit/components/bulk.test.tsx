@@ -137,7 +137,9 @@ describe("force-expiring a selection", () => {
     const dialog = await choose("orders:1", "orders:2");
     await dialog.findByText("2 will be force-expired");
     expect(dialog.getAllByText("delete on 5 nodes")).toHaveLength(2);
-    expect(dialog.getByText(/Old holders may keep working/).textContent).toMatch(/up to (20\.0|1\d\.\d)s/);
+    expect(dialog.getByText(/Old holders may consider their locks valid/).textContent).toMatch(
+      /up to (20\.0|1\d\.\d)s/,
+    );
     const button = dialog.getByRole("button", { name: /^Force-expire 2/ });
     await userEvent.type(dialog.getByLabelText("Reason"), "worker crashed");
     await userEvent.click(button);

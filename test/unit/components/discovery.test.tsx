@@ -98,7 +98,7 @@ it("says of each node how much was looked at, and why a node gave nothing", asyn
   expect(panel.getAllByRole("listitem").map(({ textContent }) => textContent)).toEqual([
     "a: 2,000 of 51,000 keys",
     "b: 12 keys (complete)",
-    "c: 0 keys · incomplete: unreachable: connect ECONNREFUSED",
+    "c: not sampled · unreachable: connect ECONNREFUSED",
   ]);
 });
 

@@ -135,7 +135,9 @@ describe("the Overview", () => {
     ];
     const cluster = clusterOf({ reading: { complete: false, problems } });
     const scan = { state: "complete", problem: "other_database", reason: message } as const;
-    const nodes = cluster.nodes.map((node) => (node.id === "a" ? { ...node, mirror: { ...node.mirror, ...scan } } : node));
+    const nodes = cluster.nodes.map((node) =>
+      node.id === "a" ? { ...node, mirror: { ...node.mirror, ...scan } } : node,
+    );
     await open({ now: [] }, { cluster: { ...cluster, nodes } });
     const { textContent } = screen.getByRole("region", { name: "Scan warnings" });
     expect(textContent).toContain("Some keys were not scanned");
@@ -177,10 +179,10 @@ describe.each(Object.entries(PAGES))("the %s", (_, page) => {
     expect(document.body.textContent).not.toMatch(/alive|still renews/);
   });
 
-  it("shows how long the holder of a revoked lock may keep working", async () => {
+  it("shows how long the holder of a revoked lock may consider it valid", async () => {
     serveLock({ revoked: true, oldHolderMayActForMs: 7.9 * 60_000 });
     show(page);
-    expect((await screen.findByText(/old holder may keep working/)).textContent).toMatch(/for up to 7 ?m/);
+    expect((await screen.findByText(/old holder may consider the lock valid/)).textContent).toMatch(/for up to 7 ?m/);
   });
 });
 
@@ -188,7 +190,9 @@ it("warns of the old holder after a revoked lock has left the list of issues", a
   serveLock({ revoked: true, oldHolderMayActForMs: null });
   const action = { id: "1", at: 0, action: "lock.revoked", actor: "ann", reason: null } as const;
   show(<FollowedList followed={[{ ...action, locks: 1, resource: "first", taken: 0, firstAfterMs: null }]} />);
-  expect((await screen.findByText(/old holder may keep working/)).textContent).toContain("with no known end");
+  expect((await screen.findByText(/old holder may consider the lock valid/)).textContent).toContain(
+    "with no known end",
+  );
 });
 
 it.each<[string, Partial<Followed>]>([
