@@ -62,9 +62,9 @@ const OUTCOME_WORDS: Readonly<Record<string, string>> = { muted: "created", unmu
 export function eventWords(event: HistoryEvent): { readonly subject: string; readonly text: string } {
   switch (event.kind) {
     case "action": {
-      const { target, resources = 1, outcome } = event;
+      const { target, subject = target, resources = 1, outcome } = event;
       const result = outcome === null ? "outcome unknown" : (OUTCOME_WORDS[outcome] ?? outcome.replaceAll("_", " "));
-      return { subject: withMore(readableKey(target), resources), text: `${actionWords(event)}: ${result}` };
+      return { subject: withMore(readableKey(subject), resources), text: `${actionWords(event)}: ${result}` };
     }
     case "double_holder": {
       const { lock, cause, overlapMs } = event.incident;

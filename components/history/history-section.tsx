@@ -27,7 +27,8 @@ export function HistorySection() {
         <h1 className="mr-auto font-semibold text-[20px]">History</h1>
         {range !== null && (
           <p className="mr-1 text-[13px] text-mute">
-            <ClockTime at={range.from} /> to <ClockTime at={range.to} /> (<Duration ms={range.to - range.from} />)
+            <ClockTime at={range.from} /> to <ClockTime at={range.to} since={range.from} /> (
+            <Duration ms={range.to - range.from} />)
           </p>
         )}
         <RangeButtons />

@@ -12,15 +12,16 @@ function never(): () => void {
  * A point in time in the user's time zone. The server does not know the zone and renders UTC.
  *
  * @param at epoch ms of the server
+ * @param since start of a range that ends at `at`; the date is then shown if it differs from that of the start
  */
-export function ClockTime({ at }: { readonly at: number }) {
+export function ClockTime({ at, since }: { readonly at: number; readonly since?: number }) {
   const zone = useZone();
   // Only used to tell whether it is today, so one update a minute is enough.
   const nowMs = useServerTime((now) => (now === null ? null : Math.floor(now / MINUTE_MS) * MINUTE_MS));
   const inBrowser = (text: string) => () => text;
   const text = useSyncExternalStore(
     never,
-    inBrowser(formatMoment(at, zone, nowMs)),
+    inBrowser(formatMoment(at, zone, since ?? nowMs)),
     inBrowser(formatMoment(at, "utc", null)),
   );
   const exact = useSyncExternalStore(never, inBrowser(formatMomentExactly(at, zone)), inBrowser(""));

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import {
+  type AlertList,
   AppError,
   alertListSchema,
   alertTestBodySchema,
@@ -72,7 +73,8 @@ export const mute = endpoint("POST /alerts/mutes", {
     } as const;
     return recorded(context, intent, async () => {
       await context.cluster.alerts.mute({ id, at, until, person: context.caller.actor, reason, cause, node });
-      return { answer: await alertsNow(context), outcome: "muted", details };
+      const answer = await alertsNow(context);
+      return { answer, outcome: "muted", details: { ...details, ...describeAlert(cause, answer) } };
     });
   },
 });
@@ -96,10 +98,11 @@ export const endMute = endpoint("DELETE /alerts/mutes/{mute}", {
       const ended = await context.cluster.alerts.unmute(params.mute);
       if (ended === null) throw new AppError("not_found", "Silence not found. It may have expired.");
       const { cause, node, person } = ended;
+      const answer = await alertsNow(context);
       return {
-        answer: await alertsNow(context),
+        answer,
         outcome: "unmuted",
-        details: { id: params.mute, cause, node, mutedBy: person },
+        details: { id: params.mute, cause, node, mutedBy: person, ...describeAlert(cause, answer) },
       };
     });
   },
@@ -122,6 +125,12 @@ export const testWebhook = endpoint("POST /alerts/test", {
     });
   },
 });
+
+/** The title of a silenced alert, for the audit log, which outlives the alert and its ID. */
+function describeAlert(cause: string | null, { alerts }: AlertList): { readonly alert?: string } {
+  const alert = alerts.find(({ id }) => id === cause);
+  return alert === undefined ? {} : { alert: alert.title };
+}
 
 function checkScope(cause: string | null, { person }: Caller): void {
   if (person.patterns === null) return;

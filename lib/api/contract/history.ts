@@ -44,6 +44,8 @@ const eventSchema = z.discriminatedUnion("kind", [
     id: z.string(),
     action: z.string(),
     target: z.string(),
+    /** What a silence or rule applies to, where `target` alone does not say. */
+    subject: z.string().optional(),
     /** Number of resources, where there are several. */
     resources: count.optional(),
     /** Set for `force-expire --emergency`. */

@@ -3,6 +3,7 @@ import type { HistoryEvent } from "@/lib/api/contract";
 import { type ActionFilter, fitting } from "../store/action-filter";
 import type { Store } from "../store/store";
 import type { Tables } from "../store/tables";
+import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
 
 /** Actions that are listed one by one. */
 const ACTIONS_MAX = 500;
@@ -20,19 +21,25 @@ export async function actionEvents(
     .select((build) => furtherResources(build).as("others"))
     // Matched in SQL, because the details of a bulk action are large. Quotes in users' text are escaped and cannot match.
     .select((build) => build("details", "like", '%"emergency":true%').as("isEmergency"))
+    .select((build) =>
+      build.case().when("action", "in", DESCRIBED_ACTIONS).then(build.ref("details")).end().as("details"),
+    )
     .where((build) => fitting(build, owner.cluster, filter))
     .where(isLastEntry)
     .orderBy("at", "desc")
     .orderBy("seq", "desc")
     .limit(ACTIONS_MAX)
     .execute();
-  const events = rows.map(
-    ({ others, isEmergency, ...row }): HistoryEvent => ({
-      ...{ ...row, kind: "action" },
+  const events = rows.map(({ others, isEmergency, details, ...row }): HistoryEvent => {
+    const subject = details === null ? undefined : describeSubject(JSON.parse(details));
+    return {
+      ...row,
+      kind: "action",
+      ...(subject === undefined ? {} : { subject }),
       ...(isEmergency ? { emergency: true } : {}),
       ...(Number(others) > 0 ? { resources: Number(others) + 1 } : {}),
-    }),
-  );
+    };
+  });
   const oldest = events.at(-1)?.at;
   if (events.length < ACTIONS_MAX || oldest === undefined) return events;
   return [...events, ...(await countedActions(store, { ...filter, to: oldest - 1 }, stepMs))];

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { alertListSchema, auditListSchema } from "@/lib/api/contract";
+import { alertListSchema, auditListSchema, historySchema } from "@/lib/api/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { cookieOf, loginConsole } from "../../support/console/login-console";
 
@@ -56,4 +56,19 @@ test("a user with patterns creates and ends silences only within them, and both 
   const { entries } = await dataOf(callApi("audit", { headers }), auditListSchema);
   const outcomes = entries.filter(({ target, phase }) => target === "orders:[1]" && phase === "outcome");
   expect(outcomes.map(({ action }) => action)).toEqual(["alerts.unmuted", "alerts.muted"]);
+});
+
+test("the history says what a silence or rule applies to", async () => {
+  const headers = await cookieOf("admin");
+  const until = new Date(Date.now() + 60_000).toISOString();
+  const created = callApi("alerts/mutes", { method: "POST", body: { until, node: "a" }, headers });
+  const { mutes } = await dataOf(created, alertListSchema);
+  await callApi(`alerts/mutes/${mutes.at(-1)?.id}`, { method: "DELETE", headers });
+  await callApi("rules", { method: "POST", body: { pattern: "cache:*", kind: "not_locks" }, headers });
+  const { events } = await dataOf(callApi(`history?to=${until}`, { headers }), historySchema);
+  expect(events.filter(({ kind }) => kind === "action").slice(0, 3)).toMatchObject([
+    { action: "rule.saved", target: "cache:*", subject: "cache:* (not locks)" },
+    { action: "alerts.unmuted", subject: "Node a" },
+    { action: "alerts.muted", target: "a", subject: "Node a" },
+  ]);
 });

@@ -1,0 +1,23 @@
+import * as z from "zod";
+import { decodeLockScope } from "@/lib/api/contract";
+
+/** Actions whose target needs its details to be understood. */
+export const DESCRIBED_ACTIONS: readonly string[] = ["alerts.muted", "alerts.unmuted", "rule.saved"];
+
+const ruleSchema = z.object({ pattern: z.string(), kind: z.string() });
+const silenceSchema = z.object({
+  cause: z.string().nullable(),
+  node: z.string().nullable(),
+  alert: z.string().optional(),
+});
+
+/** What a silence or rule applies to; undefined if the details do not say, as after a refusal. */
+export function describeSubject(details: unknown): string | undefined {
+  const rule = ruleSchema.safeParse(details).data;
+  if (rule !== undefined) return `${rule.pattern} (${rule.kind === "locks" ? "locks" : "not locks"})`;
+  const silence = silenceSchema.safeParse(details).data;
+  if (silence === undefined) return undefined;
+  const { cause, node, alert } = silence;
+  const { resource, pattern } = decodeLockScope(cause);
+  return resource ?? pattern ?? alert ?? cause ?? (node === null ? "All alerts" : `Node ${node}`);
+}
