@@ -119,5 +119,8 @@ function tookMs({ atMs, askedMs }: { readonly atMs: number; readonly askedMs: nu
 }
 
 function votes(all: readonly LabVote[]): string {
-  return all.length === 0 ? "no votes recorded" : all.map(({ node, text }) => `${node}: ${text}`).join("; ");
+  // Why a node is unreachable would describe the lab's fault proxy, not the fault.
+  return all.length === 0
+    ? "no votes recorded"
+    : all.map(({ node, kind, text }) => `${node}: ${kind === "unreachable" ? kind : text}`).join("; ");
 }

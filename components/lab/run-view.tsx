@@ -56,8 +56,8 @@ export function RunView({ run, scenario, seen, onStart, next }: Props) {
         {run.scenario === "sandbox" && isRunOn(run) && <SandboxPanel run={run} blocked={whyNotDriver(seen)} />}
         <LabPicture run={shown} events={run.events} axis={axisOf(firstOf(run), edgeMs, isRunOn(run))} />
       </div>
-      <ContestTable events={shown.events} />
       <Legend />
+      <ContestTable events={shown.events} />
       <Verdict run={shown} scenario={scenario} isPredicting={isAsking} />
       {!isRunOn(shown) && (
         <>

@@ -14,7 +14,7 @@ const DISC_NAME_MAX = 6;
 
 type Props = {
   readonly diagram: Diagram;
-  /** Makes the nodes buttons. */
+  /** Makes the nodes buttons, each marked with its number key. */
   readonly onNode?: ((node: string, isPause: boolean) => void) | undefined;
   readonly renderAction?: (client: string) => ReactNode;
 };
@@ -53,11 +53,11 @@ export function QuorumDiagram({ diagram, onNode, renderAction }: Props): ReactNo
           <Tally lock={diagram.lock} nodes={nodes.filter(({ isUnused }) => !isUnused)} quorum={quorum} />
         )}
         <ul aria-label="Nodes" className={styles.nodes}>
-          {nodes.map((node) => (
+          {nodes.map((node, index) => (
             <li key={node.id}>
               <Notes notes={node.notes} />
               {node.name.length > DISC_NAME_MAX && <b className="wrap-anywhere">{node.name}</b>}
-              <Disc node={node} onNode={onNode} />
+              <Disc node={node} digit={index + 1} onNode={onNode} />
             </li>
           ))}
         </ul>
@@ -120,7 +120,9 @@ function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { read
   );
 }
 
-function Disc({ node, onNode }: { readonly node: DiagramNode } & Pick<Props, "onNode">): ReactNode {
+type DiscProps = Pick<Props, "onNode"> & { readonly node: DiagramNode; readonly digit: number };
+
+function Disc({ node, digit, onNode }: DiscProps): ReactNode {
   const { id, name, state, status, key } = node;
   const isHolding = state === "up" && key !== null;
   const [first, second] = isHolding ? [key.owner, key.ttl] : [status, key?.owner];
@@ -141,6 +143,7 @@ function Disc({ node, onNode }: { readonly node: DiagramNode } & Pick<Props, "on
       type="button"
       {...look}
       aria-label={`Node ${name}: ${first}`}
+      aria-keyshortcuts={digit <= 9 ? String(digit) : undefined}
       title="Click to stop or start. Shift-click to pause."
       onClick={(event) => onNode(id, event.shiftKey)}
     >

@@ -20,7 +20,7 @@ export function LabPicture({ run, events, axis: { fromMs, untilMs } }: Props) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a part that scrolls must be reachable by keyboard
     <section className="overflow-x-auto" aria-label="Run timeline" tabIndex={0}>
-      <svg viewBox={`0 0 ${width} ${height}`} role="img" aria-label={summary} className="block w-full min-w-[680px]">
+      <svg viewBox={`0 0 ${width} ${height}`} role="img" aria-label={summary} className="block w-full min-w-[860px]">
         {marks}
       </svg>
     </section>

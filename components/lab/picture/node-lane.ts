@@ -16,7 +16,12 @@ export function nodeLane(name: string, events: readonly LabEvent[], spanMs: numb
     return { state, keys, stretch: { fromMs: atMs, untilMs: own[index + 1]?.atMs ?? spanMs } };
   });
   const keys = parts.flatMap((part) =>
-    part.keys.map(({ resource, holder }) => ({ resource, holder, ...part.stretch })),
+    part.keys.map(({ resource, holder, expiry }) => {
+      const { fromMs, untilMs } = part.stretch;
+      // A paused node cannot be read, but its keys still expire.
+      const expiresMs = part.state === "paused" && expiry !== null ? fromMs + expiry.leftMs : untilMs;
+      return { resource, holder, fromMs, untilMs: Math.min(untilMs, expiresMs) };
+    }),
   );
   return {
     name,

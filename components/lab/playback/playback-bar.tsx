@@ -53,7 +53,7 @@ export function PlaybackBar({ run, playback }: Props) {
         step="any"
         value={atMs}
         onChange={(event) => move(Number(event.target.value))}
-        className="min-w-32 flex-1 accent-accent"
+        className="min-w-32 flex-1 accent-accent max-sm:order-first max-sm:basis-full"
       />
       <code className="min-w-32 whitespace-nowrap text-right">
         {seconds(atMs)} / {seconds(edgeMs)}

@@ -21,14 +21,13 @@ const CLOCK_STEP_MS = 10_000;
 const SLOW_FSYNC_MS = 500;
 
 export const RUN_ACTS: readonly Act[] = [
+  { label: "Add client without guard", body: { on: "entrance", isGuarded: false } },
+  { label: "Add client with guard", body: { on: "entrance", isGuarded: true } },
   { label: "Clear all faults", body: { on: "run", act: "heal" } },
   { label: "End and check", body: { on: "run", act: "end" } },
 ];
 
-/** Commands for the lock, and for new clients. */
 export const LOCK_ACTS: readonly Act[] = [
-  { label: "Add client without guard", body: { on: "entrance", isGuarded: false } },
-  { label: "Add client with guard", body: { on: "entrance", isGuarded: true } },
   { label: "Force-expire", body: { on: "lock", act: "force-expire" } },
   { label: "Revoke", body: { on: "lock", act: "revoke" } },
 ];

@@ -28,8 +28,8 @@ export const SandboxPanel = memo(function SandboxPanel({ run, blocked }: Props) 
   const missing = run.events.find((event) => event.kind === "left_out");
   return (
     <section aria-label="Commands" className="grid gap-3 rounded-lg border border-line p-3">
-      <Row title="all" acts={RUN_ACTS} reason={reason} onSend={send} />
-      <div className="grid gap-x-6 gap-y-3 lg:grid-cols-2">
+      <Row title="run" acts={RUN_ACTS} reason={reason} onSend={send} />
+      <div className="grid gap-x-6 gap-y-3 lg:grid-cols-2 xl:grid-cols-[minmax(0,1fr)_44rem]">
         <div className="grid content-start gap-2">
           {nodes.map((node) => (
             <Row
@@ -40,6 +40,7 @@ export const SandboxPanel = memo(function SandboxPanel({ run, blocked }: Props) 
               onSend={send}
             />
           ))}
+          <Row title="lock" acts={LOCK_ACTS} reason={reason} onSend={send} />
         </div>
         <div className="grid content-start gap-2">
           {living.map((client) => (
@@ -48,7 +49,6 @@ export const SandboxPanel = memo(function SandboxPanel({ run, blocked }: Props) 
               <Links client={client.name} nodes={nodeNames} reason={reason} onSend={send} />
             </div>
           ))}
-          <Row title="lock" acts={LOCK_ACTS} reason={reason} onSend={send} />
         </div>
       </div>
       <p className="text-[13px] text-mute">
@@ -74,8 +74,8 @@ type RowProps = {
 
 function Row({ title, acts, reason, onSend }: RowProps) {
   return (
-    <fieldset className="flex min-w-0 items-baseline gap-1.5">
-      <legend className="float-left mr-2 w-18 shrink-0 font-semibold">{title}</legend>
+    <fieldset className="flex min-w-0 items-baseline gap-1.5 max-sm:flex-col">
+      <legend className="float-left w-14 shrink-0 font-semibold">{title}</legend>
       <div className="flex min-w-0 flex-wrap gap-1.5">
         {acts.map(({ label, body }) => (
           <Button key={label} size="small" disabledReason={reason} onClick={() => onSend(body)}>
@@ -92,7 +92,7 @@ type LinksProps = Omit<RowProps, "title" | "acts"> & { readonly client: string; 
 function Links({ client, nodes, reason, onSend }: LinksProps) {
   const [node, setNode] = useState(nodes[0] ?? "");
   return (
-    <div className="flex flex-wrap items-center gap-1.5 sm:pl-22">
+    <div className="flex flex-wrap items-center gap-1.5 sm:pl-15.5">
       <label className="text-[13px] text-mute">
         Link to node{" "}
         <select

@@ -22,7 +22,7 @@ export const sandbox: Scenario = {
   title: "Sandbox",
   question: "Can you make two clients hold one lock?",
   steps: [
-    `${CLIENTS} clients without the restart guard repeatedly acquire, hold and release one lock.`,
+    `Without the restart guard, ${CLIENTS} clients repeatedly acquire, hold and release one lock.`,
     "Inject faults at any time: kill, pause or flush nodes, cut or delay links, skew clocks and slow disks. Add clients or change their workload.",
     "Every vote is synced to disk. A node loses it only when flushed or restarted empty.",
     `The run lasts until you end it, up to ${OPEN_MS / 60_000} minutes. The checks then run on its event log.`,

@@ -187,6 +187,12 @@ describe("the timeline", () => {
     expect(label?.previousElementSibling?.getAttribute("fill")).toBe(clientColour("B"));
   });
 
+  it("ends a key on a paused node when its TTL runs out", () => {
+    const keys = [{ resource: "lab:door", holder: "99999999", expiry: { leftMs: 500, ofMs: 3000 } }];
+    const paused: LabEvent = { atMs: 1000, kind: "node", node: "a", state: "paused", keys };
+    expect(lanesOf({ ...RUN, events: [paused] }).nodes[0]?.keys).toMatchObject([{ fromMs: 1000, untilMs: 1500 }]);
+  });
+
   it("names a pause beside its line, not on it", () => {
     const paused: LabEvent = { atMs: 1000, kind: "node", node: "a", state: "paused", keys: [] };
     const marks = marksOf({ ...RUN, events: [...RUN.events, paused] }, 0, 4000);
