@@ -101,6 +101,8 @@ export class Connection {
       if (this.place.kind === "file") await mkdir(dirname(this.place.path), { recursive: true });
       await this.#open();
     } else if (this.availability.failure !== null) await this.#findFile();
+    // A slow reopening triggers a probe, which must not query the file that is being replaced.
+    await this.#reopening;
     const database = this.#direct;
     await database.selectFrom("store_values").select("name").limit(1).execute();
     await this.#prepare?.({ database, write: (work) => database.transaction().execute(work) });
