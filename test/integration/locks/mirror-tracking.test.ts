@@ -70,8 +70,11 @@ describe("a listener hears, without another reading, of", () => {
 
   test("an end that no node has told of", async () => {
     for (const { client } of world.servers) await client.call("CONFIG", "SET", "hz", "1");
+    // On a busy machine, a lock with a short TTL could expire before it is listed.
+    await world.lock("short:1");
+    await world.untilEqual("the lock to be listed");
     await heardAfter(
-      () => world.lock("short:1", { ttlMs: 300 }),
+      () => Promise.all(world.servers.map(({ client }) => client.pexpire("short:1", 300))),
       (text) => text.includes('"removed":["short%3A1"]'),
     );
   });
