@@ -70,7 +70,7 @@ const RULES: readonly Rule[] = [
   { when: (lock) => lock.verdict === "free" && !isAbnormal(lock), advice: none("The lock is free.") },
   {
     when: (lock) => lock.revoked && !lock.noExpiry,
-    advice: wait("The lock was revoked. The old holder may keep working until it expires."),
+    advice: wait("The lock was revoked. The old holder may consider it valid until it expires."),
   },
   { when: (lock) => lock.rule?.kind === "not_locks", advice: none("A rule marks this key as not a lock.") },
   {
