@@ -1,11 +1,12 @@
 import type { AuditEntry, LockState } from "@/lib/api/contract";
 import { quorumOf, type Verdict, type VerdictKind } from "@/lib/engine/core";
+import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { Confirmations, type Proof } from "./confirmations";
 import type { ViewContext } from "./context";
 import type { LockStoreOptions } from "./inventory-options";
 import { LockRows } from "./list/lock-rows";
 import { kindsOf, LockRow } from "./list/row";
-import { earliestEnd, latestEnd, type NodeKeyState } from "./mirror/key-state";
+import { earliestEnd, type NodeKeyState } from "./mirror/key-state";
 import { assessStatus, dropExpected } from "./problems/holder-evidence";
 import { assessStall, QueueWatch } from "./problems/queues";
 import { describeDeadlock, WaitGraph } from "./problems/waits";
@@ -194,6 +195,10 @@ export class LockStore {
         before !== undefined &&
         (states.some(({ silent }) => silent !== null) || hasSameKeys(before, { states, at: context.now })),
       isFound: states.every(({ key }) => key?.isFound !== false),
+      isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
+      findClientName: states.some(({ key }) => key?.clientTag)
+        ? () => context.clients?.findClient(verdict.fingerprint, states)?.name
+        : null,
     });
     // Each extension gets time to reach all nodes, so the period begins again with it.
     const unevenBefore = isExpiryMoved ? null : before?.uneven;
@@ -291,7 +296,8 @@ export class LockStore {
     this.#unconfirmed.drop(resource);
     if (before === undefined) return { kind: "same" };
     this.rows.remove(resource);
-    const isEnded = before.states.every(({ key }) => key === null || latestEnd(key) <= context.now + 1);
+    // The mirror drops a key at its earliest end, up to a round trip before the node does.
+    const isEnded = before.states.every(({ key }) => key === null || earliestEnd(key) <= context.now + 1);
     const deciding = states.filter(({ node }) => node === (context.singleServer ?? node));
     const isKnown = deciding.filter(({ silent }) => silent === null).length >= quorumOf(deciding.length);
     // A key that is still there was hidden by a rule, or overwritten with data: nobody released it.

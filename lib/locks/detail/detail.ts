@@ -3,6 +3,7 @@ import { quorumOf } from "@/lib/engine/core";
 import type { InventoryOptions } from "../inventory-options";
 import { type AdviceFacts, advise } from "../problems/advice";
 import type { History } from "../timeline/history";
+import { toLockEvent } from "../timeline/observation";
 import { readTopology } from "../topology";
 import { hintsOf } from "./hints";
 import { nextChanceOf, obstaclesOf } from "./obstacles";
@@ -31,7 +32,7 @@ export async function detailOf(
     nextChance: nextChanceOf(obstacles.filter(isCounted)),
     quorum: quorumOf(n),
     n,
-    timeline: [...history.timelineOf(lock.resource)],
+    timeline: history.timelineOf(lock.resource).map(toLockEvent),
     usual: { ...usual, expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) } },
     waiters: await waitersOf(lock, { masters, layouts }),
     ownedByConsole: ownedByConsole(lock.resource),

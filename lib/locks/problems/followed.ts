@@ -1,4 +1,5 @@
-import type { AuditEntry, Followed, LockEvent } from "@/lib/api/contract";
+import type { AuditEntry, Followed } from "@/lib/api/contract";
+import type { TimelineEvent } from "../timeline/observation";
 import { entriesByLock, isTakeAway, readTakeAway } from "../timeline/operator-actions";
 
 /** How long it is shown what followed an action, milliseconds. */
@@ -28,14 +29,14 @@ export class FollowedActions {
   }
 
   /** Newest first. @param now epoch milliseconds */
-  list(now: number, timelineOf: (resource: string) => readonly LockEvent[]): Followed[] {
+  list(now: number, timelineOf: (resource: string) => readonly TimelineEvent[]): Followed[] {
     this.#actions = this.#actions.filter(({ entry }) => now - entry.at < SHOWN_MS);
     return this.#actions.map(({ entry, locks, acquiredAt }) => {
       const { id, at, action, actor, reason } = entry;
       for (const { resource, fingerprints } of locks) {
         if (acquiredAt.has(resource)) continue;
         const events = timelineOf(resource);
-        const next = nextHolderAt(events, fingerprints);
+        const next = nextHolderAt(events, fingerprints, at);
         const coversAction = events.some((event) => event.at <= at);
         if (next !== null) acquiredAt.set(resource, coversAction ? next : null);
       }
@@ -51,9 +52,16 @@ export class FollowedActions {
 }
 
 /** When another client got the lock, epoch milliseconds; null when none has. @param old tokens from before, and of the console */
-function nextHolderAt(events: readonly LockEvent[], old: readonly (string | null)[]): number | null {
-  const isBegin = ({ kind, fingerprint }: LockEvent) =>
-    fingerprint !== null && (kind === "seen" || kind === "handed_over");
-  const last = events.findLastIndex((event) => isBegin(event) && old.includes(event.fingerprint));
-  return events.slice(last + 1).find(isBegin)?.at ?? null;
+function nextHolderAt(
+  events: readonly TimelineEvent[],
+  old: readonly (string | null)[],
+  actionAt: number,
+): number | null {
+  const isOld = ({ fingerprint }: TimelineEvent): boolean => fingerprint !== null && old.includes(fingerprint);
+  // A waiter can acquire before the action is recorded, and an old token can return with its nodes long after.
+  const last = events.findLastIndex(
+    (event) => isOld(event) && event.at <= actionAt && event.kind !== "forced" && event.kind !== "revoked",
+  );
+  const later = last === -1 ? events.filter(({ at }) => at >= actionAt) : events.slice(last + 1);
+  return later.find((event) => event.isAcquisition && event.fingerprint !== null && !isOld(event))?.at ?? null;
 }

@@ -2,14 +2,18 @@ import type { AuditEntry, LockEvent } from "@/lib/api/contract";
 import type { VerdictKind } from "@/lib/engine/core";
 import type { HoldTimes } from "@/lib/history";
 import type { LockRules } from "../rules";
+import { ClientNames } from "./client-names";
 import {
-  beginText,
+  type Arrival,
+  describeArrival,
   GOING_TEXTS,
   type Going,
+  isHeld,
   longer,
   NO_EXPIRY_TEXT,
   type Observation,
   renewedText,
+  type TimelineEvent,
   verdictText,
 } from "./observation";
 import { isTakeAway, readTakeAway } from "./operator-actions";
@@ -37,7 +41,7 @@ export interface ResourceFacts extends UsualFor {
   readonly unrenewed: Unrenewed | null;
 }
 
-interface Present {
+interface Present extends Arrival {
   firstSeenAt: number;
   fingerprint: string | null;
   verdict: VerdictKind;
@@ -53,7 +57,7 @@ interface Present {
 }
 
 interface Timeline {
-  readonly events: LockEvent[];
+  readonly events: TimelineEvent[];
   /** What the last end added to the usual durations. It is removed when the record shows that an operator ended the lock. */
   lastHold: Hold | null;
   /** The token of the lock when too few nodes were reachable to know whether it ended. */
@@ -68,6 +72,7 @@ export class History {
   readonly #usual: UsualTimes;
   readonly #intervals = new UsualIntervals();
   readonly #outages = new ShortOutages();
+  readonly #clientNames = new ClientNames();
 
   constructor(holdTimes?: HoldTimes, rules?: LockRules) {
     this.#usual = new UsualTimes(holdTimes, rules);
@@ -86,29 +91,36 @@ export class History {
     return { firstSeenAt, renewals, lastRenewedAt, fullMs, unrenewed, ...this.#usual.of(resource) };
   }
 
-  timelineOf(resource: string): readonly LockEvent[] {
+  timelineOf(resource: string): readonly TimelineEvent[] {
     return this.#timelines.get(resource)?.events ?? [];
   }
 
   observe(resource: string, seen: Observation): void {
     const present = this.#present.get(resource) ?? this.#foundAgain(resource, seen);
     if (present === undefined) {
-      this.#begin(resource, seen);
-      this.#note(resource, seen, "seen", beginText("seen", seen));
+      this.#begin(resource, seen, false);
       return;
     }
-    if (!seen.isPartlyUnknown) this.#settle(resource, present, seen.at);
     const isOther =
       seen.fingerprint !== null && present.fingerprint !== null && seen.fingerprint !== present.fingerprint;
+    // Unreachable nodes cannot explain that a quorum is free.
+    const isFreed = seen.verdict === "free" && isHeld(present.verdict);
+    const mayBeOutage = seen.isPartlyUnknown && !isFreed;
+    if (isOther || !mayBeOutage) this.#settle(resource, present, seen.at);
     if (isOther) {
-      this.#note(resource, seen, "handed_over", beginText("handed_over", seen));
       // A holder that a scan found may have had the lock for a long time.
-      if (!seen.isFound) this.#endHold(resource, present, seen.at);
-      this.#begin(resource, seen);
+      if (!seen.isFound && !seen.isRevoked) this.#endHold(resource, present, seen.at);
+      this.#begin(resource, seen, true);
       return;
     }
+    // Keys on unreachable nodes keep the lock listed after its end.
+    if (isFreed) present.isHold = false;
+    if (isHeld(seen.verdict) && !isHeld(present.verdict) && !seen.isRevoked) {
+      const first = this.timelineOf(resource).findLast(({ isAcquisition }) => isAcquisition !== undefined);
+      if (first?.fingerprint === seen.fingerprint) first.isAcquisition = true;
+    }
     // A failed renewal still extends the keys on the minority that it reaches.
-    const isRenewed = seen.isRenewed && (seen.verdict === "held" || seen.verdict === "at_risk");
+    const isRenewed = seen.isRenewed && isHeld(seen.verdict);
     if (isRenewed) {
       if (present.renewals === 0) present.renewedAtPercent = overAt(present, seen.at);
       present.renewals += 1;
@@ -124,7 +136,7 @@ export class History {
       present.votes = seen.votes;
       this.#outages.take(resource, seen.at);
     } else if (seen.verdict !== present.verdict) {
-      if (seen.isPartlyUnknown) this.#outages.note(resource, present.verdict, seen);
+      if (mayBeOutage) this.#outages.note(resource, present.verdict, seen);
       else this.#noteVerdict(resource, present.verdict, seen);
     }
     if (seen.remainingMs === null && present.fullMs !== null) this.#note(resource, seen, "verdict", NO_EXPIRY_TEXT);
@@ -141,18 +153,22 @@ export class History {
     const { events } = this.#timelineOf(resource);
     const last = events.at(-1);
     // A release reaches one node after another, so a verdict of that moment was never true.
-    if (last?.kind === "verdict" && at - last.at < MOMENT_MS) events.pop();
+    const isTransient = last?.kind === "verdict" && at - last.at < MOMENT_MS;
+    if (isTransient) events.pop();
     const mayContinue = going !== "expired" && going !== "released";
-    this.#note(resource, { at, fingerprint }, mayContinue ? "verdict" : going, GOING_TEXTS[going]);
+    // Of a lock that was already free, only keys on unreachable nodes end now. They may have another token.
+    if (mayContinue || isTransient || present.verdict !== "free")
+      this.#note(resource, { at, fingerprint }, mayContinue ? "verdict" : going, GOING_TEXTS[going]);
     if (mayContinue) this.#timelineOf(resource).unknown = present;
     else this.#endHold(resource, present, at);
     this.#present.delete(resource);
     this.#usual.end(resource);
   }
 
-  /** Adds the outages that have lasted until `at` to the timelines, and updates usual durations. */
+  /** Adds the outages that have lasted until `at` to the timelines, and updates usual durations and client names. */
   settle(at: number): void {
     this.#usual.compare(at);
+    this.#clientNames.retry(at);
     for (const resource of this.#outages.lasting(at)) this.#settle(resource, this.#present.get(resource), at);
   }
 
@@ -165,14 +181,13 @@ export class History {
     const { fingerprint, text } = readTakeAway(entry);
     const timeline = this.#timelineOf(target);
     const last = timeline.events.at(-1);
-    const isItsEnd = last !== undefined && last.kind === (isForced ? "released" : "handed_over");
-    if (isItsEnd && at - last.at < RECORD_LATE_MS) {
-      if (isForced && last.fingerprint === fingerprint) timeline.events.pop();
+    if (isForced && last?.kind === "released" && at - last.at < RECORD_LATE_MS) {
+      if (last.fingerprint === fingerprint) timeline.events.pop();
       if (timeline.lastHold !== null) this.#usual.takeBack(target, timeline.lastHold);
       timeline.lastHold = null;
     }
     const present = this.#present.get(target);
-    if (!isForced && present !== undefined) present.isHold = false;
+    if (present?.fingerprint === fingerprint) present.isHold = false;
     this.#note(target, { at, fingerprint }, isForced ? "forced" : "revoked", text);
   }
 
@@ -191,12 +206,12 @@ export class History {
   }
 
   /** An acquire reaches one node after another: the first event is updated as long as more nodes show the new token. */
-  #isStillArriving(resource: string, { firstSeenAt, votes }: Present, seen: Observation): boolean {
-    if (seen.votes <= votes || seen.at - firstSeenAt >= MOMENT_MS) return false;
+  #isStillArriving(resource: string, present: Present, seen: Observation): boolean {
+    if (seen.votes <= present.votes || seen.at - present.firstSeenAt >= MOMENT_MS) return false;
     const { events } = this.#timelineOf(resource);
     const last = events.at(-1);
     if (last?.kind !== "seen" && last?.kind !== "handed_over") return false;
-    events[events.length - 1] = { ...last, text: beginText(last.kind, seen) };
+    Object.assign(last, describeArrival(present, seen));
     return true;
   }
 
@@ -212,10 +227,17 @@ export class History {
     this.#note(resource, seen, "verdict", verdictText(was, seen));
   }
 
-  #begin(resource: string, seen: Observation): void {
+  #begin(resource: string, seen: Observation, isReplacement: boolean): void {
     const { at, fingerprint, verdict, votes, remainingMs, isFound } = seen;
     this.#usual.begin(resource, at, remainingMs, isFound);
+    const isRepeated =
+      fingerprint !== null && this.timelineOf(resource).some((event) => event.fingerprint === fingerprint);
+    const first: TimelineEvent = { at, fingerprint, ...describeArrival({ isReplacement, isRepeated }, seen) };
+    this.#append(resource, first);
+    this.#clientNames.add(first, seen.findClientName);
     this.#present.set(resource, {
+      isReplacement,
+      isRepeated,
       firstSeenAt: at,
       fingerprint,
       verdict,
@@ -225,7 +247,7 @@ export class History {
       renewedAtPercent: null,
       renewalTimes: this.#intervals.after(resource, null, seen),
       fullMs: remainingMs,
-      isHold: !isFound,
+      isHold: !isFound && !seen.isRevoked,
     });
   }
 
@@ -243,8 +265,12 @@ export class History {
     kind: LockEvent["kind"],
     text: string,
   ): void {
+    this.#append(resource, { at, kind, text, fingerprint });
+  }
+
+  #append(resource: string, event: TimelineEvent): void {
     const { events } = this.#timelineOf(resource);
-    events.push({ at, kind, text, fingerprint });
+    events.push(event);
     if (events.length > EVENTS_MAX) events.shift();
   }
 

@@ -1,4 +1,4 @@
-import { formatDuration, LOCK_STATUS_LABELS } from "@/lib/api/contract";
+import { formatDuration, LOCK_STATUS_LABELS, type LockEvent, readableKey } from "@/lib/api/contract";
 import type { VerdictKind } from "@/lib/engine/core";
 import type { ExpiryRead } from "./renewal-times";
 
@@ -17,6 +17,25 @@ export interface Observation {
   readonly isPartlyUnknown: boolean;
   /** A scan found the keys, so the lock was acquired at an unknown time before. */
   readonly isFound: boolean;
+  /** The token is the marker that a revoke wrote. */
+  readonly isRevoked: boolean;
+  /** Null when the token cannot name a client. */
+  readonly findClientName: (() => string | undefined) | null;
+}
+
+/** A stored event. The first event of a token is completed as more becomes known. */
+export interface TimelineEvent extends LockEvent {
+  /** Set on the first event of a token: whether a client was seen to hold the lock with it. */
+  isAcquisition?: boolean;
+  clientName?: string | undefined;
+}
+
+export function toLockEvent({ at, kind, text, fingerprint, clientName }: TimelineEvent): LockEvent {
+  return { at, kind, text: clientName ? `${text} Client: ${readableKey(clientName)}.` : text, fingerprint };
+}
+
+export function isHeld(verdict: VerdictKind): boolean {
+  return verdict === "held" || verdict === "at_risk";
 }
 
 /** How a lock ended. `unknown`: too few nodes are reachable. */
@@ -33,10 +52,28 @@ export const GOING_TEXTS: Readonly<Record<Going, string>> = {
 /** After PERSIST, or a SET without an expiry. */
 export const NO_EXPIRY_TEXT = "TTL removed: the key never expires.";
 
-/** The event of a new token. */
-export function beginText(kind: "seen" | "handed_over", seen: Observation): string {
-  if (kind === "handed_over") return `New holder ${seen.fingerprint}${share(seen)}.`;
-  return `First seen, ${wordOf(seen.verdict)}${share(seen)}.`;
+/** How a token appeared. */
+export interface Arrival {
+  /** It replaced another token, without a reading in between that ended the lock. */
+  readonly isReplacement: boolean;
+  /** The timeline already had this token. */
+  readonly isRepeated: boolean;
+}
+
+/** The first event of a token. A revoke marker or a token without a quorum is no holder. */
+export function describeArrival(
+  { isReplacement, isRepeated }: Arrival,
+  seen: Observation,
+): Pick<TimelineEvent, "kind" | "text" | "isAcquisition"> {
+  const isAcquisition = isHeld(seen.verdict) && !seen.isRevoked;
+  const kind = isAcquisition && isReplacement ? "handed_over" : "seen";
+  const state = `${wordOf(seen.verdict)}${share(seen)}`;
+  let text = `First seen, ${state}.`;
+  if (seen.isRevoked) text = `Revoke marker${share(seen)}${isHeld(seen.verdict) ? ": blocks other clients" : ""}.`;
+  // Some clients write the same value at every acquire.
+  else if (isRepeated && (isReplacement || !isAcquisition)) text = `Earlier token seen again, ${state}.`;
+  else if (kind === "handed_over") text = `New holder ${seen.fingerprint}${share(seen)}.`;
+  return { kind, text, isAcquisition };
 }
 
 export function renewedText({ remainingMs }: Observation): string {

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { AuditEntry, LockEvent } from "@/lib/api/contract";
 import { FollowedActions } from "@/lib/locks/problems/followed";
+import type { TimelineEvent } from "@/lib/locks/timeline/observation";
 
 const AT = 1_800_000_000_000;
 
@@ -12,8 +13,12 @@ function entry(details: unknown, more: Partial<AuditEntry> = {}): AuditEntry {
   };
 }
 
-const seen = (at: number, fingerprint: string, kind: LockEvent["kind"] = "seen"): LockEvent => ({
-  ...{ at, kind, text: "", fingerprint },
+const seen = (at: number, fingerprint: string, kind: LockEvent["kind"] = "seen"): TimelineEvent => ({
+  at,
+  kind,
+  text: "",
+  fingerprint,
+  isAcquisition: kind === "seen" || kind === "handed_over",
 });
 
 function followed(action: AuditEntry, timelines: Readonly<Record<string, readonly LockEvent[]>>, now = AT + 10_000) {
@@ -41,6 +46,15 @@ test("the value that a revoke puts in place is no client", () => {
   const timeline = [seen(AT - 5000, "old"), seen(AT - 1, "mine", "handed_over")];
   const action = entry({ fingerprint: "old", replacement: "mine" }, { action: "lock.revoked", outcome: "revoked" });
   expect(followed(action, { a: timeline })).toMatchObject([{ taken: 0 }]);
+});
+
+test.each([
+  ["the old token returns after it", [seen(AT - 9, "old"), seen(AT + 5, "new"), seen(AT + 9, "old")], 1],
+  ["it precedes the audit entry", [seen(AT - 9, "old", "renewed"), seen(AT - 1, "new"), seen(AT, "old", "forced")], 1],
+  ["it has no quorum", [seen(AT - 9, "old"), { ...seen(AT + 5, "new"), isAcquisition: false }], 0],
+  ["it held the lock all along", [seen(AT - 9000, "other"), seen(AT, "old", "forced")], 0],
+])("another token counts only if it acquired the freed lock: %s", (_, timeline, taken) => {
+  expect(followed(entry({ fingerprint: "old" }), { a: timeline })).toMatchObject([{ taken }]);
 });
 
 test("a bulk action counts the locks that it took, and those taken since", () => {

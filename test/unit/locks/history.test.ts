@@ -38,6 +38,8 @@ function seen(more: Partial<Observation> = {}): Observation {
     expiry: null,
     isPartlyUnknown: false,
     isFound: false,
+    isRevoked: false,
+    findClientName: null,
     ...more,
   };
 }
@@ -144,12 +146,37 @@ describe("the timeline", () => {
     for (let index = 0; index < 5; index += 1) hold("r", 10);
     history.observe("r", seen());
     at += 700;
-    history.observe("r", seen({ fingerprint: "bbbbbbbb" }));
+    history.observe("r", seen({ fingerprint: "bbbbbbbb", isRevoked: true }));
     history.noteAction(action("lock.revoked", "r", { outcome: "revoked" }));
     at += 9000;
     history.end("r", { at, going: "expired" });
-    expect(kinds("r").slice(-4)).toEqual(["seen", "handed_over", "revoked", "expired"]);
+    expect(kinds("r").slice(-4)).toEqual(["seen", "seen", "revoked", "expired"]);
     expect(history.factsOf("r").usual.resource).toMatchObject({ holds: 5, holdMs: { p99: 10 } });
+  });
+
+  test.each([100, 5000])("a token is an acquisition only once it has a quorum, after %d ms", (ms) => {
+    history.observe("r", seen());
+    history.observe("r", seen({ fingerprint: "bbbbbbbb", verdict: "leftover", votes: 2 }));
+    expect(history.timelineOf("r")[1]).toMatchObject({ kind: "seen", isAcquisition: false });
+    at += ms;
+    history.observe("r", seen({ fingerprint: "bbbbbbbb" }));
+    expect(history.timelineOf("r")[1]?.isAcquisition).toBe(true);
+  });
+
+  test("a lock that was freed during an outage does not expire later", () => {
+    history.observe("r", seen());
+    history.observe("r", seen({ verdict: "free", fingerprint: null, votes: 0, isPartlyUnknown: true }));
+    history.end("r", { at: at + 9000, going: "expired" });
+    expect(kinds("r")).toEqual(["seen", "verdict"]);
+  });
+
+  test("names a client whose record is read after its release", () => {
+    let name: string | undefined;
+    history.observe("r", seen({ findClientName: () => name }));
+    history.end("r", { at, going: "released" });
+    name = "mailer";
+    history.settle(at + 1000);
+    expect(history.timelineOf("r")[0]?.clientName).toBe("mailer");
   });
 
   test("has no silence that is over within two seconds: who hears late has not seen anything happen", () => {

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import { monotonicMs } from "@/lib/engine/core";
 import { IncidentWatch } from "@/lib/locks";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
@@ -93,6 +94,17 @@ describe("what is published", () => {
     now = 9001;
     judge(onAll("-"));
     expect(store.history.timelineOf("r").at(-1)?.text).toContain("Expired");
+  });
+
+  test("an expiry as such, although the TTL came in a slow reply", () => {
+    const slow = statesAt(now, onAll("t@9000")).map((state) => ({
+      ...state,
+      key: state.key && { ...state.key, receivedAt: monotonicMs(now + 150) },
+    }));
+    judgeAgain(slow);
+    now = 9001;
+    judge(onAll("-"));
+    expect(store.history.timelineOf("r").map(({ kind }) => kind)).toEqual(["seen", "expired"]);
   });
 
   test("a moment's silence of most nodes at once, but not in the timeline; a key that is gone is there", () => {
