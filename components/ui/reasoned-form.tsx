@@ -43,51 +43,53 @@ export function ReasonedForm(props: Props) {
   const disabledReason = blocked ?? (text.trim().length < REASON_LENGTH_MIN ? "reason required" : untyped);
   return (
     <form
-      className="flex flex-col gap-3"
+      className="@container flex flex-col gap-3"
       onSubmit={(event) => {
         event.preventDefault();
         if (disabledReason === null) onAct(reason);
       }}
     >
       {children}
-      <div className="flex gap-3 max-sm:flex-col">
-        <div className="grid flex-1 gap-2">
-          <TextField
-            label="Reason"
-            hint={hint}
-            value={text}
-            onChange={setText}
-            maxLength={REASON_LENGTH_MAX}
-            required
-            data-initial-focus
-          />
-          {templates.length > 0 && <Templates templates={templates} chosen={text} onChoose={setText} />}
+      <div className={`grid items-start gap-3 ${confirmation === null ? "" : "@3xl:grid-cols-[5fr_3fr]"}`}>
+        <div className="flex gap-3 max-sm:flex-col">
+          <div className="grid flex-1 gap-2">
+            <TextField
+              label="Reason"
+              hint={hint}
+              value={text}
+              onChange={setText}
+              maxLength={REASON_LENGTH_MAX}
+              required
+              data-initial-focus
+            />
+            {templates.length > 0 && <Templates templates={templates} chosen={text} onChoose={setText} />}
+          </div>
+          {templates.length > 0 && (
+            <TextField
+              label="Ticket (optional)"
+              value={ticket}
+              onChange={setTicket}
+              maxLength={TICKET_LENGTH_MAX}
+              placeholder="INC-4711"
+              className="max-w-36"
+            />
+          )}
         </div>
-        {templates.length > 0 && (
+        {confirmation !== null && (
           <TextField
-            label="Ticket (optional)"
-            value={ticket}
-            onChange={setTicket}
-            maxLength={TICKET_LENGTH_MAX}
-            placeholder="INC-4711"
-            className="max-w-36"
+            label={
+              <>
+                Type <code className="break-all rounded bg-track px-1 py-0.5">{confirmation.expected}</code> to confirm
+              </>
+            }
+            value={typed}
+            onChange={setTyped}
+            autoComplete="off"
+            spellCheck={false}
+            className="font-mono"
           />
         )}
       </div>
-      {confirmation !== null && (
-        <TextField
-          label={
-            <>
-              Type <code className="break-all rounded bg-track px-1 py-0.5">{confirmation.expected}</code> to confirm
-            </>
-          }
-          value={typed}
-          onChange={setTyped}
-          autoComplete="off"
-          spellCheck={false}
-          className="font-mono"
-        />
-      )}
       <CommandLine commands={commands.map((words) => [...words, ["--reason", reason || "REASON"]])} />
       <Problem text={problem} />
       <DialogActions>

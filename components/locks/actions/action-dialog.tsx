@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { readLock, type TakeAwayVerb } from "@/lib/web";
+import { readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
 import { SelectField } from "../../ui/field";
@@ -38,9 +38,11 @@ export function ActionDialog({ verb, items: initialItems, onDone, onClose }: Pro
   const retryable = items.filter(({ id }) =>
     results?.some(({ item, outcome }) => item.id === id && OUTCOME_LOOKS[outcome].isWorthRetry),
   );
+  const isProduction = useCluster().data?.environment === "production";
   return (
     <Dialog
-      isWide={only === undefined}
+      // A typed confirmation needs room beside the reason.
+      isWide={only === undefined || isProduction}
       title={
         <>
           {ACTIONS[verb].label}{" "}

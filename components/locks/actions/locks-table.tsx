@@ -18,7 +18,7 @@ export function LocksTable({ reports, isPreview = false }: Props) {
       aria-label={caption}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region without controls is reached by the keyboard only so.
       tabIndex={0}
-      className="max-h-64 sm:max-h-[clamp(10rem,100dvh-31rem,28rem)] overflow-y-auto overscroll-contain rounded-lg border border-line"
+      className="max-h-64 sm:max-h-[clamp(10rem,100dvh-28rem,28rem)] overflow-y-auto overscroll-contain rounded-lg border border-line"
     >
       <Table caption={caption}>
         <thead className="sticky top-0 bg-raised">
