@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { ALERT_CAUSES, type AlertList } from "@/lib/api/contract";
-import { notificationChoice, sendTest, useNotifications } from "@/lib/web";
+import { notificationChoice, sendTest, useCluster, useNotifications } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Panel } from "../ui/panel";
@@ -12,8 +12,15 @@ type Webhook = AlertList["webhooks"][number];
 
 /** Who is told: the webhooks of the settings, and this browser. */
 export function Receivers({ webhooks }: { readonly webhooks: readonly Webhook[] }) {
+  const outage = useCluster().data?.databaseOutage;
   return (
     <Panel title="Notifications">
+      {outage && webhooks.length > 0 && (
+        <p role="note" className="mb-1 rounded-lg bg-risk-soft px-3.5 py-2.5">
+          <b>Alerts are still sent while the database is unavailable.</b> Test messages and changes to silences are
+          refused, because they cannot be audited.
+        </p>
+      )}
       <ul className="divide-y divide-line">
         {webhooks.map((webhook) => (
           <WebhookRow key={webhook.id} webhook={webhook} />

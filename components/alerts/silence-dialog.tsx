@@ -1,6 +1,7 @@
 import { type FormEvent, type ReactNode, useState } from "react";
 import { ALERT_CAUSES, matchSilencedLocks, mayChange, readableKey, suggestPattern } from "@/lib/api/contract";
 import { formatDuration, muteAlerts, useAlerts, useCluster, useMe } from "@/lib/web";
+import { DatabaseNotice } from "../locks/database-notice";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
@@ -76,6 +77,7 @@ export function SilenceDialog({ resources: current, alertId, onClose }: Props): 
   return (
     <Dialog title="Silence alerts" description="Pauses notifications. Alerts stay visible." onOpenChange={onClose}>
       <form onSubmit={submit} className="grid gap-3">
+        <DatabaseNotice>Until then, silence the alert in the service that receives it.</DatabaseNotice>
         <SelectField label="Scope" value={scope.label} onChange={setLabel} hint={isForLocks ? LOCK_HINT : undefined}>
           {scopes.map((each) => (
             <option key={each.label} value={each.label}>

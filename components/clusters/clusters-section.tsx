@@ -4,6 +4,7 @@ import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
 import type { CauseList, Cluster } from "@/lib/api/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
+import { OutageBanner } from "../layout/banners";
 import { formatPossibleCount } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
@@ -21,6 +22,7 @@ export function ClustersSection() {
   return (
     <div className="grid gap-4">
       <h1 className="font-semibold text-[20px]">Clusters</h1>
+      {all[0] && <FirstOutage id={all[0].id} others={all.slice(1)} />}
       <ul className="grid gap-4 md:grid-cols-2 xl:grid-cols-3">
         {all.map((cluster) => (
           <li key={cluster.id} className="min-w-0">
@@ -30,6 +32,19 @@ export function ClustersSection() {
       </ul>
     </div>
   );
+}
+
+/** The clusters share one database, so one banner is enough, from whichever cluster responds. */
+function FirstOutage({
+  id,
+  others: [next, ...rest],
+}: {
+  readonly id: string;
+  readonly others: readonly ClusterName[];
+}): ReactNode {
+  const outage = useClusterState(id).data?.cluster.databaseOutage;
+  if (outage) return <OutageBanner outage={outage} className="rounded-xl border" />;
+  return next && <FirstOutage id={next.id} others={rest} />;
 }
 
 function Card({ name: { id, label, environment } }: { readonly name: ClusterName }) {

@@ -3,6 +3,7 @@
 import { CloudOff, TriangleAlert } from "lucide-react";
 import { usePathname } from "next/navigation";
 import type { ReactNode } from "react";
+import type { Cluster } from "@/lib/api/contract";
 import { useCluster, useConnection } from "@/lib/web";
 import { unreadTitle } from "../overview/unread-notice";
 import { Link } from "../ui/link";
@@ -27,9 +28,14 @@ export function StaleBanner() {
 /** Says what is missing while the console's database is down. */
 export function DatabaseBanner(): ReactNode {
   const outage = useCluster().data?.databaseOutage;
-  if (outage === undefined) return null;
+  return outage && <OutageBanner outage={outage} className="border-b" />;
+}
+
+type OutageProps = { readonly outage: NonNullable<Cluster["databaseOutage"]>; readonly className: string };
+
+export function OutageBanner({ outage, className }: OutageProps): ReactNode {
   return (
-    <div role="status" className="border-line border-b bg-risk-soft">
+    <div role="status" className={`border-line bg-risk-soft ${className}`}>
       <div className="mx-auto flex max-w-[1600px] items-start gap-2 px-4 py-2 md:px-6">
         <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
         <div className="min-w-0 break-words">

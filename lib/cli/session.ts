@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { ActionContext, Calls, ClusterServices } from "@/lib/api/actions";
-import { AppError, type Endpoint, mayUse, type Person } from "@/lib/api/contract";
+import { AppError, type Endpoint, mayUse, type Person, SHELL_TOKEN_COMMAND } from "@/lib/api/contract";
 import {
   ANONYMOUS,
   checkNames,
@@ -20,6 +20,8 @@ import { plain } from "./text";
 export interface Session extends Pick<ClusterServices, "engine" | "inventory" | "store"> {
   readonly context: ActionContext;
   readonly cluster: ClusterServices["status"];
+  /** Whether other clusters could be selected with --cluster. */
+  readonly hasOtherClusters: boolean;
   shutdown(): Promise<void>;
   /** Runs an endpoint as the HTTP API does, with the same checks of permission and input. @throws AppError */
   readonly call: LocalCall;
@@ -30,8 +32,7 @@ export interface Session extends Pick<ClusterServices, "engine" | "inventory" | 
 const NO_TOKEN = "Authentication required. Set REDLOCK_TOKEN to one of the tokens in REDLOCK_TOKENS.";
 const NO_TOKENS_CONFIGURED =
   "Authentication required. The CLI needs an API token, and REDLOCK_TOKENS has none. Create one for this shell only, then repeat the command: " +
-  `export REDLOCK_TOKEN=$(node -p 'crypto.randomUUID()'); ` +
-  `export REDLOCK_TOKENS=$(node -p 'JSON.stringify([{name:os.userInfo().username,role:"operator",sha256:require("crypto").createHash("sha256").update(process.env.REDLOCK_TOKEN).digest("hex")}])')`;
+  SHELL_TOKEN_COMMAND;
 const NO_MASTERS =
   "No nodes are configured, and no embedded cluster is running here. Set --nodes or REDLOCK_NODES, for example: " +
   "--nodes redis://10.0.0.1:6379#eu,redis://10.0.0.2:6379#us,redis://10.0.0.3:6379#ap";
@@ -75,11 +76,11 @@ export async function openSession(
       `Warning: rules and the console's findings are not loaded. ${plain(store.failure?.message ?? "")}`,
     );
   }
-  return sessionOf(runtime, person);
+  return sessionOf(runtime, person, permitted.length > 1);
 }
 
 /** @param person null: it may only read */
-export function sessionOf(context: Runtime, person: Person | null): Session {
+export function sessionOf(context: Runtime, person: Person | null, hasOtherClusters = false): Session {
   const { console, cluster } = context;
   const call = createLocalCall(context, "command");
   const checkToken = ({ method }: Endpoint): void => {
@@ -92,6 +93,7 @@ export function sessionOf(context: Runtime, person: Person | null): Session {
     inventory: cluster.inventory,
     store: cluster.store,
     cluster: cluster.status,
+    hasOtherClusters,
     shutdown: console.shutdown,
     check(name, locks) {
       const endpoint = findEndpoint(name);

@@ -1,5 +1,5 @@
 import type { BulkBody, Calls, ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
-import { BULK_ITEMS_MAX } from "@/lib/api/contract";
+import { BULK_ITEMS_MAX, type EmergencyOffer } from "@/lib/api/contract";
 import { readLock, refresh, type TakeAwayVerb } from "./actions";
 import { type ApiError, asApiError } from "./api-error";
 import { call } from "./request";
@@ -43,7 +43,7 @@ export interface BulkReport {
   readonly takenAt: number;
   readonly reason: string | null;
   /** For a force-expire that was refused because the audit log is unavailable. */
-  readonly emergencyCommand?: string;
+  readonly emergency?: EmergencyOffer;
 }
 
 interface BulkOptions {
@@ -115,7 +115,7 @@ export async function takeAway(
     return report(item, outcomeOf(answer), null, answer);
   } catch (cause) {
     const { code, message, nextStep, requestId, details } = asApiError(cause);
-    const offer = reportEmergencyOffer(item, { message, details });
+    const offer = reportEmergencyOffer(item, details);
     if (offer !== null) return offer;
     const text = `${message} ${nextStep}${requestId === null ? "" : ` Request ID: ${requestId}`}`;
     return LOST_ANSWERS.includes(code) ? report(item, "unknown", text) : await reportError(item, code, text);
@@ -152,17 +152,14 @@ async function sendChunk(
 async function reportOf(item: BulkItem, result: BulkAnswer["items"][number] | undefined): Promise<BulkReport> {
   if (result?.answer != null) return report(item, outcomeOf(result.answer), null, result.answer);
   if (result?.error == null) return report(item, "unknown", "The console returned no result.");
-  return reportEmergencyOffer(item, result.error) ?? reportError(item, result.error.code, result.error.message);
+  return reportEmergencyOffer(item, result.error.details) ?? reportError(item, result.error.code, result.error.message);
 }
 
-/** @returns null if the error has no emergency command */
-function reportEmergencyOffer(
-  item: BulkItem,
-  { message, details }: { readonly message: string; readonly details?: unknown },
-): BulkReport | null {
-  if (typeof details !== "object" || details === null || !("emergencyCommand" in details)) return null;
-  const emergencyCommand = String(details.emergencyCommand);
-  return { ...report(item, "failed", message.replace(emergencyCommand, "").trim()), emergencyCommand };
+/** @returns null if the error has no emergency steps */
+function reportEmergencyOffer(item: BulkItem, details: unknown): BulkReport | null {
+  if (typeof details !== "object" || details === null || !("prerequisites" in details)) return null;
+  const emergency = details as EmergencyOffer;
+  return { ...report(item, "failed", emergency.refusal), emergency };
 }
 
 async function reportError(item: BulkItem, code: string, message: string): Promise<BulkReport> {

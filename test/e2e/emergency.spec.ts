@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "@playwright/test";
+import type { Cluster } from "@/lib/api/contract";
 import { openPage } from "../support/browser/open-page";
 import { redisCli, startConsole } from "../support/console/console";
 import { postgresPrograms, startPostgres } from "../support/servers/postgres";
@@ -20,14 +21,24 @@ test("the dialog's emergency command releases a lock while PostgreSQL is down", 
   cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
   const postgres = await startPostgres(postgresPrograms() ?? "");
   cleanups.push(() => postgres.stop());
+  const options = { encoding: "utf8", timeout: 30_000 } as const;
+  const password = "a long enough password";
+  const hash = spawnSync("npm", ["run", "-s", "password"], { ...options, input: `${password}\n` });
+  const users = JSON.stringify([{ name: "ann", role: "admin", password: hash.stdout.trim() }]);
   const file = join(folder, "my settings.env");
   writeFileSync(
     file,
-    `REDLOCK_DATABASE_URL=${await postgres.newDatabase()}\nREDLOCK_DATA_DIR=${folder}\nREDLOCK_NODE_TIMEOUT_MS=1000\n`,
+    `REDLOCK_DATABASE_URL=${await postgres.newDatabase()}\nREDLOCK_DATA_DIR=${folder}\nREDLOCK_NODE_TIMEOUT_MS=1000\nREDLOCK_USERS='${users}'\n`,
   );
   const running = await startConsole({ REDLOCK_ENV_FILE: file, REDLOCK_DATA_DIR: folder });
   cleanups.push(() => running.stop());
-  const { nodes } = await running.cluster();
+  await page.goto(`${running.url}/login`);
+  await page.getByLabel("Name").fill("ann");
+  await page.getByLabel("Password").fill(password);
+  await page.getByRole("button", { name: "Log in" }).click();
+  await expect(page).toHaveURL(`${running.url}/`);
+  const api = `${running.url}/api/v1`;
+  const { nodes }: Cluster = (await (await page.request.get(`${api}/cluster`)).json()).data;
   const onNodes = (...words: string[]): Promise<string[]> =>
     Promise.all(nodes.map(({ address }) => redisCli(address, ...words)));
   await onNodes("SET", "orders:42", createHash("sha1").update("holder").digest("hex"), "PX", "600000");
@@ -46,23 +57,27 @@ test("the dialog's emergency command releases a lock while PostgreSQL is down", 
   await expect(dialog).toContainText("Database unavailable.");
   await dialog.getByLabel("Reason").fill("it's $dead");
   await dialog.getByRole("button", { name: /^Force-expire$/ }).click();
-  await dialog.getByRole("button", { name: /emergency command/ }).click();
-  const command = await page.evaluate(() => navigator.clipboard.readText());
-  await expect(dialog.getByRole("alert").locator("code")).toHaveText(command);
+  const copy = async (name: string): Promise<string> => {
+    await dialog.getByRole("button", { name }).click();
+    return page.evaluate(() => navigator.clipboard.readText());
+  };
+  const setup = await copy("setup command");
+  const check = await copy("check command");
+  const command = await copy("emergency command");
+  await expect(dialog.getByRole("listitem").locator("code")).toHaveText([setup, check, command]);
 
-  const items = [{ resource: "orders:42", fingerprint: (await running.lock("orders%3A42")).holder?.fingerprint }];
-  const bulk = await running.send("POST", "/api/v1/locks/bulk/force-expire", { items, reason: "it's $dead" });
-  expect(bulk.body).toMatchObject({ data: { items: [{ error: { details: { emergencyCommand: command } } }] } });
+  const { fingerprint } = (await (await page.request.get(`${api}/locks/orders%3A42`)).json()).data.holder;
+  const bulk = await page.request.post(`${api}/locks/bulk/force-expire`, {
+    data: { items: [{ resource: "orders:42", fingerprint }], reason: "it's $dead" },
+    headers: { origin: running.url },
+  });
+  expect(await bulk.json()).toMatchObject({ data: { items: [{ error: { details: { emergencyCommand: command } } }] } });
 
-  // With a login but no API token, the refusal says how to create one.
-  const options = { encoding: "utf8", timeout: 30_000 } as const;
-  const hash = spawnSync("npm", ["run", "-s", "password"], { ...options, input: "a long enough password\n" });
-  const REDLOCK_USERS = JSON.stringify([{ name: "ann", role: "admin", password: hash.stdout.trim() }]);
-  const run = (script: string) =>
-    spawnSync("sh", ["-c", script], { ...options, env: { ...process.env, REDLOCK_USERS } });
-  const { stderr } = run(command);
-  expect(stderr).toContain("REDLOCK_TOKENS has none");
-  const done = run(`${/export REDLOCK_TOKEN=.*/.exec(stderr)?.[0]}\n${command}`);
+  const run = (script: string) => spawnSync("sh", ["-c", script], options);
+  // If the token step is skipped, the CLI repeats it.
+  expect(run(command).stderr).toContain(setup);
+  expect(run(`${setup}\n${check}`).stdout).toContain(fingerprint);
+  const done = run(`${setup}\n${command}`);
   expect(done.status, done.stderr).toBe(0);
   expect(await onNodes("EXISTS", "orders:42")).toEqual(Array(5).fill("0"));
 

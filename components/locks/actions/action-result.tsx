@@ -3,6 +3,7 @@ import type { ReactNode } from "react";
 import type { BulkReport, TakeAwayVerb } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { OverlapWarning } from "./cautions";
+import { EmergencySteps } from "./emergency-steps";
 import { LocksTable } from "./locks-table";
 import { NodesTable } from "./nodes-table";
 import { isApplied, listNodes, OUTCOME_LOOKS, resultText, tally } from "./outcomes";
@@ -17,7 +18,7 @@ type Props = {
 export function ActionResult({ verb, reports, preview }: Props): ReactNode {
   const only = reports.length === 1 ? reports[0] : undefined;
   const isSuccess = reports.every(isComplete);
-  const commands = reports.flatMap(({ emergencyCommand }) => emergencyCommand ?? []);
+  const offers = reports.flatMap(({ emergency }) => emergency ?? []);
   const Icon = isSuccess ? CircleCheck : TriangleAlert;
   return (
     <>
@@ -27,21 +28,10 @@ export function ActionResult({ verb, reports, preview }: Props): ReactNode {
       >
         <p className={`flex items-center gap-2 font-semibold ${isSuccess ? "text-ok" : "text-risk"}`}>
           <Icon aria-hidden className="size-4 shrink-0" />
-          {only
-            ? OUTCOME_LOOKS[only.outcome].did.replace(/^./, (letter) => letter.toUpperCase())
-            : tally(reports) || "No locks"}
+          {only ? formatTitle(only) : tally(reports) || "No locks"}
         </p>
         {only && listNotes(only, preview?.[0] ?? only).map((note) => <p key={note}>{note}</p>)}
-        {!only && commands.length > 0 && <p>{reports.find(({ emergencyCommand }) => emergencyCommand)?.reason}</p>}
-        {commands.length > 0 && (
-          <div className="flex items-start gap-2 rounded-lg bg-track px-3 py-2 text-[13px]">
-            <code className="min-w-0 flex-1 whitespace-pre-wrap break-all">
-              {commands[0]}
-              {commands.length > 1 && `\n… and ${(commands.length - 1).toLocaleString("en-US")} more`}
-            </code>
-            <CopyButton text={commands.join("\n")} what={only ? "emergency command" : "emergency commands"} />
-          </div>
-        )}
+        {!only && offers[0] && <p>{offers[0].refusal}</p>}
         {preview === null ? (
           <p>Nothing was changed.</p>
         ) : (
@@ -50,6 +40,7 @@ export function ActionResult({ verb, reports, preview }: Props): ReactNode {
           )
         )}
       </div>
+      <EmergencySteps offers={offers} />
       <OverlapWarning verb={verb} reports={reports.filter(isApplied)} />
       {only ? (
         <NodesTable report={only} />
@@ -69,6 +60,11 @@ export function ActionResult({ verb, reports, preview }: Props): ReactNode {
       )}
     </>
   );
+}
+
+function formatTitle({ outcome, emergency }: BulkReport): string {
+  if (emergency) return "Refused: audit log unavailable";
+  return OUTCOME_LOOKS[outcome].did.replace(/^./, (letter) => letter.toUpperCase());
 }
 
 function isComplete(report: BulkReport): boolean {

@@ -1,5 +1,13 @@
 import * as z from "zod";
-import { AppError, BULK_ITEMS_MAX, endpoint, type Input, mayChange } from "@/lib/api/contract";
+import {
+  AppError,
+  BULK_ITEMS_MAX,
+  type EmergencyOffer,
+  emergencyOfferSchema,
+  endpoint,
+  type Input,
+  mayChange,
+} from "@/lib/api/contract";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
 import { expireSeenLock, forceExpireAnswerSchema } from "./force-expire";
@@ -36,7 +44,7 @@ interface BulkItem<Answer> {
   readonly error: {
     readonly code: string;
     readonly message: string;
-    readonly details?: { readonly emergencyCommand: string };
+    readonly details?: EmergencyOffer;
   } | null;
 }
 
@@ -62,7 +70,7 @@ function forEach<Answer extends Changed>(verb: Verb<Answer>) {
       .strictObject({
         code: z.string(),
         message: z.string(),
-        details: z.strictObject({ emergencyCommand: z.string() }).optional(),
+        details: emergencyOfferSchema.optional(),
       })
       .nullable(),
   });

@@ -31,7 +31,11 @@ export interface ActionContext extends ConsoleContext {
 
 /** What endpoints use of the console. */
 export interface ConsoleServices {
-  readonly config: { readonly readOnly: boolean; readonly hasLogin: boolean };
+  readonly config: {
+    readonly readOnly: boolean;
+    readonly hasLogin: boolean;
+    readonly tokens: { readonly length: number };
+  };
   readonly lab: Lab;
   /** How this installation's CLI is started, for commands in messages. */
   readonly cliProgram: string;

@@ -1,32 +1,67 @@
-import { type AppError, formatCommand, lockWord } from "@/lib/api/contract";
+import {
+  type AppError,
+  type CommandWord,
+  type EmergencyOffer,
+  formatCommand,
+  lockWord,
+  SHELL_TOKEN_COMMAND,
+} from "@/lib/api/contract";
 import type { ActionContext } from "./context";
 import type { ChosenLock } from "./seen-expiry";
 
 /** Adds the emergency command to the refusal of a force-expire. It ends the message, so that no punctuation is copied with it. */
 export function offerEmergencyCommand(
   refusal: AppError,
-  { cluster, console }: ActionContext,
+  context: ActionContext,
   { resource, fingerprint, expiry, reason }: Omit<ChosenLock, "dryRun">,
-): { readonly message: string; readonly details: { readonly emergencyCommand: string } } {
+): { readonly message: string; readonly details: EmergencyOffer } {
   const lock = [lockWord(resource), "--holder", fingerprint, ...(expiry === undefined ? [] : ["--expiry", expiry])];
-  const { flags, variables } = console.invocation;
-  const settings = flags.flatMap(({ name, value }) => (value === null ? [] : [`--${name}=${value}`]));
-  // Not the setting's own variable, which may name the servers that the flag overrides. If it is unset, the CLI rejects the empty flag.
-  const hidden = flags
-    .filter(({ value }) => value === null)
-    .map(({ name }) => ({ name, variable: `EMERGENCY_${name.toUpperCase().replaceAll("-", "_")}` }));
-  const words = ["force-expire", "--emergency", ...lock, ["--reason", reason], "--yes", ...settings] as const;
-  const hasNodesFlag = flags.some(({ name }) => name === "nodes" || name === "nodes-file");
-  const emergencyCommand = [
-    formatCommand(console.cliProgram, words, hasNodesFlag ? null : cluster.config.id),
-    ...hidden.map(({ name, variable }) => `--${name}="$${variable}"`),
-  ].join(" ");
-  const assignments = hidden.map(({ name, variable }) => `${variable} to the value of --${name}`).join(", ");
-  const secrets = assignments && `Flags that may hold secrets are not shown: first set ${assignments}. `;
-  const environment = variables.length > 0 ? `, with the same ${variables.join(", ")} in the environment` : "";
-  const token = console.config.hasLogin ? "It needs an API token in REDLOCK_TOKEN. " : "";
+  const emergencyCommand = formatWithFlags(
+    ["force-expire", "--emergency", ...lock, ["--reason", reason], "--yes"],
+    context,
+  );
+  const checkCommand = formatWithFlags(["show", lockWord(resource)], context);
+  const prerequisites = listPrerequisites(context);
+  const steps = [
+    ...prerequisites.map(({ text }) => text),
+    `Check the holder again (${checkCommand}).`,
+    `Run: ${emergencyCommand}`,
+  ];
   const message =
     `${refusal.message} An emergency force-expire acts on all nodes and keeps its audit entry in the data folder until the database is back ` +
-    `(docs/emergency.md). ${token}${secrets}If this cannot wait, check the holder again, then run on the console's host, in its folder${environment}: ${emergencyCommand}`;
-  return { message, details: { emergencyCommand } };
+    `(docs/emergency.md). If this cannot wait: ${steps.map((step, index) => `${index + 1}) ${step}`).join(" ")}`;
+  return { message, details: { refusal: refusal.message, emergencyCommand, checkCommand, prerequisites } };
+}
+
+function formatWithFlags(words: readonly CommandWord[], { cluster, console }: ActionContext): string {
+  const { flags } = console.invocation;
+  const settings = flags.flatMap(({ name, value }) => (value === null ? [] : [`--${name}=${value}`]));
+  const hasNodesFlag = flags.some(({ name }) => name === "nodes" || name === "nodes-file");
+  return [
+    formatCommand(console.cliProgram, [...words, ...settings], hasNodesFlag ? null : cluster.config.id),
+    ...flags.filter(({ value }) => value === null).map(({ name }) => `--${name}="$${nameVariable(name)}"`),
+  ].join(" ");
+}
+
+/** Not the setting's own variable, which may name the servers that the flag overrides. If it is unset, the CLI rejects the empty flag. */
+function nameVariable(flag: string): string {
+  return `EMERGENCY_${flag.toUpperCase().replaceAll("-", "_")}`;
+}
+
+function listPrerequisites({ console: { config, invocation } }: ActionContext): EmergencyOffer["prerequisites"] {
+  const { flags, variables } = invocation;
+  const steps: EmergencyOffer["prerequisites"] = [
+    { text: "Open a shell on the console's host, as its user and in its folder." },
+  ];
+  if (variables.length > 0) steps.push({ text: `Export the console's ${variables.join(", ")}.` });
+  for (const { name, value } of flags)
+    if (value === null)
+      steps.push({ text: `Set ${nameVariable(name)} to the value of --${name}, which may hold a secret.` });
+  if (config.tokens.length > 0) steps.push({ text: "Export an operator's or admin's API token as REDLOCK_TOKEN." });
+  else if (config.hasLogin)
+    steps.push({
+      text: "Create a REDLOCK_TOKEN for this shell. The CLI cannot use your login.",
+      command: SHELL_TOKEN_COMMAND,
+    });
+  return steps;
 }

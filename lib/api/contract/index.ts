@@ -10,6 +10,7 @@ export * from "./clients";
 export * from "./cluster-answer";
 export * from "./discovery";
 export * from "./duration";
+export * from "./emergency";
 export * from "./endpoint";
 export * from "./errors";
 export * from "./events";

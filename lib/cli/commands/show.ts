@@ -15,6 +15,12 @@ import { EXACT_OPTION, findSimilarKeys, type SimilarKeys } from "../similar-keys
 import { plain, table, time } from "../text";
 import { holderText, nodesText, readingDone, reportGaps } from "./list";
 
+/** What "free" applies to, if the lock may be elsewhere. */
+interface Scope {
+  readonly place: string;
+  readonly advice: string;
+}
+
 export const show: Command = {
   isRead: true,
   takes: "NAME",
@@ -49,7 +55,9 @@ export const why: Command = {
     const answer = { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
     output.answer({ ...answer, rule: lock.rule, holder, holding, waiters, blocking, identityNote, similarKeys }, () => {
-      output.print(plain(scope === null ? nextChance.text : `For this exact name in ${scope}: ${nextChance.text}`));
+      output.print(
+        plain(scope === null ? nextChance.text : `For this exact name in ${scope.place}: ${nextChance.text}`),
+      );
       for (const { node, canAcquire, reason } of obstacles) {
         const name = obstacles.length === 1 && session.cluster().nodes[0]?.shards ? "Redis Cluster" : node;
         output.print(`  ${name}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}, ${plain(reason)}`);
@@ -78,7 +86,7 @@ async function readLock(session: Session, words: readonly string[], output: Outp
   return completeDetail(lock, session, output);
 }
 
-function printAssessment(lock: CommandDetail, scope: string | null, output: Output): void {
+function printAssessment(lock: CommandDetail, scope: Scope | null, output: Output): void {
   const { rule } = lock;
   if (rule)
     output.print(
@@ -89,8 +97,7 @@ function printAssessment(lock: CommandDetail, scope: string | null, output: Outp
   if (lock.mayNotBeLock && !rule) output.print("Possible lock: nothing confirms that this key is a lock.");
   for (const line of describeClients(lock)) output.print(line);
   for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
-  const advice =
-    scope === null ? describeAdvice(lock) : `Check the search result above. This exact name is free in ${scope}.`;
+  const advice = scope?.advice ?? describeAdvice(lock);
   output.print(`Advice: ${plain(advice)}`);
 }
 
@@ -100,27 +107,34 @@ function describeAdvice({ advice, ...lock }: CommandDetail): string {
   return formatAdvice(advice, labelAdvice(advice, lock));
 }
 
-/** `scope` is the database that "free" applies to, if the lock may be elsewhere */
 async function printSimilarKeys(
   lock: CommandDetail,
   given: Pick<Arguments, "values" | "output" | "signal">,
   session: Session,
-): Promise<{ readonly scope: string | null; readonly similarKeys?: SimilarKeys }> {
+): Promise<{ readonly scope: Scope | null; readonly similarKeys?: SimilarKeys }> {
   if (lock.verdict !== "free") return { scope: null };
   const write = given.values.json === true ? given.output.note : given.output.print;
   const { lines, similarKeys } = await findSimilarKeys(lock.resource, given, session);
   for (const line of lines) write(line);
-  const databases = new Set(session.context.cluster.masters.map(({ database }) => `database ${database}`));
-  return { scope: lines.length === 0 ? null : [...databases].join(" and "), similarKeys };
+  const { cluster } = session.context;
+  const isDefaultCluster = given.values.cluster === undefined && session.hasOtherClusters;
+  if (lines.length === 0 && !isDefaultCluster) return { scope: null, similarKeys };
+  const databases = [...new Set(cluster.masters.map(({ database }) => `database ${database}`))].join(" and ");
+  const place = isDefaultCluster ? `${databases} of cluster ${cluster.config.id}` : databases;
+  const advice = [`This exact name is free in ${place}.`];
+  if (similarKeys?.keys.length) advice.push("Check the keys listed above.");
+  if (similarKeys?.complete === false) advice.push("The lock may have a prefix or be in another database.");
+  if (isDefaultCluster) advice.push("Other clusters were not read: select one with --cluster.");
+  return { scope: { place, advice: advice.join(" ") }, similarKeys };
 }
 
 function noteLimits({ id, verdict }: CommandDetail, output: Output): void {
   if (verdict !== "free") output.note(`${READING_LIMITS}\n${referToConsole(`/locks/${id}`)}`);
 }
 
-function printLock(lock: CommandDetail, scope: string | null, output: Output): void {
+function printLock(lock: CommandDetail, scope: Scope | null, output: Output): void {
   const { resource, nodes, quorum, layout, revoked } = lock;
-  output.print(`${formatName(resource)}: ${formatLockStatus(lock)}${scope === null ? "" : ` in ${scope}`}`);
+  output.print(`${formatName(resource)}: ${formatLockStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
   if (revoked) output.print("Revoked by an operator.");
   if (lock.holder !== null) {
     const votes = quorum === 1 ? "" : `, on ${nodesText(lock)} nodes; quorum ${quorum}`;

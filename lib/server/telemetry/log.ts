@@ -17,7 +17,7 @@ export function configureLog(settings: Config): void {
 /**
  * Writes one line to stderr. Never pass a token: neither in `fields` nor in `message`.
  *
- * @param cause its stack is logged, but none of its fields: errors of ioredis contain the command, and so the token
+ * @param cause its stack is logged (for a database failure, only at debug level), but none of its fields: errors of ioredis contain the command, and so the token
  */
 export function log(
   level: LogLevel,
@@ -28,7 +28,8 @@ export function log(
   config ??= readEnv().config;
   if (LEVELS.indexOf(level) < LEVELS.indexOf(config.logLevel)) return;
   const time = new Date().toISOString();
-  const error = cause === undefined ? {} : { error: textOf(cause) };
+  const isBrief = config.logLevel !== "debug" && isCausedByDatabase(cause);
+  const error = cause === undefined ? {} : { error: isBrief ? joinMessages(cause) : textOf(cause) };
   const line =
     config.logFormat === "json"
       ? JSON.stringify({ time, level, message, ...fields, ...error })
@@ -52,6 +53,19 @@ function formatField(name: string, value: unknown): string {
 
 function escapeCharacter(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+}
+
+/** Matched by name: a production build has a copy of the class per bundle. */
+function isCausedByDatabase(error: unknown): error is Error {
+  return error instanceof Error && (error.name === "WriteFailure" || isCausedByDatabase(error.cause));
+}
+
+/** The messages of an error and its causes, without those that are already quoted. */
+function joinMessages(error: Error): string {
+  let text = error.message;
+  for (let { cause } = error; cause instanceof Error; cause = cause.cause)
+    if (!text.includes(cause.message)) text += ` Cause: ${cause.message}`;
+  return text;
 }
 
 function textOf(cause: unknown): string {

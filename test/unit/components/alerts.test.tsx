@@ -104,3 +104,12 @@ it("says whether a test was delivered", async () => {
   await userEvent.click(button);
   expect(await screen.findByText("Test delivered")).toBeTruthy();
 });
+
+it("says that a database outage stops tests and new silences, but not alerts", async () => {
+  const cluster = clusterOf({ databaseOutage: { message: "connection refused", rulesLoaded: true } });
+  stubApi({ "GET /alerts": () => [{ ...LIST, alerts: [] }], "GET /cluster": () => [cluster] });
+  show(<AlertsSection />);
+  expect((await screen.findByRole("note")).textContent).toMatch(/Alerts are still sent.*Test messages/);
+  await userEvent.click(screen.getByRole("button", { name: "New silence…" }));
+  expect((await screen.findByRole("dialog")).textContent).toContain("Database unavailable.");
+});

@@ -39,3 +39,14 @@ it("says that a quarantine stops every client with the restart guard", async () 
   open(clusterOf({ nodes, n: 3, quorum: 2, voting: 1, canLose: -1 }));
   expect(await screen.findByText(/Only clients without the restart guard/)).toBeTruthy();
 });
+
+it("shows one database banner for all clusters", async () => {
+  const cluster = clusterOf({ databaseOutage: { message: "connection refused", rulesLoaded: true } });
+  stubApi({ "GET /cluster": () => [cluster], "GET /causes": () => [causeList([])] });
+  show(
+    <ClustersProvider all={["eu", "us"].map((id) => ({ id, label: id, environment: null }))}>
+      <ClustersSection />
+    </ClustersProvider>,
+  );
+  expect((await screen.findByRole("status")).textContent).toMatch(/Database unavailable.*connection refused/);
+});

@@ -46,7 +46,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
   return {
     cluster,
     console: {
-      config: { ...config, hasLogin: false },
+      config: { ...config, hasLogin: false, tokens: [] },
       lab: new Lab({ folder: "", clientProgram: "", isReadOnly: true, isAllowed: true, newId: () => "id" }),
       stopping: new AbortController().signal,
       cliProgram: "npx redlock-console",

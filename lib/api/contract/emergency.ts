@@ -1,0 +1,17 @@
+import * as z from "zod";
+
+/** Creates an API token that only commands in the same shell accept. */
+export const SHELL_TOKEN_COMMAND =
+  `export REDLOCK_TOKEN=$(node -p 'crypto.randomUUID()'); ` +
+  `export REDLOCK_TOKENS=$(node -p 'JSON.stringify([{name:os.userInfo().username,role:"operator",sha256:require("crypto").createHash("sha256").update(process.env.REDLOCK_TOKEN).digest("hex")}])')`;
+
+/** The error details of a force-expire that was refused because the audit log is unavailable. */
+export const emergencyOfferSchema = z.strictObject({
+  /** The error message without the steps. */
+  refusal: z.string(),
+  emergencyCommand: z.string(),
+  /** Shows the lock, with the same cluster and flags. */
+  checkCommand: z.string(),
+  prerequisites: z.array(z.strictObject({ text: z.string(), command: z.string().optional() })),
+});
+export type EmergencyOffer = z.output<typeof emergencyOfferSchema>;
