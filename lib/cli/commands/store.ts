@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import type { StorePlace } from "@/lib/history";
 import { type Arguments, EXIT, type LocalCommand, UsageError } from "../command";
+import { plain } from "../text";
 
 const PROGRESS_INTERVAL_MS = 2000;
 
@@ -14,7 +15,7 @@ export const backup: LocalCommand = {
       const { createBackup, describeDatabase } = await import("@/lib/history");
       const entries = await createBackup(place, path, onRows);
       given.output.note(
-        `Backed up ${describeDatabase(place)} to ${path}: ${entries} entries in the audit log, verified.`,
+        `Backed up ${describeDatabase(place)} to ${path}: ${entries} entries in the audit log (two per action), verified.`,
       );
     });
   },
@@ -28,8 +29,11 @@ export const restore: LocalCommand = {
     if (!existsSync(path)) throw new UsageError(`File not found: ${path}`);
     return runCopy(given, async (place, onRows) => {
       const { describeDatabase, restoreBackup } = await import("@/lib/history");
-      const { entries, mayBeIncomplete } = await restoreBackup(path, place, onRows);
-      given.output.note(`Restored ${path} into ${describeDatabase(place)}: ${entries} entries in its audit log.`);
+      const { entries, mayBeIncomplete, warnings } = await restoreBackup(path, place, onRows);
+      given.output.note(
+        `Restored ${path} into ${describeDatabase(place)}: ${entries} entries in its audit log (two per action).`,
+      );
+      for (const warning of warnings) given.output.note(plain(`Warning: ${warning}`));
       if (!mayBeIncomplete) return;
       given.output.note(
         `Warning: ${path} is an old backup or a plain copy, and may lack rows without ${path}-wal. If you have that file, put it there and restore again.`,

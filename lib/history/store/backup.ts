@@ -22,6 +22,8 @@ export interface Restored {
   readonly entries: number;
   /** The file was written with a write-ahead log that is not beside it, so it may lack its newest rows. */
   readonly mayBeIncomplete: boolean;
+  /** What was left out because the database has its own version. */
+  readonly warnings: readonly string[];
 }
 
 /** Names a database without its credentials. */
@@ -83,8 +85,8 @@ export async function restoreBackup(
         await checkPages(source, "integrity_check");
         await readSchemaVersion(source);
         await migrateSqlite(source);
-        await mergeInto(place, source, onRows);
-        return { entries: await countRows(source, "actions"), mayBeIncomplete };
+        const warnings = await mergeInto(place, source, onRows);
+        return { entries: await countRows(source, "actions"), mayBeIncomplete, warnings };
       });
     });
   } catch (cause) {
@@ -109,7 +111,7 @@ async function writeSnapshot(place: StorePlace, path: string, onRows: OnRows): P
   });
 }
 
-async function mergeInto(place: StorePlace, source: StoreDatabase, onRows: OnRows): Promise<void> {
+async function mergeInto(place: StorePlace, source: StoreDatabase, onRows: OnRows): Promise<string[]> {
   if (
     place.kind === "file" &&
     (await fileSize(place.path)) === null &&
@@ -123,12 +125,17 @@ async function mergeInto(place: StorePlace, source: StoreDatabase, onRows: OnRow
         await target.transaction().execute((transaction) => mergeSqlite(source, transaction, onRows));
       });
       await publish(draft, place.path);
+      return [];
     });
   }
   // Restored rows keep their own cluster and console.
   const store = await Store.open(place, { cluster: "", console: "" });
   try {
-    await store.write((transaction) => mergeSqlite(source, transaction, onRows));
+    let warnings: string[] = [];
+    await store.write(async (transaction) => {
+      warnings = await mergeSqlite(source, transaction, onRows);
+    });
+    return warnings;
   } finally {
     await store.close();
   }

@@ -2,6 +2,7 @@ import { type Selectable, sql, type Transaction } from "kysely";
 import { addActions } from "./actions-table";
 import { addRows, ROWS_PER_STATEMENT } from "./add-rows";
 import type { StoreDatabase } from "./database";
+import { matchClusters, restoreValues } from "./restore-values";
 import type { Tables } from "./tables";
 
 type Table = keyof Tables;
@@ -11,7 +12,7 @@ type Row = Selectable<Tables[Table]>;
 export type OnRows = (rows: number) => void;
 
 /** How each table is restored, parents first. A new table does not compile until it is listed. */
-const RESTORE: Readonly<Record<Table, "copy" | "renumber" | "skip">> = {
+const RESTORE: Readonly<Record<Table, "copy" | "renumber" | "merge" | "skip">> = {
   actions: "renumber",
   // Rebuilt with the new numbers of the actions.
   action_resources: "skip",
@@ -25,7 +26,7 @@ const RESTORE: Readonly<Record<Table, "copy" | "renumber" | "skip">> = {
   runs: "copy",
   double_holders: "copy",
   hold_times: "copy",
-  store_values: "copy",
+  store_values: "merge",
 };
 const TABLES = Object.keys(RESTORE) as readonly Table[];
 
@@ -55,8 +56,10 @@ export async function copyPostgres(from: StoreDatabase, to: Transaction<Tables>,
   });
 }
 
-/** Adds the rows of a SQLite database. Existing rows stay as they are. */
-export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, onRows: OnRows): Promise<void> {
+/** Adds the rows of a SQLite database. Existing rows stay, but gain missing silences. @returns warnings about what was left out */
+export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, onRows: OnRows): Promise<string[]> {
+  const rename = await matchClusters(from, to);
+  const warnings: string[] = [];
   for (const table of TABLES.filter((name) => RESTORE[name] !== "skip")) {
     for (let last = 0; ; ) {
       const batch = await sql<Row & { position: number }>`
@@ -65,8 +68,12 @@ export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, 
       const end = batch.rows.at(-1);
       if (end === undefined) break;
       last = end.position;
-      const rows = batch.rows.map(({ position: _, ...row }) => row);
+      const rows = batch.rows.map(({ position: _, ...row }) =>
+        "cluster" in row ? { ...row, cluster: rename(String(row.cluster)) } : row,
+      );
       if (RESTORE[table] === "copy") await addRows(to, table, rows);
+      else if (RESTORE[table] === "merge")
+        warnings.push(...(await restoreValues(to, rows as Tables["store_values"][], rename)));
       else
         await addActions(
           to,
@@ -75,4 +82,5 @@ export async function mergeSqlite(from: StoreDatabase, to: Transaction<Tables>, 
       onRows(rows.length);
     }
   }
+  return warnings;
 }

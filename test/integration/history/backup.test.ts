@@ -114,7 +114,11 @@ describeStores("stored data", (newPlace) => {
     copyFileSync(backup, moved);
     const target = await newPlace();
     for (const _ of [1, 2])
-      expect(await restoreBackup(moved, target)).toEqual({ entries: NAMES.length, mayBeIncomplete: false });
+      expect(await restoreBackup(moved, target)).toEqual({
+        entries: NAMES.length,
+        mayBeIncomplete: false,
+        warnings: [],
+      });
     await expectNames(target, NAMES);
     await withStore(target, async (store, audit) => {
       expect(await readTables(store)).toEqual(expected);
