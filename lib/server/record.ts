@@ -22,6 +22,8 @@ import { log } from "./telemetry/log";
 /** After these times, work begins without PostgreSQL. The first exceeds its connection timeout. */
 const OPEN_WAIT_MS = 6000;
 const OPTIONAL_OPEN_WAIT_MS = 2000;
+/** More than the number of pending audit files. */
+const NOTED_ACTIONS_MAX = 20_000;
 
 /** Where the settings put the store. */
 export function storePlaceOf({ dataDir, databaseUrl }: Config): StorePlace {
@@ -36,6 +38,8 @@ export interface OpenRecord {
   readonly store: Store;
   /** Closes the store as well, for all clusters. */
   readonly audit: ActionRecord;
+  /** Shared by all clusters. */
+  readonly spool: AuditSpool;
   /** Already loaded, unless the database is unavailable. */
   readonly rules: LockRules;
   readonly storedRules: StoredRules;
@@ -81,6 +85,7 @@ export async function openRecords(config: Config, name: string, isOptional = fal
   return Promise.all(
     clusters.map(async (each) => ({
       ...each,
+      spool,
       audit: await ActionRecord.open(each.store, each.config.id === continued ? oldRecord : null, {
         spool,
         cluster: config.clusters === null ? null : { id: each.config.id, first: continued },
@@ -107,12 +112,23 @@ export function followOthers(
 ): void {
   const [record] = records;
   if (record === undefined) return;
+  // A pending entry arrives again when it reaches the database.
+  const noted = new Set<string>();
   const note = (entry: AuditEntry, cluster: string): void => {
+    if (noted.has(entry.id)) return;
+    noted.add(entry.id);
+    const [oldest = ""] = noted;
+    if (noted.size > NOTED_ACTIONS_MAX) noted.delete(oldest);
     const runtime = runtimes.find(({ store }) => store.owner.cluster === cluster);
     runtime?.inventory.noteAction(entry);
     runtime?.events.noteAction(entry);
   };
   followActions(record.store, note, ended);
+  record.spool.follow((entry, cluster) => {
+    // Without the database, the writer can only guess which cluster is the first, so its ID takes precedence.
+    const named = records.find(({ config }) => config.id === cluster?.id);
+    note(entry, named?.store.owner.cluster ?? storedClusterName(cluster?.id ?? null, cluster?.first ?? ""));
+  }, ended);
 }
 
 async function continuedIn({ database }: Store): Promise<string | null> {

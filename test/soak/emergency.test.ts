@@ -156,6 +156,38 @@ test("the command in a refusal works without the database, with the usual safegu
   expect(await readAudit(url)).toMatchObject(expected);
 });
 
+test("a console records the possible overlap after an emergency force-expire, and lists the action once", async () => {
+  const env = createSettings(await postgres.newDatabase());
+  const [id, from] = ["lock:overlap", String(Date.now())];
+  const words = await setLock(id);
+  const context = await openAsAdmin(
+    readEnvironment({ ...env, REDLOCK_NODES: cli.nodes.join(","), REDLOCK_GUARD: "off" }).config,
+  );
+  onTestFinished(() => context.console.shutdown());
+  const call = createLocalCall(context, "test");
+  const readKinds = async (id: string): Promise<string[]> =>
+    (await call("GET /locks/{id}", { params: { id } })).timeline.map(({ kind }) => kind);
+  await postgres.crash();
+  try {
+    expect(await cli.run([...words, "--emergency"], env)).toMatchObject({ code: 0 });
+    await setLock(id, "abcdef0123".repeat(4));
+    await until(() => context.cluster.incidents.list().length > 0, "the possible overlap");
+  } finally {
+    await postgres.restart();
+  }
+  await until(() => readdirSync(join(env.REDLOCK_DATA_DIR, "pending-audit")).length === 0, "the import");
+  await until(async () => {
+    const { events } = await call("GET /history", { query: { from, to: String(Date.now()) } });
+    return events.some(({ kind }) => kind === "double_holder");
+  }, "the overlap in the history");
+  // Once a later action has arrived through the database, so has the imported one.
+  await cli.run(await setLock("lock:later"), env);
+  await setLock("lock:later");
+  await until(async () => (await readKinds("lock:later")).includes("forced"), "the later action");
+  expect((await readKinds(id)).filter((kind) => kind === "forced" || kind === "released")).toEqual(["forced"]);
+  expect(context.cluster.incidents.list()).toMatchObject([{ lock: { resource: id }, cause: { kind: "forced" } }]);
+});
+
 test.each([
   { phase: "outcome", commits: false, outcome: "expired", keys: 0 },
   { phase: "outcome", commits: true, outcome: "expired", keys: 0 },

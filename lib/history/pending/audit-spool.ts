@@ -13,6 +13,7 @@ import { describeReadError, identifyDatabase, listFiles, type PendingOptions, wr
 export const AUDIT_SPOOL_FOLDER = "pending-audit";
 const FILES_MAX = 10_000;
 const RETRY_MS = 2000;
+const FOLLOW_MS = 500;
 
 const fileSchema = z.object({
   version: z.literal(1),
@@ -72,6 +73,32 @@ export class AuditSpool {
     return this.#flushing;
   }
 
+  /**
+   * Reports the outcomes that other processes add from now on. It never waits for the database: a deleted key that is not explained within
+   * seconds counts as released.
+   */
+  follow(onAction: (entry: AuditEntry, cluster: SpoolCluster) => void, ended: AbortSignal): void {
+    const since = Date.now();
+    const database = identifyDatabase(this.#options.place);
+    let known: ReadonlySet<string> = new Set();
+    const readNewFiles = async (): Promise<void> => {
+      const names = await listFiles(this.#folder);
+      const added = names.filter((name) => !known.has(name));
+      known = new Set(names);
+      for (const name of added) {
+        // The import warns about files that cannot be used.
+        const file = await readSpoolFile(join(this.#folder, name)).catch(() => null);
+        if (file?.database !== database || file.console === this.#store.owner.console) continue;
+        for (const entry of file.entries)
+          if (entry.phase === "outcome" && entry.at >= since) onAction(entry, file.cluster);
+      }
+    };
+    const schedule = (): void => {
+      if (!ended.aborted) setTimeout(() => void readNewFiles().then(schedule, schedule), FOLLOW_MS).unref();
+    };
+    schedule();
+  }
+
   close(): Promise<void> {
     clearInterval(this.#timer);
     this.#closed ??= Promise.resolve(this.#flushing).then(() => this.flush());
@@ -98,6 +125,10 @@ export class AuditSpool {
   }
 }
 
+async function readSpoolFile(path: string): Promise<SpoolFile> {
+  return fileSchema.parse(JSON.parse(await readFile(path, "utf8")));
+}
+
 /**
  * @param database if given, a file for any other database is skipped
  * @returns why the file was skipped; null if its entries are in the audit log
@@ -106,7 +137,7 @@ export class AuditSpool {
 export async function importAuditFile(store: Store, path: string, database?: string): Promise<string | null> {
   let file: SpoolFile;
   try {
-    file = fileSchema.parse(JSON.parse(await readFile(path, "utf8")));
+    file = await readSpoolFile(path);
   } catch (error) {
     // A file that is gone was imported by another process.
     return errorCode(error) === "ENOENT" ? null : describeReadError(error);
