@@ -180,11 +180,20 @@ export class History {
     const isForced = entry.action === "lock.force_expired";
     const { fingerprint, text } = readTakeAway(entry);
     const timeline = this.#timelineOf(target);
-    const last = timeline.events.at(-1);
-    if (isForced && last?.kind === "released" && at - last.at < RECORD_LATE_MS) {
-      if (last.fingerprint === fingerprint) timeline.events.pop();
-      if (timeline.lastHold !== null) this.#usual.takeBack(target, timeline.lastHold);
-      timeline.lastHold = null;
+    const { events } = timeline;
+    // The action of another process arrives late, possibly after the next holder, who may use the same value.
+    const start = events.findLastIndex(
+      (event) => ["seen", "handed_over"].includes(event.kind) && event.fingerprint === fingerprint && event.at < at,
+    );
+    const ends = events.slice(start + 1).filter(({ kind }) => ["released", "expired", "handed_over"].includes(kind));
+    const [end] = ends;
+    if (isForced && end?.kind === "released" && end.fingerprint === fingerprint && at - end.at < RECORD_LATE_MS) {
+      if (ends.length === 1 && timeline.lastHold !== null) {
+        this.#usual.takeBack(target, timeline.lastHold);
+        timeline.lastHold = null;
+      }
+      Object.assign(end, { at: Math.min(at, end.at), kind: "forced", text });
+      return;
     }
     const present = this.#present.get(target);
     if (present?.fingerprint === fingerprint) present.isHold = false;

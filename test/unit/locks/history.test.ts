@@ -131,6 +131,15 @@ describe("the timeline", () => {
     expect(history.timelineOf("r").at(-1)?.text).toBe("Force-expired by ann: “stuck”.");
   });
 
+  test("a force-expire that is reported after the next hold replaces only its own release", () => {
+    hold("r", 100);
+    const forced = { ...action("lock.force_expired", "r"), at };
+    at += 1000;
+    hold("r", 100);
+    history.noteAction(forced);
+    expect(kinds("r")).toEqual(["seen", "forced", "seen", "released"]);
+  });
+
   test.each([
     ["an intent", { phase: "intent" as const }],
     ["a refusal", { outcome: "refused: lock_changed" }],
