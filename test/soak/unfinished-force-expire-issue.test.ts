@@ -8,7 +8,7 @@ import { until } from "../support/until";
 const { act, cluster, detail, everywhere, list, server, setByHand } = apiConsole(5);
 const POLL = { timeout: 15_000 };
 
-/** Leaves out the fault that repeated restarts raise. */
+/** Only issues about locks and unavailable nodes matter here. */
 const listIssues = async (): Promise<Cause[]> =>
   (await dataOf(callApi("causes"), causeListSchema)).causes.filter(({ trouble }) => trouble !== "faulty");
 const forceExpire = (resource: string) =>

@@ -118,7 +118,8 @@ describe("two tokens with a majority at a time, and why", () => {
   test("an expiry shortened by somebody", async () => {
     await holdFirst(EVERYWHERE, "shortened");
     await Promise.all([..."cde"].map((name) => server(name).client.pexpire("shortened", 2000)));
-    await watchUntil(async () => (await server("c").client.exists("shortened")) === 0, "the shortened expiry");
+    for (const name of "cde")
+      await watchUntil(async () => (await server(name).client.exists("shortened")) === 0, "the shortened expiry");
     await watchUntil(async () => (await acquireAsAnother("shortened")) > 0, "the second holder");
     await expectIncident("shortened", "shortened", /^The TTL was shortened on c, d, e by/);
   });
