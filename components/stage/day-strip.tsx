@@ -20,7 +20,11 @@ export function DayStrip() {
       </p>
       <div className={styles.strip} role="img" aria-label={`Last 24 hours. ${history.summary}`}>
         {parts.map(({ look, from, share }) => (
-          <i key={from} data-look={look} style={{ left: `${100 * from}%`, width: `${100 * share}%` }} />
+          <i
+            key={from}
+            data-look={look}
+            style={{ left: `min(${100 * from}%, 100% - 2px)`, width: `${100 * share}%` }}
+          />
         ))}
       </div>
       <p className={styles.hours}>
