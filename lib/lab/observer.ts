@@ -36,15 +36,15 @@ export class Observer {
   readonly #masters: readonly Master[];
   readonly #record: LabRecord;
   readonly #resources: readonly string[];
-  readonly #lookEveryMs: number;
   readonly #emulatedAheadMs: (node: string) => number;
   readonly #noted = new Map<string, string>();
   readonly #states = new Map<string, NodeState>();
   readonly #keys = new Map<string, SeenKeys>();
   readonly #offsets = new Map<string, number>();
-  #looks = 0;
+  readonly #looks = new Map<string, number>();
+  readonly #busy = new Set<string>();
   readonly #unsubscribe: () => void;
-  #timer: NodeJS.Timeout | null = null;
+  readonly #timer: NodeJS.Timeout;
   #isOver = false;
 
   constructor(options: {
@@ -58,7 +58,6 @@ export class Observer {
     readonly emulatedAheadMs?: (node: string) => number;
   }) {
     const { cluster, record, resources, nodeTimeoutMs, lookEveryMs = LOOK_EVERY_MS } = options;
-    this.#lookEveryMs = lookEveryMs;
     this.#emulatedAheadMs = options.emulatedAheadMs ?? (() => 0);
     this.#cluster = cluster;
     this.#record = record;
@@ -67,7 +66,11 @@ export class Observer {
     this.#masters = createMasters(urls, { nodeTimeoutMs, probeEveryMs: 0 });
     this.#unsubscribe = cluster.onChange(() => this.#noteStates());
     this.#noteStates();
-    void this.#go();
+    const pollAll = (): void => {
+      for (const master of this.#masters) void this.#poll(master);
+    };
+    this.#timer = setInterval(pollAll, lookEveryMs);
+    pollAll();
   }
 
   /** Reads all nodes now. A node without a reply keeps its last known keys, unless its process is gone. */
@@ -102,15 +105,19 @@ export class Observer {
   async stop(): Promise<void> {
     this.#isOver = true;
     this.#unsubscribe();
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    clearInterval(this.#timer);
     await Promise.all(this.#masters.map((master) => master.close()));
   }
 
-  async #go(): Promise<void> {
-    await this.look();
-    if (this.#looks % LOOKS_PER_CLOCK === 0) await Promise.all(this.#masters.map((master) => this.#readClock(master)));
-    this.#looks += 1;
-    if (!this.#isOver) this.#timer = setTimeout(() => void this.#go(), this.#lookEveryMs);
+  /** Nodes are read independently, so a paused one does not delay the readings of the others. */
+  async #poll(master: Master): Promise<void> {
+    if (this.#busy.has(master.id)) return;
+    this.#busy.add(master.id);
+    const looks = this.#looks.get(master.id) ?? 0;
+    await this.#lookAt(master);
+    if (looks % LOOKS_PER_CLOCK === 0) await this.#readClock(master);
+    this.#looks.set(master.id, looks + 1);
+    this.#busy.delete(master.id);
   }
 
   async #lookAt(master: Master): Promise<void> {
