@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { ActionContext, Calls, ClusterServices } from "@/lib/api/actions";
-import { AppError, type Endpoint, mayUse, type Person, SHELL_TOKEN_COMMAND } from "@/lib/api/contract";
+import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/api/contract";
 import {
   ANONYMOUS,
   checkNames,
@@ -31,7 +31,7 @@ export interface Session extends Pick<ClusterServices, "engine" | "inventory" | 
 
 const NO_TOKEN = "Authentication required. Set REDLOCK_TOKEN to one of the tokens in REDLOCK_TOKENS.";
 const NO_TOKENS_CONFIGURED =
-  "Authentication required. The CLI needs an API token, and REDLOCK_TOKENS has none. Create one for this shell only, then repeat the command: " +
+  "Authentication required. The CLI needs an API token, and REDLOCK_TOKENS has none for an operator. Create one for this shell only, then repeat the command: " +
   SHELL_TOKEN_COMMAND;
 const NO_MASTERS =
   "No nodes are configured, and no embedded cluster is running here. Set --nodes or REDLOCK_NODES, for example: " +
@@ -85,7 +85,7 @@ export function sessionOf(context: Runtime, person: Person | null, hasOtherClust
   const call = createLocalCall(context, "command");
   const checkToken = ({ method }: Endpoint): void => {
     if (person !== null || method === "GET") return;
-    throw new AppError("unauthenticated", console.config.tokens.length > 0 ? NO_TOKEN : NO_TOKENS_CONFIGURED);
+    throw new AppError("unauthenticated", needsShellToken(console.config) ? NO_TOKENS_CONFIGURED : NO_TOKEN);
   };
   return {
     context,

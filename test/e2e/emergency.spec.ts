@@ -25,10 +25,13 @@ test("the dialog's emergency command releases a lock while PostgreSQL is down", 
   const password = "a long enough password";
   const hash = spawnSync("npm", ["run", "-s", "password"], { ...options, input: `${password}\n` });
   const users = JSON.stringify([{ name: "ann", role: "admin", password: hash.stdout.trim() }]);
+  const tokens = join(folder, "tokens.json");
+  const sha256 = createHash("sha256").update("only for metrics").digest("hex");
+  writeFileSync(tokens, JSON.stringify([{ name: "prometheus", role: "viewer", sha256 }]));
   const file = join(folder, "my settings.env");
   writeFileSync(
     file,
-    `REDLOCK_DATABASE_URL=${await postgres.newDatabase()}\nREDLOCK_DATA_DIR=${folder}\nREDLOCK_NODE_TIMEOUT_MS=1000\nREDLOCK_USERS='${users}'\n`,
+    `REDLOCK_DATABASE_URL=${await postgres.newDatabase()}\nREDLOCK_DATA_DIR=${folder}\nREDLOCK_NODE_TIMEOUT_MS=1000\nREDLOCK_USERS='${users}'\nREDLOCK_TOKENS_FILE=${tokens}\n`,
   );
   const running = await startConsole({ REDLOCK_ENV_FILE: file, REDLOCK_DATA_DIR: folder });
   cleanups.push(() => running.stop());

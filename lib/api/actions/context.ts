@@ -34,7 +34,7 @@ export interface ConsoleServices {
   readonly config: {
     readonly readOnly: boolean;
     readonly hasLogin: boolean;
-    readonly tokens: { readonly length: number };
+    readonly tokens: readonly { readonly role: string }[];
   };
   readonly lab: Lab;
   /** How this installation's CLI is started, for commands in messages. */

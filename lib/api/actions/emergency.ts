@@ -4,9 +4,10 @@ import {
   type EmergencyOffer,
   formatCommand,
   lockWord,
+  needsShellToken,
   SHELL_TOKEN_COMMAND,
 } from "@/lib/api/contract";
-import type { ActionContext } from "./context";
+import type { ActionContext, ConsoleServices } from "./context";
 import type { ChosenLock } from "./seen-expiry";
 
 /** Adds the emergency command to the refusal of a force-expire. It ends the message, so that no punctuation is copied with it. */
@@ -33,8 +34,17 @@ export function offerEmergencyCommand(
   return { message, details: { refusal: refusal.message, emergencyCommand, checkCommand, prerequisites } };
 }
 
+/** A token created for the shell replaces the configured ones. */
+function selectSettings({ config, invocation }: ConsoleServices): ConsoleServices["invocation"] {
+  if (!needsShellToken(config)) return invocation;
+  return {
+    flags: invocation.flags.filter(({ name }) => !name.startsWith("tokens")),
+    variables: invocation.variables.filter((name) => !name.startsWith("REDLOCK_TOKENS")),
+  };
+}
+
 function formatWithFlags(words: readonly CommandWord[], { cluster, console }: ActionContext): string {
-  const { flags } = console.invocation;
+  const { flags } = selectSettings(console);
   const settings = flags.flatMap(({ name, value }) => (value === null ? [] : [`--${name}=${value}`]));
   const hasNodesFlag = flags.some(({ name }) => name === "nodes" || name === "nodes-file");
   return [
@@ -48,8 +58,8 @@ function nameVariable(flag: string): string {
   return `EMERGENCY_${flag.toUpperCase().replaceAll("-", "_")}`;
 }
 
-function listPrerequisites({ console: { config, invocation } }: ActionContext): EmergencyOffer["prerequisites"] {
-  const { flags, variables } = invocation;
+function listPrerequisites({ console }: ActionContext): EmergencyOffer["prerequisites"] {
+  const { flags, variables } = selectSettings(console);
   const steps: EmergencyOffer["prerequisites"] = [
     { text: "Open a shell on the console's host, as its user and in its folder." },
   ];
@@ -57,11 +67,11 @@ function listPrerequisites({ console: { config, invocation } }: ActionContext): 
   for (const { name, value } of flags)
     if (value === null)
       steps.push({ text: `Set ${nameVariable(name)} to the value of --${name}, which may hold a secret.` });
-  if (config.tokens.length > 0) steps.push({ text: "Export an operator's or admin's API token as REDLOCK_TOKEN." });
-  else if (config.hasLogin)
+  if (needsShellToken(console.config))
     steps.push({
       text: "Create a REDLOCK_TOKEN for this shell. The CLI cannot use your login.",
       command: SHELL_TOKEN_COMMAND,
     });
+  else if (console.config.hasLogin) steps.push({ text: "Export an operator's or admin's API token as REDLOCK_TOKEN." });
   return steps;
 }

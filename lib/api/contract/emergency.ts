@@ -5,6 +5,14 @@ export const SHELL_TOKEN_COMMAND =
   `export REDLOCK_TOKEN=$(node -p 'crypto.randomUUID()'); ` +
   `export REDLOCK_TOKENS=$(node -p 'JSON.stringify([{name:os.userInfo().username,role:"operator",sha256:require("crypto").createHash("sha256").update(process.env.REDLOCK_TOKEN).digest("hex")}])')`;
 
+/** Whether the CLI needs that command, because no configured token may change a lock. */
+export function needsShellToken(config: {
+  readonly hasLogin: boolean;
+  readonly tokens: readonly { readonly role: string }[];
+}): boolean {
+  return config.hasLogin && config.tokens.every(({ role }) => role === "viewer");
+}
+
 /** The error details of a force-expire that was refused because the audit log is unavailable. */
 export const emergencyOfferSchema = z.strictObject({
   /** The error message without the steps. */
