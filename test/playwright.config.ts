@@ -3,7 +3,7 @@ import { CHROMIUM_ARGS } from "./support/browser/chromium";
 
 /** Of what these show, `npm test` has tests without a browser. */
 const LONG_FILES =
-  /(bulk|clusters|content-policy|lab|many-locks|palette|proxy|shared-record|single-server|single-sign-on)\.spec/;
+  /(bulk|clients|clusters|content-policy|lab|login|many-locks|overview|palette|proxy|shared-record|single-server|single-sign-on)\.spec/;
 
 export default defineConfig({
   testDir: "./e2e",
@@ -23,7 +23,7 @@ export default defineConfig({
   },
   projects: [
     { name: "browser", grepInvert: [LONG_FILES, /@long/] },
-    // Tests tagged @soak are longer here: see test/support/soak.ts. The tests of the Overview continue each other.
-    { name: "soak", grep: [LONG_FILES, /overview\.spec/, /@soak/, /@long/] },
+    // Tests tagged @soak are longer here: see test/support/soak.ts.
+    { name: "soak", grep: [LONG_FILES, /@soak/, /@long/] },
   ],
 });

@@ -14,8 +14,11 @@ const alias = {
 /** Slow files that only `npm run soak` runs. `npm test` has faster tests of the same features. */
 const SLOW = [
   "test/integration/alerts/alerts-locks.test.ts",
+  "test/integration/alerts/alerts-once.test.ts",
   "test/integration/api/api-lab.test.ts",
+  "test/integration/cli/command-line-settings.test.ts",
   "test/integration/engine/fault-checker.test.ts",
+  "test/integration/engine/redlock-embedded.test.ts",
   "test/integration/locks/incidents.test.ts",
   "test/integration/masters/master-sentinel.test.ts",
   "test/integration/server/tracing.test.ts",
