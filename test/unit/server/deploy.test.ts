@@ -59,6 +59,11 @@ describe("the compose file", () => {
     ]);
   });
 
+  test("makes Prometheus load the alert rules", () => {
+    const [target] = parse(compose.configs.prometheus.content).rule_files;
+    expect(services.prometheus?.configs).toContainEqual({ source: "prometheus-rules", target });
+  });
+
   test("names only volumes, files and services that exist, and publishes ports to this machine only", () => {
     const all = Object.values(services);
     const volumes = all.flatMap((service) => service.volumes ?? []).map((volume) => volume.split(":")[0]);
