@@ -59,7 +59,7 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
     const effect = kind === "locks" ? "are now confirmed locks" : "are no longer listed";
     const cluster = typeof values.cluster === "string" ? values.cluster : null;
     const undo = formatCommand(getCliProgram(), ["rules", ...buildUndoWords(saved, replaced)], cluster);
-    output.note(`Rule saved: matching keys ${effect}. To undo, run: ${plain(undo)}`);
+    output.note(`Rule saved: matching keys ${effect}. To undo, run with the same settings and flags: ${plain(undo)}`);
   }
   return printRules(list, output);
 }
