@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { type Cause, causeListSchema } from "@/lib/api/contract";
+import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../support/console/api-console";
 import { until } from "../support/until";
@@ -33,6 +34,17 @@ test("remaining keys without a TTL keep the kind that fires an alert", async () 
   await expect
     .poll(listIssues, POLL)
     .toMatchObject([{ kind: "no_expiry", forceExpireUnfinished: true, advice: { action: "force_expire" } }]);
+});
+
+test("locks that end while a request waits for the database are left out of its issues", async () => {
+  await forceExpireDuringOutage("invoice:7", Date.now() + 3_600_000);
+  await everywhere((client) => client.set("lock:forever", TOKEN));
+  await expect.poll(listIssues, POLL).toMatchObject([{ kind: "no_expiry" }, { kind: "leftover" }]);
+  const { inventory, status } = await getCluster();
+  const waiting = await inventory.causes(status());
+  await everywhere((client) => client.del("invoice:7", "lock:forever"));
+  await expect.poll(list, POLL).toMatchObject({ total: 0 });
+  expect(waiting.list().causes.flatMap(({ items }) => items)).toEqual([]);
 });
 
 test("an unfinished force-expire is one issue until its keys are gone, also during the next outage", async () => {

@@ -1,5 +1,6 @@
 import { type AuditEntry, BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/api/contract";
 import type { ViewContext } from "../context";
+import type { LockRow } from "../list/row";
 import type { LockStore } from "../lock-store";
 import { type AdviceFacts, advise, shouldFinishForceExpire } from "./advice";
 import { FollowedActions } from "./followed";
@@ -33,14 +34,18 @@ export class Causes {
     const { readAt, now } = context;
     const locks = this.#store.rows.list(PROBLEMS, context);
     const forced = this.#store.forced.listRemaining(this.#store.rows.all);
+    // Callers may wait for the database before they group, and a lock that has ended by then has no facts.
+    const isListed = ({ isCurrent, resource }: LockRow): boolean => isCurrent || this.#store.rows.all.has(resource);
     const group = (itemsMax: number, causesMax: number): ReturnType<typeof causesOf> =>
-      causesOf(locks, cluster, {
+      causesOf(locks.filter(isListed), cluster, {
         itemsMax,
         causesMax,
         now,
         adviseLock: (resource) => advise(readFacts(resource)),
         waits: this.#store.waits,
-        unfinished: new Set(forced.filter(({ resource }) => shouldFinishForceExpire(readFacts(resource)))),
+        unfinished: new Set(
+          forced.filter(isListed).filter(({ resource }) => shouldFinishForceExpire(readFacts(resource))),
+        ),
       });
     let complete: readonly Cause[] | undefined;
     return {
