@@ -50,8 +50,13 @@ test.each(["sharded", "sentinel"] as const)("a lock lost in a failover is not sh
   expect(await readTimeline(lost)).toContain("Missing after a failover");
   expect(await readTimeline(lost)).not.toContain("Released");
 
-  await replica.client.set(lost, "f".repeat(32), "EX", 600);
-  await expect.poll(list, EVENTUALLY).toMatchObject({ total: 2 });
-  await replica.client.del(lost);
-  await expect.poll(() => readTimeline(lost), EVENTUALLY).toContain("Released");
+  // Until the console has seen the failover end and has scanned again, any missing key may be lost.
+  const acquireAndRelease = async (): Promise<string> => {
+    await replica.client.set(lost, "f".repeat(32), "EX", 600);
+    await expect.poll(list, EVENTUALLY).toMatchObject({ total: 2 });
+    await replica.client.del(lost);
+    await expect.poll(list, EVENTUALLY).toMatchObject({ total: 1 });
+    return readTimeline(lost);
+  };
+  await expect.poll(acquireAndRelease, EVENTUALLY).toContain("Released");
 });
