@@ -10,11 +10,11 @@ const REFRESH_MS = 5000;
 /** The list reflects a rule with one of its next updates, which may also arrive before the response. */
 const APPLY_MS = 3000;
 
-let savedAt = Number.NEGATIVE_INFINITY;
+let changedAt = Number.NEGATIVE_INFINITY;
 
-/** Whether the user has just saved a rule in this tab. */
+/** Whether the user has just saved or deleted a rule in this tab. */
 export function isApplyingOwnRule(): boolean {
-  return performance.now() - savedAt < APPLY_MS;
+  return performance.now() - changedAt < APPLY_MS;
 }
 
 export function useRules(): Loadable<RuleList> {
@@ -40,19 +40,20 @@ function getPreviewKey(pattern: string, kind: Rule["kind"]): string {
 
 /** Replaces the rule with the same pattern. @throws ApiError */
 export async function saveRule(body: Sent<"POST /rules">["body"]): Promise<RuleList> {
-  savedAt = performance.now();
+  changedAt = performance.now();
   const list = await call("POST /rules", { body });
-  savedAt = performance.now();
   await showRules(list);
   return list;
 }
 
 /** @throws ApiError */
 export async function deleteRule(id: string): Promise<void> {
+  changedAt = performance.now();
   await showRules(await call("DELETE /rules/{rule}", { params: { rule: encodeURIComponent(id) } }));
 }
 
 async function showRules(list: RuleList): Promise<void> {
+  changedAt = performance.now();
   await mutate(keys.rules, list, { revalidate: false });
   // A rule can apply to any lock on the page.
   void mutate((key) => typeof key === "string" && key.startsWith(keys.lock("")));

@@ -54,9 +54,8 @@ export function useFrozenOrder(
   return useMemo(() => {
     const before = kept.current;
     const present = new Map(locks.map((lock) => [lock.id, lock]));
-    // The user expects the keys that they have just classified to leave.
-    const isClassified =
-      isApplyingOwnRule() && before?.rows.some((lock) => isPossibleLock(lock) && !present.has(lock.id));
+    // The user expects the keys that they have just classified to leave, and to return after Undo.
+    const isClassified = isApplyingOwnRule() && listPossibleIds(before?.rows ?? []) !== listPossibleIds(locks);
     if (!isFrozen || isClassified || before === null || before.rows.length === 0 || before.reason !== reason) {
       kept.current = { reason, rows: locks };
       return { rows: locks, gone: new Set<string>(), waiting: 0 };
@@ -66,6 +65,14 @@ export function useFrozenOrder(
     kept.current = { reason, rows };
     return { rows, gone, waiting: locks.length - (rows.length - gone.size) };
   }, [locks, isFrozen, reason]);
+}
+
+function listPossibleIds(locks: readonly LockState[]): string {
+  return locks
+    .filter(isPossibleLock)
+    .map(({ id }) => id)
+    .sort()
+    .join();
 }
 
 export interface PinnedRow {
