@@ -12,7 +12,7 @@ const DESKTOP = { width: 1280, height: 900 };
 /** The login page needs configured users: login.spec.ts checks it. */
 const PAGES = listPages().filter((path) => path !== "/login");
 /** `npm test` checks these, and `npm run soak` all of them. */
-const MAIN_PAGES = ["/", "/locks", "/locks/orders%3A42"];
+const MAIN_PAGES = ["/locks"];
 
 /** Text that shows that a page has its data. */
 const CONTENT: Readonly<Record<string, RegExp>> = {
@@ -164,7 +164,9 @@ test.describe("full, with a node stopped", () => {
     });
   }
 
-  test("every page can be reached and left with the keyboard alone, the focus always visible", async ({ page }) => {
+  test("every page can be reached and left with the keyboard alone, the focus always visible @long", async ({
+    page,
+  }) => {
     await openPage(page, running.url);
     await page.keyboard.press("Tab");
     await expect(page.getByRole("link", { name: /skip to/i })).toBeFocused();

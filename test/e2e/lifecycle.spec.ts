@@ -40,7 +40,7 @@ test("SIGTERM ends the console and its five nodes at once, though an event strea
   expect(serversOf(cluster)).toEqual([]);
 });
 
-test("SIGKILL of the console leaves no redis-server behind, a paused one neither, and the next start is not disturbed", async () => {
+test("SIGKILL of the console leaves no redis-server behind, a paused one neither, and the next start is not disturbed @long", async () => {
   const running = await startConsole();
   const cluster = await running.cluster();
   await running.send("POST", "/api/v1/cluster/nodes/b/faults", { fault: "pause" });

@@ -44,7 +44,7 @@ test("with the event stream blocked the page polls, says so, and still shows wha
   await page.close();
 });
 
-test("a console that hangs makes the page say so and puts the destructive buttons out of use, until it is back", async ({
+test("a console that hangs makes the page say so and puts the destructive buttons out of use, until it is back @long", async ({
   browser,
 }) => {
   // The clock of a page cannot be put back.

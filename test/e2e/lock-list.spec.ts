@@ -62,7 +62,7 @@ test("a row's menu works by keyboard and gets the focus back", async ({ page }) 
 });
 
 for (const width of [390, 1280]) {
-  test(`at ${width} px a 45-character name is whole and a 2,000-byte name breaks no layout`, async ({ page }) => {
+  test(`at ${width} px a 45-character name is whole and a 2,000-byte name breaks no layout @long`, async ({ page }) => {
     await page.setViewportSize({ width, height: 720 });
     for (const path of ["/", "/locks"]) {
       await openPage(page, running.url + path);
@@ -83,7 +83,7 @@ for (const width of [390, 1280]) {
   });
 }
 
-test("the palette finds force-expire by its common names from another page", async ({ page }) => {
+test("the palette finds force-expire by its common names from another page @long", async ({ page }) => {
   await openPage(page, `${running.url}/nodes`);
   await page.keyboard.press("Control+k");
   const input = page.getByRole("combobox", { name: "Page, lock, node or action" });
