@@ -69,7 +69,7 @@ describe("the history page", () => {
     open([FREED]);
     await userEvent.click(await screen.findByText("Force-expire: expired"));
     expect(await screen.findByText("b: unreachable")).toBeTruthy();
-    expect(rows()[0]?.textContent).toMatch(/orders:42.*ann.*fingerprint8f3a91c2/);
+    expect(rows()[0]?.textContent).toMatch(/orders:42.*ann.*Holder ID8f3a91c2/);
     expect(screen.getByText("View lock").getAttribute("href")).toBe("/locks/orders%3A42");
   });
 

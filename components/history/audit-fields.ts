@@ -1,0 +1,159 @@
+import { formatDuration, type HolderClient, readableKey } from "@/lib/api/contract";
+import { formatProcess } from "../clients/client-identity";
+
+/** One labelled field of an audit entry. `at` is Unix time in milliseconds. */
+export type AuditField = { readonly label: string } & (
+  | { readonly kind: "lines"; readonly lines: readonly string[] }
+  | { readonly kind: "time"; readonly at: number }
+);
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Other names are split into words: `fencingToken` becomes "Fencing token". */
+const LABELS: Readonly<Record<string, string>> = {
+  act: "Command",
+  aheadMs: "Clock offset",
+  cause: "Alert ID",
+  data: "Node data",
+  expectedHoldMs: "Expected hold time",
+  failure: "Error",
+  fingerprint: "Holder ID",
+  fsyncMs: "Fsync delay",
+  id: "ID",
+  isGuarded: "Restart guard",
+  items: "Locks",
+  keepAliveForMs: "Maximum hold time",
+  kind: "Treat as",
+  ms: "Latency",
+  mutedBy: "Created by",
+  n: "Nodes",
+  on: "Applies to",
+  pid: "PID",
+  replacement: "Replacement holder ID",
+  run: "Run ID",
+  runbookUrl: "Runbook URL",
+  time: "Saved",
+  tokenExpiresAt: "Original expiry",
+  ttlMs: "TTL",
+  until: "Ends",
+  waitMs: "Wait timeout",
+};
+
+const TIME_FIELDS: readonly string[] = ["time", "tokenExpiresAt", "until"];
+/** Fields whose values are API codes. All other text may be a user's and is shown unchanged. */
+const CODE_FIELDS: readonly string[] = ["act", "endedBy", "kind", "outcome", "result", "vote"];
+
+const CODE_WORDS: Readonly<Record<string, string>> = {
+  changed: "other token, skipped",
+  deafen: "block responses",
+  deleted: "key deleted",
+  expired: "force-expired",
+  gone: "no key",
+  mend: "restore",
+  partial: "partially applied",
+};
+
+/** The details of an audit entry, for display. Entries outlive releases, so a field of any name and type is accepted. */
+export function listAuditFields(details: unknown): readonly AuditField[] {
+  if (!isRecord(details)) return [];
+  return Object.entries(details).flatMap(([name, value]): AuditField[] => {
+    const label = isClient(value) ? "Holder" : formatLabel(name);
+    if (name === "tokenExpiresAt" && value === null) return [{ kind: "lines", label, lines: ["no TTL"] }];
+    if (value === null || isRepeated(name, details)) return [];
+    const at = TIME_FIELDS.includes(name) ? readTime(value) : null;
+    return [at === null ? { kind: "lines", label, lines: formatLines(name, value) } : { kind: "time", label, at }];
+  });
+}
+
+/** Whether another field says the same in a more readable form. */
+function isRepeated(name: string, details: Fields): boolean {
+  if (name === "resources") return "items" in details;
+  return name === "cause" && ("resource" in details || "pattern" in details || "alert" in details);
+}
+
+function formatLabel(name: string): string {
+  const words = splitWords(name.replace(/Ms$/, ""));
+  return lookUp(LABELS, name) ?? words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+function splitWords(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+}
+
+function readTime(value: unknown): number | null {
+  const at = typeof value === "number" || typeof value === "string" ? new Date(value).getTime() : Number.NaN;
+  return Number.isNaN(at) ? null : at;
+}
+
+function formatLines(name: string, value: unknown): readonly string[] {
+  if (!Array.isArray(value)) return [formatValue(name, value)];
+  return value.map((item: unknown) => {
+    if (isRecord(item) && typeof item.node === "string") return `${item.node}: ${formatNodeResult(item)}`;
+    if (isRecord(item) && typeof item.resource === "string")
+      return `${readableKey(item.resource)}: ${formatLock(item)}`;
+    return formatValue(name, item);
+  });
+}
+
+function formatValue(name: string, value: unknown): string {
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  if (typeof value === "number" && /(^m|M)s$/.test(name))
+    return (value < 0 ? "-" : "") + formatDuration(Math.abs(value));
+  if (isClient(value)) return `${value.name} on ${formatProcess(value)} (${value.status})`;
+  if (isRecord(value) && !Array.isArray(value)) {
+    return Object.entries(value)
+      .map(([field, each]) => `${splitWords(field)}: ${formatValue(field, each)}`)
+      .join(", ");
+  }
+  if (typeof value !== "string") return JSON.stringify(value);
+  return CODE_FIELDS.includes(name) ? (lookUp(CODE_WORDS, value) ?? value.replaceAll("_", " ")) : readableKey(value);
+}
+
+/** A vote, or what an action did on one node: `refused, held by 8f3a91c2, TTL 29.9s`. */
+function formatNodeResult({ vote, result, admitted, resource, holder, remainingMs, reason }: Fields): string {
+  // The time that is left of a quarantine is not a TTL.
+  const timeLabel = vote === "quarantined" ? "ends in" : result === "unreachable" ? "estimated TTL" : "TTL";
+  return joinParts([
+    typeof admitted === "boolean"
+      ? admitted
+        ? "admitted"
+        : "not admitted"
+      : formatValue("result", vote ?? result ?? "unknown"),
+    typeof resource === "string" && readableKey(resource),
+    typeof holder === "string" && `held by ${holder}`,
+    typeof remainingMs === "number" && `${timeLabel} ${formatDuration(remainingMs)}`,
+    typeof reason === "string" && reason,
+  ]);
+}
+
+/** One lock of a bulk action: `force-expired, holder ID 8f3a91c2 (a, b: key deleted; c: unreachable)`. */
+function formatLock({ outcome, fingerprint, client, nodes }: Fields): string {
+  const byResult = new Map<string, unknown[]>();
+  for (const each of Array.isArray(nodes) ? nodes.filter(isRecord) : []) {
+    const result = formatNodeResult(each);
+    byResult.set(result, [...(byResult.get(result) ?? []), each.node]);
+  }
+  const results = [...byResult].map(([result, names]) => `${names.join(", ")}: ${result}`).join("; ");
+  const summary = joinParts([
+    outcome !== undefined && formatValue("outcome", outcome),
+    typeof fingerprint === "string" && `holder ID ${fingerprint}`,
+    isClient(client) && `held by ${formatValue("client", client)}`,
+  ]);
+  return results === "" ? summary : `${summary} (${results})`;
+}
+
+function joinParts(parts: readonly (string | false)[]): string {
+  return parts.filter((part) => part !== false).join(", ");
+}
+
+function lookUp(words: Readonly<Record<string, string>>, name: string): string | undefined {
+  return Object.hasOwn(words, name) ? words[name] : undefined;
+}
+
+function isClient(value: unknown): value is HolderClient {
+  return isRecord(value) && typeof value.name === "string" && typeof value.pid === "number";
+}
+
+function isRecord(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null;
+}
