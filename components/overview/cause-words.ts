@@ -71,9 +71,9 @@ export function causeTitle({ kind, client, trouble, troubles, nodes, names, lock
 
 /** What is known of a cause besides its title, without times. */
 export function causeFacts(cause: Cause): string {
-  const { kind, trouble, locks, counts, holder, evidence, client, names } = cause;
+  const { kind, trouble, locks, holder, evidence, client, names } = cause;
   if (cause.forceExpireUnfinished) return "unfinished force-expire: keys remain on some nodes";
-  if (trouble !== null) return locks === 0 ? NOTHING_MORE[kind] : affectedWords(locks, counts);
+  if (trouble !== null) return describeAffected(cause);
   const count = locks === 1 ? "1 lock" : `${locks.toLocaleString("en-US")} locks`;
   if (kind === "deadlock") return `${count} whose holders wait for each other`;
   if (kind === "client" && client !== undefined) {
@@ -99,6 +99,13 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   at_risk: "no spare node",
   expiry: "",
 };
+
+function describeAffected({ kind, locks, counts, locksListedSeparately: others }: Cause): string {
+  if (others === undefined) return locks === 0 ? NOTHING_MORE[kind] : affectedWords(locks, counts);
+  const count = others.toLocaleString("en-US");
+  if (locks > 0) return `${affectedWords(locks, counts)}; ${count} more listed separately`;
+  return `${count} affected ${others === 1 ? "lock" : "locks"} listed separately`;
+}
 
 /** "263 locks: 260 unknown, 3 at risk" */
 function affectedWords(locks: number, counts: Cause["counts"]): string {

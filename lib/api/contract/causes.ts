@@ -46,6 +46,8 @@ export const causeSchema = z.strictObject({
   locks: z.number().int().nonnegative(),
   /** The same by verdict. */
   counts: z.record(z.enum(VERDICTS), z.number().int().nonnegative()),
+  /** Further locks that its nodes affect, and that belong to other causes; left out when there are none. */
+  locksListedSeparately: z.number().int().positive().optional(),
   /** The name of the only lock, a pattern such as `orders:*`, or for `deadlock` and `client` a list of these; null for a cause that is about nodes. */
   names: z.string().nullable(),
   /** Host and process of the one holder; null when there are several, or its client does not name it. */

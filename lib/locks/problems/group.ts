@@ -36,7 +36,8 @@ type Kind = Cause["kind"];
 type Trouble = NonNullable<Cause["trouble"]>;
 
 /** The locks of one cause. */
-interface Group extends Pick<Cause, "troubles" | "unconfirmed" | "shardOutage" | "forceExpireUnfinished"> {
+interface Group
+  extends Pick<Cause, "troubles" | "unconfirmed" | "shardOutage" | "forceExpireUnfinished" | "locksListedSeparately"> {
   readonly key: string;
   readonly kind: Kind;
   readonly pattern: string | null;
@@ -87,10 +88,17 @@ export function causesOf(
   const absent = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
   const hasQuorum = assessAvailability(cluster).canLose >= 0;
   const { unfinished, waits } = grouping;
-  for (const lock of unfinished ?? []) add(lock, groupFor(identifyUnfinished(lock, hasQuorum), groups));
+  const addSeparately = (lock: ProblemLock, identity: Parameters<typeof newGroup>[0]): void => {
+    add(lock, groupFor(identity, groups));
+    const failure = findNodeFailure(lock, absent);
+    if (failure !== undefined) failure.locksListedSeparately = (failure.locksListedSeparately ?? 0) + 1;
+  };
+  for (const lock of unfinished ?? []) addSeparately(lock, identifyUnfinished(lock, hasQuorum));
   for (const lock of locks) {
     if (unfinished?.has(lock)) continue;
-    add(lock, consequenceOf(lock, absent, hasQuorum) ?? groupFor(identifyGroup(lock, waits), groups));
+    const failure = findNodeFailure(lock, absent);
+    if (failure === undefined || hasOwnProblem(lock, hasQuorum)) addSeparately(lock, identifyGroup(lock, waits));
+    else add(lock, failure);
   }
   const sorted = [...groups.values()].sort(byUrgency);
   return { causes: sorted.slice(0, grouping.causesMax).map((group) => causeOf(group, grouping)), total: sorted.length };
@@ -162,10 +170,15 @@ function isVotingStill(trouble: Trouble | null): boolean {
   return trouble === "slow" || trouble === "faulty";
 }
 
-/** The cause of a node's failure that a lock follows from; undefined when the lock has a problem of its own. */
-function consequenceOf(lock: ProblemLock, absent: ReadonlyMap<string, Group>, hasQuorum: boolean): Group | undefined {
-  if (absent.size === 0 || lock.verdict === "split" || lock.noExpiry) return undefined;
-  if ((hasQuorum && isStuck(lock)) || lock.evidence.some(({ kind }) => OWN_SIGNS.includes(kind))) return undefined;
+/** Whether the lock would be a problem without any failed node. */
+function hasOwnProblem(lock: ProblemLock, hasQuorum: boolean): boolean {
+  if (lock.verdict === "split" || lock.noExpiry) return true;
+  return (hasQuorum && isStuck(lock)) || lock.evidence.some(({ kind }) => OWN_SIGNS.includes(kind));
+}
+
+/** The cause of the failed nodes that affect a lock. */
+function findNodeFailure(lock: ProblemLock, absent: ReadonlyMap<string, Group>): Group | undefined {
+  if (absent.size === 0) return undefined;
   const silent = lock.states.find(({ node, silent }) => silent !== null && absent.has(node));
   // A node that answers but may not vote, such as a quarantined one.
   const barred = lock.states.find(({ node }) => !isVotingStill(absent.get(node)?.trouble ?? "slow"));
@@ -229,6 +242,7 @@ function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
     id: `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`,
     kind,
     locks: locks.length,
+    locksListedSeparately: group.locksListedSeparately,
     counts,
     names: leading ? listNames(locks) : names,
     holder: client ? describeClient(client) : holder,

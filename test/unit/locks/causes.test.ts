@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { causeTitle, getCauseLook } from "@/components/overview/cause-words";
+import { causeFacts, causeTitle, getCauseLook } from "@/components/overview/cause-words";
 import type { Cluster, ClusterNode, Evidence } from "@/lib/api/contract";
 import { causesOf, type ProblemLock } from "@/lib/locks/problems/group";
 import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
@@ -150,4 +150,19 @@ test("of very many causes the first ones are answered, with the number of all", 
   const locks = Array.from({ length: 30 }, (_, index) => stuck(`pattern${index}:1`));
   const { causes, total } = causesOf(locks, clusterOf(), { itemsMax: 3, causesMax: 9, now: 0, adviseLock });
   expect([causes.length, total]).toEqual([9, 30]);
+});
+
+test("a failed node's issue counts the affected locks that have issues of their own", () => {
+  const unfinished = lock("orders:1", { verdict: "leftover", silent: ["e"] });
+  const readFacts = (locks: readonly ProblemLock[]) => {
+    const grouping = { itemsMax: 3, causesMax: 9, now: 0, adviseLock, unfinished: new Set([unfinished]) };
+    const { causes } = causesOf(locks, without("e"), grouping);
+    return causes.filter(({ kind }) => kind === "nodes").map(causeFacts);
+  };
+  expect(readFacts([unfinished])).toEqual(["1 affected lock listed separately"]);
+  const others = [
+    lock("report", { noExpiry: true, silent: ["e"] }),
+    lock("mail", { verdict: "at_risk", silent: ["e"] }),
+  ];
+  expect(readFacts(others)).toEqual(["1 lock: at risk; 2 more listed separately"]);
 });
