@@ -1,7 +1,7 @@
 import { EyeOff, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/api/contract";
-import { formatDuration, formatRoundTrip, type Timed } from "@/lib/web";
+import { formatRoundTrip, type Timed } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { CopyButton } from "../ui/copy-button";
 import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
@@ -98,7 +98,13 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
         <Fact name="Uptime">{uptimeMs === null ? null : <TimeSince ageMs={uptimeMs} takenAt={takenAt} />}</Fact>
         {state !== "up" && (
           <Fact name="Last response">
-            {lastAnswerMsAgo === null ? "never" : `${formatDuration(lastAnswerMsAgo)} ago`}
+            {lastAnswerMsAgo === null ? (
+              "never"
+            ) : (
+              <>
+                <TimeSince ageMs={lastAnswerMsAgo} takenAt={state === "down" ? takenAt : null} /> ago
+              </>
+            )}
           </Fact>
         )}
       </dl>

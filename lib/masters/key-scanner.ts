@@ -105,7 +105,7 @@ export class ServerKeyScanner implements KeyScanner {
     const reply = await withinLimit(this.#connection.send(command, ...args), TIMEOUT_MS);
     if (reply.kind !== "timeout") return reply;
     void this.close();
-    return { kind: "lost", reason: `no response within ${TIMEOUT_MS} ms` };
+    return { kind: "lost", reason: `no response within ${TIMEOUT_MS / 1000}s` };
   }
 }
 

@@ -82,7 +82,7 @@ export function checkTtl({ cluster: { maxTtlMs, engine } }: ActionContext, ttlMs
   const takenOffMs = Math.ceil(marginMs(ttlMs, engine.settings));
   if (ttlMs <= takenOffMs) {
     const { clockErrorMs } = engine.settings;
-    const rule = `too short: ${takenOffMs} ms are subtracted for clock error and drift, with REDLOCK_CLOCK_ERROR_MS=${clockErrorMs}`;
+    const rule = `too short: ${takenOffMs}ms is subtracted for clock error and drift, with REDLOCK_CLOCK_ERROR_MS=${clockErrorMs}`;
     throw refusedField("body", "ttlMs", ttlMs, rule);
   }
 }

@@ -1,3 +1,4 @@
+import { formatDuration } from "./duration";
 import { NODE_TIMEOUT_MS } from "./options";
 import type {
   AcquireRequest,
@@ -164,7 +165,7 @@ export class BreakerNode implements VoteSink<unknown> {
   }
 
   #unreachable(since: MonotonicMs): Extract<Fault, { kind: "unreachable" }> {
-    return { kind: "unreachable", reason: `no response for ${Math.round(this.#clock.now() - since)}ms` };
+    return { kind: "unreachable", reason: `no response for ${formatDuration(this.#clock.now() - since)}` };
   }
 
   #rememberUnsent({ token, ttlMs }: AcquireRequest): void {

@@ -1,4 +1,5 @@
 import { quorumOf } from "./arithmetic";
+import { formatDuration } from "./duration";
 import type { AcquireOutcome, ExtendOutcome, Pending, Refusal, ReleaseOutcome } from "./outcomes";
 import type { AcquireVote, Ballot, ExtendVote, HealVote, ReleaseVote } from "./ports";
 import type { NodeId } from "./units";
@@ -137,7 +138,7 @@ export function describeVote(vote: AnyVote): string {
     case "unreachable":
       return `unreachable: ${vote.reason}`;
     case "quarantined":
-      return `quarantined for another ${Math.round(vote.forMs)}ms: ${vote.reason}`;
+      return `quarantined for another ${formatDuration(vote.forMs)}: ${vote.reason}`;
     case "error":
       return `error: ${vote.reason}`;
     case "granted":

@@ -61,7 +61,7 @@ test("a rule makes any key a lock that is stuck after its expected hold time, wi
   expect(await detail("jobs:1")).toMatchObject({
     certainty: "confirmed",
     rule: body,
-    evidence: [{ text: expect.stringContaining("0.1s, set by the rule jobs:*") }],
+    evidence: [{ text: expect.stringContaining("100ms, set by the rule jobs:*") }],
   });
   expect((await call("POST /rules", { body: { ...body, expectedHoldMs: 3_600_000 } })).rules).toHaveLength(1);
   await until(async () => (await findIssue()) === undefined, "the issue to end");

@@ -91,7 +91,7 @@ test("with the guard, a wrong clock is known from the first contact on, before a
   expect(await node.acquire(request())).toMatchObject({
     kind: "error",
     // Off by half of the round trip.
-    reason: expect.stringMatching(/clock is (9\.\d|10\.\d)s ahead/),
+    reason: expect.stringMatching(/clock is (9\.\d|10(\.\d)?)s ahead/),
   });
   expect(await server.client.exists("r")).toBe(0);
 });

@@ -38,11 +38,11 @@ describe("a hung node", () => {
       await node.read(["r"]),
       await node.releaseLock({ key: "r", expects: [], steps: [] }),
     ]) {
-      expect(vote).toMatchObject({ kind: "unreachable", reason: expect.stringMatching(/^no response for \d+ms$/) });
+      expect(vote).toMatchObject({ kind: "unreachable", reason: "no response" });
     }
     await until(() => node.status().state === "down", "the node to be down");
     expect(node.status()).toMatchObject({ condition: "unreachable" });
-    expect(node.status().faults[0]).toMatch(/^No response for .*s: paused, overloaded or partitioned\. Check/);
+    expect(node.status().faults[0]).toBe("No response: check whether it is paused, overloaded or partitioned.");
     server.resume();
     await until(() => node.status().state === "up", "the node to be up again");
     // What it was asked before it hung comes too late when it wakes.

@@ -64,7 +64,7 @@ describe("a lock's page", () => {
     });
     const reasons = within(screen.getByRole("list", { name: "Evidence" }));
     expect(reasons.getByRole("listitem").textContent).toBe("Held 3m 5s, p99 4.1s");
-    expect(document.body.textContent).toContain("p50 0.9s, p99 4.1s (40 holds, renewals p50 1)");
+    expect(document.body.textContent).toContain("p50 900ms, p99 4.1s (40 holds, renewals p50 1)");
   });
 
   it("gives no all-clear without a baseline", () => {

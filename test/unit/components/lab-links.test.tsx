@@ -110,7 +110,7 @@ describe("a node whose process runs", () => {
   it("has there that its disk is slow, also when something else was done to it since", () => {
     const slow: LabEvent = { ...fault, act: "disk", fsyncMs: 500 };
     const run = withEvents([slow, { ...fault, atMs: 1000 }, { ...fault, atMs: 1100, act: "heal", fsyncMs: 0 }]);
-    expect([1000, 1100].map((atMs) => troublesAt(run, atMs))).toEqual([["slow disk: fsync 0.5s"], []]);
+    expect([1000, 1100].map((atMs) => troublesAt(run, atMs))).toEqual([["slow disk: fsync 500ms"], []]);
   });
 });
 

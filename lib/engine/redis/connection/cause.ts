@@ -31,6 +31,9 @@ export interface Cause {
   readonly text: string;
 }
 
+/** Has no duration, because a cause is stored and shown for as long as the outage lasts. See `MasterStatus.lastAnswerMsAgo`. */
+export const SILENT: Cause = { code: "silent", text: "no response" };
+
 /** Carries a cause through a socket or ioredis. */
 export class CauseError extends Error {
   readonly detail: Cause;

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Redis, RedisOptions } from "ioredis";
 import { performance, setTimeout } from "../timers";
-import { type Cause, serverCause } from "./cause";
+import { type Cause, SILENT, serverCause } from "./cause";
 import {
   CLOSED,
   connectionCause,
@@ -102,7 +102,7 @@ export class Connection {
       downAfterMs: DOWN_AFTER_MS,
       giveUpAfterMs: GIVE_UP_AFTER_MS,
       onSilent: () => setup.onChange(),
-      onGiveUp: (silentMs) => this.#drop({ code: "silent", text: `no response for ${silentMs}ms` }),
+      onGiveUp: () => this.#drop(SILENT),
     });
     this.#transport = setup.transport ?? new Transport(setup.createClient);
     if (setup.isLazy) this.#state = "suspended";
@@ -201,10 +201,8 @@ export class Connection {
   get cause(): Cause {
     if (this.#state === "closed") return { code: "other", text: "closed" };
     if (this.#databaseRefusal !== null) return this.#databaseRefusal;
-    const silentMs = this.silentForMs;
-    if (silentMs > 0) return { code: "silent", text: `no response for ${Math.round(silentMs)}ms` };
     const isNew = this.#state === "greeting" && !this.#failure.wasRefused;
-    return isNew ? { code: "silent", text: "connected, no response yet" } : this.#failure.cause;
+    return isNew || this.silentForMs > 0 ? SILENT : this.#failure.cause;
   }
 
   /** Sends a command if the connection is open, even if it is silent: the server then executes it after the earlier ones. */

@@ -9,7 +9,7 @@ export interface SilenceWatchOptions {
   /** `onGiveUp` is called. */
   readonly giveUpAfterMs: number;
   onSilent(): void;
-  onGiveUp(silentMs: number): void;
+  onGiveUp(): void;
 }
 
 /** Answered commands are removed from the list in groups of this size: removing one costs as much as removing many. */
@@ -120,7 +120,7 @@ export class SilenceWatch {
     const before = this.#passed;
     const thresholdsMs = this.#thresholdsMs;
     this.#passed = thresholdsMs.filter((threshold) => ageMs >= threshold).length;
-    if (this.#passed === thresholdsMs.length) this.#options.onGiveUp(Math.round(ageMs));
+    if (this.#passed === thresholdsMs.length) this.#options.onGiveUp();
     else if (this.#passed > before) this.#options.onSilent();
     this.#setTimer();
   }

@@ -1,12 +1,12 @@
 import type { NodeId } from "@/lib/engine/core";
-import { type Cause, serverCause } from "../connection/cause";
+import { type Cause, SILENT, serverCause } from "../connection/cause";
 import { DOWN_AFTER_MS } from "../connection/connection";
 import type { NodeLimits } from "../connection/node-limits";
 import { isUndrainable, type Standing } from "../guard/node-guard";
 import type { MasterStatus, ReplicaStatus } from "../master";
 import type { Facts } from "./facts";
 import { withNextStep } from "./next-step";
-import { mayEvict } from "./warnings";
+import { describeClockOffset, mayEvict } from "./warnings";
 import { writeRefusal } from "./writes";
 
 /** All that is known of a node and its connections at one moment. */
@@ -155,11 +155,8 @@ export function clockReason({
   clockDeviationMs,
   clockToleranceMs,
 }: Pick<Outlook, "clockDeviationMs" | "clockToleranceMs">): string | null {
-  const byMs = Math.abs(clockDeviationMs);
-  if (byMs <= clockToleranceMs) return null;
-  const by = byMs < 1000 ? `${Math.round(byMs)}ms` : `${(byMs / 1000).toFixed(1)}s`;
-  const way = clockDeviationMs > 0 ? "ahead of" : "behind";
-  return `its clock is ${by} ${way} the other nodes, so keys expire at the wrong time: synchronize it (NTP)`;
+  if (Math.abs(clockDeviationMs) <= clockToleranceMs) return null;
+  return `its clock is ${describeClockOffset(clockDeviationMs)}, so keys expire at the wrong time: synchronize it (NTP)`;
 }
 
 /** All problems, each a sentence with the next step for the operator. */
@@ -195,14 +192,9 @@ function standingFaults({ standing }: Outlook): readonly string[] {
   }
 }
 
-function linkFault({ locks, reads, lastAnswerMsAgo, roundTripMs, limits }: Outlook): string | null {
+function linkFault({ locks, reads, roundTripMs, limits }: Outlook): string | null {
   if (!locks.isOpen) return sentence(withNextStep(locks.cause));
-  const silentMs = Math.max(locks.silentForMs, reads.silentForMs);
-  if (silentMs > 0) {
-    // `silentForMs` starts again with each new connection.
-    const seconds = (Math.max(silentMs, lastAnswerMsAgo ?? 0) / 1000).toFixed(1);
-    return `No response for ${seconds}s: paused, overloaded or partitioned. Check its process and the network.`;
-  }
+  if (locks.silentForMs > 0 || reads.silentForMs > 0) return sentence(withNextStep(SILENT));
   if (!reads.isOpen)
     return sentence(`responds, but keys cannot be read: ${reads.cause.text}; raise maxclients if it is full`);
   if (roundTripMs !== null && roundTripMs > limits.voteMsMax * SLOW_FRACTION) {

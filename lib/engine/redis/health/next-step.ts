@@ -14,7 +14,7 @@ const STEPS: Readonly<Record<CauseCode, string>> = {
   not_listening: "start the server, or correct its address",
   host_name: "correct the host name in its URL",
   busy: "wait for the running script, or use SCRIPT KILL",
-  silent: "check whether its process is paused or overloaded",
+  silent: "check whether it is paused, overloaded or partitioned",
   cert_expired: "renew the server certificate",
   cert_not_yet_valid: "synchronize this machine's clock (NTP), or correct the certificate",
   unknown_ca: "set REDLOCK_TLS_CA, or cacert in its URL, to the CA certificate file",

@@ -1,4 +1,5 @@
 import type { NodeWarning } from "@/lib/engine/core";
+import { formatDuration } from "@/lib/engine/core";
 import { performance } from "../timers";
 import type { Facts } from "./facts";
 
@@ -47,7 +48,7 @@ export class Warnings {
     if (clockOffsetMs !== 0) {
       warnings.push({
         code: "clock_offset",
-        message: `Its clock is ${(Math.abs(clockOffsetMs) / 1000).toFixed(2)}s ${clockOffsetMs > 0 ? "ahead of" : "behind"} the other nodes. Correct it gradually (NTP slew): a step changes when its locks expire.`,
+        message: `Its clock is ${describeClockOffset(clockOffsetMs)}. Correct it gradually (NTP slew): a step changes when its locks expire.`,
       });
     }
     if (unavailable.length > 0) {
@@ -55,4 +56,11 @@ export class Warnings {
     }
     return warnings;
   }
+}
+
+/** `10s ahead of the other nodes`. Rounded first, so that a measured 9,998ms does not read 9.9s. */
+export function describeClockOffset(offsetMs: number): string {
+  const ms = Math.abs(offsetMs);
+  const roundedMs = ms < 1000 ? Math.round(ms) : Math.round(ms / 100) * 100;
+  return `${formatDuration(roundedMs)} ${offsetMs > 0 ? "ahead of" : "behind"} the other nodes`;
 }

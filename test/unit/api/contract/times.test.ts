@@ -4,7 +4,7 @@ import { auditQuerySchema, formatDuration, readDuration, readMoment } from "@/li
 const AT = Date.UTC(2026, 0, 31, 8, 0, 0);
 
 test("durations under 100 ms are formatted in milliseconds", () => {
-  expect([-5, 0, 1, 40, 99.9, 100].map(formatDuration)).toEqual(["0s", "0s", "1ms", "40ms", "99ms", "0.1s"]);
+  expect([-5, 0, 1, 40, 999.9, 1000].map(formatDuration)).toEqual(["0s", "0s", "1ms", "40ms", "999ms", "1s"]);
 });
 
 describe("a moment", () => {

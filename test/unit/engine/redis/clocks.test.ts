@@ -33,7 +33,7 @@ describe("a node whose clock is wrong", () => {
     expect(clocks.isWrong(nodeId("c"))).toBe(true);
     const outlook = outlookWith(clocks.deviationOf(nodeId("c")));
     expect(conditionOf(outlook)).toBe("clock");
-    expect(faultsOf(outlook).join()).toMatch(/10\.0s ahead of the other nodes,.*NTP/);
+    expect(faultsOf(outlook).join()).toMatch(/10s ahead of the other nodes,.*NTP/);
   });
 
   test("trap 6: an hour behind: the same", () => {

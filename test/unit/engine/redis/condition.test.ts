@@ -1,12 +1,16 @@
 import { expect, test } from "vitest";
+import { SILENT } from "@/lib/engine/redis/connection/cause";
 import { NodeLimits } from "@/lib/engine/redis/connection/node-limits";
 import { faultsOf, grantRefusal } from "@/lib/engine/redis/health/condition";
 import { durabilityOf, NO_FACTS } from "@/lib/engine/redis/health/facts";
 import { healthyOutlook } from "../../../support/locks/outlook";
 
-test("a silent node is as silent as its last answer is old, however often it was connected anew since", () => {
-  const anew = { isOpen: true, silentForMs: 957, cause: { code: "other", text: "" } } as const;
-  expect(faultsOf(healthyOutlook({ locks: anew, lastAnswerMsAgo: 16_800 }))[0]).toMatch(/^No response for 16\.8s/);
+test("a silent node has the same fault before and after its connection is given up", () => {
+  const faults = [
+    { isOpen: true, silentForMs: 957, cause: SILENT },
+    { isOpen: false, silentForMs: 0, cause: SILENT },
+  ].map((locks) => faultsOf(healthyOutlook({ locks }))[0]);
+  expect(new Set(faults)).toEqual(new Set(["No response: check whether it is paused, overloaded or partitioned."]));
 });
 
 test("a node that does not let its user in would grant nothing", () => {
