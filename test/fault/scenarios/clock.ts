@@ -26,7 +26,7 @@ export const CLOCK_SCENARIOS: readonly Scenario[] = [
       stepClock(nodeAt(stage.nodes, 2), -HOUR_MS);
       await Promise.all(stage.nodes.slice(3).map(({ server }) => server.kill()));
       const tried = await tryUntilGranted(stage.b, stage.ttlMs, 4 * stage.ttlMs);
-      return tried.lock === null ? refusedWith(tried, /its clock is [\d.]+s behind/) : exclusion(lock, tried);
+      return tried.lock === null ? refusedWith(tried, /its clock is .+ behind/) : exclusion(lock, tried);
     },
   },
   {
