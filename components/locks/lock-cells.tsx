@@ -6,6 +6,7 @@ import { usePath } from "../ui/link";
 import { ResourceName } from "../ui/resource-name";
 import { TimeLeft, Timer } from "../ui/time-left";
 import { EVIDENCE_WORDS } from "./detail/evidence-words";
+import { getShortLibraryName } from "./library-names";
 import type { RowTimes } from "./row-times";
 import { BarAt } from "./validity-bar";
 import { getLockLook, isPossibleLock, RESEMBLANCES, silentNodes } from "./verdicts";
@@ -60,7 +61,7 @@ export const StatusDetails = memo(function StatusDetails({ lock, className = "" 
   return (
     <span
       title={[details, ...listExtraEvidence(lock).map(({ text }) => text)].join("\n")}
-      className={`block truncate text-[12px] text-mute leading-[15px] in-[td]:-mt-1 in-[td]:mb-1 ${className}`}
+      className={`block text-[12px] text-mute leading-[15px] ${className}`}
     >
       {details}
     </span>
@@ -197,12 +198,12 @@ export function SeenSince({ lock, times }: TimedProps) {
   );
 }
 
-/** The client library without its list of candidates. A question mark, which is never cut off, marks a guess. */
+/** A question mark, which is never cut off, marks a guess. */
 function BriefClientName({ lock: { layout } }: Props): ReactNode {
   if (layout === null) return null;
   return (
     <span title={`${layout.label} (${layout.confidence})`} className="flex text-[12px] text-mute">
-      <span className="truncate">{layout.label.replace(/ \([^()]*,[^()]*\)$/, "")}</span>
+      <span className="truncate">{getShortLibraryName(layout)}</span>
       {layout.confidence !== "certain" && (
         <span role="img" aria-label={`(${layout.confidence})`}>
           ?

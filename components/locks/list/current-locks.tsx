@@ -80,7 +80,7 @@ function Group({
     <ul aria-label={props.caption} className="divide-y divide-line">
       {props.rows.map((lock) => (
         <li key={lock.id} data-row data-id={lock.id} className="py-2">
-          <LockCard hasFixedHeight lock={lock} isGone={props.gone.has(lock.id)} />
+          <LockCard hasShortName lock={lock} isGone={props.gone.has(lock.id)} />
         </li>
       ))}
     </ul>

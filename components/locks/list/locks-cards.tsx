@@ -9,10 +9,14 @@ import type { RowProps, RowsProps } from "./rows";
 import { SelectRow } from "./select-box";
 
 const CARD_PX = 116;
+/** With room for two lines of name and one of status details. */
+const FIXED_CARD_PX = 132;
 
 /** The locks of a narrow screen. */
 export function LocksCards(props: RowsProps) {
-  const { placed, endPx } = useDrawnRows(props, CARD_PX);
+  const hasFixedHeight = props.total > ALL_DRAWN_MAX;
+  const cardPx = hasFixedHeight ? FIXED_CARD_PX : CARD_PX;
+  const { placed, endPx } = useDrawnRows(props, cardPx);
   return (
     <ul style={{ paddingBottom: endPx }} className="px-2">
       {placed.map(({ index, gapPx, row }) => (
@@ -23,13 +27,13 @@ export function LocksCards(props: RowsProps) {
           data-index={index}
           aria-setsize={props.total}
           aria-posinset={index + 1}
-          style={{ marginTop: gapPx, minHeight: CARD_PX }}
+          style={{ marginTop: gapPx, minHeight: cardPx }}
           className="grid grid-cols-1 items-center border-line border-t py-1.5 first:border-t-0"
         >
           {row === undefined ? (
             <span className="text-mute">…</span>
           ) : (
-            <LockCard {...row} hasFixedHeight={props.total > ALL_DRAWN_MAX} />
+            <LockCard {...row} hasFixedHeight={hasFixedHeight} />
           )}
         </li>
       ))}
@@ -38,8 +42,10 @@ export function LocksCards(props: RowsProps) {
 }
 
 type CardProps = Omit<RowProps, "index"> & {
-  /** A long list computes positions from `CARD_PX`, which leaves two lines for the name. */
+  /** A long list computes positions from `FIXED_CARD_PX`. */
   readonly hasFixedHeight?: boolean;
+  /** At most two lines for the name. */
+  readonly hasShortName?: boolean;
 };
 
 export const LockCard = memo(function LockCard({
@@ -48,6 +54,7 @@ export const LockCard = memo(function LockCard({
   isSelected = false,
   onToggle,
   hasFixedHeight = false,
+  hasShortName = hasFixedHeight,
 }: CardProps) {
   const times = useRowTimes(lock);
   return (
@@ -58,7 +65,7 @@ export const LockCard = memo(function LockCard({
             <SelectRow lock={lock} isGone={isGone} isSelected={isSelected} onToggle={onToggle} />
           </span>
         )}
-        <ResourceLink lock={lock} clamp={hasFixedHeight ? "line-clamp-2" : "line-clamp-5"} />
+        <ResourceLink lock={lock} clamp={hasShortName ? "line-clamp-2" : "line-clamp-5"} />
       </div>
       {isGone ? (
         <span className="h-[66px] text-mute">no longer listed</span>
@@ -71,9 +78,9 @@ export const LockCard = memo(function LockCard({
               <HeldFor hasLabel lock={lock} times={times} />
             </span>
           </div>
+          <StatusDetails lock={lock} className={hasFixedHeight ? "truncate" : ""} />
           <div className="flex h-8 items-center justify-between gap-3 text-[13px] leading-4">
-            <span className="min-w-0 truncate text-mute">
-              <StatusDetails lock={lock} />
+            <span className="wrap-anywhere line-clamp-2 min-w-0 text-mute">
               <HolderName lock={lock} />
             </span>
             <RowActions lock={lock} />

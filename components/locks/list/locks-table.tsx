@@ -151,7 +151,10 @@ const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false,
         ) : (
           <>
             <StatusLabel lock={lock} />
-            <StatusDetails lock={lock} className={hasWideDetails ? "relative min-[52rem]:-mr-[104px]" : ""} />
+            <StatusDetails
+              lock={lock}
+              className={`-mt-1 mb-1 truncate ${hasWideDetails ? "relative min-[52rem]:-mr-[104px]" : ""}`}
+            />
           </>
         )}
       </Cell>
