@@ -113,7 +113,7 @@ export function SilenceDialog({ resources: current, alertId, onClose }: Props): 
         </SelectField>
         <TextField
           label="Reason"
-          hint="Optional. Saved in the audit log."
+          hint="Optional. Recorded in the audit log."
           value={reason}
           onChange={setReason}
           maxLength={500}

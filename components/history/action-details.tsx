@@ -6,7 +6,7 @@ import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
 import { TextWithDurations } from "../ui/time-left";
-import { listAuditFields } from "./audit-fields";
+import { type AuditField, listAuditFields } from "./audit-fields";
 import { useEventFilter } from "./use-event-filter";
 
 type Props = { readonly event: Extract<HistoryEvent, { readonly kind: "action" }> };
@@ -17,12 +17,15 @@ export function ActionDetails({ event: { id, action, target, actor } }: Props) {
   const state = useAction(id);
   if (state.kind !== "ready") return <PanelWaiting state={state} what="action" />;
   const { entry, intent } = state.data ?? {};
+  const request = listAuditFields(intent?.details);
+  const requested = new Set(request.map((field) => JSON.stringify(field)));
+  const result = listAuditFields(entry?.phase === "outcome" ? entry.details : null);
   const isLock = action.startsWith("lock.");
   return (
     <>
       <div className="grid gap-3 md:grid-cols-2">
-        <DetailsList title="Request" details={intent?.details} />
-        {entry?.phase === "outcome" && <DetailsList title="Result" details={entry.details} />}
+        <DetailsList title="Request" fields={request} />
+        <DetailsList title="Result" fields={result.filter((field) => !requested.has(JSON.stringify(field)))} />
       </div>
       <p className="flex flex-wrap items-center gap-x-4 gap-y-2 text-[13px] text-mute">
         {isLock && (
@@ -46,8 +49,7 @@ export function ActionDetails({ event: { id, action, target, actor } }: Props) {
   );
 }
 
-function DetailsList({ title, details }: { readonly title: string; readonly details: unknown }): ReactNode {
-  const fields = listAuditFields(details);
+function DetailsList({ title, fields }: { readonly title: string; readonly fields: readonly AuditField[] }): ReactNode {
   if (fields.length === 0) return null;
   return (
     <div className="min-w-0">

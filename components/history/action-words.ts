@@ -1,31 +1,53 @@
 import { type AuditEntry, readableKey } from "@/lib/api/contract";
 
-/** Shown before the target. */
-const WORDS: Readonly<Record<string, string>> = {
-  "lock.acquired": "Acquire",
-  "lock.extended": "Extend",
-  "lock.released": "Release",
-  "lock.force_expired": "Force-expire",
-  "lock.revoked": "Revoke",
-  "lock.release_requested": "Request release",
-  "lock.traced": "Trace",
-  "rule.saved": "Save rule",
-  "rule.removed": "Delete rule",
-  "alerts.muted": "Silence",
-  "alerts.unmuted": "End silence",
-  "alerts.tested": "Test webhook",
-  "node.faulted": "Inject fault",
-  "node.healed": "Heal node",
-  "node.drained": "Drain node",
-  "node.undrained": "Undrain node",
-  "cluster.bootstrapped": "Bootstrap",
-  "demonstration.started": "Start",
-  "demonstration.stopped": "Stop",
-  "lab.started": "Start lab run",
-  "lab.stopped": "Stop lab run",
-  "lab.taken_over": "Take over lab run",
-  "lab.commanded": "Lab command",
+interface ActionWords {
+  readonly label: string;
+  /** The outcome that means success, and the text for it. */
+  readonly success?: readonly [outcome: string, text: string];
+}
+
+const ACTIONS: Readonly<Record<string, ActionWords>> = {
+  "lock.acquired": { label: "Acquire", success: ["acquired", "Acquired"] },
+  "lock.extended": { label: "Extend", success: ["extended", "Extended"] },
+  "lock.released": { label: "Release", success: ["released", "Released"] },
+  "lock.force_expired": { label: "Force-expire", success: ["expired", "Force-expired"] },
+  "lock.revoked": { label: "Revoke", success: ["revoked", "Revoked"] },
+  "lock.release_requested": { label: "Request release", success: ["released", "Released on request"] },
+  "lock.traced": { label: "Trace", success: ["traced", "Traced"] },
+  "rule.saved": { label: "Save rule", success: ["saved", "Rule saved"] },
+  "rule.removed": { label: "Delete rule", success: ["removed", "Rule deleted"] },
+  "alerts.muted": { label: "Silence", success: ["muted", "Silenced"] },
+  "alerts.unmuted": { label: "End silence", success: ["unmuted", "Silence ended"] },
+  "alerts.tested": { label: "Test webhook", success: ["delivered", "Test notification delivered"] },
+  "node.faulted": { label: "Inject fault" },
+  "node.healed": { label: "Clear fault", success: ["healed", "Fault cleared"] },
+  "node.drained": { label: "Drain node", success: ["drained", "Drained"] },
+  "node.undrained": { label: "Undrain node", success: ["admitted", "Undrained"] },
+  "cluster.bootstrapped": { label: "End quarantine" },
+  "demonstration.started": { label: "Start demonstration", success: ["started", "Started"] },
+  "demonstration.stopped": { label: "Stop demonstration", success: ["stopped", "Stopped"] },
+  "lab.started": { label: "Start lab run", success: ["started", "Lab run started"] },
+  "lab.stopped": { label: "Stop lab run", success: ["stopped", "Lab run stopped"] },
+  "lab.taken_over": { label: "Take over lab run", success: ["taken over", "Lab run taken over"] },
+  "lab.commanded": { label: "Lab command" },
 };
+
+/** Follows the action's label. */
+const OUTCOMES: ReadonlyMap<string, string> = new Map([
+  ["not_acquired: held_by_other", " failed: held by another client"],
+  ["not_acquired: quorum_unreachable", " failed: no quorum"],
+  ["not_acquired: too_late", " failed: no validity left"],
+  ["not_acquired: deadline", " failed: wait timed out"],
+  ["not_acquired: aborted", " canceled"],
+  ["refused: quorum_unreachable", " refused: no quorum"],
+  ["refused: layout_refused", " refused: not supported for this library"],
+  ["refused: record_unavailable", " refused: audit log unavailable"],
+  ["partial", " partially applied"],
+  ["none", ": nothing changed"],
+  ["expired", ": lock had expired"],
+  ["lost", ": lock was lost"],
+  ["unknown", ": outcome unknown"],
+]);
 
 /** Choices of the filter, by what it is in the URL and in the API. */
 export const ACTION_CHOICES: Readonly<Record<string, string>> = {
@@ -33,26 +55,21 @@ export const ACTION_CHOICES: Readonly<Record<string, string>> = {
   "node,cluster": "Node actions",
   rule: "Rule actions",
   alerts: "Alert actions",
-  demonstration: "Demo actions",
+  demonstration: "Demonstration actions",
   lab: "Lab actions",
-  ...WORDS,
-  "demonstration.started": "Start demo",
-  "demonstration.stopped": "Stop demo",
+  ...Object.fromEntries(Object.entries(ACTIONS).map(([action, { label }]) => [action, label])),
 };
 
-/** Label of an action. Unknown actions are shown by their name. */
-export function actionWords({ action }: { readonly action: string }): string {
-  return WORDS[action] ?? action.replaceAll(/[._]/g, " ");
+/** "Force-expired", "Acquire failed: no quorum". Unknown actions and outcomes are shown by their names. */
+export function describeAction({ action, outcome }: Pick<AuditEntry, "action" | "outcome">): string {
+  const { label = action.replaceAll(/[._]/g, " "), success } = ACTIONS[action] ?? {};
+  if (outcome === success?.[0]) return success[1];
+  const code = outcome ?? "unknown";
+  return label + (OUTCOMES.get(code) ?? `${/^(refused|failed)\b/.test(code) ? "" : ":"} ${code.replaceAll("_", " ")}`);
 }
 
-/** What an action was done to: "orders:1", or "orders:1 and 2 more". */
-export function targetWords({ target, details }: Pick<AuditEntry, "target" | "details">): string {
-  const resources =
-    typeof details === "object" && details !== null && "resources" in details ? details.resources : null;
-  return withMore(readableKey(target), Array.isArray(resources) ? resources.length : 1);
-}
-
-/** @param resources their number */
-export function withMore(target: string, resources: number): string {
-  return resources > 1 ? `${target} and ${(resources - 1).toLocaleString("en-US")} more` : target;
+/** What an action was done to: "Node e", "orders:1", or "orders:1 and 2 more". @param resources their number */
+export function describeTarget(action: string, target: string, resources: number): string {
+  const name = action.startsWith("node.") ? `Node ${target}` : readableKey(target);
+  return resources > 1 ? `${name} and ${(resources - 1).toLocaleString("en-US")} more` : name;
 }

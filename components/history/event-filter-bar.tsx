@@ -10,7 +10,7 @@ const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {
   outage: "Outages",
   double_holder: "Double holders, overlaps",
   stuck: "Stuck locks",
-  ttl: "Unusual TTLs",
+  ttl: "Missing or unusual TTLs",
   node: "Nodes",
   gap: "No data",
 };

@@ -16,7 +16,8 @@ import {
   readableKey,
 } from "@/lib/api/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
-import { actionWords, withMore } from "./action-words";
+import { LOCK_STATUS_LOOKS } from "../locks/verdicts";
+import { describeAction, describeTarget } from "./action-words";
 
 interface EventLook {
   readonly word: string;
@@ -36,12 +37,14 @@ export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
 };
 
 const POSSIBLE_OVERLAP: EventLook = { word: "possible overlap", icon: UsersRound, color: "text-risk" };
+const NO_TTL: EventLook = { ...LOCK_STATUS_LOOKS.no_expiry, color: LOCK_STATUS_LOOKS.no_expiry.text };
 
 export function getIncidentLook(incident: DoubleHolder): EventLook {
   return isPossibleOverlap(incident) ? POSSIBLE_OVERLAP : EVENT_LOOKS.double_holder;
 }
 
 export function getEventLook(event: HistoryEvent): EventLook {
+  if (event.kind === "ttl" && event.evidence.includes("no_expiry")) return NO_TTL;
   return event.kind === "double_holder" ? getIncidentLook(event.incident) : EVENT_LOOKS[event.kind];
 }
 
@@ -56,15 +59,12 @@ export const STATE_WORDS: Readonly<Record<string, string>> = {
   clock: "clock skew",
 };
 
-const OUTCOME_WORDS: Readonly<Record<string, string>> = { muted: "created", unmuted: "ended" };
-
 /** What an event is about, and what happened. */
 export function eventWords(event: HistoryEvent): { readonly subject: string; readonly text: string } {
   switch (event.kind) {
     case "action": {
-      const { target, subject = target, resources = 1, outcome } = event;
-      const result = outcome === null ? "outcome unknown" : (OUTCOME_WORDS[outcome] ?? outcome.replaceAll("_", " "));
-      return { subject: withMore(readableKey(subject), resources), text: `${actionWords(event)}: ${result}` };
+      const { action, target, subject = target, resources = 1 } = event;
+      return { subject: describeTarget(action, subject, resources), text: describeAction(event) };
     }
     case "double_holder": {
       const { lock, cause, overlapMs } = event.incident;
@@ -81,7 +81,9 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
       return { subject: `Node ${event.node}`, text: STATE_WORDS[event.state] ?? event.state.replaceAll("_", " ") };
     case "ttl":
     case "stuck": {
-      const signs = event.evidence.map((sign) => EVIDENCE_WORDS[sign]).join(", ");
+      const signs = event.evidence
+        .map((sign) => (sign === "no_expiry" ? "never expires" : EVIDENCE_WORDS[sign]))
+        .join(", ");
       const name = readableKey(event.name);
       return { subject: event.locks === 1 ? name : `${event.locks.toLocaleString("en-US")} × ${name}`, text: signs };
     }

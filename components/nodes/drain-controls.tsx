@@ -60,7 +60,7 @@ function DrainDialog({ node, cluster, onOpenChange }: DialogProps) {
       onOpenChange={onOpenChange}
     >
       <ReasonedForm
-        hint="Saved in the audit log."
+        hint="Recorded in the audit log."
         blocked={isBusy ? "in progress" : null}
         problem={problem}
         action={{ label: "Drain", look: "primary" }}

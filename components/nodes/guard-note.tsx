@@ -73,7 +73,7 @@ function BootstrapDialog({ onOpenChange }: DialogProps) {
       onOpenChange={onOpenChange}
     >
       <ReasonedForm
-        hint="Saved in the audit log."
+        hint="Recorded in the audit log."
         confirmation={{ expected: "no lock is held", what: "the phrase" }}
         blocked={isBusy ? "in progress" : null}
         problem={problem}

@@ -103,8 +103,8 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
 function describeAffected({ kind, locks, counts, locksListedSeparately: others }: Cause): string {
   if (others === undefined) return locks === 0 ? NOTHING_MORE[kind] : affectedWords(locks, counts);
   const count = others.toLocaleString("en-US");
-  if (locks > 0) return `${affectedWords(locks, counts)}; ${count} more listed separately`;
-  return `${count} affected ${others === 1 ? "lock" : "locks"} listed separately`;
+  if (locks > 0) return `${affectedWords(locks, counts)}; ${count} more in other issues`;
+  return others === 1 ? "1 lock, listed in another issue" : `${count} locks, listed in other issues`;
 }
 
 /** "263 locks: 260 unknown, 3 at risk" */

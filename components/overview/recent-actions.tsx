@@ -1,6 +1,6 @@
 import type { AuditEntry } from "@/lib/api/contract";
 import { useAudit } from "@/lib/web";
-import { actionWords, targetWords } from "../history/action-words";
+import { describeAction, describeTarget } from "../history/action-words";
 import { TimeAgo } from "../ui/clock-time";
 import { Panel, PanelLink, PanelWaiting } from "../ui/panel";
 
@@ -30,10 +30,8 @@ function Action({ entry }: { readonly entry: AuditEntry }) {
   return (
     <li className="flex items-baseline gap-x-3 py-1.5">
       <span className="wrap-anywhere line-clamp-3 min-w-0 grow">
-        <b className="font-semibold">{actionWords(entry)}</b> <code>{targetWords(entry)}</code>
-        <span className={entry.phase === "intent" ? "text-risk" : "text-mute"}>
-          : {entry.phase === "intent" ? "outcome unknown" : (entry.outcome ?? "done").replaceAll("_", " ")}
-        </span>
+        <code className="mr-1 font-semibold">{describeTarget(entry.action, entry.target, countResources(entry))}</code>{" "}
+        <span className={entry.phase === "intent" ? "text-risk" : undefined}>{describeAction(entry)}</span>
         {entry.reason !== null && <span className="block text-[13px] text-mute">“{entry.reason}”</span>}
       </span>
       <span className="shrink-0 text-[13px] text-mute">
@@ -41,4 +39,9 @@ function Action({ entry }: { readonly entry: AuditEntry }) {
       </span>
     </li>
   );
+}
+
+function countResources({ details }: AuditEntry): number {
+  const resources = typeof details === "object" && details !== null && "resources" in details && details.resources;
+  return Array.isArray(resources) ? resources.length : 1;
 }

@@ -118,7 +118,7 @@ function Templates({ templates, chosen, onChoose }: TemplatesProps) {
           type="button"
           aria-pressed={chosen === template}
           onClick={() => onChoose(template)}
-          className="min-h-7 rounded-full border border-line px-3 text-[13px] text-mute hover:bg-hover hover:text-ink aria-pressed:border-accent aria-pressed:bg-accent-soft aria-pressed:text-accent"
+          className="min-h-7 rounded-full border border-line bg-panel px-3 text-[13px] text-mute hover:bg-hover hover:text-ink aria-pressed:border-accent aria-pressed:bg-accent-soft aria-pressed:text-accent"
         >
           {template}
         </button>

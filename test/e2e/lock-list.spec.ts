@@ -102,3 +102,18 @@ test("the palette finds force-expire by its common names from another page @long
   await expect(page.getByRole("dialog", { name: /Force-expire.*orders:2/ })).toBeVisible();
   expect((await running.lock("orders%3A2")).verdict).toBe("held");
 });
+
+test("long status details fit a phone, and long library names a laptop @long", async ({ page }) => {
+  const token = "q7GhT2kLm9XwZp4Rb8NcYd";
+  await Promise.all(
+    addresses
+      .slice(0, 3)
+      .map((address, days) => redisCli(address, "SET", "lock:catalog", token, "EX", String(86_400 * (days + 1)))),
+  );
+  const row = page.locator("[data-row]", { hasText: "lock:catalog" });
+  await page.setViewportSize({ width: 390, height: 720 });
+  await openPage(page, `${running.url}/locks`);
+  expect(await isCut(row.getByText(/uneven TTLs, TTL above maximum/))).toBe(false);
+  await page.setViewportSize({ width: 1280, height: 720 });
+  expect(await isCut(row.getByText(/^redlock-py/))).toBe(false);
+});

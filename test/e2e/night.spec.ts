@@ -84,12 +84,12 @@ async function hangAndFree(round: number) {
   const name = `job${round}:hangs`;
   const set = () => Promise.all(servers.servers.map(({ client }) => client.set(name, "1".repeat(40))));
   const isFlagged = (event: HistoryEvent) => event.kind === "ttl" && event.name === name;
-  await expectEvent(new RegExp(`unusual TTL.*${name}`), set, isFlagged);
+  await expectEvent(new RegExp(`no TTL.*${name}`), set, isFlagged);
   const { holder } = await running.lock(encodeURIComponent(name));
   const body = { fingerprint: holder?.fingerprint, reason: REASON };
   const free = () => running.send("POST", `/api/v1/locks/${encodeURIComponent(name)}/force-expire`, body);
   const isFreed = (event: HistoryEvent) => event.kind === "action" && event.target === name;
-  await expectEvent(new RegExp(`action.*${name}.*Force-expire: expired.*${REASON}`), free, isFreed);
+  await expectEvent(new RegExp(`action.*${name}.*Force-expired.*${REASON}`), free, isFreed);
   // When nodes have restarted lately, the console may be in doubt about a second holder, and reports none.
   if (round > 0) return;
   const take = () => Promise.all(servers.servers.map(({ client }) => client.set(name, "2".repeat(40), "PX", 60_000)));

@@ -137,7 +137,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await dialog.getByRole("button", { name: "Delete rule" }).click();
     await expect(rules).toHaveText([/team:\?:leader.*90m/]);
     await goTo("History");
-    await expect(page.getByText("Save rule: saved")).toHaveCount(5);
+    await expect(page.getByText("Rule saved")).toHaveCount(5);
     await expectNoQuorumTerms(page);
     await goTo("Nodes");
     await expect(page.getByText("Node up")).toBeVisible();

@@ -104,7 +104,7 @@ export function AcquireForm({ resource, isFixed, isWaiting, error, onSubmit }: P
         isChosen={fencing}
         onChange={setFencing}
       />
-      <TextField label="Note" hint="Optional. Saved in the audit log." value={note} onChange={setNote} />
+      <TextField label="Note" hint="Optional. Recorded in the audit log." value={note} onChange={setNote} />
       <CommandLine commands={names.length === 0 ? [] : [["acquire", ...names.map(lockWord), ...optionsOf()]]} />
       {error !== null && (
         <p role="alert" className="rounded-lg bg-bad-soft px-3 py-2">

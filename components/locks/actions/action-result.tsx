@@ -79,7 +79,7 @@ function listNotes(report: BulkReport, preview: BulkReport): string[] {
   return [
     report.reason,
     unreachable.length > 0 &&
-      `Unreachable: ${unreachable.join(", ")}. Any key there remains until it expires. Check the lock after recovery.`,
+      `Unreachable: ${unreachable.join(", ")}. The key may remain there. Check the lock after recovery.`,
     kept.length > 0 && `Another token remains on ${kept.join(", ")} and still blocks clients there.`,
     added.length > 0 && `New token on ${added.join(", ")} since the preview: left unchanged.`,
   ].filter((note) => typeof note === "string");

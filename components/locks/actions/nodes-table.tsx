@@ -9,7 +9,7 @@ const RESULTS = {
   revoked: { will: "token will be replaced, TTL kept", did: "token replaced, TTL kept", color: "text-ink" },
   changed: { will: "other token: skipped", did: "other token: skipped", color: "text-risk" },
   gone: { will: "no key", did: "no key", color: "text-mute" },
-  unreachable: { will: "unreachable: any key remains", did: "unreachable: key may remain", color: "text-unk" },
+  unreachable: { will: "unreachable: key may remain", did: "unreachable: key may remain", color: "text-unk" },
 } as const;
 
 /** What an action on one lock will do, or did, on each node. */

@@ -128,8 +128,10 @@ function ListFoot({ page, waiting, isPaused, onPause }: FootProps) {
 
 function formatCount(page: LockPage): string {
   const { all } = presetCounts(page);
-  if (page.total !== all)
-    return `${page.total.toLocaleString("en-US")} of ${all.toLocaleString("en-US")} match the filter`;
+  // A free lock stays listed while an unreachable node may have its key.
+  const listed = all + page.counts.free;
+  if (page.total !== listed)
+    return `${page.total.toLocaleString("en-US")} of ${listed.toLocaleString("en-US")} match the filter`;
   if (page.possible > 0)
     return `${page.confirmed.toLocaleString("en-US")} confirmed, ${formatPossibleCount(page.possible)}`;
   return `${all.toLocaleString("en-US")} ${all === 1 ? "lock" : "locks"}`;

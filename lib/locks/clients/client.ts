@@ -110,7 +110,7 @@ export class Client {
   /** Why a missing subscription does not show that the client is disconnected. */
   #findDoubt(nodes: readonly Presence[]): string | null {
     const unread = nodes.filter(({ isSubscribed }) => isSubscribed === null).map(({ node }) => node);
-    if (unread.length > 0) return `Subscriptions cannot be counted on ${unread.join(", ")}.`;
+    if (unread.length > 0) return `Status unknown: the client may still be connected to ${unread.join(", ")}.`;
     if (this.isRenewedWhileAbsent) return "The client has no subscription, but one of its locks was renewed since.";
     const subscribed = nodes.filter(({ node }) => this.records.get(node)?.subscription === "subscribed");
     if (subscribed.some(({ node, runId }) => runId !== null && runId === this.records.get(node)?.runId)) return null;

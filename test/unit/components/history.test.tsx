@@ -67,7 +67,7 @@ describe("the history page", () => {
 
   it("opens an action with what was asked for and what each node replied", async () => {
     open([FREED]);
-    await userEvent.click(await screen.findByText("Force-expire: expired"));
+    await userEvent.click(await screen.findByText("Force-expired"));
     expect(await screen.findByText("b: unreachable")).toBeTruthy();
     expect(rows()[0]?.textContent).toMatch(/orders:42.*ann.*Holder ID8f3a91c2/);
     expect(screen.getByText("View lock").getAttribute("href")).toBe("/locks/orders%3A42");

@@ -36,6 +36,12 @@ describe("the list of locks", () => {
     expect((await screen.findByTitle(/^since 2025/)).textContent).toBe("1c77d0ab");
   });
 
+  it("does not call the list filtered when it contains a free lock", async () => {
+    const free = lockView("free", ["-", "-", "-", "-", "?"], { resource: "orders:43" });
+    open(list(lockList([held, free])));
+    expect(await screen.findByText("1 lock")).toBeTruthy();
+  });
+
   it("says what failed and what to do", async () => {
     open(() => [{ code: "internal", message: "The list broke.", requestId: "r-9" }, 500]);
     const alert = await screen.findByRole("alert");

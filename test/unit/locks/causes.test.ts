@@ -159,10 +159,10 @@ test("a failed node's issue counts the affected locks that have issues of their 
     const { causes } = causesOf(locks, without("e"), grouping);
     return causes.filter(({ kind }) => kind === "nodes").map(causeFacts);
   };
-  expect(readFacts([unfinished])).toEqual(["1 affected lock listed separately"]);
+  expect(readFacts([unfinished])).toEqual(["1 lock, listed in another issue"]);
   const others = [
     lock("report", { noExpiry: true, silent: ["e"] }),
     lock("mail", { verdict: "at_risk", silent: ["e"] }),
   ];
-  expect(readFacts(others)).toEqual(["1 lock: at risk; 2 more listed separately"]);
+  expect(readFacts(others)).toEqual(["1 lock: at risk; 2 more in other issues"]);
 });

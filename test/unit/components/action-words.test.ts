@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { describeAction } from "@/components/history/action-words";
+
+test.each([
+  ["lock.force_expired", "expired", "Force-expired"],
+  ["lock.force_expired", "partial", "Force-expire partially applied"],
+  ["lock.force_expired", "refused: lock_changed", "Force-expire refused: lock changed"],
+  ["lock.force_expired", null, "Force-expire: outcome unknown"],
+  ["lock.released", "expired", "Release: lock had expired"],
+  ["lock.acquired", "not_acquired: quorum_unreachable", "Acquire failed: no quorum"],
+  ["lock.release_requested", "still_held", "Request release: still held"],
+  ["node.faulted", "pause", "Inject fault: pause"],
+  ["node.faulted", null, "Inject fault: outcome unknown"],
+  ["node.faulted", "failed", "Inject fault failed"],
+  ["lock.moved_away", "moved", "lock moved away: moved"],
+])("%s with the outcome %s reads: %s", (action, outcome, text) => {
+  expect(describeAction({ action, outcome })).toBe(text);
+});
