@@ -109,7 +109,7 @@ function Attention({ cluster, causes: { causes, total, possible } }: Parameters<
             <Icon aria-hidden className={`mt-0.5 size-4 shrink-0 ${color}`} />
             <span className="wrap-anywhere min-w-0">
               <span className="line-clamp-3">
-                <b className={color}>{word}:</b> {causeTitle(cause)}
+                {cause.kind !== "nodes" && <b className={color}>{word}:</b>} {causeTitle(cause)}
               </span>
               <span className="line-clamp-3 text-[13px] text-mute">{causeFacts(cause)}</span>
             </span>

@@ -1,7 +1,7 @@
 import { ShieldAlert, ShieldOff } from "lucide-react";
-import { useState } from "react";
-import type { Cluster } from "@/lib/api/contract";
-import { bootstrapCluster, type Timed } from "@/lib/web";
+import { type ReactNode, useState } from "react";
+import { type Cluster, readableKey } from "@/lib/api/contract";
+import { bootstrapCluster, type Timed, useLocksNamed } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
@@ -86,7 +86,23 @@ function BootstrapDialog({ onOpenChange }: DialogProps) {
           Do this only while no client holds a lock, for example when these nodes are used for the first time. Otherwise
           the nodes may grant a held lock to a second client.
         </p>
+        <HeldLocksWarning />
       </ReasonedForm>
     </Dialog>
+  );
+}
+
+const NAMES_MAX = 3;
+
+/** Shows nothing without a held lock. That is no all-clear, since the nodes may have lost every key of one. */
+function HeldLocksWarning(): ReactNode {
+  const held = useLocksNamed("").filter(({ verdict }) => verdict === "held" || verdict === "at_risk");
+  if (held.length === 0) return null;
+  const names = held.slice(0, NAMES_MAX).map(({ resource }) => readableKey(resource));
+  return (
+    <p role="status" className="wrap-anywhere line-clamp-4 font-semibold text-bad">
+      Wait for the quarantine to end. Currently held: <code>{names.join(", ")}</code>
+      {held.length > NAMES_MAX && " and others"}
+    </p>
   );
 }

@@ -84,7 +84,7 @@ function Facts({ node, takenAt }: { readonly node: ClusterNode; readonly takenAt
   const settings = [
     node.version === null ? null : `version ${node.version}`,
     node.role,
-    node.persistence,
+    node.persistence === "none" ? "no persistence" : node.persistence,
     node.evictionPolicy,
   ].filter((setting) => setting !== null);
   return (

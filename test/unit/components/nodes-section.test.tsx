@@ -3,9 +3,17 @@ import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { NodesSection } from "@/components/nodes/nodes-section";
 import { NodePanel } from "@/components/overview/node-panel";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster, LockState } from "@/lib/api/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
-import { causeOf, clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
+import {
+  causeOf,
+  clusterNode,
+  clusterOf,
+  HELD_SPECS,
+  lockList,
+  lockView,
+  NODE_IDS,
+} from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 
@@ -14,10 +22,11 @@ function withNode(over: Parameters<typeof clusterNode>[1], cluster: Partial<Clus
 }
 
 /** Opens the page. @param answer of the API to what is done to node e */
-async function open(cluster: Cluster, answer: object = {}) {
+async function open(cluster: Cluster, answer: object = {}, locks: LockState[] = []) {
   const change = () => [answer] as const;
   const seen = stubApi({
     "GET /cluster": () => [cluster],
+    "GET /locks": () => [lockList(locks)],
     "POST /cluster/bootstrap": change,
     "POST /cluster/nodes/e/faults": change,
     "DELETE /cluster/nodes/e/faults": change,
@@ -116,6 +125,12 @@ describe("draining a node", () => {
     await userEvent.click(button);
     expect(seen.find(({ method }) => method === "POST")).toMatchObject({ body: { reason: "new kernel" } });
     expect(screen.queryByRole("dialog")).toBeNull();
+  });
+
+  it("names the locks that are held before the operator declares that none is", async () => {
+    await open(withNode(QUARANTINED), {}, [lockView("held", HELD_SPECS, { resource: "orders:42" })]);
+    await userEvent.click(screen.getByRole("button", { name: "End quarantine…" }));
+    expect((await screen.findByText(/Currently held/)).textContent).toContain("orders:42");
   });
 
   it("stays in the dialog when the node refuses", async () => {
