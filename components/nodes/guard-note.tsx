@@ -101,7 +101,7 @@ function HeldLocksWarning(): ReactNode {
   const names = held.slice(0, NAMES_MAX).map(({ resource }) => readableKey(resource));
   return (
     <p role="status" className="wrap-anywhere line-clamp-4 font-semibold text-bad">
-      Wait for the quarantine to end. Currently held: <code>{names.join(", ")}</code>
+      Not safe now. Currently held: <code>{names.join(", ")}</code>
       {held.length > NAMES_MAX && " and others"}
     </p>
   );
