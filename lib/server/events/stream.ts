@@ -112,8 +112,8 @@ function streamFor(
   });
 }
 
-function isFiltered({ q, verdict, layout, node }: EventsQuery): boolean {
-  return q !== "" || (verdict ?? layout ?? node) !== undefined;
+function isFiltered({ q, verdict, certainty, layout, node }: EventsQuery): boolean {
+  return q !== "" || (verdict ?? certainty ?? layout ?? node) !== undefined;
 }
 
 /** The last event that a client received before it lost the stream; without one it missed nothing. */

@@ -147,6 +147,14 @@ test("GET /events keeps to its filter, also without a limit", async () => {
   expect(snapshot?.data).toMatchObject({ locks: [{ resource: "stream:1" }], page: { total: 1 } });
 });
 
+test("GET /events filters by certainty alone", async () => {
+  await taken("certain:1");
+  const snapshotOf = async (certainty: string): Promise<string> =>
+    JSON.stringify((await readEvents(`events?certainty=${certainty}`, ({ name }) => name === "snapshot"))[0]?.data);
+  expect(await snapshotOf("confirmed")).toContain("certain:1");
+  expect(await snapshotOf("possible")).not.toContain("certain:1");
+});
+
 test("GET /audit finds by time, actor, action and resource", async () => {
   const from = Date.now();
   await taken("on-record");
