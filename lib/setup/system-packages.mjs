@@ -9,6 +9,8 @@ const SERVICE_POLICY = "/usr/sbin/policy-rc.d";
 const OUR_POLICY =
   "#!/bin/sh\n# Written by Redlock Console for the time of one apt-get install; safe to delete.\nexit 101\n";
 const APT_OPTIONS = ["-y", "-q", "-o", "DPkg::Lock::Timeout=120", "-o", "Acquire::Retries=2"];
+/** @type {Readonly<Record<string, string>>} Units that are not named after their package. */
+const UNITS = { "nginx-light": "nginx" };
 
 /** @returns {boolean} */
 export function isRoot() {
@@ -101,7 +103,13 @@ function forbidServices() {
   return undoAtEnd(() => rmSync(SERVICE_POLICY, { force: true }));
 }
 
-/** The package also enables its service for every boot, but only the program is needed. */
-async function disableService(name) {
-  if (existsSync("/run/systemd/system")) await runProgram("systemctl", ["disable", "--now", name]);
+/**
+ * The package also enables its service for every boot, but only the program is needed.
+ *
+ * @param {string} name of the package
+ * @param {{ hasSystemd?: boolean, run?: typeof runProgram }} [machine] this one by default
+ * @returns {Promise<void>}
+ */
+export async function disableService(name, { hasSystemd = existsSync("/run/systemd/system"), run = runProgram } = {}) {
+  if (hasSystemd) await run("systemctl", ["disable", "--now", UNITS[name] ?? name]);
 }

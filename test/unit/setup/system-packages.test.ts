@@ -1,6 +1,6 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { redisSentence } from "@/lib/setup/redis.mjs";
-import { isDebian, packageManagerOf } from "@/lib/setup/system-packages.mjs";
+import { disableService, isDebian, packageManagerOf } from "@/lib/setup/system-packages.mjs";
 
 const DEBIAN = 'PRETTY_NAME="Debian GNU/Linux 12 (bookworm)"\nID=debian\n';
 const UBUNTU = "ID=ubuntu\nID_LIKE=debian\n";
@@ -24,6 +24,15 @@ describe("which package manager a machine has", () => {
   it("tells Debian, where chromium is a package, from Ubuntu, where it is a snap", () => {
     expect([isDebian(DEBIAN), isDebian(UBUNTU)]).toEqual([true, false]);
   });
+});
+
+it.each([
+  ["nginx-light", "nginx"],
+  ["redis-server", "redis-server"],
+])("the service of the package %s does not start at boot", async (name, unit) => {
+  const run = vi.fn(async () => ({ code: 0, output: "" }));
+  await disableService(name, { hasSystemd: true, run });
+  expect(run).toHaveBeenCalledWith("systemctl", ["disable", "--now", unit]);
 });
 
 describe("what is said when there is no redis-server", () => {
