@@ -142,12 +142,18 @@ interface InputProblem {
  * @throws AppError invalid_request, its details naming field, value and rule
  */
 function parseInput<Schema extends z.ZodType>(schema: Schema, value: unknown, place: string): z.output<Schema> {
-  const parsed = schema.safeParse(value);
+  const parsed = schema.safeParse(value, { error: describeMissing });
   if (parsed.success) return parsed.data;
   const details = parsed.error.issues.flatMap((issue) => problemsOf(issue, value));
   const first = details[0];
   const message = first === undefined ? "Validation failed." : `${first.field}: ${first.rule}`;
   throw new AppError("invalid_request", `Invalid ${place}. ${message}`, { details });
+}
+
+/** @returns undefined for a value that is present, which keeps Zod's message */
+function describeMissing(issue: z.core.$ZodRawIssue): string | undefined {
+  if (issue.input !== undefined) return undefined;
+  return issue.code === "invalid_value" ? `required, one of ${issue.values.join(", ")}` : "required";
 }
 
 function problemsOf(issue: z.core.$ZodIssue, input: unknown): InputProblem[] {

@@ -29,7 +29,7 @@ export type ExtendAnswer = z.infer<typeof extendAnswerSchema>;
 
 /** Extends the lock that a token holds. */
 export const extend = endpoint("POST /locks/{id}/extend", {
-  summary: "Extend",
+  summary: "Extend a lock",
   role: "operator",
   changes: { names: namesWithToken },
   params: lockParamsSchema,

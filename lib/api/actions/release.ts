@@ -19,7 +19,7 @@ export type ReleaseAnswer = z.infer<typeof releaseAnswerSchema>;
 
 /** Releases the lock that a token holds, on every node. A lock that is gone already is an outcome. */
 export const release = endpoint("POST /locks/{id}/release", {
-  summary: "Release",
+  summary: "Release a lock",
   role: "operator",
   changes: { names: namesWithToken },
   errors: ["not_found"],

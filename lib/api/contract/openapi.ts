@@ -6,7 +6,7 @@ import { ERROR_STATUS } from "./errors";
 /** Version of the API, not of the console. */
 const API_VERSION = "1.0.0";
 
-const clusterIdSchema = z.string().describe("Cluster ID, if the console has several.");
+const clusterIdSchema = z.string().optional().describe("Cluster ID, if the console has several.");
 
 /** The description of one method of one path. */
 type Described = Pick<Endpoint, "summary" | "isOfConsole" | "errors" | "query" | "body" | "answer"> & {
@@ -16,10 +16,24 @@ type Described = Pick<Endpoint, "summary" | "isOfConsole" | "errors" | "query" |
 
 const statusSchema = z.strictObject({ status: z.string() });
 
+const readinessQuerySchema = z.strictObject({
+  require: z
+    .enum(["database"])
+    .optional()
+    .describe("Also require a writable audit log, unless the console is read-only."),
+});
+
+/** Required parameters that were published as optional. Marking them would change the signatures of generated clients. */
+const PUBLISHED_AS_OPTIONAL: readonly string[] = ["/api/v1/history/moment?at"];
+
 /** For monitoring programs, outside `/api/v1`. */
 const PROBES: Readonly<Record<string, Described>> = {
   "/healthz": { summary: "Liveness check", isOfConsole: true, answer: statusSchema },
-  "/readyz": { summary: "Readiness check: configuration valid and first scan complete", answer: statusSchema },
+  "/readyz": {
+    summary: "Readiness check: configuration valid and first scan complete",
+    query: readinessQuerySchema,
+    answer: statusSchema,
+  },
   "/metrics": { summary: "Prometheus metrics", answer: null, type: "text/plain" },
 };
 
@@ -36,7 +50,8 @@ export function openApiDocument(endpoints: readonly Endpoint[]): object {
     info: {
       title: "Redlock Console",
       version: API_VERSION,
-      description: "Times are remaining milliseconds as of `readAt`.",
+      description:
+        "Durations are in milliseconds, and remaining times are as of `readAt`. Numeric timestamps are Unix time in milliseconds.",
     },
     paths,
     components: { schemas: { Error: schemaOf(errorBodySchema, "output") } },
@@ -52,14 +67,8 @@ function operationOf(path: string, described: Described): object {
     schema: { type: "string" },
   }));
   const inQuery = Object.entries({ ...query?.shape, ...(isOfConsole ? {} : { cluster: clusterIdSchema }) }).map(
-    ([name, schema]) => ({
-      name,
-      in: "query",
-      required: false,
-      schema: schemaOf(schema as z.ZodType, "input"),
-    }),
+    ([name, schema]) => describeQueryParameter(path, name, schema as z.ZodType),
   );
-  const error = { description: "Refused", content: json({ $ref: "#/components/schemas/Error" }) };
   const statuses = [...new Set(Object.values(ERROR_STATUS))];
   return {
     summary,
@@ -68,11 +77,27 @@ function operationOf(path: string, described: Described): object {
       ? {}
       : { requestBody: { required: !body.safeParse({}).success, content: json(schemaOf(body, "input")) } }),
     responses: {
-      200: { description: "Done", content: answer === null ? { [type]: {} } : json(dataOf(answer)) },
-      ...Object.fromEntries(statuses.map((status) => [status, error])),
+      200: { description: "Success", content: answer === null ? { [type]: {} } : json(dataOf(answer)) },
+      ...Object.fromEntries(statuses.map((status) => [status, describeError(status)])),
     },
     ...(errors === undefined ? {} : { "x-error-codes": errors }),
   };
+}
+
+function describeQueryParameter(path: string, name: string, schema: z.ZodType): object {
+  const parameter = {
+    name,
+    in: "query",
+    required: !schema.safeParse(undefined).success,
+    schema: schemaOf(schema, "input"),
+  };
+  if (!PUBLISHED_AS_OPTIONAL.includes(`${path}?${name}`)) return parameter;
+  return { ...parameter, required: false, description: "Required: a request without it returns 400." };
+}
+
+function describeError(status: number): object {
+  const codes = Object.entries(ERROR_STATUS).flatMap(([code, each]) => (each === status ? [code] : []));
+  return { description: `Error: ${codes.join(", ")}`, content: json({ $ref: "#/components/schemas/Error" }) };
 }
 
 function dataOf(answer: z.ZodType): object {

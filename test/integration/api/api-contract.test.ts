@@ -236,6 +236,20 @@ describe("a refusal", () => {
     expect(answer).toMatchObject({ status: 400, error: { code: "invalid_request", details } });
   });
 
+  test.each([
+    ["POST /locks/x/force-expire", { reason: "a test" }, "fingerprint", "required"],
+    ["GET /history/moment", undefined, "at", "required"],
+    ["GET /rules/preview?pattern=x", undefined, "kind", "required, one of locks, not_locks"],
+  ])("of %s says that a missing field is required", async (request, body, field, rule) => {
+    const details = [{ field, value: null, rule }];
+    expect(await ask(request, body)).toMatchObject({ status: 400, error: { details } });
+  });
+
+  test("does not call a field of the wrong type missing", async () => {
+    const details = [{ field: "token", rule: expect.stringContaining("expected string") }];
+    expect(await ask("POST /locks/x/release", { token: null })).toMatchObject({ error: { details } });
+  });
+
   test("meets writes of another site, and no script", async () => {
     for (const headers of [{ origin: "https://evil.example" }, { "sec-fetch-site": "cross-site" }]) {
       expect(await ask("POST /locks", lock, headers as never)).toMatchObject(refused(403, "cross_origin"));

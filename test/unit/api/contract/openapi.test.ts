@@ -5,9 +5,13 @@ import { openApi } from "@/lib/server";
 import { requestsTable } from "../../../support/console/requests-table";
 import { withMarkedText } from "../../../support/marked-text.mjs";
 
-const document = openApi() as {
-  paths: Record<string, Record<string, { parameters: { name: string; in: string }[]; requestBody?: object }>>;
-};
+interface Operation {
+  readonly parameters: { name: string; in: string; required: boolean; description?: string }[];
+  readonly requestBody?: object;
+  readonly responses: Record<string, { description: string }>;
+}
+
+const document = openApi() as { paths: Record<string, Record<string, Operation>> };
 const PAGE = fileURLToPath(new URL("../../../../docs/api.md", import.meta.url));
 
 describe("the OpenAPI document", () => {
@@ -19,6 +23,27 @@ describe("the OpenAPI document", () => {
     ]);
     expect(JSON.stringify(operation?.requestBody)).toContain('"fingerprint"');
     expect(document.paths["/api/v1/locks"]?.get?.parameters.map(({ name }) => name)).toContain("cursor");
+  });
+
+  it("says which query parameters are required", () => {
+    const required = Object.entries(document.paths).flatMap(([path, methods]) =>
+      Object.values(methods)
+        .flatMap(({ parameters }) => parameters)
+        .filter((parameter) => parameter.in === "query" && parameter.required)
+        .map(({ name }) => `${path}?${name}`),
+    );
+    expect(required).toEqual(["/api/v1/keys?contains", "/api/v1/rules/preview?pattern", "/api/v1/rules/preview?kind"]);
+    expect(document.paths["/api/v1/history/moment"]?.get?.parameters[0]).toMatchObject({
+      name: "at",
+      description: expect.stringMatching(/^Required/),
+    });
+  });
+
+  it("describes each error status by its codes", () => {
+    expect(document.paths["/api/v1/locks"]?.get?.responses).toMatchObject({
+      404: { description: "Error: not_found" },
+      500: { description: "Error: internal, not_recorded" },
+    });
   });
 
   it("is the table of requests in docs/api.md; `--update` writes the table", async () => {
