@@ -60,9 +60,18 @@ export function readEnvironment(env: Variables, { isTerminal = false, readFile =
       ...displayTable(CONSOLE_SETTINGS, effective),
       ...displayTable(OIDC_SETTINGS, oidc.values),
     ],
-    warnings: [...unknownNames(env), ...listRoleWarnings(oidc.values.roles)],
+    warnings: [...unknownNames(env), ...listRoleWarnings(oidc.values.roles), ...listPublicUrlWarnings(values)],
     errors: context.errors,
   };
+}
+
+function listPublicUrlWarnings({ publicUrl, basePath }: Values<typeof CONSOLE_SETTINGS>): readonly string[] {
+  if (publicUrl === null) return [];
+  const { origin, pathname } = new URL(publicUrl);
+  if (pathname.endsWith(basePath)) return [];
+  return [
+    `REDLOCK_PUBLIC_URL does not end with REDLOCK_BASE_PATH, so alert links and the single sign-on redirect URI lack the base path. Did you mean ${origin}${basePath}?`,
+  ];
 }
 
 function buildProvider(

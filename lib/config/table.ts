@@ -118,7 +118,7 @@ export const CONSOLE_SETTINGS = {
   }),
   publicUrl: optional("REDLOCK_PUBLIC_URL", schema.publicUrl, {
     value: "URL",
-    help: "external URL of the console, for links in notifications",
+    help: "external URL with any base path, for alert links and single sign-on",
     defaultText: "`http://HOST:PORT`",
   }),
   trustedProxies: setting("REDLOCK_TRUSTED_PROXIES", schema.networks, [], {

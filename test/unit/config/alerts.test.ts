@@ -72,3 +72,15 @@ test("REDLOCK_PUBLIC_URL is the address for links, by default where the console 
     "https://locks.example.com",
   );
 });
+
+test.each([
+  ["https://ops.example.com", "/locks-console", true],
+  ["https://locks-console", "/locks-console", true],
+  ["https://ops.example.com/locks-console/", "/locks-console", false],
+  ["https://ops.example.com/locks", "/", false],
+])("REDLOCK_PUBLIC_URL %s with the base path %s starts; warning: %s", (url, basePath, isWarned) => {
+  const { config, errors, warnings } = readEnvironment({ REDLOCK_PUBLIC_URL: url, REDLOCK_BASE_PATH: basePath });
+  expect(errors).toEqual([]);
+  expect(config.publicUrl).toBe(url.replace(/\/$/, ""));
+  expect(warnings).toEqual(isWarned ? [expect.stringContaining(`${url}${basePath}`)] : []);
+});
