@@ -159,6 +159,23 @@ describe.skipIf(programs === "" || findProgram("pgbouncer") === null)("a company
     await expect(insert(database, "written")).resolves.toMatchObject([{ numInsertedOrUpdatedRows: BigInt(1) }]);
   });
 
+  test("a name that the database's encoding cannot store is refused with the fix", async () => {
+    const url = await postgres.newDatabase();
+    await query(url, "CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
+    const latin = new URL("/latin", url).href;
+    await expect(record(latin, "orders:日本")).rejects.toThrow(/22P05.*ENCODING 'UTF8'/);
+    expect(await record(latin, "orders:42")).toBe(1);
+  });
+
+  test("a write to a read-only server is refused with one instruction", async () => {
+    const url = await postgres.newDatabase();
+    await record(url);
+    await query(url, `ALTER DATABASE ${new URL(url).pathname.slice(1)} SET default_transaction_read_only = on`);
+    await expect(record(url, "refused")).rejects.toThrow(
+      "(25006). Check that the URL points to a writable primary; a running console retries automatically.",
+    );
+  });
+
   test("a transaction that timed out or whose client went silent is rolled back and releases its locks", async () => {
     const url = await throughPgBouncer(await postgres.newDatabase());
     await query(url, "CREATE TABLE items (name text PRIMARY KEY)");

@@ -15,6 +15,7 @@ const FIXES: readonly (readonly [RegExp, string])[] = [
   [/^42501 must be owner/, "A migration is pending: start the console once as the role that owns its tables"],
   [/^42501/, "Run GRANT SELECT, INSERT, UPDATE, DELETE on the console's tables for this role"],
   [/^42P07/, "The name is taken: give the role its own schema and search_path"],
+  [/^22P05 .*UTF8/, "Use a database created with ENCODING 'UTF8'"],
   [
     /^3D000|^08P01 (no such database|database .* does not exist)/,
     "Run CREATE DATABASE, or correct the database name in the URL",
@@ -58,7 +59,6 @@ export function diagnosePostgres(error: unknown): Diagnosis {
   const code = errorCode(error);
   const message = (error instanceof Error ? error.message : String(error)).replace(/\.$/, "");
   const cause = code === "unknown" || message.includes(code) ? message : `${message} (${code})`;
-  if (code === "25006") return { text: `${cause}. The URL must lead to a writable primary`, isPermanent: false };
   const fix = FIXES.find(([pattern]) => pattern.test(`${code} ${message}`))?.[1];
   if (fix === undefined && code === "08P01" && message.includes("server login has been failing"))
     return {

@@ -32,7 +32,8 @@ export class WriteFailure extends Error {
       return new WriteFailure(`${place.path} cannot be opened: ${cause.message}.`, cause);
     if (place.kind === "file") return new WriteFailure(sentenceOf(FILE_ERRORS[code] ?? code, place.path), cause);
     const { text } = diagnosePostgres(cause);
-    const advice = isTransient(cause) ? " Check the database; a running console retries automatically." : "";
+    const check = code === "25006" ? "Check that the URL points to a writable primary" : "Check the database";
+    const advice = isTransient(cause) ? ` ${check}; a running console retries automatically.` : "";
     return new WriteFailure(`A request to the database at REDLOCK_DATABASE_URL failed: ${text}.${advice}`, cause);
   }
 
