@@ -78,11 +78,13 @@ async function runCommand({ name, command, words, values, rest, settings }: Comm
   const { openSession } = await import("./session");
   const session = await openSession(command, found, name);
   const hasDatabase = session.store.isAvailable;
+  // The session's warning about the rules has already printed this cause.
+  const printed = session.context.cluster.rules.isLoaded ? "" : (session.store.failure?.message ?? "");
   try {
     return await command.run(found, session);
   } catch (error) {
     if (hasDatabase || !AppError.is(error) || error.code !== "record_unavailable") throw error;
-    console.error(plain(error.message));
+    console.error(plain(error.message.replace(printed, "").trim() || "The database is unavailable."));
     // Not `refused`: a script would take that for "another host has the lock" and skip its job.
     return EXIT.usage;
   } finally {

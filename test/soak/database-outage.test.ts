@@ -11,6 +11,7 @@ import { callApi } from "../support/console/api";
 import { makeCommandLine } from "../support/console/command-line";
 import { cookieOf, loginConsole, TOKEN } from "../support/console/login-console";
 import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { freePort } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 let postgres: TestPostgres;
@@ -209,5 +210,21 @@ test("reading commands and shutdown finish while PostgreSQL is frozen", async ()
       out: expect.stringContaining("lock:a"),
       err: expect.stringContaining("not loaded"),
     });
+  }
+});
+
+test("a command reports the cause of an outage once", async () => {
+  const commands = await makeCommandLine();
+  onTestFinished(() => commands.remove());
+  for (const { client } of commands.servers) await client.set("lock:a", "0a".repeat(16), "PX", 120_000);
+  const stopped = { REDLOCK_DATABASE_URL: `postgres://test@127.0.0.1:${await freePort()}/test` };
+  for (const [words, code] of [
+    [["acquire", "x"], 2],
+    [["rules"], 2],
+    [["list"], 0],
+    [["force-expire", "lock:a", "--reason", reason, "--dry-run"], 0],
+  ] as const) {
+    const result = await commands.run([...words], stopped);
+    expect([words, result.code, result.err.match(/ECONNREFUSED/g)?.length]).toEqual([words, code, 1]);
   }
 });
