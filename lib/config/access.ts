@@ -23,7 +23,10 @@ const name = textWhere(
   (text) => /^[^\p{Cc}]+$/u.test(text) && text.length <= 100,
   "name must be a string of at most 100 characters.",
 );
-const password = textWhere(isPasswordHash, "password must be a hash printed by `npm run -s password`.");
+const password = textWhere(
+  isPasswordHash,
+  "password must be a hash printed by `redlock-console password`, or `npm run -s password` in a checkout.",
+);
 const sha256 = z.coerce
   .string("sha256 must be the SHA-256 digest of the token, in 64 hexadecimal digits.")
   .toLowerCase()
@@ -52,7 +55,7 @@ export function listRoleWarnings(roles: ProviderSettings["roles"]): string[] {
     .filter(({ group }) => group === "*")
     .map(
       ({ role }) =>
-        `REDLOCK_OIDC_ROLES: "*" gives the ${role} role to every account that the provider lets in. With Google or self-registration, that can be anyone. ` +
+        `REDLOCK_OIDC_ROLES: "*" gives the ${role} role to every account that the provider authenticates. With Google or self-registration, that can be anyone. ` +
         `To limit access, replace it with a group or a domain: "example.com": { "match": "domain", "role": "${role}" }.`,
     );
 }

@@ -47,7 +47,7 @@ const webhook = entry(
   {
     url: textWhere(
       (url) => /^https?:\/\//i.test(url) && URL.canParse(url),
-      "url must be the webhook's URL, starting with https://.",
+      "url must be the webhook's URL, starting with http:// or https://.",
     ).refine(
       (url) => !new URL(url).username && !new URL(url).password,
       "url must not contain a user name or password. Use an Authorization header in headers.",

@@ -109,7 +109,7 @@ function isOpenToOthers(status: MasterStatus, isSingleServer: boolean): boolean 
 }
 
 const BEHIND_PROXY =
-  "The address probably leads to a proxy such as twemproxy, which does not forward SCAN. Connect the console to the Redis server behind it.";
+  "The address probably points to a proxy such as twemproxy, which does not forward SCAN. Connect the console to the Redis server behind it.";
 
 /** Replicas of one server, and Sentinel without the guard, are normal set-ups: they get a note and raise no issue. */
 function describeSetup(status: MasterStatus, isSingleServer: boolean): { faults: string[]; notes: string[] } {

@@ -145,5 +145,6 @@ async function trimmed({ store, config }: MeasuringParts): Promise<void> {
   const maxBytes = storeMaxMb === null ? null : storeMaxMb * MEGABYTE;
   await trimHistory(store, Date.now() - retentionMs);
   const deleted = await trimStore(store, Date.now(), { retentionMs, maxBytes });
-  if (deleted > 0) log("warn", `The database was full, so the oldest ${deleted} audit log entries were deleted.`);
+  if (deleted > 0)
+    log("warn", `The database exceeded REDLOCK_STORE_MAX_MB, so the oldest ${deleted} audit log entries were deleted.`);
 }

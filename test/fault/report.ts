@@ -25,10 +25,9 @@ export function whyBlind(
 ): string | null {
   const grantsMin = Math.max(3, seconds);
   const faultsMin = hasNemeses ? Math.max(3, Math.floor(seconds / 2)) : 0;
-  if (grants < grantsMin)
-    return `The checker was blind: ${grants} grants, at least ${grantsMin} are needed to see anything.`;
+  if (grants < grantsMin) return `Inconclusive run: ${grants} grants, at least ${grantsMin} required.`;
   if (faults >= faultsMin) return null;
-  return `The checker was blind: ${faults} faults, at least ${faultsMin} are needed to test anything.`;
+  return `Inconclusive run: ${faults} faults, at least ${faultsMin} required.`;
 }
 
 /** One violation in words, with the faults around it. */
@@ -72,7 +71,7 @@ export function describeViolation(violation: Violation, faults: readonly Inflict
       return [title, showFenced(first), showFenced(second), "  faults around it:", ...lines].join("\n");
     }
     case "not_live":
-      return `${violation.resource} was not to be had by ${violation.id} although everything was well again`;
+      return `${violation.id} could not acquire ${violation.resource} after all faults had ended`;
     default:
       return violation satisfies never;
   }

@@ -40,7 +40,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} locks have no TTL."
+          summary: "Locks with no TTL: {{ $value }}."
           description: A missing TTL does not show that the holder has exited, or that the key is a lock. See the advice in the console.
 
       - alert: RedlockNodeQuarantined

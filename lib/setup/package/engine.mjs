@@ -108,5 +108,5 @@ async function emitTypes(root, folder) {
     "-p",
     config,
   ]);
-  if (code !== 0) throw new SetupError(`The types of the engine could not be written:\n${output}`);
+  if (code !== 0) throw new SetupError(`The engine's type declarations could not be generated:\n${output}`);
 }

@@ -18,7 +18,7 @@ import { copyEngineManual, copyManuals } from "./manuals.mjs";
  * @returns {Promise<void>}
  */
 export function makeDist(root) {
-  return withProgress("Making the package", async () => {
+  return withProgress("Building the packages", async () => {
     const dist = join(root, "dist");
     const project = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
     rmSync(dist, { recursive: true, force: true });
@@ -44,7 +44,7 @@ export function makeDist(root) {
  */
 export async function pack(root) {
   const { code, output } = await runNpm(root, ["pack", "./dist", "./dist/engine", "--loglevel=error"]);
-  if (code !== 0) throw new SetupError(`The packages could not be made (\`npm pack\` failed):\n${output}`);
+  if (code !== 0) throw new SetupError(`The packages could not be built (\`npm pack\` failed):\n${output}`);
   return output.trim().split("\n").slice(-2);
 }
 

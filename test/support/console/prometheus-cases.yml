@@ -85,7 +85,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: "2 locks have no TTL."
+              summary: "Locks with no TTL: 2."
               description: A missing TTL does not show that the holder has exited, or that the key is a lock. See the advice in the console.
       - alertname: RedlockLockWithoutExpiry
         eval_time: 25m
