@@ -97,6 +97,7 @@ export class Inventory {
       patterns: this.#patterns,
       findCertainty: (resource) => this.#store.rows.all.get(resource)?.asRead.certainty,
       isClientToken: (fingerprint) => this.clients.records.owners.has(fingerprint),
+      isClient: (clientId) => this.clients.records.clients.has(clientId),
     });
     const own = { table: this.#table, admission, patterns: this.#patterns, listener, isActive, hasListed };
     const common = { clock, layouts, isShared, verifyEveryMs, ...own };

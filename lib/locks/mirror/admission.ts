@@ -30,6 +30,8 @@ interface AdmissionSetup {
   findCertainty?(resource: string): "confirmed" | "possible" | undefined;
   /** Whether a client record of the engine names this token. */
   isClientToken?(fingerprint: string): boolean;
+  /** Whether the engine's client of this ID is known. */
+  isClient?(clientId: string): boolean;
 }
 
 /**
@@ -57,6 +59,7 @@ export class Admission {
     const { table, masters } = this.#setup;
     let rank: Rank = "possible";
     if (this.#isLock(resource, key)) rank = "lock";
+    else if (mayNameClient(key)) rank = "tagged";
     else if (key.content.isForbidden) rank = "unreadable";
     else if (!this.#mayBeListed(resource, key)) return undefined;
     else if (masters.length > 1) {
@@ -105,15 +108,17 @@ export class Admission {
       const independent = seen.filter((_, node) => this.#setup.masters[node]?.status().role !== "replica");
       const confirms = (key: StoredKey): boolean =>
         isShared(key, independent) && isConfirmedByAgreement(resource, key.content, key.remainingMs !== null);
-      return shared.some(confirms) ? "lock" : "possible";
+      if (shared.some(confirms)) return "lock";
     }
-    if (candidates.some((key) => looksLikeLock(resource, key.content))) return "possible";
+    if (keys.some(mayNameClient)) return "tagged";
+    if (shared.length > 0 || candidates.some((key) => looksLikeLock(resource, key.content))) return "possible";
     return keys.some(({ content }) => content.isForbidden) ? "unreadable" : null;
   }
 
   #isLock(resource: string, { content, fingerprint, clientTag }: StoredKey): boolean {
-    const { listsEverything, patterns, isClientToken } = this.#setup;
-    if (listsEverything || clientTag || patterns.isMarkedAs("locks", resource)) return true;
+    const { listsEverything, patterns, isClientToken, isClient } = this.#setup;
+    if (listsEverything || patterns.isMarkedAs("locks", resource)) return true;
+    if (clientTag && isClient?.(clientTag.clientId)) return true;
     return confirmKey(resource, content) !== null || (fingerprint !== null && isClientToken?.(fingerprint) === true);
   }
 
@@ -124,9 +129,18 @@ export class Admission {
   #hasRoom(rank: Rank, resource: string, key: StoredKey): boolean {
     const { ranks, rowsMax } = this.#setup.table;
     if (rank === "pending") return ranks.pending < rowsMax;
-    if (rank === "lock") return ranks.lock < rowsMax * (key.recognition === null ? 1 : RECOGNISED_ROOM);
+    if (rank === "lock" || rank === "tagged")
+      return ranks[rank] < rowsMax * (key.recognition === null ? 1 : RECOGNISED_ROOM);
     return ranks[rank] < rowsMax * (TELLING_NAME.test(resource) ? NAMED_ROOM : POSSIBLE_ROOM);
   }
+}
+
+/**
+ * Whether a key may be a lock of the engine, which always sets a TTL. Random values have the same form, but a client's record can be read later
+ * than its locks, or never, so the limit for possible locks must not apply.
+ */
+function mayNameClient({ clientTag, remainingMs }: StoredKey): boolean {
+  return Boolean(clientTag) && remainingMs !== null;
 }
 
 function isShared({ fingerprint }: StoredKey, keys: readonly (StoredKey | null)[]): boolean {

@@ -15,8 +15,11 @@ type Seen = readonly (StoredKey | null)[];
 
 const NOTHING: Seen = [];
 
-/** Why a row is kept. `pending`: that depends on the other nodes. `unreadable`: the user may not read the key. */
-export type Rank = "lock" | "possible" | "pending" | "unreadable";
+/**
+ * Why a row is kept. `pending`: that depends on the other nodes. `tagged`: its token may name a client whose record has not been read.
+ * `unreadable`: the user may not read the key.
+ */
+export type Rank = "lock" | "possible" | "pending" | "tagged" | "unreadable";
 
 /** One resource with its key on each node. */
 export class Row {
@@ -54,7 +57,7 @@ export class KeyTable {
   readonly #due = new DueHeap<RowDue>();
   readonly rowsMax: number;
   /** Number of rows by rank. */
-  readonly ranks: Record<Rank, number> = { lock: 0, possible: 0, pending: 0, unreadable: 0 };
+  readonly ranks: Record<Rank, number> = { lock: 0, possible: 0, pending: 0, tagged: 0, unreadable: 0 };
   /** By the index of the node. */
   readonly leftOut: readonly LeftOut[];
 
@@ -230,7 +233,7 @@ export class LeftOut {
   }
 
   get hasLocks(): boolean {
-    return this.#ranks.has("lock") || this.#ranks.has("pending");
+    return this.#ranks.has("lock") || this.#ranks.has("pending") || this.#ranks.has("tagged");
   }
 
   get longNames(): number {

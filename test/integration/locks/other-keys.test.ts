@@ -1,4 +1,4 @@
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { type LockState, locksQuerySchema, type Rule } from "@/lib/api/contract";
 import { type Inventory, type InventoryOptions, LockRules } from "@/lib/locks";
@@ -123,6 +123,27 @@ test.each([1, 3])("on %i nodes, sessions are limited and reported, and crowd out
   await poll(() => countStored()?.[0]).toBe(12);
   rules.replace([createRule("session:*", "not_locks")]);
   await poll(() => [inventory?.scan().complete, countStored()?.[0]]).toEqual([count, 2]);
+});
+
+/** Has the form of the engine's tokens, and names no known client. */
+const createTaggedToken = (): string =>
+  randomBytes(20)
+    .toString("hex")
+    .replace(/(?<=^.{12})./, "0");
+
+test.each([1, 3])("on %i nodes, hashes that resemble the engine's tokens crowd out no lock", async (count) => {
+  await repeat(1000, (index) => set([0], `digest:${index}`, createTaggedToken()));
+  await repeat(50, (index) => set(ALL, `lock:${index}`, TOKEN));
+  await start({ rowsMax: 100 }, masters.slice(0, count));
+  expect((await inventory?.list(locksQuerySchema.parse({ q: "is:confirmed" })))?.total).toBe(50);
+});
+
+test("the limit for possible locks applies to hashes without a TTL, but not to a lock of an unread client", async () => {
+  await repeat(100, (index) => set([0], `digest:${index}`, createTaggedToken(), false));
+  await start({ rowsMax: 100 }, masters.slice(0, 1));
+  await poll(countStored).toEqual([10]);
+  await set([0], "orders", createTaggedToken());
+  await poll(listVotes).toMatchObject({ orders: 1 });
 });
 
 test("locks are listed with all their votes before the first scan ends", async () => {
