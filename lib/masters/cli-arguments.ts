@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { resolve } from "node:path";
-import { readNodeUrl } from "@/lib/engine/redis/node-api";
+import { inHome, readNodeUrl } from "@/lib/engine/redis/node-api";
 
 /** What redis-cli needs for a node besides its address and database. It prompts for the password. */
 export function listCliArguments(url: string): string[] {
@@ -14,7 +14,7 @@ export function listCliArguments(url: string): string[] {
     if (name !== undefined && isIP(name) === 0) words.push("--sni", name);
     for (const option of ["cacert", "cert", "key"] as const) {
       const path = files[option];
-      if (path !== undefined) words.push(`--${option}`, resolve(path));
+      if (path !== undefined) words.push(`--${option}`, resolve(inHome(path)));
     }
   }
   // A username without a password may be a misplaced password, as in redis://secret@host.

@@ -1,6 +1,6 @@
 // The entry point for code that extends `VotingNode` with commands of its own. Not part of the published API.
 
-export { readNodeUrl } from "../node-url";
+export { inHome, readNodeUrl } from "../node-url";
 export { ClusterVotes, replyFromError } from "./cluster-votes";
 export { SAFE_OPTIONS } from "./connection/client-options";
 export type { ClientFactory } from "./connection/connection";
