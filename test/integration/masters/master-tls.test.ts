@@ -117,7 +117,9 @@ describe("a connection that cannot be made says why, and what to do", () => {
     const { host } = await tlsServer(ca.issue("server"));
     for (const options of ["", `?cacert=${stranger.cert}`]) {
       const fault = await faultOf(`rediss://${host}${options}`, /certificate/);
-      expect(fault).toMatch(/^Its certificate is signed by an unknown CA \(.*\): set REDLOCK_TLS_CA/);
+      expect(fault).toMatch(
+        /^Its certificate is signed by an unknown CA \(.*\): set cacert in its URL.* REDLOCK_TLS_CA if the URL has no/,
+      );
     }
   });
 
@@ -130,7 +132,7 @@ describe("a connection that cannot be made says why, and what to do", () => {
   test("no client certificate, and one of another CA", async () => {
     const { host } = await tlsServer(ca.issue("server"), "yes");
     expect(await faultOf(`rediss://${host}${trusted()}`, /certificate/)).toMatch(
-      /^It requires a client certificate .*: set a valid certificate in REDLOCK_TLS_CERT and REDLOCK_TLS_KEY/,
+      /^It requires a client certificate .*: set a valid certificate as cert and key in its URL.* if the URL has no/,
     );
     const own = stranger.issue("client");
     const fault = await faultOf(`rediss://${host}${trusted()}&cert=${own.cert}&key=${own.key}`, /certificate/);

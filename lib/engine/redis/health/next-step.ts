@@ -17,10 +17,12 @@ const STEPS: Readonly<Record<CauseCode, string>> = {
   silent: "check whether it is paused, overloaded or partitioned",
   cert_expired: "renew the server certificate",
   cert_not_yet_valid: "synchronize this machine's clock (NTP), or correct the certificate",
-  unknown_ca: "set REDLOCK_TLS_CA, or cacert in its URL, to the CA certificate file",
+  unknown_ca:
+    "set cacert in its URL to the CA certificate file, or REDLOCK_TLS_CA if the URL has no cacert, cert or key",
   cert_name: "add ?servername=NAME to its URL with a name from the certificate, or pin it with ?fingerprint=SHA256",
   cert_pin: "if the certificate was replaced on purpose, update fingerprint in its URL",
-  client_cert: "set a valid certificate in REDLOCK_TLS_CERT and REDLOCK_TLS_KEY, or as cert and key in its URL",
+  client_cert:
+    "set a valid certificate as cert and key in its URL, or in REDLOCK_TLS_CERT and REDLOCK_TLS_KEY if the URL has no cacert, cert or key",
   no_tls: "use redis:// in its URL, or connect to its tls-port",
   closed_unread: "connect to Redis directly, or use rediss:// in its URL for TLS",
   expects_tls: "use rediss:// in its URL, or connect to its non-TLS port",
