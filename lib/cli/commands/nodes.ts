@@ -60,7 +60,15 @@ export const undrain: Command = {
     "Let a drained node vote again after a quarantine. Only the console that drained it can skip the quarantine.",
   async run({ words: [node = ""], output, signal }, session) {
     const sent = { params: { node: encodeURIComponent(node) }, signal };
-    return printDone(await session.call("DELETE /cluster/nodes/{node}/drain", sent), output);
+    const findNode = (): Cluster["nodes"][number] | undefined => session.cluster().nodes.find(({ id }) => id === node);
+    const wasDrained = findNode()?.undrainable === true;
+    const answer = await session.call("DELETE /cluster/nodes/{node}/drain", sent);
+    // The outcome is also `refused` when the drain has ended and a quarantine has begun.
+    const isQuarantineBegun = wasDrained && (findNode()?.quarantinedForMs ?? 0) > 0;
+    if (answer.reason === null || !isQuarantineBegun) return printDone(answer, output);
+    const text = `undrained, but ${plain(answer.reason)}. It votes again when the quarantine ends.`;
+    output.answer(answer, () => output.print(text));
+    return EXIT.refused;
   },
 };
 

@@ -173,6 +173,7 @@ test("with the restart guard new masters vote after bootstrap, and a node betwee
   expect(await run("nodes")).toMatchObject({ code: 0, out: drained });
   // Another process does not know whether the node kept its keys.
   const back = await run("undrain", "b");
-  expect(back).toMatchObject({ code: 1, out: expect.stringContaining("quarantined for another") });
+  expect(back).toMatchObject({ code: 1, out: expect.stringMatching(/^undrained, but quarantined for another/) });
+  expect((await run("nodes")).err).toContain("b: Quarantined: it may have lost locks while it was drained.");
   expect(await run("nodes")).toMatchObject({ out: expect.stringMatching(/^b .* quarantined /m) });
 });

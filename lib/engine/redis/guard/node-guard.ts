@@ -42,13 +42,13 @@ const ADMITTED: Standing = { kind: "admitted" };
 const CAUSES: Readonly<Record<string, string>> = {
   missing: "its guard marker is missing (first use, empty restart or flush), so it may have lost locks",
   restarted: "it restarted or was replaced, and may have lost recent locks",
-  drained: "it was drained and has not been undrained",
+  drained: "it may have lost locks while it was drained",
   clock: "its clock was skewed, so keys may have expired early",
   evicted: "it evicted keys, possibly including locks",
   replica: "it was temporarily a replica and has another server's keys",
 };
 const OTHER_MEMBERSHIP =
-  "other clients use it with a different node list: configure the same nodes everywhere, then bootstrap";
+  "other clients use it with a different node list: configure the same nodes everywhere, then end the quarantine (bootstrap)";
 const DRAINED = "drained by an operator: undrain it when maintenance is complete";
 /** A check that was in flight while the node was drained still replies `admitted`, but two in a row do not. */
 const CHECKS_TO_BE_SURE = 2;
