@@ -98,17 +98,17 @@ export async function readingDone(session: Session, output: Output, signal: Abor
     session.cluster().nodes.some(({ id, faults }) => id === node && faults.length > 0);
   const until = performance.now() + READ_MS_MAX;
   while (performance.now() < until && !signal.aborted) {
-    // With these problems the scan has ended: the locks may be elsewhere, and waiting would not find them.
-    const running = session.inventory
-      .scan()
-      .nodes.filter(
-        ({ state, problem }) => state === "running" && problem !== "other_database" && problem !== "pattern",
+    const { nodes, unjudged = 0 } = session.inventory.scan();
+    const running = nodes
+      // With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
+      .filter(({ state, problem }) =>
+        problem === undefined ? state !== "complete" : state === "running" && problem === "unreachable",
       )
       // The other shards of a Redis Cluster have been scanned, and the missing one may never return.
       .filter(({ node, problem, progress }) => !(problem === "unreachable" && progress === null && hasFault(node)));
-    if (running.length === 0) return;
+    if (running.length === 0 && unjudged === 0) return;
     const shown = running.map(({ node, progress }) => `${node} ${Math.round(100 * (progress ?? 0))}%`);
-    output.note(`Scanning keys: ${shown.join(", ")}`);
+    output.note(running.length > 0 ? `Scanning keys: ${shown.join(", ")}` : `Evaluating locks: ${unjudged} left`);
     await new Promise((resolve) => setTimeout(resolve, STEP_MS));
   }
 }
@@ -118,13 +118,14 @@ async function allLocks(session: Session, asked: object, limit: number): Promise
     session.call("GET /locks", { query: { ...asked, limit: Math.min(size, PAGE), cursor } });
   const first = await page(limit);
   const locks = [...first.locks];
-  let { nextCursor } = first;
+  let { nextCursor, total } = first;
   while (nextCursor !== null && locks.length < limit) {
     const next = await page(limit - locks.length, nextCursor);
     locks.push(...next.locks);
-    nextCursor = next.nextCursor;
+    ({ nextCursor, total } = next);
   }
-  return { ...first, locks, nextCursor };
+  // Locks come and go between pages.
+  return { ...first, locks, nextCursor, total: nextCursor === null ? locks.length : Math.max(total, locks.length) };
 }
 
 function printLocks({ locks, total }: LockList, session: Session, output: Output, isIncomplete: boolean): void {
