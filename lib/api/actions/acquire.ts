@@ -233,5 +233,5 @@ function quarantineHint(votes: readonly Vote[]): string {
   if (left.length === 0) return "";
   const seconds = Math.ceil(Math.min(...left) / 1000);
   const those = left.length === 1 ? "1 node is" : `${left.length} nodes are`;
-  return ` ${those} quarantined for another ${formatDuration(seconds * 1000)}. Wait, or bootstrap on the Nodes page if you are sure that no lock is held.`;
+  return ` ${those} quarantined for another ${formatDuration(seconds * 1000)}. Wait or, if you are sure that no lock is held, select "End quarantine" on the Nodes page or run the bootstrap command.`;
 }

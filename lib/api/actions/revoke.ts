@@ -18,7 +18,7 @@ import {
   type Warning,
 } from "./seen-lock";
 
-const NOT_SWAPPABLE = "This lock cannot be revoked: its key stores more than a token. Force-expire is supported.";
+const NOT_SWAPPABLE = "This lock cannot be revoked: its key has no replaceable token. Force-expire is supported.";
 
 const NOT_NOTIFIED: Warning = {
   kind: "holder_not_notified",

@@ -339,7 +339,7 @@ async function changeNode(node: SeenNode, done: Change["done"], apply: Change["a
 function refuseOnReplica({ master }: SeenNode): NodeResult | null {
   const { replica, state } = master.status();
   if (!replica || state === "down") return null;
-  const reason = `a replica: to change locks, connect to its primary${replica.primary === null ? "" : `, ${replica.primary}`}`;
+  const reason = `a replica, read-only for the console: to change locks, connect to its primary${replica.primary === null ? "" : `, ${replica.primary}`}`;
   return { node: master.id, result: "unreachable", remainingMs: null, reason };
 }
 

@@ -60,7 +60,7 @@ export const why: Command = {
       );
       for (const { node, canAcquire, reason } of obstacles) {
         const name = obstacles.length === 1 && session.cluster().nodes[0]?.shards ? "Redis Cluster" : node;
-        output.print(`  ${name}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}, ${plain(reason)}`);
+        output.print(`  ${name}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}. ${plain(reason)}`);
       }
       printAssessment(lock, scope, output);
     });

@@ -73,12 +73,12 @@ function takeAway(
       if (mustAsk || isDryRun) {
         const preview = await act(true);
         if (isDryRun) {
-          output.answer(preview, () => printAnswer(preview, output));
+          output.answer(preview, () => printAnswer(preview, session, output));
           printCautions(preview, output);
           if (preview.expiry !== undefined) output.note(`To compare this expiry, add: --expiry ${preview.expiry}`);
           return EXIT.done;
         }
-        printAnswer(preview, output);
+        printAnswer(preview, session, output);
         printCautions(preview, output);
         expiry ??= preview.expiry;
         if (!(await isConfirmed(question, signal))) return EXIT.refused;
@@ -87,7 +87,7 @@ function takeAway(
       const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
       if (unconfirmed !== null) printCautions({ ...unconfirmed, dryRun: false }, output);
       const answer = await act(false);
-      output.answer(answer, () => printAnswer(answer, output));
+      output.answer(answer, () => printAnswer(answer, session, output));
       if (!mustAsk && unconfirmed === null) printCautions(answer, output);
       if (answer.outcome === "partial") output.note(explainPartial(answer, fingerprint));
       if (values.emergency === true) await noteEmergencyAudit(session, output);
@@ -142,14 +142,18 @@ function formatTtl({ result, remainingMs }: ForceExpireAnswer["nodes"][number], 
 
 function printAnswer(
   { dryRun, outcome, nodes, oldHolderMayActForMs, freeFromMs }: ForceExpireAnswer | RevokeAnswer,
+  session: Session,
   output: Output,
 ): void {
-  const rows = nodes.map((row) => [
-    row.node,
-    dryRun && (row.result === "deleted" || row.result === "revoked") ? `would be ${row.result}` : row.result,
-    formatTtl(row, dryRun),
-    row.reason ?? "",
-  ]);
+  const replicas = session
+    .cluster()
+    .nodes.filter(({ replicaOf, state }) => replicaOf !== undefined && state !== "down");
+  const formatResult = ({ node, result }: (typeof nodes)[number]): string => {
+    // The API reports every node that could not be changed as unreachable.
+    if (result === "unreachable" && replicas.some(({ id }) => id === node)) return "not changed";
+    return dryRun && (result === "deleted" || result === "revoked") ? `would be ${result}` : result;
+  };
+  const rows = nodes.map((row) => [row.node, formatResult(row), formatTtl(row, dryRun), row.reason ?? ""]);
   for (const line of table([["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], ...rows])) output.print(line);
   output.print(
     `Old holder may consider the lock valid for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}\nAvailable in: ${time(freeFromMs)}`,

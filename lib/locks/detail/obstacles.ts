@@ -43,18 +43,10 @@ export function nextChanceOf(obstacles: LockDetail["obstacles"]): LockDetail["ne
   const times = obstacles.map(({ freeInMs }) => freeInMs ?? Number.POSITIVE_INFINITY).sort((a, b) => a - b);
   const inMs = times[quorum - 1] ?? Number.POSITIVE_INFINITY;
   const now = times.filter((time) => time === 0).length;
-  if (inMs === 0)
-    return {
-      inMs: 0,
-      text: `Available on ${now} of ${n} nodes, ${quorum} needed.`,
-    };
-  if (Number.isFinite(inMs)) {
-    const text = `Available on only ${now} of ${n} nodes, ${quorum} needed.`;
-    return { inMs, text };
-  }
+  const text = `Available on ${now > 0 && now < quorum ? "only " : ""}${now} of ${n} nodes, ${quorum} needed.`;
+  if (Number.isFinite(inMs)) return { inMs, text };
   const stuck = obstacles.filter(({ freeInMs }) => freeInMs === null).map(({ node }) => node);
-  const text = `Available on only ${now} of ${n} nodes, ${quorum} needed. Wait time unknown on ${stuck.join(", ")}.`;
-  return { inMs: null, text };
+  return { inMs: null, text: `${text} Wait time unknown on ${stuck.join(", ")}.` };
 }
 
 /** What bars the node whatever the key is; null when nothing does. */

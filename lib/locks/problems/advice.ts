@@ -246,6 +246,20 @@ const RULES: readonly Rule[] = [
         `Some nodes did not respond or could not be read. Restore them first.${doReadingsDiffer(lock) ? " The other nodes do not all report the same key and TTL." : ""}`,
       ),
   },
+  {
+    // A single server counts unless it is a replica without a link to its primary.
+    when: ({ nodes, verdict }) =>
+      nodes.length === 1 && nodes[0]?.notCounted !== undefined && verdict === "possibly_held",
+    advice: investigate(
+      "The server is a replica with no link to its primary, so its keys may be out of date. Restore replication, or connect to the primary.",
+    ),
+  },
+  {
+    when: (lock) =>
+      !doReadingsDiffer(lock) &&
+      lock.nodes.some(({ notCounted, quarantined }) => notCounted !== undefined || quarantined),
+    advice: investigate("The nodes agree, but not all of their votes count. Check the condition of each node."),
+  },
 ];
 
 const OTHERWISE = investigate(

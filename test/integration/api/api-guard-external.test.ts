@@ -23,7 +23,7 @@ test("the first use waits, says for how long and what ends it, until an operator
   const answer = await dataOf(acquire(10_000), acquireAnswerSchema);
   expect(answer.outcome).toBe("not_acquired");
   expect(answer.votes.map(({ vote }) => vote)).toEqual(["quarantined", "quarantined", "quarantined"]);
-  expect(answer.reason).toMatch(/3 nodes are quarantined for another [\dms ]+\. Wait, or bootstrap/);
+  expect(answer.reason).toMatch(/3 nodes are quarantined for another [\dms ]+\. Wait or, .* "End quarantine"/);
   const cluster = await dataOf(callApi("cluster"), clusterSchema);
   expect(cluster).toMatchObject({ voting: 0, canLose: -2, guard: { mode: "full", quarantineMs: 40_402 } });
   const { obstacles, nextChance } = await dataOf(callApi("locks/r"), lockDetailSchema);

@@ -154,7 +154,10 @@ describe("the command line", () => {
     const free = { code: 1, out: expect.stringMatching(/^Available on 3 of 3 nodes/) };
     expect(await run(["why", "orders:7"])).toMatchObject(free);
     const token = (await run(["acquire", "orders:7", "--ttl", "10m"])).out.trim();
-    expect(await run(["why", "orders:7"])).toMatchObject({ code: 0, out: expect.stringContaining("  a: no, ") });
+    expect(await run(["why", "orders:7"])).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/^Available on 0 of 3 nodes.*^ {2}a: no\. Holds/ms),
+    });
     const words = ["revoke", "orders:7", "--holder", fingerprintOf(token), "--reason", "stuck", "--yes"];
     expect((await run(["force-expire", "orders:7", "--dry-run"])).out).toMatch(/deleted +\d/);
     expect(await run(words)).toMatchObject({ code: 0, out: expect.stringMatching(/revoked +\d/) });

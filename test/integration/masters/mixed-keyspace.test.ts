@@ -89,6 +89,7 @@ test("a lock whose client decodes the value cannot be revoked", async () => {
   const key = `framework/schedule-${HEX40}`;
   await server("a").client.set(key, "b:1;", "EX", 600);
   const body = { fingerprint: (await detail(key)).holder?.fingerprint, reason: "holder crashed" };
-  expect(await errorOf(act(key, "revoke", body))).toMatchObject({ code: "layout_refused" });
+  const message = expect.stringContaining("no replaceable token");
+  expect(await errorOf(act(key, "revoke", body))).toMatchObject({ code: "layout_refused", message });
   expect(await server("a").client.get(key)).toBe("b:1;");
 });

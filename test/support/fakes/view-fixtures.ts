@@ -87,7 +87,7 @@ export function lockDetail(lock: LockState = lockView("held", HELD_SPECS), over:
       reason: "Holds token 8f3a91c2.",
       freeInMs: 20_400,
     })),
-    nextChance: { inMs: 20_400, text: "Available on only 0 of 5 nodes, 3 needed." },
+    nextChance: { inMs: 20_400, text: "Available on 0 of 5 nodes, 3 needed." },
     usual: { resource: null, pattern: null },
     waiters: { visible: false, count: null, atMost: false, order: null, note: "Not visible with this client." },
     ownedByConsole: null,

@@ -43,6 +43,12 @@ test("nodes that did not respond are told apart from nodes that disagree", () =>
   expect(explain(A, A, A, "-", "-")).toMatch(/^The nodes do not all report the same key/);
 });
 
+test("nodes that agree are not said to disagree when some of their votes do not count", () => {
+  const facts = lock([], { verdict: "at_risk" }, [A, A, A, A, A]);
+  const nodes = facts.nodes.map((node, index) => ({ ...node, quarantined: index < 2 }));
+  expect(advise({ ...facts, nodes }).reason).toMatch(/^The nodes agree, but not all of their votes count/);
+});
+
 test("a group gets destructive advice only if each of its locks does", () => {
   const group = [{ resource: "a" }, { resource: "b" }];
   expect(adviseGroup(group, () => advise(hung))?.action).toBe("revoke");

@@ -198,7 +198,7 @@ function linkFault({ locks, reads, roundTripMs, limits }: Outlook): string | nul
   if (!reads.isOpen)
     return sentence(`responds, but keys cannot be read: ${reads.cause.text}; raise maxclients if it is full`);
   if (roundTripMs !== null && roundTripMs > limits.voteMsMax * SLOW_FRACTION) {
-    return `Slow: latency ${Math.round(roundTripMs)}ms, timeout ${limits.voteMsMax}ms. Check for slow commands (SLOWLOG GET) or raise REDLOCK_NODE_TIMEOUT_MS.`;
+    return `Slow: latency ${Math.round(roundTripMs)}ms, timeout ${limits.voteMsMax}ms. Check for slow commands (SLOWLOG GET) or raise the timeout (nodeTimeoutMs in the engine, REDLOCK_NODE_TIMEOUT_MS in the console).`;
   }
   return null;
 }
@@ -217,6 +217,8 @@ function degradations({ facts, areFencesDoubtful }: Outlook): readonly string[] 
   return faults;
 }
 
+/** A setting or file name at the start, such as `maxmemory-policy`, keeps its case. */
 function sentence(text: string): string {
+  if (/^\w+[-_./]\w/.test(text)) return `${text}.`;
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }

@@ -13,6 +13,11 @@ test("a silent node has the same fault before and after its connection is given 
   expect(new Set(faults)).toEqual(new Set(["No response: check whether it is paused, overloaded or partitioned."]));
 });
 
+test("a fault spells a setting as Redis does", () => {
+  const facts = { ...healthyOutlook().facts, evictionPolicy: "allkeys-lru", memoryMax: 1 };
+  expect(faultsOf(healthyOutlook({ facts }))).toEqual([expect.stringMatching(/^maxmemory-policy is allkeys-lru/)]);
+});
+
 test("a node that does not let its user in would grant nothing", () => {
   const { facts } = healthyOutlook();
   const refusal = "NOAUTH Authentication required.";
@@ -38,5 +43,5 @@ test("a node is slow when no time limit can allow for much more, not when its ro
   };
   expect(faultsAt([...Array<number>(20).fill(100), 180, 180])).toEqual([]);
   expect(faultsAt([600])).toEqual([expect.stringMatching(/^Slow: latency 600ms, timeout 1000ms/)]);
-  expect(faultsAt([30], new NodeLimits(50))).toEqual([expect.stringMatching(/^Slow: .* timeout 50ms/)]);
+  expect(faultsAt([30], new NodeLimits(50))).toEqual([expect.stringMatching(/^Slow: .* timeout 50ms.*nodeTimeoutMs/)]);
 });
