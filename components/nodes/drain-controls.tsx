@@ -1,4 +1,4 @@
-import { useState } from "react";
+import { type ReactNode, useState } from "react";
 import type { Cluster, ClusterNode } from "@/lib/api/contract";
 import { drainNode, undrainNode } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -15,26 +15,35 @@ type Props = { readonly node: ClusterNode; readonly cluster: Cluster };
 export function DrainControls({ node, cluster }: Props) {
   const blocked = useBlockedReason(undefined, "admin");
   const [isAsking, setIsAsking] = useState(false);
-  const { isBusy, problem, act } = useAct();
   if (!nodeLook(node).isVoting && !node.undrainable) return null;
-  const undrain = async () => {
-    const { outcome, reason } = await undrainNode(node.id);
-    return outcome === "refused" ? `Undrain failed: ${reason ?? "no reason given"}.` : null;
-  };
   return (
     <div className="mt-2 flex flex-wrap items-center gap-2">
       {node.undrainable ? (
-        <Button size="small" disabledReason={blocked ?? (isBusy ? "in progress" : null)} onClick={() => act(undrain)}>
-          Undrain<span className="sr-only"> node {node.id}</span>
-        </Button>
+        <UndrainButton node={node.id} blocked={blocked} />
       ) : (
         <Button size="small" disabledReason={blocked} onClick={() => setIsAsking(true)}>
           Drain…<span className="sr-only"> node {node.id}</span>
         </Button>
       )}
-      <Problem text={problem} className="text-[13px]" />
       {isAsking && <DrainDialog node={node.id} cluster={cluster} onOpenChange={setIsAsking} />}
     </div>
+  );
+}
+
+/** Its message goes with the button: the API also replies `refused` when the drain has ended and a quarantine has begun. */
+function UndrainButton({ node, blocked }: { readonly node: string; readonly blocked: string | null }): ReactNode {
+  const { isBusy, problem, act } = useAct();
+  const undrain = async (): Promise<string | null> => {
+    const { outcome, reason } = await undrainNode(node);
+    return outcome === "refused" ? `Not voting: ${reason ?? "no reason given"}.` : null;
+  };
+  return (
+    <>
+      <Button size="small" disabledReason={blocked ?? (isBusy ? "in progress" : null)} onClick={() => act(undrain)}>
+        Undrain<span className="sr-only"> node {node}</span>
+      </Button>
+      <Problem text={problem} className="text-[13px]" />
+    </>
   );
 }
 

@@ -149,7 +149,7 @@ describe("draining a node", () => {
     expect(card.queryByRole("button", { name: /^Drain/ })).toBeNull();
     await userEvent.click(card.getByRole("button", { name: "Undrain node e" }));
     expect(seen.some(({ method }) => method === "DELETE")).toBe(true);
-    expect((await card.findByRole("alert")).textContent).toContain("Undrain failed: quarantined for 9s.");
+    expect((await card.findByRole("alert")).textContent).toContain("Not voting: quarantined for 9s.");
   });
 
   it("is not offered without a guard", async () => {
