@@ -84,7 +84,9 @@ export class LockStore {
   promisedForMs(resource: string, fingerprint: string, now: number): number | null {
     const last = this.#lastRead(resource);
     const known = this.#known(resource, last, last?.claims ?? []);
-    return promisedForMs(last?.promised ?? [], fingerprint, now, (key) => isEnough(key, known));
+    const promisedMs = promisedForMs(last?.promised ?? [], fingerprint, now, (key) => isEnough(key, known));
+    // A force-expired key that returns with its node looks like one that never had a quorum.
+    return promisedMs === 0 && this.forced.has(resource, fingerprint) ? null : promisedMs;
   }
 
   /** One lock as the API returns it. @param states a reading of it, published or not */

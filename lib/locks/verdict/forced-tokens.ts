@@ -35,6 +35,10 @@ export class ForcedTokens {
     return true;
   }
 
+  has(resource: string, fingerprint: string): boolean {
+    return this.#tokens.get(resource)?.some((token) => token.fingerprint === fingerprint) === true;
+  }
+
   /** The locks that still show a force-expired token. The cost does not depend on the number of listed locks. */
   listRemaining<Lock extends { readonly fingerprint: string | null }>(locks: ReadonlyMap<string, Lock>): Lock[] {
     const remaining: Lock[] = [];

@@ -6,7 +6,7 @@ import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-console";
 import { until } from "../../support/until";
 
-const { acquire, act, detail, holders, server, setByHand } = apiConsole(5);
+const { acquire, act, detail, holders, list, server, setByHand } = apiConsole(5);
 
 describe("force-expire", () => {
   const body = { fingerprint: FINGERPRINT, reason: "stuck job" };
@@ -46,6 +46,18 @@ describe("force-expire", () => {
     expect(await detail("restored")).toMatchObject({ forceExpireUnfinished: true, advice: { action: "force_expire" } });
     await server("d").client.pexpireat("restored", expiresAt + 30_000);
     expect((await detail("restored")).advice.action).toBe("none");
+  });
+
+  test("still warns of the old holder when it is repeated for a node that has returned", async () => {
+    await setByHand("frozen");
+    expect((await detail("frozen")).verdict).toBe("held");
+    const expiresAt = Date.now() + (await server("e").client.pttl("frozen"));
+    await dataOf(act("frozen", "force-expire", body), forceExpireAnswerSchema);
+    await until(async () => (await list("?q=frozen")).total === 0, "the lock to leave the list");
+    await server("e").client.set("frozen", TOKEN, "PXAT", expiresAt);
+    await until(async () => (await list("?q=frozen")).total === 1, "the key to be listed");
+    const preview = await dataOf(act("frozen", "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema);
+    expect(preview.oldHolderMayActForMs).toBeGreaterThan(40_000);
   });
 
   test("leaves a lock alone that changed hands", async () => {
