@@ -25,7 +25,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
           <TimeLeft
             remainingMs={held}
             takenAt={takenAt}
-            never="no TTL"
+            never={lock.revoked ? "no limit" : "no TTL"}
             over={held === 0 ? noTimeWord(lock) : "ended"}
           />
         }
@@ -39,7 +39,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
         />
       </Clock>
       <Clock
-        label={free === 0 ? "Available" : "Available in"}
+        label={free === 0 || (free === null && lock.noExpiry) ? "Available" : "Available in"}
         note={mayBeRenewed ? "if not renewed" : undefined}
         value={
           free === 0 ? "now" : <TimeLeft remainingMs={free} takenAt={takenAt} never={neverWord(lock)} over="now" />
@@ -96,7 +96,7 @@ function noTimeWord({ verdict }: LockDetail): string {
 }
 
 function neverWord({ noExpiry }: LockDetail): string {
-  return noExpiry ? "no TTL" : "unknown";
+  return noExpiry ? "never" : "unknown";
 }
 
 /** Time until its keys have expired and enough nodes would grant the lock; null if unknown. */

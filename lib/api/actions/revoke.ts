@@ -25,6 +25,11 @@ const NOT_NOTIFIED: Warning = {
   text: "The console cannot notify this holder. It may keep working past the TTL, alongside the next client: some libraries retry a failed renewal before they abort. To rule that out, stop its process.",
 };
 
+const NO_TTL: Warning = {
+  kind: "no_ttl",
+  text: "The lock has no TTL. Once revoked, it blocks every client until you force-expire it.",
+};
+
 export const revokeAnswerSchema = z.strictObject({
   /** revoked: the holder can no longer extend the lock. */
   outcome: z.enum(["revoked", "partial", "none"]),
@@ -74,6 +79,7 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
   // Every node that answered refuses an extension: the token is gone there. Without these nodes no majority is left to grant one.
   const isEnough = results.filter((result) => mayRemain(lock, result)).length < quorumOf(counted.length);
   const isRevoked = results.some(({ result }) => result === "revoked");
+  const hasNoTtl = nodes.some(({ isSeen, key }) => isSeen && key?.remainingMs === null);
   const answer: RevokeAnswer = {
     outcome: !isRevoked ? "none" : isEnough ? "revoked" : "partial",
     dryRun,
@@ -81,7 +87,11 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
     freeFromMs: freeFromMs(lock, results),
     nodes: results,
     ...lock.cautions,
-    warnings: [...lock.cautions.warnings, ...(lock.client?.status === "responsive" ? [] : [NOT_NOTIFIED])],
+    warnings: [
+      ...lock.cautions.warnings,
+      ...(hasNoTtl ? [NO_TTL] : []),
+      ...(lock.client?.status === "responsive" ? [] : [NOT_NOTIFIED]),
+    ],
   };
   const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results, ...auditClient(lock.client) };
   if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);

@@ -22,7 +22,7 @@ const READING_AGE_MS_MAX = 100;
 const HELPER_REASON = "This is a lock library's helper key, not a lock. Deleting it may break that library's locks.";
 
 const warningSchema = z.strictObject({
-  kind: z.enum(["may_not_be_lock", "constant_value", "holders_indistinguishable", "holder_not_notified"]),
+  kind: z.enum(["may_not_be_lock", "constant_value", "holders_indistinguishable", "holder_not_notified", "no_ttl"]),
   text: z.string(),
 });
 export type Warning = z.infer<typeof warningSchema>;

@@ -123,6 +123,14 @@ const RULES: readonly Rule[] = [
     advice: investigate("This key may not be a lock. Find out which application writes it."),
   },
   {
+    when: (lock) => lock.revoked && lock.noExpiry && !lock.rulesUnavailable,
+    advice: {
+      action: "force_expire",
+      reason: "The lock was revoked and has no TTL, so it blocks every client until it is force-expired.",
+      check: "Has the work of the old holder stopped, or are its writes protected by a fencing token?",
+    },
+  },
+  {
     when: (lock) => lock.rulesUnavailable === true,
     advice: (holder) =>
       investigate(

@@ -21,4 +21,5 @@ export const operatorRevoke = stringLayout({
   confidence: "certain",
   value: /^revoked:[0-9a-f]{40}$/,
   holder: () => "revoked, blocks other clients",
+  holderProcess: () => null,
 });

@@ -163,9 +163,23 @@ describe.each([
     await server("a").client.set(key, value);
     for (const dryRun of [true, false]) {
       const { warnings } = await send(key, { fingerprint: fingerprintOf(value), reason: verb, dryRun });
-      expect(warnings?.map(({ kind }) => kind)).toEqual(verb === "revoke" ? [...kinds, "holder_not_notified"] : kinds);
+      expect(warnings?.map(({ kind }) => kind)).toEqual(
+        verb === "revoke" ? [...kinds, "no_ttl", "holder_not_notified"] : kinds,
+      );
     }
   });
+});
+
+test("revoking a lock without a TTL warns that it will never expire, and the advice then frees it", async () => {
+  for (const name of "abcde") await server(name).client.set("lock:labels", TOKEN);
+  const revoke = (dryRun: boolean) =>
+    dataOf(act("lock:labels", "revoke", { fingerprint: FINGERPRINT, reason: "stuck job", dryRun }), revokeAnswerSchema);
+  expect((await revoke(true)).warnings).toContainEqual(expect.objectContaining({ kind: "no_ttl" }));
+  await revoke(false);
+  const { advice, holder } = await detail("lock:labels");
+  expect(advice).toMatchObject({ action: "force_expire", check: expect.stringContaining("stopped") });
+  await act("lock:labels", "force-expire", { fingerprint: holder?.fingerprint, reason: "as advised" });
+  expect((await acquire("lock:labels")).outcome).toBe("acquired");
 });
 
 describe("an identified holder", () => {
