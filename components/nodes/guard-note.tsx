@@ -22,8 +22,9 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
       <p className="flex gap-2 text-[13.5px] text-mute">
         <ShieldOff aria-hidden className="mt-0.5 size-4 shrink-0" />
         <span>
-          The restart guard is off: a node that restarts without its data may grant a lock that is still held. Set{" "}
-          <code>REDLOCK_GUARD=full</code> to quarantine such a node until its lost locks have expired.
+          The restart guard is off: a node that restarts without its data may grant a lock that is still held. With{" "}
+          <code>REDLOCK_GUARD=full</code>, this console ignores such a node until its lost locks have expired. The guard
+          protects only clients that enable it, and requires <code>maxmemory-policy noeviction</code>.
         </span>
       </p>
     );

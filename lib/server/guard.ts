@@ -63,7 +63,7 @@ export function announceGuard({ mode, quarantineMs }: Guard, { nodes, isGuardCho
   if (mode === "off" && !isGuardChosen) {
     log(
       "info",
-      "The restart guard is off: a node that restarts without its data may vote twice. Set REDLOCK_GUARD=full to quarantine it.",
+      "The restart guard is off: a node that restarts without its data may vote twice. REDLOCK_GUARD=full makes this console quarantine it, and requires maxmemory-policy noeviction. See docs/restart-guard.md.",
     );
   } else if (mode !== "off") {
     const seconds = Math.ceil(quarantineMs / 1000);

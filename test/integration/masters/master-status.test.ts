@@ -80,7 +80,7 @@ describe("a node whose vote must not count", () => {
     const server = await world.server("--maxmemory", "100mb", "--maxmemory-policy", "volatile-lru");
     await expectUnsafe(
       world.guarded(server.url),
-      /volatile-lru, so locks may be evicted: CONFIG SET maxmemory-policy noeviction/,
+      /volatile-lru, so locks may be evicted: .*noeviction, which makes writes/,
     );
   });
 

@@ -120,7 +120,7 @@ export function unsafeReason({
     return "cluster mode is on, so keys move between servers: use an independent master instead";
   }
   if (isGuarded && mayEvict(facts)) {
-    return `maxmemory-policy is ${facts.evictionPolicy}, so locks may be evicted: CONFIG SET maxmemory-policy noeviction, or change it in your provider's settings`;
+    return `maxmemory-policy is ${facts.evictionPolicy}, so locks may be evicted: turn the restart guard off, or set the policy to noeviction, which makes writes of any data fail when memory is full`;
   }
   if (twin !== null) {
     return `the same server as node ${twin}, so its vote would count twice: use another master instead`;
@@ -185,7 +185,7 @@ function standingFaults({ standing }: Outlook): readonly string[] {
       return [sentence(standing.reason)];
     case "quarantined":
       return [
-        `Quarantined: ${standing.reason}. The quarantine ends automatically; until then the node only accepts releases.`,
+        `Quarantined: ${standing.reason}. The quarantine ends automatically; until then the node grants no locks to clients that use the restart guard.`,
       ];
     default:
       return standing satisfies never;
