@@ -12,6 +12,7 @@ const NOT_VISIBLE = "Waiters unknown: this library does not record them.";
 
 const REPORTED = "Reported by clients of this engine. Other clients may be waiting too.";
 const NONE_REPORTED = "No client has reported a wait. Clients that do not identify themselves may be waiting.";
+const NOT_ASKED = "Waiters unknown: some clients may not have been reached.";
 const CLIENTS_MAX = 1000;
 
 const NOBODY = { visible: false, count: null, atMost: false, order: null } as const;
@@ -49,8 +50,8 @@ export function addWaitingClients(
   if (waiting.length > (queued.count ?? 0)) {
     return { visible: true, count: waiting.length, atMost: false, order: queued.order, note: REPORTED, clients };
   }
-  const wasAsked = holder !== undefined && holder.status !== "unknown" && queued.note === NOT_VISIBLE;
-  return { ...queued, note: wasAsked ? NONE_REPORTED : queued.note, clients };
+  if (holder === undefined || queued.note !== NOT_VISIBLE) return { ...queued, clients };
+  return { ...queued, note: holder.status === "unknown" ? NOT_ASKED : NONE_REPORTED, clients };
 }
 
 /** Reads only queues: subscribers and blocked clients may be waiting for another lock. */

@@ -18,7 +18,8 @@ const DISCONNECTED_MS = 10_000;
 /** How long a holder gets to clean up before a release request counts as ignored. */
 const CLEANUP_MS = 10_000;
 
-const IF_EXITED = "If it has exited without leaving the lock on purpose, force-expire the lock or wait for its TTL.";
+const IF_EXITED =
+  "If it has exited and the lock is not meant to outlive it, force-expire the lock or wait for its TTL.";
 
 /** Everything that advice depends on. */
 export interface AdviceFacts
@@ -99,6 +100,13 @@ const RULES: readonly Rule[] = [
     advice: wait("The holder cannot be reached. The lock expires soon unless it is renewed."),
   },
   {
+    when: (lock) => !isAbnormal(lock) && isHolderUnverified(lock) && !expiresSoon(lock),
+    advice: (holder) =>
+      investigate(
+        `The holder's status is unknown while a node is unreachable. Check whether ${holder} is still running.`,
+      ),
+  },
+  {
     when: (lock) => !isAbnormal(lock) && lock.holding?.intent === "leader",
     advice: none("The holder is a leader: it is expected to keep the lock while others wait."),
   },
@@ -142,7 +150,7 @@ const RULES: readonly Rule[] = [
     advice: (holder) => ({
       action: "force_expire",
       reason: "The holder is disconnected and other clients wait. A partitioned process may still be working.",
-      check: `Has ${holder} exited, without handing the lock on or leaving it on purpose?`,
+      check: `Has ${holder} exited, and is the lock meant to end with it (not handed over or left to expire)?`,
     }),
   },
   {
@@ -313,11 +321,12 @@ export function pickByAdvice<Lock extends { readonly resource: string }>(
 }
 
 /** How to check on a holder, and what follows from the answer. */
-function describeNextSteps({ holder }: LockState): string {
+function describeNextSteps({ holder, renewals }: LockState): string {
   if (holder?.client?.status === "responsive") return "Its process is running, so look at its logs.";
+  const trace = renewals > 0 ? "with a Trace (admin role) that spans a renewal, or " : "";
   const how = holder?.client
     ? "Look at the logs of its process."
-    : "Find its process by searching your application's logs for the lock name or its job.";
+    : `Find its process ${trace}by searching your application's logs for the lock name or its job.`;
   return `${how} ${IF_EXITED}`;
 }
 
@@ -338,6 +347,11 @@ function blocksOthers(lock: LockState): boolean {
 
 function isSilent({ holder }: LockState): boolean {
   return holder?.client?.status === "disconnected" || holder?.client?.status === "unresponsive";
+}
+
+/** A holder that has exited cannot be called disconnected while one node cannot be asked. */
+function isHolderUnverified({ holder, nodes }: LockState): boolean {
+  return holder?.client?.status === "unknown" && nodes.some(({ reading }) => reading === "unknown");
 }
 
 function isLongDisconnected({ holder, readAt }: LockState): boolean {

@@ -11,6 +11,8 @@ function lock(kinds: Evidence["kind"][], more: Partial<AdviceFacts> = {}, specs 
 const A: ReadingSpec = ["aaaaaaaa", 60_000];
 const B: ReadingSpec = ["bbbbbbbb", 60_000];
 const hung = lock(["held_long", "queue_stalled"], { lastRenewedAt: 1 });
+const client = { id: "c1", name: "worker", host: "web-1", pid: 7, status: "unknown", statusSince: 0 } as const;
+const unchecked = { holder: { fingerprint: "aaaaaaaa", label: null, client } };
 const split = (last: ReadingSpec): AdviceFacts => lock(["minority"], { verdict: "split" }, [A, A, B, B, last]);
 
 test.each<[string, Advice["action"], boolean, AdviceFacts]>([
@@ -26,6 +28,7 @@ test.each<[string, Advice["action"], boolean, AdviceFacts]>([
   ["a long hold before rules are loaded", "investigate", true, { ...hung, rulesUnavailable: true }],
   ["a split lock before rules are loaded", "investigate", false, { ...split("-"), rulesUnavailable: true }],
   ["a revoked lock", "wait", false, lock([], { revoked: true })],
+  ["a holder that cannot be checked on one node", "investigate", false, lock([], unchecked, [A, A, A, A, "?"])],
   ["a lock in an outage", "wait", false, lock(["held_long"], { verdict: "possibly_held" }, [A, A, "?", "?", "?"])],
   ["a split lock", "force_expire", false, split("-")],
   ["a split lock with a silent node", "investigate", false, split("?")],
