@@ -74,7 +74,7 @@ export function RequestReleaseDialog({ target: { id, resource, fingerprint, labe
           Request release of <ResourceName name={resource} />
         </>
       }
-      description="Interrupts the job: the holder is asked to stop, clean up and release the lock. A program under the run command gets SIGTERM, then SIGKILL after its grace period."
+      description="Interrupts the job: the holder is asked to stop, clean up and release the lock. If it was started with redlock-console run, it gets SIGTERM, then SIGKILL."
       onOpenChange={onClose}
     >
       <p className="wrap-anywhere mb-4">

@@ -79,7 +79,8 @@ function Line({ incident }: { readonly incident: DoubleHolder | Outage }) {
           <OutageDuration {...incident} />
         ) : (
           <>
-            {reason}: {look.word} for up to {overlapWords(incident.overlapMs)}
+            {reason}: {look.word}{" "}
+            {incident.overlapMs === null ? "with no known end" : `for up to ${overlapWords(incident.overlapMs)}`}
           </>
         )}
       </p>

@@ -131,7 +131,7 @@ function Card({ cause, takenAt, isSelected, onOpen }: CardProps): ReactNode {
           {advised !== undefined && (
             <>
               {" "}
-              for <ResourceName name={advised.resource} />
+              · <ResourceName name={advised.resource} />
             </>
           )}
         </span>

@@ -116,7 +116,7 @@ function describeNode(node: ClusterNode, name: string, { lock, clients, nowMs }:
       outcome.answer.votes.some((each) => each.node === id && each.vote === "granted"),
   );
   if (grantee !== undefined && reading?.fingerprint !== grantee.fingerprint) {
-    const key = { token: grantee.fingerprint, client: grantee.id, owner: labClientName(grantee.id), ttl: "just set" };
+    const key = { token: grantee.fingerprint, client: grantee.id, owner: labClientName(grantee.id), ttl: "granted" };
     return { ...empty, state: "up", status: "held", key };
   }
   if (lock === undefined || reading?.reading !== "token")

@@ -35,7 +35,10 @@ export function alertListOf(
   });
   return {
     readAt: now,
-    alerts: listed.sort((a, b) => Number(a.endedAt !== null) - Number(b.endedAt !== null) || b.since - a.since),
+    alerts: listed.sort(
+      (a, b) =>
+        Number(a.endedAt !== null) - Number(b.endedAt !== null) || (b.endedAt ?? b.since) - (a.endedAt ?? a.since),
+    ),
     mutes: silences.map((silence) => ({ ...silence, ...decodeLockScope(silence.cause) })),
     webhooks: [...webhooks].map(([id, { name, causes, afterMs }]) => ({ id, name, causes: [...causes], afterMs })),
     deliveries: messages

@@ -80,7 +80,11 @@ export async function boot(): Promise<void> {
 async function logWhenReady({ ready, status, config }: ClusterRuntime): Promise<void> {
   await ready;
   const { n, up } = status();
-  log("info", `${up} of ${n} nodes are up.`, config.clusters === null ? {} : { cluster: config.id });
+  log(
+    "info",
+    `${up} of ${n} ${n === 1 ? "node" : "nodes"} up.`,
+    config.clusters === null ? {} : { cluster: config.id },
+  );
 }
 
 async function start(): Promise<ConsoleRuntime> {

@@ -106,7 +106,9 @@ function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { read
       <span>
         {up} of {nodes.length} up
       </span>{" "}
-      <span className={styles.counts}>{tokens.map(({ owner, count }) => `${owner} on ${count}`).join(", ")}</span>{" "}
+      <span className={styles.counts}>
+        {tokens.map(({ owner, count }) => `${owner}: ${count} of ${nodes.length}`).join(", ")}
+      </span>{" "}
       <span
         className={styles.meter}
         style={{ ...tint(leader?.client ?? null), "--nodes": nodes.length } as CSSProperties}

@@ -77,7 +77,7 @@ function isFinished({ name, beliefs, links }: SceneClient, { run, past, resource
 function describeNode({ name, state, troubles, keys }: SceneNode, { run, resource }: Moment): DiagramNode {
   const describeKey = ({ holder, expiry, isSeen }: SceneNode["keys"][number]) => {
     const { client, owner } = findTokenOwner(holder, run.events);
-    const ttl = !isSeen ? "just set" : expiry === null ? "no TTL" : `TTL ${formatCountdown(expiry.leftMs)}`;
+    const ttl = !isSeen ? "granted" : expiry === null ? "no TTL" : `TTL ${formatCountdown(expiry.leftMs)}`;
     return { token: holder, client, owner, ttl };
   };
   const live = keys.filter(({ expiry }) => expiry === null || expiry.leftMs > 0);

@@ -5,13 +5,13 @@ export const ACTIONS = {
     label: "Force-expire",
     running: "Force-expiring…",
     look: "danger",
-    description: "Deletes the lock now, even if its holder is still working.",
+    description: "Deletes the keys now, even if a holder is still working.",
   },
   revoke: {
     label: "Revoke",
     running: "Revoking…",
     look: "primary",
-    description: "The holder can no longer extend the lock. Other clients are blocked until it expires.",
+    description: "Stops renewals and keeps the TTL. Other clients are blocked until it ends.",
   },
 } as const;
 

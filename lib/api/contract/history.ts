@@ -44,7 +44,7 @@ const eventSchema = z.discriminatedUnion("kind", [
     id: z.string(),
     action: z.string(),
     target: z.string(),
-    /** What a silence or rule applies to, where `target` alone does not say. */
+    /** What a silence, rule or node start applies to, where `target` alone does not say. */
     subject: z.string().optional(),
     /** Number of resources, where there are several. */
     resources: count.optional(),

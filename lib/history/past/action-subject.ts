@@ -2,17 +2,19 @@ import * as z from "zod";
 import { decodeLockScope } from "@/lib/api/contract";
 
 /** Actions whose target needs its details to be understood. */
-export const DESCRIBED_ACTIONS: readonly string[] = ["alerts.muted", "alerts.unmuted", "rule.saved"];
+export const DESCRIBED_ACTIONS: readonly string[] = ["alerts.muted", "alerts.unmuted", "node.healed", "rule.saved"];
 
 const ruleSchema = z.object({ pattern: z.string(), kind: z.string() });
+const emptyStartSchema = z.object({ data: z.literal("empty") });
 const silenceSchema = z.object({
   cause: z.string().nullable(),
   node: z.string().nullable(),
   alert: z.string().optional(),
 });
 
-/** What a silence or rule applies to; undefined if the details do not say, as after a refusal. */
-export function describeSubject(details: unknown): string | undefined {
+/** What a silence, rule or node start applies to; undefined if the details do not say, as after a refusal. */
+export function describeSubject(target: string, details: unknown): string | undefined {
+  if (emptyStartSchema.safeParse(details).success) return `${target} (empty start)`;
   const rule = ruleSchema.safeParse(details).data;
   if (rule !== undefined) return `${rule.pattern} (${rule.kind === "locks" ? "locks" : "not locks"})`;
   const silence = silenceSchema.safeParse(details).data;

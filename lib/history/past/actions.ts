@@ -31,7 +31,7 @@ export async function actionEvents(
     .limit(ACTIONS_MAX)
     .execute();
   const events = rows.map(({ others, isEmergency, details, ...row }): HistoryEvent => {
-    const subject = details === null ? undefined : describeSubject(JSON.parse(details));
+    const subject = details === null ? undefined : describeSubject(row.target, JSON.parse(details));
     return {
       ...row,
       kind: "action",

@@ -99,17 +99,15 @@ function freedSentences(freed: readonly Freed[]): readonly string[] {
   });
   const rest = new Map<Freed["verb"], number>();
   for (const { verb, locks } of freed.slice(NAMED_MAX)) rest.set(verb, (rest.get(verb) ?? 0) + locks);
-  return [...named, ...[...rest].map(([verb, locks]) => `${count(locks, "more lock")} ${verb}.`)];
+  const others = [...rest].map(([verb, locks]) => count(locks, verb === "revoked" ? "revoke" : "force-expire"));
+  return others.length === 0 ? named : [...named, `Other actions: ${others.join(", ")}.`];
 }
 
 function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words): readonly string[] {
   if (incidents.length === 0) return [];
-  const named = incidents
-    .slice(0, NAMED_MAX)
-    .map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
-  const more = incidents.length > NAMED_MAX ? ", …" : "";
+  const names = incidents.map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
   const number = incidents.length === 1 ? `One ${noun}` : count(incidents.length, noun);
-  return [`${number}: ${named.join(", ")}${more}.`];
+  return [`${number}: ${listNames(names)}.`];
 }
 
 function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {

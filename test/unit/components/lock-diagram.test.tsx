@@ -39,7 +39,7 @@ it("shows a split vote by client, and a hold on another lock only as a note", ()
     <QuorumDiagram diagram={buildRunDiagram({ ...RUN, events, claims: RUN.claims.slice(0, 1), overlaps: [] }, 300)} />,
   );
   expect(screen.getByText(`Lock: ${resource}`)).toBeTruthy();
-  expect(screen.getByText("Bob on 2, Alice on 2")).toBeTruthy();
+  expect(screen.getByText("Bob: 2 of 4, Alice: 2 of 4")).toBeTruthy();
   expect(screen.getAllByText("Refused")).toHaveLength(2);
   expect(within(screen.getByRole("listitem", { name: "Alice" })).getByText("Other lock: lab:door")).toBeTruthy();
 });

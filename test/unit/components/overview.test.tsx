@@ -70,7 +70,7 @@ describe("the Overview", () => {
     const advice: Advice = { action: "force_expire", reason: "Clients wait.", check: "Has it exited?" };
     const issue = causeOf({ kind: "client", locks: 2, items: [...second.items, ...first.items], advice });
     await open({ now: [issue] }, { url: "?lock=first" });
-    expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("Force-expire (check first) for second");
+    expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("Force-expire (check first) · second");
     await userEvent.click(await screen.findByRole("button", { name: "Show that lock" }));
     await screen.findByRole("article", { name: "second" });
     expect(screen.queryByRole("button", { name: "Show that lock" })).toBeNull();

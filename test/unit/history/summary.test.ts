@@ -88,3 +88,22 @@ test("the summary escapes invisible characters in lock names", () => {
   const summary = summaryOf(RANGE, { ...QUIET, stuck: [{ event, resources: [resource] }], doubleHolders }, "UTC");
   expect(summary).toContain("1 stuck lock: job\\x0a. One possible overlap: job\\x0a at 04:20.");
 });
+
+test("actions and overlaps that are not named are counted", () => {
+  const verbs = ["force-expired", "force-expired", "force-expired", "force-expired", "revoked"] as const;
+  const freed = verbs.map((verb) => ({ verb, actor: "mira", reason: null, locks: 2 }));
+  const overlap = { at: at("04:20"), lock: { resource: "job" }, cause: { kind: "forced" } } as unknown as DoubleHolder;
+  expect(summaryOf(RANGE, { ...QUIET, freed, doubleHolders: Array(5).fill(overlap) }, "UTC")).toMatch(
+    /Other actions: 2 force-expires, 2 revokes\. 5 possible overlaps: .* and 2 more\.$/,
+  );
+});
+
+test("a node that was started without its data is told apart from one that kept it", async () => {
+  const store = await Store.open(filePlace(), OWNER);
+  const record = await ActionRecord.open(store, "");
+  for (const data of ["keep", "empty"])
+    await record.append({ ...entry(data), at: NOW, action: "node.healed", target: "b", details: { data } });
+  const { events } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "action" });
+  expect(events.map((event) => event.kind === "action" && event.subject)).toEqual(["b (empty start)", undefined]);
+  await record.close();
+});
