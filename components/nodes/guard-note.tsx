@@ -23,8 +23,8 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
         <ShieldOff aria-hidden className="mt-0.5 size-4 shrink-0" />
         <span>
           The restart guard is off: a node that restarts without its data may grant a lock that is still held. With{" "}
-          <code>REDLOCK_GUARD=full</code>, this console ignores such a node until its lost locks have expired. The guard
-          protects only clients that enable it, and requires <code>maxmemory-policy noeviction</code>.
+          <code>REDLOCK_GUARD=full</code>, this console takes no locks on it until its lost locks have expired. The
+          guard protects only clients that enable it, and requires <code>maxmemory-policy noeviction</code>.
         </span>
       </p>
     );
