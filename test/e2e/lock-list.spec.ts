@@ -27,7 +27,7 @@ function isCut(link: Locator): Promise<boolean> {
 }
 
 test.beforeAll(async () => {
-  running = await startConsole();
+  running = await startConsole({ REDLOCK_MAX_TTL_MS: "10m" });
   addresses = (await running.cluster()).nodes.map(({ address }) => address);
   for (const name of [LONG_NAME, HUGE_NAME, "orders:1", "orders:2"]) await writeLock(name);
 });

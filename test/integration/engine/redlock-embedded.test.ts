@@ -7,6 +7,7 @@ import { type EmbeddedCluster, type EmbeddedNode, startEmbeddedCluster } from "@
 import { RedlockEngine } from "@/lib/engine/core";
 import { systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters, type MasterNode } from "@/lib/masters";
+import { request } from "../../support/engine/test-master";
 import { until } from "../../support/until";
 
 // The engine on the embedded cluster: nodes that come back with their data, and connections that are slowed and cut.
@@ -102,11 +103,12 @@ test("a cut long enough for the connections to be given up leaves no key either"
   const node = nodeAt(0);
   const probing = redlock.tryAcquire(["long"], 60_000);
   await cluster.apply(node.id, "partition");
+  const unanswered = masters[0]?.extend(request());
   const outcome = await probing;
   if (outcome.kind === "acquired") await outcome.lock.release();
   const second = await redlock.tryAcquire(["long"], 60_000);
   if (second.kind === "acquired") await second.lock.release();
-  await until(() => /connect/i.test(masters[0]?.status().faults[0] ?? ""), "the give-up", 15_000);
+  expect(await unanswered).toMatchObject({ kind: "unreachable", reason: expect.stringContaining("connection lost") });
   await cluster.heal(node.id);
   await untilAllUp();
   await untilGoneFrom("long");
