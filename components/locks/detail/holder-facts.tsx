@@ -72,7 +72,7 @@ export function LockHolder({ lock }: Props): ReactNode {
               <CopyButton text={holder.fingerprint} what="holder ID" />
             </>
           ),
-          "From token": holder?.label !== name && holder?.label,
+          "From token": !revoked && holder?.label !== name && holder?.label,
           Library: holder && !revoked && <ClientName lock={lock} />,
         }}
       />

@@ -72,7 +72,9 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
         {(lock) => (
           <>
             <div className="wrap-anywhere grid gap-2 border-line border-t bg-bg px-4 py-3">
-              {lock.revoked && <p>Revoked: cannot be extended, and blocks other clients until it expires.</p>}
+              {lock.revoked && !lock.noExpiry && (
+                <p>Revoked: cannot be extended, and blocks other clients until it expires.</p>
+              )}
               <OldHolderWarning lock={lock} />
               {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
               {lock.verdict !== "free" && <LockAdvice lock={lock} />}
