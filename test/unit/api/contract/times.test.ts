@@ -3,7 +3,7 @@ import { auditQuerySchema, formatDuration, readDuration, readMoment } from "@/li
 
 const AT = Date.UTC(2026, 0, 31, 8, 0, 0);
 
-test("durations under 100 ms are formatted in milliseconds", () => {
+test("durations under a second are formatted in milliseconds", () => {
   expect([-5, 0, 1, 40, 999.9, 1000].map(formatDuration)).toEqual(["0s", "0s", "1ms", "40ms", "999ms", "1s"]);
 });
 
