@@ -1,12 +1,12 @@
 import { chromium, type Page } from "@playwright/test";
 import { expect, test } from "vitest";
 import { getLockStatus, LOCK_STATUS_LABELS, type LockList } from "@/lib/api/contract";
-import { median, sleep } from "../bench/support/bench";
+import { sleep } from "../bench/support/bench";
 import { CHROMIUM_ARGS } from "../support/browser/chromium";
 import { type RunningConsole, startConsole } from "../support/console/console";
 import { occupyCores } from "../support/load/busy-cores";
 import { startClients } from "../support/load/load-clients";
-import { heapOf, REPORT_HEAP } from "../support/load/load-memory";
+import { measureIdleHeapMb, REPORT_HEAP, sampleHeapMb } from "../support/load/load-memory";
 import { listedLocks, StreamPage } from "../support/load/load-pages";
 import { disturbNodes, type Ledger, ledgerOf, phasesOf, readRecord, useLocks } from "../support/load/load-people";
 import { until } from "../support/until";
@@ -15,12 +15,14 @@ const MINUTES = Number(process.env.LOAD_SOAK_MINUTES ?? 5);
 const FOR_MS = MINUTES * 60_000;
 const WRITES_PER_SECOND = 200;
 const PEOPLE = 5;
-const HEAP_EVERY_MS = 2000;
-/**
- * What the heap may grow by from the middle fifth of the time to the last one. Lists of bounded length still fill then: it was 2 to 3 MB, and 5 MB with
- * 400 bytes left behind by each change of a lock. In a run of 25 minutes the heap stayed the same from the fifteenth on.
- */
-const HEAP_MB_MAX = 4.5;
+/** Caches and bounded lists fill during the first part of the load. The second part is checked for leaks. */
+const WARM_UP_MS = 0.4 * FOR_MS;
+/** The heap under load is measured this long before the load ends. */
+const MEASURE_MS = 5000;
+/** Bounded lists still fill in the second part: about 1 MB was measured, and 5.6 MB with 400 bytes leaked by each change of a lock. */
+const RETAINED_MB_MAX = 3;
+/** Only catches a queue without a bound: work in flight took up to 15 MB on a machine that ran this test twice at once. */
+const BACKLOG_MB_MAX = 40;
 const STREAMS = 47;
 /** Lists that pages show: all locks, the first and the last ones, and a search. */
 const QUERIES = ["", "sort=resource&limit=50", "sort=-resource&limit=100", "sort=resource&limit=50&q=orders:1"];
@@ -46,16 +48,10 @@ test(
     try {
       const shown = await Promise.all(BROWSER_PATHS.map(() => browser.newPage()));
       await Promise.all(shown.map((page, index) => page.goto(console.url + BROWSER_PATHS[index])));
-      occupyCores(FOR_MS);
       const answered: Ledger = new Map();
-      const ended = AbortSignal.timeout(FOR_MS);
-      const names = Array.from({ length: PEOPLE }, (_, index) => `lock:person:${index}`);
-      const [{ granted }, heaps] = await Promise.all([
-        clients.write(WRITES_PER_SECOND, FOR_MS),
-        heapsOf(console, ended),
-        disturbNodes(console, answered, FOR_MS),
-        ...names.map((name) => useLocks(console, answered, name, ended)),
-      ]);
+      const load = { console, clients, pages, answered };
+      const warmUp = await applyLoad(load, WARM_UP_MS);
+      const last = await applyLoad(load, FOR_MS - WARM_UP_MS);
       await clients.hold(LISTED_MIN);
       for (const { query, pages } of streams) await areRight(console, query, pages);
       await until(() => isRight(console, shown[2]), "the browser to show the locks as they are");
@@ -63,10 +59,9 @@ test(
       const entries = await readRecord(console);
       expect(ledgerOf(entries)).toEqual(answered);
       expect([...phasesOf(entries).values()].filter((phases) => phases.join() !== "intent,outcome")).toEqual([]);
-      const heapMb = (fifth: number) =>
-        median(heaps.slice((fifth * heaps.length) / 5, ((fifth + 1) * heaps.length) / 5)) / 2 ** 20;
-      expect(heapMb(4) - heapMb(2)).toBeLessThan(HEAP_MB_MAX);
-      expect(granted).toBeGreaterThan((WRITES_PER_SECOND * FOR_MS) / 2000);
+      expect(last.idleMb - warmUp.idleMb, "MB retained").toBeLessThan(RETAINED_MB_MAX);
+      expect(last.loadedMb - last.idleMb, "MB of backlog").toBeLessThan(BACKLOG_MB_MAX);
+      expect(warmUp.granted + last.granted).toBeGreaterThan((WRITES_PER_SECOND * FOR_MS) / 2000);
     } finally {
       await Promise.all([...pages.map((page) => page.close()), browser.close(), clients.close()]);
       await console.stop();
@@ -74,6 +69,32 @@ test(
   },
   FOR_MS + 9 * 60_000,
 );
+
+interface Load {
+  readonly console: RunningConsole;
+  readonly clients: ReturnType<typeof startClients>;
+  readonly pages: readonly StreamPage[];
+  readonly answered: Ledger;
+}
+
+/**
+ * Runs the load, then lets the console idle with its streams open, and measures the heap in both states.
+ * Only the idle heap shows a small leak: work in flight takes megabytes, and more on a busier machine.
+ */
+async function applyLoad({ console, clients, pages, answered }: Load, forMs: number) {
+  for (const page of pages) page.resumePolling();
+  occupyCores(forMs);
+  const ended = AbortSignal.timeout(forMs);
+  const names = Array.from({ length: PEOPLE }, (_, index) => `lock:person:${index}`);
+  const [{ granted }, loadedMb] = await Promise.all([
+    clients.write(WRITES_PER_SECOND, forMs),
+    sleep(forMs - MEASURE_MS).then(() => sampleHeapMb(console)),
+    disturbNodes(console, answered, forMs),
+    ...names.map((name) => useLocks(console, answered, name, ended)),
+  ]);
+  await Promise.all(pages.map((page) => page.pausePolling()));
+  return { granted, loadedMb, idleMb: await measureIdleHeapMb(console) };
+}
 
 async function areRight(console: RunningConsole, query: string, pages: readonly StreamPage[]): Promise<void> {
   const agree = async () => {
@@ -91,14 +112,4 @@ async function isRight(console: RunningConsole, page: Page | undefined): Promise
     (lock, index) =>
       rows[index]?.includes(lock.resource) === true && rows[index].includes(LOCK_STATUS_LABELS[getLockStatus(lock)]),
   );
-}
-
-/** The heap every few seconds. */
-async function heapsOf(console: RunningConsole, ended: AbortSignal): Promise<readonly number[]> {
-  const heaps: number[] = [];
-  while (!ended.aborted) {
-    heaps.push(await heapOf(console));
-    await sleep(HEAP_EVERY_MS);
-  }
-  return heaps;
 }

@@ -16,6 +16,8 @@ export class StreamPage {
   /** Null for a list without a limit. */
   #rows: readonly string[] | null = null;
   #lastId = "";
+  #isPolling = true;
+  #polled: Promise<void> = Promise.resolve();
   events = 0;
   connections = 0;
 
@@ -29,6 +31,16 @@ export class StreamPage {
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#done;
+  }
+
+  /** Stops sending requests and waits for those in flight. The stream stays open. */
+  async pausePolling(): Promise<void> {
+    this.#isPolling = false;
+    await this.#polled;
+  }
+
+  resumePolling(): void {
+    this.#isPolling = true;
   }
 
   /** The locks that it shows, in the form of `listedLocks`. */
@@ -84,14 +96,19 @@ export class StreamPage {
     const { signal } = this.#closed;
     for (const path of ["me", "clusters", "causes", "incidents"]) await this.#console.get(`/api/v1/${path}`);
     while (!signal.aborted) {
-      const [id] = this.#locks.keys();
-      if (id !== undefined) await this.#console.lock(id);
-      await this.#console.get("/api/v1/causes");
+      if (this.#isPolling) this.#polled = this.#poll();
+      await this.#polled;
       await Promise.race([
         sleep(REQUEST_EVERY_MS),
         new Promise((resolve) => signal.addEventListener("abort", resolve)),
       ]);
     }
+  }
+
+  async #poll(): Promise<void> {
+    const [id] = this.#locks.keys();
+    if (id !== undefined) await this.#console.lock(id);
+    await this.#console.get("/api/v1/causes");
   }
 }
 

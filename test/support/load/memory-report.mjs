@@ -1,6 +1,6 @@
-// Loaded into a console through NODE_OPTIONS: prints the bytes on its heap after a forced collection, at each SIGUSR2.
+// Loaded into a console through NODE_OPTIONS: prints the bytes of data on its heap after a forced collection, at each SIGUSR2.
 
-import { setFlagsFromString } from "node:v8";
+import { getHeapCodeStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 process.on("SIGUSR2", () => {
@@ -10,6 +10,9 @@ process.on("SIGUSR2", () => {
   collect();
   setImmediate(() => {
     collect();
-    console.log(`heap ${process.memoryUsage().heapUsed}`);
+    const { heapUsed } = process.memoryUsage();
+    // V8 compiles and discards megabytes of code for minutes after the start.
+    const code = getHeapCodeStatistics();
+    console.log(`heap ${heapUsed - code.code_and_metadata_size - code.bytecode_and_metadata_size}`);
   });
 });
