@@ -89,17 +89,18 @@ export interface Freed {
 /** Actions that take a lock from its holder. */
 const FREEING = "lock.force_expired,lock.revoked";
 
-/** Who force-expired or revoked locks in a range, the most first. */
+/** Who force-expired or revoked locks in a range, the most first. Repeating an action on a lock does not count it again. */
 export async function freedIn(
   { database, owner }: Store,
   range: Pick<ActionFilter, "from" | "to">,
 ): Promise<readonly Freed[]> {
-  const found = new Map<string, Freed>();
-  const add = (action: string, actor: string, reason: string | null, locks: number): void => {
+  const found = new Map<string, Omit<Freed, "locks"> & { readonly resources: Set<string> }>();
+  const add = (action: string, actor: string, reason: string | null, resource: string): void => {
     const verb = action === "lock.revoked" ? "revoked" : "force-expired";
     const key = JSON.stringify([verb, actor, reason]);
-    const known = found.get(key) ?? { verb, actor, reason, locks: 0 };
-    found.set(key, { ...known, locks: known.locks + locks });
+    const known = found.get(key) ?? { verb, actor, reason, resources: new Set() };
+    known.resources.add(resource);
+    found.set(key, known);
   };
   const outcomes = database
     .selectFrom("actions")
@@ -107,20 +108,23 @@ export async function freedIn(
     .where("phase", "=", "outcome");
   const onSeveral = database.selectFrom("action_resources").select("action_seq");
   const single = await outcomes
-    .select(({ fn }) => ["action", "person", "reason", "outcome", fn.countAll<number>().as("count")])
+    .select(["action", "person", "reason", "outcome", "target"])
+    .distinct()
     .where("seq", "not in", onSeveral)
-    .groupBy(["action", "person", "reason", "outcome"])
     .execute();
-  for (const { action, person, reason, outcome, count } of single)
-    if (isFreed(outcome)) add(action, person, reason, count);
+  for (const { action, person, reason, outcome, target } of single)
+    if (isFreed(outcome)) add(action, person, reason, target);
   const several = await outcomes
-    .select(["action", "person", "reason", "outcome", "details"])
+    .select(["action", "person", "reason", "outcome", "target", "details"])
     .where("seq", "in", onSeveral)
     .execute();
-  for (const { action, person, reason, outcome, details } of several) {
-    add(action, person, reason, freedItems(JSON.parse(details)) ?? Number(isFreed(outcome)));
+  for (const { action, person, reason, outcome, target, details } of several) {
+    const resources = freedItems(JSON.parse(details)) ?? (isFreed(outcome) ? [target] : []);
+    for (const resource of resources) add(action, person, reason, resource);
   }
-  return [...found.values()].filter(({ locks }) => locks > 0).toSorted((a, b) => b.locks - a.locks);
+  return [...found.values()]
+    .map(({ resources, ...who }) => ({ ...who, locks: resources.size }))
+    .toSorted((a, b) => b.locks - a.locks);
 }
 
 function isFreed(outcome: unknown): boolean {
@@ -128,9 +132,9 @@ function isFreed(outcome: unknown): boolean {
 }
 
 /** Of a bulk action, the locks that were freed; null for a lock over several resources. */
-function freedItems(details: unknown): number | null {
+function freedItems(details: unknown): readonly string[] | null {
   const items = typeof details === "object" && details !== null && "items" in details ? details.items : null;
-  return Array.isArray(items) ? items.filter((item) => isFreed(item?.outcome)).length : null;
+  return Array.isArray(items) ? items.filter((item) => isFreed(item?.outcome)).map(({ resource }) => resource) : null;
 }
 
 export interface ReleaseRequests {

@@ -29,6 +29,8 @@ export function summaryOf(range: Range, happened: Happened, timeZone: string): s
   const said = [
     ...outageSentences(outages, words, range),
     ...nodeSentences(happened.nodeFailures, words, range),
+    // The outage of a single server is that of its node.
+    ...(outages.some(({ n }) => n === 1) ? [] : earlierNodeSentences(happened.nodeFailures)),
     ...stuckSentences(happened.stuck),
     ...requestSentences(happened.releaseRequests),
     ...freedSentences(freed),
@@ -68,6 +70,21 @@ function nodeSentences(failures: Happened["nodeFailures"], words: Words, { to }:
   if (open.length === 0) return [];
   const names = open.map(({ node, state }) => `${node} (${state.replaceAll("_", " ")})`);
   return [`${count(open.length, "node")} still unavailable at ${words.time(to)}: ${listNames(names)}.`];
+}
+
+/** The other nodes that were unavailable, with their total downtime, the longest first. */
+function earlierNodeSentences(failures: Happened["nodeFailures"]): readonly string[] {
+  const unavailable = failures.filter(({ state }) => state !== "degraded");
+  const nodes = [...new Set(unavailable.map(({ node }) => node))].flatMap((node) => {
+    const own = unavailable.filter((failure) => failure.node === node);
+    if (own.some(({ until }) => until === null)) return [];
+    const totalMs = own.reduce((sum, { at, until }) => sum + (until ?? at) - at, 0);
+    const end = own.every(({ isEndKnown }) => isEndKnown) ? "" : " or longer";
+    return [{ totalMs, name: `${node} (${formatDuration(totalMs)}${end})` }];
+  });
+  if (nodes.length === 0) return [];
+  const names = nodes.toSorted((a, b) => b.totalMs - a.totalMs).map(({ name }) => name);
+  return [`${count(nodes.length, "node")} unavailable earlier: ${listNames(names)}.`];
 }
 
 function stuckSentences(stuck: readonly Stuck[]): readonly string[] {

@@ -19,12 +19,28 @@ describeStores("the past", (newPlace) => {
     const store = await Store.open(await newPlace(), OWNER);
     const record = await ActionRecord.open(store, "");
     for (const id of ["1", "2"]) {
-      await record.append({ ...entry(`f${id}`), at: NOW, action: "lock.force_expired", outcome: "expired" });
-      await record.append({ ...entry(`r${id}`), at: NOW, action: "lock.revoked", outcome: "revoked" });
+      await record.append({ ...entry(`f${id}`), target: id, action: "lock.force_expired", outcome: "expired" });
+      await record.append({ ...entry(`r${id}`), target: id, action: "lock.revoked", outcome: "revoked" });
     }
     const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" });
     expect(summary).toContain("2 locks force-expired by ann");
     expect(summary).toContain("2 locks revoked by ann");
+    await record.close();
+  });
+
+  test("counts a lock once in the summary when its force-expire is repeated", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const record = await ActionRecord.open(store, "");
+    const forced = (id: string) => ({ ...entry(id), action: "lock.force_expired", details: {} });
+    const items = Object.entries({ a: "partial", b: "expired", c: "none" }).map(([resource, outcome]) => ({
+      resource,
+      outcome,
+    }));
+    await record.append({ ...forced("1"), outcome: "partial", details: { resources: ["a", "b", "c"], items } });
+    await record.append({ ...forced("2"), outcome: "partial" });
+    await record.append({ ...forced("3"), outcome: "expired" });
+    const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" });
+    expect(summary).toContain("2 locks force-expired by ann");
     await record.close();
   });
 

@@ -69,6 +69,19 @@ test("the summary names nodes that are still unavailable, and a short outage by 
   );
 });
 
+test("the summary adds up the downtime of nodes that are no longer known to be unavailable", () => {
+  const states = (...steps: [time: string, state: string][]) => steps.map(([time, state]) => ({ at: at(time), state }));
+  const nodes = [
+    { node: "a", states: states(["01:00", "unreachable"], ["01:05", "unknown"]) },
+    { node: "b", states: states(["02:00", "unreachable"], ["02:10", "quarantined"], ["02:11", "admitted"]) },
+    { node: "c", states: states(["03:00", "degraded"], ["04:00", "admitted"]) },
+    { node: "d", states: states(["03:00", "unreachable"], ["04:00", "admitted"], ["07:00", "unreachable"]) },
+  ];
+  expect(summaryOf(RANGE, { ...QUIET, nodeFailures: nodeFailuresIn({ nodes }) }, "UTC")).toContain(
+    "1 node still unavailable at 08:00: d (unreachable). 2 nodes unavailable earlier: b (11m), a (5m or longer).",
+  );
+});
+
 test("summarizes stuck locks and release requests, whatever the event filter", async () => {
   const store = await Store.open(filePlace(), OWNER);
   const record = await ActionRecord.open(store, "");
