@@ -108,7 +108,7 @@ test("guidance for an absent key names the lock first, and a dry run is conditio
   expect(err).toMatch(/lock:invoice:7 .*confirmed lock\ncache:invoice:7.*does not exist/s);
   expect(err).not.toContain("--holder");
   expect((await run("force-expire", "shop_database_lock:invoice:7", "--dry-run")).out).toMatch(
-    /would be deleted +no TTL/,
+    /key will be deleted +no TTL/,
   );
 });
 

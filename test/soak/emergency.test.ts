@@ -216,7 +216,7 @@ test.each([
 
     const { child, output, finished } = cli.start(await setLock("orders:1"), env);
     child.stderr.on("data", (text) => String(text).includes("Nothing was done") && child.kill("SIGKILL"));
-    child.stdout.on("data", () => output().includes("Outcome: expired") && child.kill("SIGKILL"));
+    child.stdout.on("data", () => output().includes("Outcome: force-expired") && child.kill("SIGKILL"));
     await finished;
     expect(state).toBe("silent");
     expect(await countKeys("orders:1")).toBe(keys);

@@ -1,15 +1,16 @@
 import type { ReactNode } from "react";
+import { NODE_RESULT_LABELS } from "@/lib/api/contract";
 import type { BulkReport } from "@/lib/web";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { TimeLeft } from "../../ui/time-left";
 import { getCountdownStart } from "./outcomes";
 
-const RESULTS = {
-  deleted: { will: "key will be deleted", did: "key deleted", color: "text-ink" },
-  revoked: { will: "token will be replaced, TTL kept", did: "token replaced, TTL kept", color: "text-ink" },
-  changed: { will: "other token: skipped", did: "other token: skipped", color: "text-risk" },
-  gone: { will: "no key", did: "no key", color: "text-mute" },
-  unreachable: { will: "unreachable: key may remain", did: "unreachable: key may remain", color: "text-unk" },
+const COLORS = {
+  deleted: "text-ink",
+  revoked: "text-ink",
+  changed: "text-risk",
+  gone: "text-mute",
+  unreachable: "text-unk",
 } as const;
 
 /** What an action on one lock will do, or did, on each node. */
@@ -35,7 +36,7 @@ export function NodesTable({ report }: { readonly report: BulkReport }): ReactNo
                 {node}
               </th>
               <Cell isWrapping>
-                <span className={RESULTS[result].color}>{RESULTS[result][answer.dryRun ? "will" : "did"]}</span>
+                <span className={COLORS[result]}>{NODE_RESULT_LABELS[result][answer.dryRun ? "will" : "did"]}</span>
                 {reason !== null && <span className="wrap-anywhere block text-mute">{reason}</span>}
               </Cell>
               <Cell>

@@ -1,5 +1,6 @@
 // lib/api/contract: the HTTP API: schemas of input and answers, error codes, events, resource ids. Also imported by the browser, so nothing here needs Node.
 
+export * from "./action-results";
 export * from "./advice";
 export * from "./alerts";
 export * from "./answers";

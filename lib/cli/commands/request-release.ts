@@ -32,7 +32,7 @@ export const requestRelease: Command = {
       body: { fingerprint, reason, waitMs },
       signal,
     });
-    output.answer(answer, () => output.print(`${plain(answer.message)}\nOutcome: ${answer.outcome}`));
+    output.answer(answer, () => output.print(`${plain(answer.message)}\nOutcome: ${answer.outcome.replace("_", " ")}`));
     return answer.outcome === "released" ? EXIT.done : EXIT.refused;
   },
 };

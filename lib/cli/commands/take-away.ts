@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
-import { resourceIdOf } from "@/lib/api/contract";
+import { NODE_RESULT_LABELS, resourceIdOf } from "@/lib/api/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
@@ -12,6 +12,13 @@ import { reasonOf } from "./nodes";
 
 /** The action requires a reason. A dry run is not recorded. */
 const DRY_RUN_REASON = "dry run";
+
+const OUTCOME_LABELS = {
+  expired: "force-expired",
+  revoked: "revoked",
+  partial: "partially applied",
+  none: "nothing changed",
+} as const;
 
 const options = {
   holder: { type: "string", takes: "ID", help: "holder ID printed by show; only this holder's lock is changed" },
@@ -151,14 +158,14 @@ function printAnswer(
   const formatResult = ({ node, result }: (typeof nodes)[number]): string => {
     // The API reports every node that could not be changed as unreachable.
     if (result === "unreachable" && replicas.some(({ id }) => id === node)) return "not changed";
-    return dryRun && (result === "deleted" || result === "revoked") ? `would be ${result}` : result;
+    return NODE_RESULT_LABELS[result][dryRun ? "will" : "did"];
   };
   const rows = nodes.map((row) => [row.node, formatResult(row), formatTtl(row, dryRun), row.reason ?? ""]);
   for (const line of table([["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], ...rows])) output.print(line);
   output.print(
     `Old holder may consider the lock valid for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}\nAvailable in: ${time(freeFromMs)}`,
   );
-  if (!dryRun) output.print(`Outcome: ${outcome}`);
+  if (!dryRun) output.print(`Outcome: ${OUTCOME_LABELS[outcome]}`);
 }
 
 function printCautions({ warnings = [], check, dryRun }: ForceExpireAnswer | RevokeAnswer, output: Output): void {

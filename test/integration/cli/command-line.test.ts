@@ -160,7 +160,7 @@ describe("the command line", () => {
     });
     const words = ["revoke", "orders:7", "--holder", fingerprintOf(token), "--reason", "stuck", "--yes"];
     expect((await run(["force-expire", "orders:7", "--dry-run"])).out).toMatch(/deleted +\d/);
-    expect(await run(words)).toMatchObject({ code: 0, out: expect.stringMatching(/revoked +\d/) });
+    expect(await run(words)).toMatchObject({ code: 0, out: expect.stringMatching(/TTL kept +\d/) });
     expect(await run(["extend", "orders:7", "--token", token])).toMatchObject({ code: 1 });
   });
 
