@@ -56,7 +56,7 @@ export function EventFilterBar() {
         aria-label="Search events"
         value={filter.q}
         onChange={({ target }) => setFilter({ q: target.value })}
-        placeholder="Lock, node, user, reason"
+        placeholder="Search events"
         autoComplete="off"
         className={inputLook("min-h-7! min-w-40 flex-1 py-0.5! text-[13px]")}
       />

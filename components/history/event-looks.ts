@@ -68,7 +68,7 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
     }
     case "double_holder": {
       const { lock, cause, overlapMs } = event.incident;
-      const length = overlapMs === null ? "Unbounded overlap" : `Overlap up to ${formatDuration(overlapMs)}`;
+      const length = overlapMs === null ? "Any overlap has no known end" : `Overlap up to ${formatDuration(overlapMs)}`;
       return { subject: readableKey(lock.resource), text: `${length}. ${cause.text}` };
     }
     case "outage":

@@ -4,6 +4,7 @@ import { type ActionFilter, fitting } from "../store/action-filter";
 import type { Store } from "../store/store";
 import type { Tables } from "../store/tables";
 import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
+import { groupedBy } from "./grouped";
 
 /** Actions that are listed one by one. */
 const ACTIONS_MAX = 500;
@@ -83,7 +84,9 @@ export interface Freed {
   readonly verb: "force-expired" | "revoked";
   readonly actor: string;
   readonly reason: string | null;
-  readonly locks: number;
+  readonly resources: readonly string[];
+  /** Those whose last force-expire or revoke in the range was this one, and was only partially applied. */
+  readonly partial: readonly string[];
 }
 
 /** Actions that take a lock from its holder. */
@@ -94,47 +97,51 @@ export async function freedIn(
   { database, owner }: Store,
   range: Pick<ActionFilter, "from" | "to">,
 ): Promise<readonly Freed[]> {
-  const found = new Map<string, Omit<Freed, "locks"> & { readonly resources: Set<string> }>();
-  const add = (action: string, actor: string, reason: string | null, resource: string): void => {
-    const verb = action === "lock.revoked" ? "revoked" : "force-expired";
-    const key = JSON.stringify([verb, actor, reason]);
-    const known = found.get(key) ?? { verb, actor, reason, resources: new Set() };
-    known.resources.add(resource);
-    found.set(key, known);
-  };
   const outcomes = database
     .selectFrom("actions")
     .where((build) => fitting(build, owner.cluster, { ...range, action: FREEING }))
     .where("phase", "=", "outcome");
   const onSeveral = database.selectFrom("action_resources").select("action_seq");
   const single = await outcomes
-    .select(["action", "person", "reason", "outcome", "target"])
-    .distinct()
+    .select(({ fn }) => ["action", "person", "reason", "outcome", "target", fn.max("at").as("at")])
     .where("seq", "not in", onSeveral)
+    .groupBy(["action", "person", "reason", "outcome", "target"])
     .execute();
-  for (const { action, person, reason, outcome, target } of single)
-    if (isFreed(outcome)) add(action, person, reason, target);
   const several = await outcomes
-    .select(["action", "person", "reason", "outcome", "target", "details"])
+    .select(["action", "person", "reason", "outcome", "target", "at", "details"])
     .where("seq", "in", onSeveral)
     .execute();
-  for (const { action, person, reason, outcome, target, details } of several) {
-    const resources = freedItems(JSON.parse(details)) ?? (isFreed(outcome) ? [target] : []);
-    for (const resource of resources) add(action, person, reason, resource);
-  }
-  return [...found.values()]
-    .map(({ resources, ...who }) => ({ ...who, locks: resources.size }))
-    .toSorted((a, b) => b.locks - a.locks);
+  const items = several.flatMap(
+    ({ details, ...row }) => listItems(JSON.parse(details))?.map((item) => ({ ...row, ...item })) ?? row,
+  );
+  const done = [...single, ...items].filter(({ outcome }) => isFreed(outcome)).toSorted((a, b) => a.at - b.at);
+  const lastByTarget = new Map(done.map((row) => [row.target, row]));
+  const groups = groupedBy(done, ({ action, person, reason }) => JSON.stringify([action, person, reason]));
+  return [...groups.values()]
+    .map(
+      (rows): Freed => ({
+        verb: rows[0]?.action === "lock.revoked" ? "revoked" : "force-expired",
+        actor: rows[0]?.person ?? "",
+        reason: rows[0]?.reason ?? null,
+        resources: [...new Set(rows.map(({ target }) => target))],
+        partial: rows.flatMap((row) =>
+          row.outcome === "partial" && lastByTarget.get(row.target) === row ? row.target : [],
+        ),
+      }),
+    )
+    .toSorted((a, b) => b.resources.length - a.resources.length);
 }
 
 function isFreed(outcome: unknown): boolean {
   return typeof outcome === "string" && outcome !== "none" && !/^(refused|failed)/.test(outcome);
 }
 
-/** Of a bulk action, the locks that were freed; null for a lock over several resources. */
-function freedItems(details: unknown): readonly string[] | null {
+/** The locks of a bulk action; null for one lock over several resources. */
+function listItems(details: unknown): readonly { readonly target: string; readonly outcome: string | null }[] | null {
   const items = typeof details === "object" && details !== null && "items" in details ? details.items : null;
-  return Array.isArray(items) ? items.filter((item) => isFreed(item?.outcome)).map(({ resource }) => resource) : null;
+  return Array.isArray(items)
+    ? items.map((item) => ({ target: String(item?.resource), outcome: item?.outcome ?? null }))
+    : null;
 }
 
 export interface ReleaseRequests {

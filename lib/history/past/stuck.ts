@@ -15,6 +15,8 @@ const SEEN_MS_MAX = 30_000;
 export interface Stuck {
   readonly event: Extract<HistoryEvent, { readonly kind: "stuck" | "ttl" }>;
   readonly resources: readonly string[];
+  /** Those that had not recovered at the end of the range. */
+  readonly unresolved: readonly string[];
 }
 
 interface Hold extends Range {
@@ -95,7 +97,7 @@ function together(holds: readonly Hold[]): readonly (readonly Hold[])[] {
 }
 
 /** @param lastAt last measurement of the consoles that are running */
-function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from }: Range, lastAt: number): Stuck {
+function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from, to }: Range, lastAt: number): Stuck {
   const resources = [...new Set(holds.map(({ resource }) => resource))];
   const [name = ""] = resources;
   const end = Math.max(...holds.map((hold) => hold.to));
@@ -107,5 +109,6 @@ function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from }:
     locks: resources.length,
     evidence: [...new Set(holds.flatMap(({ evidence }) => evidence))],
   };
-  return { event, resources };
+  const unresolved = holds.flatMap((hold) => (hold.to >= Math.min(lastAt, to) ? hold.resource : []));
+  return { event, resources, unresolved };
 }

@@ -11,6 +11,8 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 /** Of shorter periods the length is given too, since both ends may be the same minute, milliseconds. */
 const SHORT_MS = 10 * 60 * 1000;
 
+const OVERLAP_NOTE = " (also expected if the force-expired holder was dead)";
+
 interface Happened {
   readonly outages: readonly Outage[];
   readonly nodeFailures: Readonly<ReturnType<typeof nodeFailuresIn>>;
@@ -39,7 +41,7 @@ export function summaryOf(range: Range, happened: Happened, timeZone: string): s
       "double holder",
       words,
     ),
-    ...holderSentences(doubleHolders.filter(isPossibleOverlap), "possible overlap", words),
+    ...holderSentences(doubleHolders.filter(isPossibleOverlap), "possible overlap", words, OVERLAP_NOTE),
     ...gapSentences(gaps, words),
   ];
   const isCalm = outages.length + freed.length + doubleHolders.length === 0;
@@ -87,9 +89,33 @@ function earlierNodeSentences(failures: Happened["nodeFailures"]): readonly stri
   return [`${count(nodes.length, "node")} unavailable earlier: ${listNames(names)}.`];
 }
 
-function stuckSentences(stuck: readonly Stuck[]): readonly string[] {
-  const names = [...new Set(stuck.flatMap(({ event, resources }) => (event.kind === "stuck" ? resources : [])))];
-  return names.length === 0 ? [] : [`${count(names.length, "stuck lock")}: ${listNames(names.map(shortenName))}.`];
+function stuckSentences(problems: readonly Stuck[]): readonly string[] {
+  const stuck = problems.filter(({ event }) => event.kind === "stuck");
+  const ttls = problems.filter(({ event }) => event.kind === "ttl");
+  return [
+    ...describeLocks(
+      stuck.flatMap(({ resources }) => resources),
+      (total) => count(total, "stuck lock"),
+    ),
+    ...describeLocks(
+      stuck.flatMap(({ unresolved }) => unresolved),
+      () => "Still stuck at the last sample",
+    ),
+    ...describeLocks(
+      ttls.flatMap(({ resources }) => resources),
+      (total) => `${count(total, "lock")} with no TTL or an unusual TTL`,
+    ),
+  ];
+}
+
+/** A sentence that counts and names each lock once; none without locks. */
+function describeLocks(resources: readonly string[], label: (total: number) => string): readonly string[] {
+  const distinct = [...new Set(resources)];
+  return distinct.length === 0 ? [] : [`${label(distinct.length)}: ${listLocks(distinct)}.`];
+}
+
+function listLocks(resources: readonly string[]): string {
+  return listNames(resources.map(shortenName));
 }
 
 function requestSentences(byActor: readonly ReleaseRequests[]): readonly string[] {
@@ -111,20 +137,26 @@ function listNames(names: readonly string[]): string {
 }
 
 function freedSentences(freed: readonly Freed[]): readonly string[] {
-  const named = freed.slice(0, NAMED_MAX).map(({ verb, actor, reason, locks }) => {
-    return `${count(locks, "lock")} ${verb} by ${actor}${reason === null ? "" : `, reason: ${reason}`}.`;
+  const named = freed.slice(0, NAMED_MAX).map(({ verb, actor, reason, resources }) => {
+    const why = reason === null ? "" : `, reason: ${reason}`;
+    return `${count(resources.length, "lock")} ${verb} by ${actor} (${listLocks(resources)})${why}.`;
   });
-  const rest = new Map<Freed["verb"], number>();
-  for (const { verb, locks } of freed.slice(NAMED_MAX)) rest.set(verb, (rest.get(verb) ?? 0) + locks);
-  const others = [...rest].map(([verb, locks]) => count(locks, verb === "revoked" ? "revoke" : "force-expire"));
-  return others.length === 0 ? named : [...named, `Other actions: ${others.join(", ")}.`];
+  const others = (["force-expired", "revoked"] as const).flatMap((verb) => {
+    const resources = freed.slice(NAMED_MAX).flatMap((each) => (each.verb === verb ? each.resources : []));
+    return describeLocks(resources, (total) => `${count(total, "lock")} ${verb} in other actions`);
+  });
+  const partial = describeLocks(
+    freed.flatMap(({ partial }) => partial),
+    () => "Last action only partially applied",
+  );
+  return [...named, ...others, ...partial];
 }
 
-function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words): readonly string[] {
+function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words, note = ""): readonly string[] {
   if (incidents.length === 0) return [];
   const names = incidents.map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
   const number = incidents.length === 1 ? `One ${noun}` : count(incidents.length, noun);
-  return [`${number}: ${listNames(names)}.`];
+  return [`${number}: ${listNames(names)}${note}.`];
 }
 
 function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {

@@ -32,15 +32,15 @@ describeStores("the past", (newPlace) => {
     const store = await Store.open(await newPlace(), OWNER);
     const record = await ActionRecord.open(store, "");
     const forced = (id: string) => ({ ...entry(id), action: "lock.force_expired", details: {} });
-    const items = Object.entries({ a: "partial", b: "expired", c: "none" }).map(([resource, outcome]) => ({
+    const items = Object.entries({ a: "partial", b: "partial", c: "none" }).map(([resource, outcome]) => ({
       resource,
       outcome,
     }));
     await record.append({ ...forced("1"), outcome: "partial", details: { resources: ["a", "b", "c"], items } });
     await record.append({ ...forced("2"), outcome: "partial" });
-    await record.append({ ...forced("3"), outcome: "expired" });
+    await record.append({ ...forced("3"), at: NOW + 1, outcome: "expired" });
     const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" });
-    expect(summary).toContain("2 locks force-expired by ann");
+    expect(summary).toContain("2 locks force-expired by ann (a, b). Last action only partially applied: b.");
     await record.close();
   });
 
@@ -80,7 +80,7 @@ describeStores("the past", (newPlace) => {
       { kind: "outage", at: NOW + 60_000, until: NOW + 120_000, voting: 1 },
     ]);
     expect(history.summary).toBe(
-      "15 Jan 2027, 08:00 to 08:13 UTC. 08:01 to 08:02 (1m) no quorum. 1 lock force-expired by ann, reason: INC-4711. " +
+      "15 Jan 2027, 08:00 to 08:13 UTC. 08:01 to 08:02 (1m) no quorum. 1 lock force-expired by ann (a), reason: INC-4711. " +
         "No data for 08:02 to 08:13.",
     );
     await record.close();

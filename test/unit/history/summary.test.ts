@@ -36,10 +36,12 @@ test("the summary has who did what, in the reader's time zone", () => {
   const doubleHolders = [
     { at: at("04:20"), lock: { resource: "invoice:run" }, cause: { kind: "forced" } } as unknown as DoubleHolder,
   ];
-  const freed = [{ verb: "revoked" as const, actor: "mira", reason: "INC-4711", locks: 41 }];
+  const resources = Array.from({ length: 41 }, (_, index) => `job:${index}`);
+  const freed = [{ verb: "revoked" as const, actor: "mira", reason: "INC-4711", resources, partial: ["job:7"] }];
   expect(summaryOf(RANGE, { ...QUIET, outages, doubleHolders, freed }, "Europe/Berlin")).toBe(
-    "20 Dec 2026, 01:00 to 09:00 CET. 03:53 to 05:12 no quorum. 41 locks revoked by mira, reason: INC-4711. " +
-      "One possible overlap: invoice:run at 05:20.",
+    "20 Dec 2026, 01:00 to 09:00 CET. 03:53 to 05:12 no quorum. " +
+      "41 locks revoked by mira (job:0, job:1, job:2 and 38 more), reason: INC-4711. Last action only partially applied: job:7. " +
+      "One possible overlap: invoice:run at 05:20 (also expected if the force-expired holder was dead).",
   );
 });
 
@@ -90,7 +92,9 @@ test("summarizes stuck locks and release requests, whatever the event filter", a
   const lock = { ...stuck, evidence: [{ kind: "stopped_renewing" as const, text: "", numbers: {} }] };
   await writeMeasurement(new Measurements(store), measurement(NOW, { problems: 1, problemLocks: [lock] }));
   const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "gap" });
-  expect(summary).toContain(`1 stuck lock: ${stuck.resource}. 2 release requests by ann (1 confirmed released).`);
+  expect(summary).toContain(
+    `1 stuck lock: ${stuck.resource}. Still stuck at the last sample: ${stuck.resource}. 2 release requests by ann (1 confirmed released).`,
+  );
   await record.close();
 });
 
@@ -98,16 +102,31 @@ test("the summary escapes invisible characters in lock names", () => {
   const resource = "job\n";
   const event = { kind: "stuck" as const, at: RANGE.from, until: null, name: resource, locks: 1, evidence: [] };
   const doubleHolders = [{ at: at("04:20"), lock: { resource }, cause: { kind: "forced" } } as unknown as DoubleHolder];
-  const summary = summaryOf(RANGE, { ...QUIET, stuck: [{ event, resources: [resource] }], doubleHolders }, "UTC");
-  expect(summary).toContain("1 stuck lock: job\\x0a. One possible overlap: job\\x0a at 04:20.");
+  const summary = summaryOf(
+    RANGE,
+    { ...QUIET, stuck: [{ event, resources: [resource], unresolved: [] }], doubleHolders },
+    "UTC",
+  );
+  expect(summary).toContain("1 stuck lock: job\\x0a. One possible overlap: job\\x0a at 04:20 ");
+});
+
+test("the summary names the locks that are still stuck, and those with an unusual TTL", () => {
+  const event = { at: RANGE.from, until: null, name: "job:*", locks: 2, evidence: [] };
+  const stuck = [
+    { event: { ...event, kind: "stuck" as const }, resources: ["job:1", "job:2"], unresolved: ["job:2"] },
+    { event: { ...event, kind: "ttl" as const }, resources: ["migrate"], unresolved: ["migrate"] },
+  ];
+  expect(summaryOf(RANGE, { ...QUIET, stuck }, "UTC")).toContain(
+    "2 stuck locks: job:1, job:2. Still stuck at the last sample: job:2. 1 lock with no TTL or an unusual TTL: migrate.",
+  );
 });
 
 test("actions and overlaps that are not named are counted", () => {
   const verbs = ["force-expired", "force-expired", "force-expired", "force-expired", "revoked"] as const;
-  const freed = verbs.map((verb) => ({ verb, actor: "mira", reason: null, locks: 2 }));
+  const freed = verbs.map((verb) => ({ verb, actor: "mira", reason: null, resources: ["a", "b"], partial: [] }));
   const overlap = { at: at("04:20"), lock: { resource: "job" }, cause: { kind: "forced" } } as unknown as DoubleHolder;
   expect(summaryOf(RANGE, { ...QUIET, freed, doubleHolders: Array(5).fill(overlap) }, "UTC")).toMatch(
-    /Other actions: 2 force-expires, 2 revokes\. 5 possible overlaps: .* and 2 more\.$/,
+    /2 locks force-expired in other actions: a, b\. 2 locks revoked in other actions: a, b\. 5 possible overlaps: .* and 2 more /,
   );
 });
 
