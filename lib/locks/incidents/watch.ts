@@ -2,7 +2,7 @@ import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/api
 import type { NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../timeline/recent-map";
 import { type Causes, fatesOf, isUnreleased, leadingCause } from "./fates";
-import { type ForcedAction, forcedActionOf } from "./forced-actions";
+import { type ForcedAction, forcedActionOf, listActionsOnToken } from "./forced-actions";
 import { heldKeysIn, isActiveAfterTakeover, type Look, majorityIn } from "./look";
 import { LostToken } from "./lost-token";
 import { type NodeFacts, NodeTroubles } from "./node-troubles";
@@ -164,7 +164,7 @@ export class IncidentWatch {
       // Troubles before the token existed cannot have removed it.
       troublesOf: (node, from, to) => this.#troubles.between(node, from, to).filter((trouble) => trouble.from >= since),
       keyAt: (trouble, sentAt) => this.#troubles.keyAt(trouble, resource, Math.max(sentAt, since + OWN_CHANGE_MS)),
-      actions: (this.#actions.get(resource) ?? []).filter((action) => action.fingerprint === fingerprint),
+      actions: listActionsOnToken(this.#actions.get(resource) ?? [], fingerprint),
     };
   }
 

@@ -41,3 +41,22 @@ test("an alert attributes each action to its own operator", () => {
   const incidents = ["ann", "bob"].flatMap((actor) => takeOver("A@40000", [`${TAKEN} A@50000`], actor).list());
   expect(findAlerts(incidents)[0]?.text).toMatch(/Force-expired by ann.*Force-expired by bob/);
 });
+
+test("an overlap after a revoke also names the force-expire that let the next client in", () => {
+  const nodes = [..."abcde"].map((node) => ({ node, result: "revoked" }));
+  const revoke = { action: "lock.revoked", details: { fingerprint: "A", replacement: "R", nodes } } as const;
+  const rig = new IncidentRig();
+  rig.play([
+    HELD,
+    1000,
+    () => rig.force("A", "abcde", revoke),
+    twice("R@40000 R@40000 R@40000 R@40000 R@40000"),
+    5000,
+    () => rig.force("R", "abcde", { actor: "bob" }),
+    twice(`${TAKEN} B@60000`),
+    3000,
+  ]);
+  expect(rig.list().map(({ cause }) => cause.text)).toEqual([
+    expect.stringMatching(/Revoked by ann.*Force-expired by bob/),
+  ]);
+});
