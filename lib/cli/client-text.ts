@@ -7,7 +7,7 @@ const INTENTS = { leader: "held as leader", expire: "left to expire on purpose" 
 
 /** Omits `statusSince`: for a command, that is only the time at which it started. */
 export function formatClient({ name, host, pid, status }: HolderClient): string {
-  return `${name} on ${host}, PID ${pid}, ${status}`;
+  return `${name} on ${host}, PID ${pid}, ${status === "unknown" ? "status unknown" : status}`;
 }
 
 export function formatHolding({ label, acquiredAt, intent, releaseRequestedAt }: LockHolding, readAt: number): string {

@@ -82,7 +82,13 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
   const added = found.evidence
     .filter((kind) => !(isResponsive && (kind === "holder_disconnected" || kind === "holder_unresponsive")))
     .filter((kind) => !INSTANT_EVIDENCE.includes(kind) && !lock.evidence.some((own) => own.kind === kind))
-    .map((kind): Evidence => ({ kind, text: `A console reported ${kind} ${age} ago.`, numbers: {} }));
+    .map(
+      (kind): Evidence => ({
+        kind,
+        text: `Reported by a console: ${kind.replaceAll("_", " ")} (last checked ${age} ago).`,
+        numbers: {},
+      }),
+    );
   const firstSeenAt = Math.min(found.since, lock.firstSeenAt ?? lock.readAt);
   // A console stores findings only for confirmed locks.
   return {
@@ -121,6 +127,18 @@ export async function completeDetail(
     advice: lock.forceExpireUnfinished ? reading.advice : isDisputed ? null : await confirmAdvice(lock, stored),
     hints: isDisputed ? [...lock.hints, `A console last reported the verdict ${found.verdict}.`] : lock.hints,
   };
+}
+
+/** The check in a console's advice for this holder. A command's own advice has none where it depends on observation over time. */
+export async function findConsoleCheck(
+  { resource, fingerprint }: { readonly resource: string; readonly fingerprint: string },
+  session: Pick<Session, "store" | "inventory">,
+  output: Output,
+): Promise<string | null> {
+  const findings = await loadFindings(session, output);
+  if (!findings.has(findingKey(resource, fingerprint))) return null;
+  const { holder, advice } = await completeDetail(await session.inventory.detail(resource), session, output);
+  return holder?.fingerprint === fingerprint ? (advice?.check ?? null) : null;
 }
 
 async function confirmAdvice(lock: LockDetail, stored: Advice | null): Promise<Advice | null> {

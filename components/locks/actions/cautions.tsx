@@ -65,9 +65,9 @@ export function OverlapWarning({ verb, reports }: OverlapProps): ReactNode {
 }
 
 function Availability({ answer, takenAt }: { readonly answer: Answer; readonly takenAt: number | null }): ReactNode {
-  const { freeFromMs, dryRun } = answer;
+  const { freeFromMs, dryRun, warnings } = answer;
   const text = useTicking((now) => {
-    if (freeFromMs === null) return "unknown";
+    if (freeFromMs === null) return warnings?.some(({ kind }) => kind === "no_ttl") ? "never" : "unknown";
     const leftMs = freeFromMs - ageOf({ takenAt }, now);
     if (leftMs > 0) return `in ${formatCountdown(leftMs)}`;
     return dryRun ? "immediately" : "now";

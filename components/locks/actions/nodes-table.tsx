@@ -18,6 +18,7 @@ export function NodesTable({ report }: { readonly report: BulkReport }): ReactNo
   const { answer } = report;
   const takenAt = getCountdownStart(report);
   if (answer === null) return null;
+  const hasNoTtl = answer.warnings?.some(({ kind }) => kind === "no_ttl") === true;
   const title = answer.dryRun ? "Preview" : "Result";
   return (
     <div className="text-[13px] [&_:is(td,th)]:py-1">
@@ -41,14 +42,14 @@ export function NodesTable({ report }: { readonly report: BulkReport }): ReactNo
               </Cell>
               <Cell>
                 {result === "gone" ||
-                (result === "revoked" && remainingMs === null) ||
+                (result === "revoked" && remainingMs === null && !hasNoTtl) ||
                 (result === "deleted" && !answer.dryRun) ? (
                   "–"
                 ) : (
                   <TimeLeft
                     remainingMs={remainingMs}
                     takenAt={takenAt}
-                    never={result === "deleted" ? "no TTL" : "unknown"}
+                    never={result === "deleted" || result === "revoked" ? "no TTL" : "unknown"}
                   />
                 )}
                 {result === "unreachable" && remainingMs !== null && (

@@ -4,11 +4,14 @@ import { NODE_RESULT_LABELS, resourceIdOf } from "@/lib/api/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
+import { findConsoleCheck } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, noteSimilarKeys } from "../similar-keys";
 import { plain, table, time } from "../text";
 import { reasonOf } from "./nodes";
+
+type Verb = "force-expire" | "revoke";
 
 /** The action requires a reason. A dry run is not recorded. */
 const DRY_RUN_REASON = "dry run";
@@ -48,10 +51,7 @@ export const revoke = takeAway("revoke", {
   question: "Revoke this lock?",
 });
 
-function takeAway(
-  verb: "force-expire" | "revoke",
-  { summary, question }: { readonly summary: string; readonly question: string },
-): Command {
+function takeAway(verb: Verb, { summary, question }: { readonly summary: string; readonly question: string }): Command {
   return {
     takes: "NAME",
     summary,
@@ -78,14 +78,18 @@ function takeAway(
       };
       const mustAsk = !isDryRun && values.yes !== true;
       if (mustAsk || isDryRun) {
-        const preview = await act(true);
+        const own = await act(true);
+        const preview = {
+          ...own,
+          check: own.check ?? (await findConsoleCheck({ resource, fingerprint }, session, output)),
+        };
         if (isDryRun) {
-          output.answer(preview, () => printAnswer(preview, session, output));
+          output.answer(preview, () => printAnswer(verb, preview, session, output));
           printCautions(preview, output);
           if (preview.expiry !== undefined) output.note(`To compare this expiry, add: --expiry ${preview.expiry}`);
           return EXIT.done;
         }
-        printAnswer(preview, session, output);
+        printAnswer(verb, preview, session, output);
         printCautions(preview, output);
         expiry ??= preview.expiry;
         if (!(await isConfirmed(question, signal))) return EXIT.refused;
@@ -94,7 +98,7 @@ function takeAway(
       const unconfirmed = mustAsk ? null : await act(true).catch(() => null);
       if (unconfirmed !== null) printCautions({ ...unconfirmed, dryRun: false }, output);
       const answer = await act(false);
-      output.answer(answer, () => printAnswer(answer, session, output));
+      output.answer(answer, () => printAnswer(verb, answer, session, output));
       if (!mustAsk && unconfirmed === null) printCautions(answer, output);
       if (answer.outcome === "partial") output.note(explainPartial(answer, fingerprint));
       if (values.emergency === true) await noteEmergencyAudit(session, output);
@@ -140,18 +144,24 @@ function explainPartial({ nodes }: ForceExpireAnswer | RevokeAnswer, fingerprint
   return `${check} If the same holder is still there, repeat this command with --holder ${fingerprint}.`;
 }
 
-function formatTtl({ result, remainingMs }: ForceExpireAnswer["nodes"][number], isDryRun: boolean): string {
+function formatTtl(
+  { result, remainingMs }: ForceExpireAnswer["nodes"][number],
+  isDryRun: boolean,
+  hasNoTtl: boolean,
+): string {
   if (result === "gone" || (result === "deleted" && !isDryRun)) return "";
   // A key that changed during the action was not read again.
-  const wasRead = isDryRun && result !== "unreachable";
+  const wasRead = (result === "revoked" && hasNoTtl) || (isDryRun && result !== "unreachable");
   return remainingMs === null && wasRead ? "no TTL" : time(remainingMs);
 }
 
 function printAnswer(
-  { dryRun, outcome, nodes, oldHolderMayActForMs, freeFromMs }: ForceExpireAnswer | RevokeAnswer,
+  verb: Verb,
+  { dryRun, outcome, nodes, oldHolderMayActForMs, freeFromMs, warnings }: ForceExpireAnswer | RevokeAnswer,
   session: Session,
   output: Output,
 ): void {
+  const hasNoTtl = warnings?.some(({ kind }) => kind === "no_ttl") === true;
   const replicas = session
     .cluster()
     .nodes.filter(({ replicaOf, state }) => replicaOf !== undefined && state !== "down");
@@ -160,11 +170,14 @@ function printAnswer(
     if (result === "unreachable" && replicas.some(({ id }) => id === node)) return "not changed";
     return NODE_RESULT_LABELS[result][dryRun ? "will" : "did"];
   };
-  const rows = nodes.map((row) => [row.node, formatResult(row), formatTtl(row, dryRun), row.reason ?? ""]);
+  const rows = nodes.map((row) => [row.node, formatResult(row), formatTtl(row, dryRun, hasNoTtl), row.reason ?? ""]);
   for (const line of table([["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], ...rows])) output.print(line);
   output.print(
-    `Old holder may consider the lock valid for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}\nAvailable in: ${time(freeFromMs)}`,
+    `Old holder may consider the lock valid for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}`,
   );
+  if (verb === "force-expire" && oldHolderMayActForMs !== 0)
+    output.print("It may overlap with the next holder, unless the resource checks fencing tokens.");
+  output.print(`Available in: ${freeFromMs === null && hasNoTtl ? "never, unless force-expired" : time(freeFromMs)}`);
   if (!dryRun) output.print(`Outcome: ${OUTCOME_LABELS[outcome]}`);
 }
 

@@ -83,7 +83,7 @@ function ofReading(reading: Reading): Obstacle {
     case "unknown":
       return {
         canAcquire: null,
-        reason: `Unknown (${reading.reason ?? "no response"}).`,
+        reason: `Not read (${reading.reason ?? "no response"}).`,
         freeInMs: null,
       };
     case "token":

@@ -94,6 +94,10 @@ describe("one reading is no all-clear", () => {
       expect(await why()).toContain("Advice: Unknown");
       await writeCurrentAdvice(store, Date.now(), [{ lock, advice }]);
       expect(await why()).toContain("Advice: Investigate. Renewals have stopped");
+      const forced = { action: "force_expire", reason: "It is gone.", check: "Has it exited?" } as const;
+      await flag(Date.now(), "stopped_renewing");
+      await writeCurrentAdvice(store, Date.now(), [{ lock, advice: forced }]);
+      expect((await run(["force-expire", "flagged:1", "--dry-run"])).err).toContain("Check first: Has it exited?");
       await flag(Date.now(), "held_long", "queue_stalled");
       expect(JSON.parse((await run(["show", "flagged:1", "--json"])).out)).toMatchObject({ stuck: true, advice: null });
       await lockByOther("flagged:1", "9876543210".repeat(4));

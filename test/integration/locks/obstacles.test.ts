@@ -41,7 +41,7 @@ test("keys without expiry, of another type, and a silent node: not by itself", a
   await server("a").client.set("wanted", "x".repeat(40));
   await server("b").client.hset("wanted", "field", "1");
   server("c").pause();
-  await untilReason("c", /^Unknown/);
+  await untilReason("c", /^Not read/);
   expect(await obstacleOn("a")).toMatchObject({
     canAcquire: false,
     freeInMs: null,
