@@ -17,6 +17,7 @@ import type { HolderFacts } from "./clients/directory";
 import { describeClient, listClients } from "./clients/listing";
 import { ClientRegistry } from "./clients/registry";
 import { detailOf } from "./detail/detail";
+import { describeForcedLeftovers } from "./detail/hints";
 import { addWaitingClients, createQueueReader } from "./detail/waiters";
 import type { InventoryOptions } from "./inventory-options";
 import { PageFeed, type PageView, pageOf } from "./list/page";
@@ -206,6 +207,7 @@ export class Inventory {
     const detail = await detailOf(this.#addAdviceFacts(lock, states), this.#store.history, this.#options);
     return {
       ...detail,
+      hints: [...detail.hints, ...describeForcedLeftovers(lock, (token) => this.#store.forced.has(resource, token))],
       blocking: buildBlockingTree(lock, this.#store.rows.all, this.clients),
       identityNote: notes.join(" ") || null,
       waiters: addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),

@@ -61,6 +61,18 @@ test("a new holder, a token that was written again and a renewed key are left al
   expect(await run(["why", "invoice:6"])).toMatch(/No action advised.*tolerates fewer node failures/);
 });
 
+test("keys that return under a new holder are named, and force-expiring their token spares the holder", async () => {
+  const next = TOKEN.replace("9f", "3c");
+  await set("invoice:5", ALL);
+  await forceExpire("invoice:5", [4]);
+  expect(await run(["why", "invoice:5"], [4])).toContain("A key may remain on n4");
+  await set("invoice:5", [0, 1, 2, 3], next);
+  expect(await run(["show", "invoice:5"])).toContain(`The force-expired token ${fingerprintOf(TOKEN)} remains on n4.`);
+  await forceExpire("invoice:5", []);
+  const values = await Promise.all(masters.servers.map(({ client }) => client.get("invoice:5")));
+  expect(values).toEqual([next, next, next, next, null]);
+});
+
 test("a constant value may belong to another holder", async () => {
   await set("job:lock", ALL, "1");
   await forceExpire("job:lock", [3, 4], "1");

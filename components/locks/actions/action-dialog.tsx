@@ -106,10 +106,11 @@ function Target({ item: { tokens = [], fingerprint, holderName }, onToken }: Tar
       hint="The nodes have different tokens. Only this one is affected."
       value={fingerprint}
       onChange={onToken}
-      className="font-mono"
     >
       {tokens.map((token) => (
-        <option key={token}>{token}</option>
+        <option key={token.fingerprint} value={token.fingerprint}>
+          {token.fingerprint} · {token.description}
+        </option>
       ))}
     </SelectField>
   );

@@ -27,10 +27,29 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
       `${lock.layout?.label ?? "Its client"} keeps the key after its holders expire. The last holder has expired, so clients of this library can acquire the lock.`,
     );
   }
+  const unread = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [node] : []));
+  if (lock.verdict === "free" && unread.length > 0) {
+    hints.push(`A key may remain on ${unread.join(", ")}, which could not be read.`);
+  }
   if (layouts.mayReturn(layoutId) && holding.length > 0) {
     hints.push(
       "Some clients of this type recreate a deleted key when they extend, so a force-expired lock can return while its holder is running.",
     );
   }
   return hints;
+}
+
+/** Keys that outlived a force-expire, under a lock that another client holds by now. */
+export function describeForcedLeftovers(
+  { verdict, holder, nodes }: LockState,
+  wasForced: (fingerprint: string) => boolean,
+): string[] {
+  if (verdict !== "held" && verdict !== "at_risk") return [];
+  const others = new Set(
+    nodes.flatMap(({ fingerprint }) => fingerprint ?? []).filter((token) => token !== holder?.fingerprint),
+  );
+  return [...others].filter(wasForced).map((token) => {
+    const places = nodes.flatMap(({ node, fingerprint }) => (fingerprint === token ? node : []));
+    return `The force-expired token ${token} remains on ${places.join(", ")}. To delete it, force-expire that token, not the current holder's.`;
+  });
 }

@@ -5,11 +5,13 @@ import { entriesByLock, isTakeAway, readTakeAway } from "../timeline/operator-ac
 /** How long it is shown what followed an action, milliseconds. */
 const SHOWN_MS = 60_000;
 const ACTIONS_MAX = 20;
+/** A client that acquired longer before the action was recorded did not need it: the action only removed leftover keys. */
+const RECORD_LATE_MS = 5000;
 
 interface Taken {
   readonly entry: AuditEntry & { readonly action: Followed["action"] };
   readonly locks: readonly { readonly resource: string; readonly fingerprints: readonly (string | null)[] }[];
-  /** When each lock was next acquired; null = at an unknown time. Kept here because timelines drop old events. */
+  /** When each lock was next acquired; null = at an unknown time, or before the action. Kept here because timelines drop old events. */
   readonly acquiredAt: Map<string, number | null>;
 }
 
@@ -38,7 +40,7 @@ export class FollowedActions {
         const events = timelineOf(resource);
         const next = nextHolderAt(events, fingerprints, at);
         const coversAction = events.some((event) => event.at <= at);
-        if (next !== null) acquiredAt.set(resource, coversAction ? next : null);
+        if (next !== null) acquiredAt.set(resource, coversAction && next > at - RECORD_LATE_MS ? next : null);
       }
       const takenAt = [...acquiredAt.values()].filter((time) => time !== null);
       return {

@@ -51,6 +51,18 @@ describe("force-expire", () => {
     expect(seen.filter(({ method }) => method === "POST").map(({ body }) => body.dryRun)).toEqual([true]);
   });
 
+  it("says which of several tokens is the current holder's, and acts on the chosen one", async () => {
+    const seen = stub((request) => answerTo(request));
+    const lock = lockDetail(lockView("at_risk", [token, token, token, ["ad062c19", 90_000], "?"]));
+    show(<ActionDialog verb="force-expire" items={toActionItems(lock)} onClose={() => {}} />);
+    expect((await screen.findAllByRole("option")).map(({ textContent }) => textContent)).toEqual([
+      expect.stringMatching(/^1c77d0ab · current holder .*nodes a, b, c$/),
+      "ad062c19 · node d",
+    ]);
+    await userEvent.selectOptions(screen.getByLabelText("Token"), "ad062c19");
+    await waitFor(() => expect(seen.findLast(({ method }) => method === "POST")?.body.fingerprint).toBe("ad062c19"));
+  });
+
   it.each(["1798000000000", "any"])(
     "shows the server's warnings and check, and sends the expiry %s",
     async (expiry) => {

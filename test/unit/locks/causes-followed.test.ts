@@ -42,6 +42,11 @@ test("the next holder is the first other token after the one that was freed", ()
   ]);
 });
 
+test("deleting leftover keys is not credited with an earlier acquire", () => {
+  const timeline = [seen(AT - 60_000, "old"), seen(AT - 41_000, "new"), seen(AT, "old", "forced")];
+  expect(followed(entry({ fingerprint: "old" }), { a: timeline })).toMatchObject([{ firstAfterMs: null }]);
+});
+
 test("the value that a revoke puts in place is no client", () => {
   const timeline = [seen(AT - 5000, "old"), seen(AT - 1, "mine", "handed_over")];
   const action = entry({ fingerprint: "old", replacement: "mine" }, { action: "lock.revoked", outcome: "revoked" });
