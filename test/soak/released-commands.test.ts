@@ -1,4 +1,9 @@
 import { test } from "vitest";
+import { RELEASES } from "../support/released";
 import { replayCommands } from "../support/released-commands";
 
-test("released commands keep their exit codes and JSON fields", () => replayCommands(), 120_000);
+test.each(RELEASES)(
+  "the commands of %s keep their flags, exit codes and JSON fields",
+  (release) => replayCommands(release),
+  120_000,
+);

@@ -3,9 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
-/** Reads a recording of release d922d57. Recordings are never changed to fit the code. */
-export function readRecording<T>(name: string): T {
-  return JSON.parse(gunzipSync(readFileSync(`test/released/d922d57/${name}.json.gz`)).toString());
+export const RELEASES = ["d922d57", "1a11fd45"] as const;
+export type Release = (typeof RELEASES)[number];
+
+/** Recordings are never changed to fit the code. */
+export function readRecording<T>(release: Release, name: string): T {
+  return JSON.parse(gunzipSync(readFileSync(`test/released/${release}/${name}.json.gz`)).toString());
 }
 
 /** Calls a synchronous function in a temporary working directory that contains the files. */

@@ -106,10 +106,10 @@ function packaged(load: () => typeof Redlock, options?: { readonly identify: boo
 
 let released: typeof Redlock | undefined;
 
-/** The engine of the last release, from its recorded bundle. */
+/** The engine of release d922d57, from its recorded bundle. */
 function loadReleased(): typeof Redlock {
   if (released !== undefined) return released;
-  const sources = readRecording<Record<string, string>>("engine");
+  const sources = readRecording<Record<string, string>>("d922d57", "engine");
   const load = (name: string): unknown => {
     const source = sources[name];
     if (source === undefined) return createRequire(import.meta.url)(name);

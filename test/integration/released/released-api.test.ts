@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { GET as openapi } from "@/app/api/openapi.json/route";
 import { GET as metrics } from "@/app/metrics/route";
 import { apiConsole } from "../../support/console/api-console";
-import { readRecording } from "../../support/released";
+import { RELEASES, readRecording } from "../../support/released";
 
 const api = apiConsole(3);
 type Tree = { [key: string]: Tree };
@@ -34,8 +34,8 @@ function listFacts(document: Tree): Set<string> {
   return facts;
 }
 
-test("the OpenAPI document loses nothing and requires no new input", async () => {
-  const old = listFacts(readRecording("openapi"));
+test.each(RELEASES)("the OpenAPI document loses nothing of %s and requires no new input", async (release) => {
+  const old = listFacts(readRecording(release, "openapi"));
   const current = listFacts(await (await openapi(new Request("http://localhost/api/openapi.json"))).json());
   const isRequiredInput = (fact: string) => fact.includes(" required=") && !fact.includes(" responses ");
   expect(old.size).toBeGreaterThan(1000);
@@ -44,8 +44,8 @@ test("the OpenAPI document loses nothing and requires no new input", async () =>
   expect(added.filter((fact) => old.has(fact.replace(/ (\S+ required=true|required=\S+)$/, "")))).toEqual([]);
 });
 
-test("metrics keep their names and types", async () => {
+test.each(RELEASES)("the metrics of %s keep their names and types", async (release) => {
   await api.list();
   const text = await (await metrics(new Request("http://localhost/metrics"))).text();
-  expect(readRecording<string[]>("metrics").filter((line) => !text.includes(line))).toEqual([]);
+  expect(readRecording<string[]>(release, "metrics").filter((line) => !text.includes(line))).toEqual([]);
 });

@@ -1,4 +1,7 @@
 import { test } from "vitest";
+import { RELEASES } from "../../support/released";
 import { replayCommands } from "../../support/released-commands";
 
-test("acquire, extend and release keep their exit codes and JSON fields", () => replayCommands(3));
+test.each(RELEASES)("acquire, extend and release of %s keep their exit codes and JSON fields", (release) =>
+  replayCommands(release, 3),
+);

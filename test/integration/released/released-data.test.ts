@@ -1,0 +1,3 @@
+import { testReleasedData } from "../../support/released-data";
+
+testReleasedData("sqlite");

@@ -1,0 +1,134 @@
+import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { sql } from "kysely";
+import { afterAll, expect, test } from "vitest";
+import { webhooksById } from "@/lib/alerts/webhook";
+import type { AlertList, AuditEntry, History, LockNote, NoteList, Rule, RuleList } from "@/lib/api/contract";
+import { identifyDatabase, Store, type StorePlace } from "@/lib/history";
+import { callApi } from "./console/api";
+import { startConsoleForFile } from "./console/api-console";
+import { readRecording } from "./released";
+import { postgresPrograms, startPostgres, type TestPostgres } from "./servers/postgres";
+import { startRedisServers, type TestServers } from "./servers/redis-server";
+import { startWebhookReceiver, type WebhookReceiver } from "./servers/webhook-receiver";
+import { until } from "./until";
+import { takeOverWallClock, type WallClock } from "./wall-clock";
+
+/** See test/released/1a11fd45/README.md. */
+interface StoppedConsole {
+  readonly stoppedAt: number;
+  readonly settings: Record<string, string>;
+  readonly database?: string;
+  readonly cookie: string;
+  readonly endedCookie: string;
+  readonly keys: Record<string, string>;
+  readonly files: Record<string, string>;
+  readonly message: Record<string, unknown>;
+  readonly rules: Rule[];
+  readonly alerts: AlertList;
+  readonly notes: LockNote[];
+  readonly audit: AuditEntry[];
+  readonly history: History;
+}
+
+/** Starts a console on the data that release 1a11fd45 left, at the time when that one stopped. */
+export function testReleasedData(kind: "sqlite" | "postgres"): void {
+  const old = readRecording<StoppedConsole>("1a11fd45", `${kind}-console`);
+  let clock: WallClock;
+  let redis: TestServers;
+  let receiver: WebhookReceiver;
+  let postgres: TestPostgres | undefined;
+
+  afterAll(async () => {
+    clock.restore();
+    await Promise.all([redis.stop(), receiver.close(), postgres?.stop()]);
+  });
+  const dataDir = startConsoleForFile(async (env) => {
+    clock = takeOverWallClock();
+    clock.step(old.stoppedAt - Date.now());
+    [redis, receiver] = await Promise.all([startRedisServers(1), startWebhookReceiver()]);
+    await redis.servers[0]?.client.mset(old.keys);
+    let place: StorePlace = { kind: "file", path: join(dataDir, "console.db") };
+    if (kind === "postgres") {
+      const programs = postgresPrograms() ?? "";
+      postgres = await startPostgres(programs);
+      place = { kind, url: await postgres.newDatabase() };
+      const input = gunzipSync(readFileSync("test/released/1a11fd45/postgres.sql.gz"));
+      execFileSync(join(programs, "psql"), ["-q", "-v", "ON_ERROR_STOP=1", place.url], { input });
+      env.REDLOCK_DATABASE_URL = place.url;
+    }
+    await unpack(old, dataDir, place, receiver.url);
+    Object.assign(env, old.settings);
+    env.REDLOCK_NODES = `${redis.servers[0]?.url}#a`;
+    env.REDLOCK_ALERTS = JSON.stringify([{ url: receiver.url, afterMs: 0 }]);
+  });
+  const get = async <Data>(path: string): Promise<Data> =>
+    (await (await callApi(path, { headers: { cookie: old.cookie } })).json()).data;
+
+  test("sessions, rules, silences, notes, the audit log and the history are as they were", async () => {
+    expect((await callApi("me", { headers: { cookie: old.endedCookie } })).status).toBe(401);
+    expect((await get<RuleList>("rules")).rules).toMatchObject(old.rules);
+    expect((await get<AlertList>("alerts")).mutes).toMatchObject(old.alerts.mutes);
+    expect((await get<NoteList>("locks/invoice%3A7/notes")).notes).toMatchObject(old.notes);
+    const { entries } = await get<{ entries: AuditEntry[] }>("audit");
+    expect(entries.slice(-old.audit.length)).toMatchObject(old.audit);
+    const { from, to, quorum, nodes, locks } = old.history;
+    expect(await get(`history?from=${from}&to=${to}&tz=UTC`)).toMatchObject({ quorum, nodes, locks });
+  });
+
+  if (kind === "postgres") {
+    test("what waited in the data folder reaches the database", async () => {
+      const folders = ["pending-audit", "pending-history", "pending-logouts"];
+      await until(() => folders.every((name) => readdirSync(join(dataDir, name)).length === 0), "the import");
+      expect(await get("audit?resource=lock:urgent")).toMatchObject({ entries: [{ outcome: "expired" }, {}] });
+      expect(await get(`history/moment?at=${old.stoppedAt - 3000}`)).toMatchObject({ voting: 1 });
+    });
+  }
+
+  test("rules apply, silences hold, and a firing alert is not sent again and later resolves", async () => {
+    const client = redis.servers[0]?.client;
+    // Its message shows that the stored alerts have been evaluated too.
+    await client?.set("lock:new", old.keys["invoice:7"] ?? "");
+    await until(() => receiver.received.length > 0, "the message about a new lock");
+    const { alerts } = await get<AlertList>("alerts");
+    expect(alerts.map(({ resources, isSilenced, endedAt }) => `${resources} ${isSilenced} ${endedAt}`).sort()).toEqual([
+      "invoice:7 false null",
+      "lock:batch:1 true null",
+      "lock:new false null",
+    ]);
+    await client?.del("invoice:7");
+    await until(() => receiver.received.length > 1, "the resolved message");
+    const { cause, cluster, title, since, runbookUrl } = old.message;
+    expect(receiver.received).toMatchObject([
+      { event: "began", title: expect.stringContaining("lock:new") },
+      { event: "ended", cause, cluster, title, since, runbookUrl },
+    ]);
+    expect(Object.keys(receiver.received[1] ?? {})).toEqual(expect.arrayContaining(Object.keys(old.message)));
+  });
+}
+
+/** Stored data names the webhook and the database by their addresses, whose ports differ in each test run. Only these names are replaced. */
+async function unpack(old: StoppedConsole, dataDir: string, place: StorePlace, url: string): Promise<void> {
+  const oldId = old.alerts.webhooks[0]?.id ?? "";
+  const [newId = ""] = webhooksById([{ url, form: "json", causes: [], afterMs: 0, name: "" }]).keys();
+  const [oldDatabase, newDatabase] = [old.database ?? "", identifyDatabase(place)];
+  const historyPrefix = (database: string): string => hash("sha256", `${database} main`).slice(0, 16);
+  for (const [name, base64] of Object.entries(old.files)) {
+    const path = join(dataDir, name.replace(historyPrefix(oldDatabase), historyPrefix(newDatabase)));
+    const bytes = Buffer.from(base64, "base64");
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(
+      path,
+      name.endsWith(".json") ? String(bytes).replaceAll(oldId, newId).replaceAll(oldDatabase, newDatabase) : bytes,
+    );
+  }
+  const store = await Store.open(place, { cluster: "main", console: "test" });
+  await store.write(async (transaction) => {
+    const value = sql<string>`replace(value, ${oldId}, ${newId})`;
+    await transaction.updateTable("store_values").set({ value }).where("name", "=", "alerts main").execute();
+  });
+  await store.close();
+}
