@@ -1,16 +1,11 @@
 // `npm run check`, `npm test` and `npm run soak`: run one test runner after the other, then print one line with the sum of their results.
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { devNull, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runProgram, undoAtEnd } from "./children.mjs";
 import { resultOfExit, resultOfPlaywright, resultOfVitest, summaryOf } from "./reports.mjs";
 import { printError, SetupError } from "./sentences.mjs";
-
-/** Variables of the calling shell that would change what is tested. */
-const NOT_FOR_TESTS = /^(REDLOCK_.*|HOST|PORT|NODE_ENV)$/;
-/** With an empty file in place of `.env`, for the same reason. */
-const FOR_TESTS = { NEXT_TELEMETRY_DISABLED: "1", REDLOCK_ENV_FILE: devNull };
 
 /**
  * Format and lint, types, unused code, and the unit tests. Component tests take longer and only run in `npm test`.
@@ -86,13 +81,14 @@ async function runWithBrowser(root, prepareBrowser, stepsOf, more = {}) {
 async function runSteps(root, env, stepsOf) {
   const folder = mkdtempSync(join(tmpdir(), "redlock-console-reports-"));
   const removeFolder = undoAtEnd(() => rmSync(folder, { recursive: true, force: true }));
-  const clean = Object.fromEntries(Object.entries(env).filter(([name]) => !NOT_FOR_TESTS.test(name)));
+  // Each tool sets its own mode.
+  const { NODE_ENV: _, ...clean } = env;
   /** @type {Tools} */
   const tools = {
     root,
     report: (name) => join(folder, `${name}.json`),
     node: async (script, args, more = {}) => {
-      const options = { cwd: root, env: { ...clean, ...FOR_TESTS, ...more }, output: "show" };
+      const options = { cwd: root, env: { ...clean, NEXT_TELEMETRY_DISABLED: "1", ...more }, output: "show" };
       const { code } = await runProgram(process.execPath, [join(root, "node_modules", script), ...args], options);
       return code;
     },
@@ -134,11 +130,11 @@ function types({ node }) {
   return { name: "types", run };
 }
 
-/** @param {Tools} tools @param {string} name @param {string[]} projects of test/vitest.config.ts @returns {Step} */
+/** @param {Tools} tools @param {string} name @param {string[]} projects of vitest.config.ts @returns {Step} */
 function vitest({ node, report, root }, name, projects) {
   const run = async () => {
     const file = report(projects.join("-"));
-    const args = ["run", "--config", "test/vitest.config.ts", ...projects.flatMap((project) => ["--project", project])];
+    const args = ["run", ...projects.flatMap((project) => ["--project", project])];
     args.push("--reporter=default", "--reporter=json", `--outputFile.json=${file}`);
     const code = await node("vitest/vitest.mjs", args);
     return resultOfVitest(readReport(file), code, root);
@@ -157,7 +153,7 @@ function browserTests({ node, report }, project, problem) {
     return { name, run, note: problem.split("\n")[0] };
   }
   const run = async () => {
-    const args = ["test", "-c", "test/playwright.config.ts", `--project=${project}`, "--reporter=list,json"];
+    const args = ["test", `--project=${project}`, "--reporter=list,json"];
     const code = await node("@playwright/test/cli.js", args, { PLAYWRIGHT_JSON_OUTPUT_FILE: report("browser") });
     return resultOfPlaywright(readReport(report("browser")), code);
   };

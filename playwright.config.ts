@@ -1,13 +1,18 @@
 import { defineConfig } from "@playwright/test";
-import { CHROMIUM_ARGS } from "./support/browser/chromium";
+import { ensureChromium } from "./lib/setup/chromium.mjs";
+import { CHROMIUM_ARGS } from "./test/support/browser/chromium";
+import { isolateFromSettings } from "./test/support/environment.mjs";
+
+isolateFromSettings();
+// Workers inherit it, and so do not search again.
+process.env.CHROMIUM_PATH ||= await ensureChromium(import.meta.dirname);
 
 /** Of what these show, `npm test` has tests without a browser. */
 const LONG_FILES =
   /(bulk|clients|clusters|content-policy|lab|login|many-locks|overview|palette|proxy|shared-record|single-server|single-sign-on)\.spec/;
 
 export default defineConfig({
-  testDir: "./e2e",
-  outputDir: "../test-results",
+  testDir: "test/e2e",
   // One more than a build server has cores, since some tests mostly wait. Each has a browser, and a console with five redis-servers.
   workers: 3,
   fullyParallel: false,
@@ -16,7 +21,7 @@ export default defineConfig({
   expect: { timeout: 30_000 },
   reporter: [["list"]],
   use: {
-    launchOptions: { executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium", args: CHROMIUM_ARGS },
+    launchOptions: { executablePath: process.env.CHROMIUM_PATH, args: CHROMIUM_ARGS },
     viewport: { width: 1280, height: 900 },
     actionTimeout: 60_000,
     screenshot: "only-on-failure",

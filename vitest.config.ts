@@ -2,8 +2,11 @@ import { fileURLToPath } from "node:url";
 import react from "@vitejs/plugin-react";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { isolateFromSettings } from "./test/support/environment.mjs";
 
-const root = fileURLToPath(new URL("..", import.meta.url));
+isolateFromSettings();
+
+const root = fileURLToPath(new URL(".", import.meta.url));
 
 const alias = {
   "@": root.replace(/\/$/, ""),
@@ -112,7 +115,7 @@ export default defineConfig({
       {
         resolve: { alias },
         test: {
-          // Long tests on real redis-servers. Only `npm run soak` runs them.
+          // Long tests on real redis-servers, which `npm test` leaves to `npm run soak`.
           name: "soak",
           include: ["test/soak/**/*.test.ts", ...SLOW],
           environment: "node",

@@ -1,0 +1,7 @@
+import { devNull } from "node:os";
+
+/** Keeps the settings in the developer's shell and `.env` files out of the tests, which would otherwise act on the servers named there. */
+export function isolateFromSettings() {
+  for (const name of Object.keys(process.env)) if (/^(REDLOCK_.*|HOST|PORT)$/i.test(name)) delete process.env[name];
+  Object.assign(process.env, { NEXT_TELEMETRY_DISABLED: "1", REDLOCK_ENV_FILE: devNull });
+}
