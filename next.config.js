@@ -38,7 +38,7 @@ const REDIRECTS = [
   },
 ];
 
-// A build is for every path: see lib/setup/build-path.mjs. `serve` sets the variable, and `next start` does not.
+// A build is for every path: see lib/setup/build-path.mjs. `serve` sets the variable.
 globalThis.redlockBasePath ??= "";
 const basePathIn = (phase) => (phase === PHASE_PRODUCTION_BUILD ? PLACEHOLDER : globalThis.redlockBasePath);
 

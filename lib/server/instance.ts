@@ -2,7 +2,7 @@ import { AppError, mayUse } from "@/lib/api/contract";
 import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
 import { BootError, isBuilding, readEnv } from "./env";
-import type { ConsoleHandle } from "./http/console-handle";
+import { type ConsoleHandle, hasOwnServer } from "./http/console-handle";
 import { logAccess } from "./telemetry/access-log";
 import { log } from "./telemetry/log";
 
@@ -65,9 +65,17 @@ export async function getCluster(id?: string): Promise<ClusterRuntime> {
   return cluster;
 }
 
+const OTHER_SERVER =
+  "Redlock Console does not run under `next dev` or `next start`, which would skip its login rule, Host check and content security policy. " +
+  "Run `npm run dev` or `npm start` in a checkout, or `npx redlock-console` where it is installed.";
+
 /** Starts the console before the first request. Never throws: the launcher gets a failure from `ready`. */
 export async function boot(): Promise<void> {
   if (isBuilding()) return;
+  if (!hasOwnServer()) {
+    console.error(OTHER_SERVER);
+    process.exit(1);
+  }
   try {
     const { clusters } = await getConsole();
     await Promise.race(clusters.map(logWhenReady));

@@ -15,3 +15,15 @@ export interface ConsoleHandle {
 export function getConsoleHandle(): ConsoleHandle | undefined {
   return (globalThis as { __redlockConsole?: ConsoleHandle }).__redlockConsole;
 }
+
+const shared = globalThis as { __redlockHasOwnServer?: true };
+
+/** Called by `serve` before it starts Next. */
+export function noteOwnServer(): void {
+  shared.__redlockHasOwnServer = true;
+}
+
+/** False under `next dev`, `next start` and Next's standalone server. */
+export function hasOwnServer(): boolean {
+  return shared.__redlockHasOwnServer === true;
+}

@@ -5,7 +5,7 @@ import { createServer, type Server, type ServerResponse } from "node:http";
 import { type Config, consoleUrl } from "@/lib/config";
 import { addBasePath, refuseOwnPath, removeBasePath } from "./base-path";
 import { redirectToCluster } from "./cluster-pages";
-import { getConsoleHandle } from "./console-handle";
+import { getConsoleHandle, noteOwnServer } from "./console-handle";
 import { printError } from "./errors";
 import { listen, requireFreePort, type StartCommand } from "./listen";
 import { identifyClient, trustIn } from "./proxies";
@@ -70,6 +70,7 @@ async function startServer(settings: Config, { root, dev }: Host, command: Start
   if (!dev) endOnCrash(end.stop);
   try {
     if (!dev) refuseOwnPath(root, basePath);
+    noteOwnServer();
     Object.assign(globalThis, { redlockBasePath: basePath });
     // The part of Next that is not built reads it here. Without it, `usePathname` would have the path while the server renders.
     process.env.__NEXT_ROUTER_BASEPATH = basePath;
