@@ -83,7 +83,8 @@ test.skipIf(!isPossible)(
     try {
       await until(() => hasEnded() || output().includes("Redlock Console: "), "the console to start");
       expect(hasEnded(), output()).toBe(false);
-      await run((container.HEALTHCHECK?.slice(1).join(" ") ?? "false").replace("3000", String(port)));
+      const check = container.HEALTHCHECK?.slice(1).join(" ") ?? "false";
+      await run(`export PORT=${port} http_proxy=http://127.0.0.1:${await freePort()} no_proxy=; ${check}`);
       const url = `http://127.0.0.1:${port}/locks-console`;
       const page = await (await fetch(`${url}/locks`)).text();
       const [script = "none"] = /\/locks-console\/_next\/static\/[^"]+\.js/.exec(page) ?? [];

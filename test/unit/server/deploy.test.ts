@@ -35,7 +35,6 @@ test("the container refuses to start without a login, and its port is the one th
   const { config, warnings, errors } = readEnvironment(image);
   expect([warnings, errors]).toEqual([[], [expect.stringContaining("no login")]]);
   expect(container.EXPOSE).toEqual([String(config.port)]);
-  expect(container.HEALTHCHECK?.join()).toContain(`http://127.0.0.1:${config.port}/healthz`);
   expect(container.VOLUME).toEqual([config.dataDir]);
   expect(container.USER?.join()).toMatch(/^[1-9]\d*$/);
 });
