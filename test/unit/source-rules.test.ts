@@ -1,6 +1,6 @@
 // Rules that Biome cannot check. The imports that each module may use are in biome.json.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
@@ -12,32 +12,49 @@ const files = ["app", "components", "docs", "lib"]
   .filter((path) => /\.(tsx?|mjs|md)$/.test(path))
   .map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }));
 
-/** Matches in the code of the given files, without comment lines. */
-function search(paths: RegExp, pattern: RegExp): { path: string; match: string }[] {
-  const sources = files.filter(({ path }) => paths.test(path) && !path.endsWith(".md"));
-  expect(sources.length).toBeGreaterThan(0);
+/** Matches in the code of the files whose paths begin with one of `places`, without comment lines. */
+function search(places: readonly string[], pattern: RegExp): { path: string; match: string }[] {
+  const sources = places.flatMap((place) => {
+    const found = files.filter(({ path }) => path.startsWith(place) && !path.endsWith(".md"));
+    if (found.length === 0) throw new Error(`${place} has no source files`);
+    return found;
+  });
   return sources.flatMap(({ path, text }) =>
     (text.replace(/^\s*(\/\/|\/?\*).*/gm, "").match(pattern) ?? []).map((match) => ({ path, match })),
   );
 }
 
+test("a rule for a missing folder fails", () => {
+  expect(() => search(["lib/engine/", "lib/missing/"], /./g)).toThrow("lib/missing/ has no source files");
+});
+
+test("every path that the lint configuration names exists", () => {
+  const { overrides } = JSON.parse(readFileSync(join(root, "biome.json"), "utf8"));
+  const expand = (glob: string): string[] => {
+    const [braces, choices] = /\{(.*?)\}/.exec(glob) ?? [];
+    return braces && choices ? choices.split(",").flatMap((one) => expand(glob.replace(braces, one))) : [glob];
+  };
+  const globs: string[] = overrides.flatMap(({ includes }: { includes: string[] }) => includes.flatMap(expand));
+  expect(globs.filter((glob) => !existsSync(join(root, glob.replace(/^!|[^/]*\*.*/g, ""))))).toEqual([]);
+});
+
 // Biome matches the text of an import without resolving it.
 test("relative imports stay inside their module", () => {
   const moduleName = (path: string) => /^(lib\/api\/contract|lib\/masters\/layouts|lib\/[^/]+|[^/]+)/.exec(path)?.[0];
-  const escaping = search(/./, /(?<=(from |import |import\()")\.\.[^"]*/g).filter(
+  const escaping = search(["app/", "components/", "lib/"], /(?<=(from |import |import\()")\.\.[^"]*/g).filter(
     ({ path, match }) => !posix.join(path, "..", match, "/").startsWith(`${moduleName(path)}/`),
   );
   expect(escaping).toEqual([]);
 });
 
 test("pure modules read no clock and no random numbers", () => {
-  const pure = /^lib\/(engine\/core|masters\/layouts|api\/contract|history\/incidents)\//;
+  const pure = ["lib/engine/core/", "lib/masters/layouts/", "lib/api/contract/", "lib/locks/incidents/"];
   expect(search(pure, /Date\.now|new Date\(\)|Math\.random|AbortSignal\.timeout/g)).toEqual([]);
 });
 
 test("the browser imports only types from the actions, and cannot bundle the server", () => {
-  expect(search(/^lib\/web\//, /\b(import|export)\b(?! type )[^;]*"@\/lib\/api\/actions"/g)).toEqual([]);
-  expect(search(/^lib\/server\/index\.ts$/, /import "server-only"/g)).toHaveLength(1);
+  expect(search(["lib/web/"], /\b(import|export)\b(?! type )[^;]*"@\/lib\/api\/actions"/g)).toEqual([]);
+  expect(search(["lib/server/index.ts"], /import "server-only"/g)).toHaveLength(1);
 });
 
 test("no comment disables the type checker", () => {
