@@ -4,7 +4,7 @@ import * as z from "zod";
 import type { ProviderSettings } from "@/lib/access";
 import { isPasswordHash } from "@/lib/access/password";
 import { ROLES } from "@/lib/api/contract";
-import { entry, isObject, jsonList, readJson, textWhere } from "./json";
+import { entry, isObject, jsonList, readJson, shortText, textWhere } from "./json";
 import type { ReadContext } from "./setting";
 
 const LIST = { entriesMax: 10_000, isSecret: true, id: "name" } as const;
@@ -19,10 +19,7 @@ function scope(error: string): z.ZodType<readonly string[] | null> {
 }
 
 const unknownField = (field: string, known: string): string => `unknown field ${field}. Valid fields: ${known}.`;
-const name = textWhere(
-  (text) => /^[^\p{Cc}]+$/u.test(text) && text.length <= 100,
-  "name must be a string of at most 100 characters.",
-);
+const name = shortText("name", 100);
 const password = textWhere(
   isPasswordHash,
   "password must be a hash printed by `redlock-console password`, or `npm run -s password` in a checkout.",

@@ -1,7 +1,7 @@
 // The settings of one cluster, and REDLOCK_CLUSTERS, whose entries follow the same rules.
 
 import { withCommonFiles } from "./common-files";
-import { isObject, readJsonList } from "./json";
+import { isObject, readJsonList, shortText } from "./json";
 import { FLAGS, fieldName, nearest } from "./names";
 import { type DisplayedSetting, displayTable, type ReadContext, readTable, readText, type Variables } from "./setting";
 import { CLUSTER_SETTINGS } from "./table";
@@ -75,9 +75,7 @@ export function readClusters(text: string, env: Variables, context: ReadContext)
     }
     if (ids.has(id)) addError(`the id ${id} is used twice.${at("id")}`);
     ids.add(id);
-    const wrong: string[] = [];
-    if (typeof label !== "string" || label === "" || label.length > LABEL_MAX)
-      wrong.push(`label must be a string of at most ${LABEL_MAX} characters.`);
+    const wrong = (shortText("label", LABEL_MAX).safeParse(label).error?.issues ?? []).map(({ message }) => message);
     const cluster = readEntry(id, String(label), settings, env, { ...context, errors: wrong });
     // What is wrong in the environment was said before.
     for (const sentence of wrong.filter((each) => !errors.includes(each)).map(named))

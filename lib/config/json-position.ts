@@ -1,5 +1,7 @@
 // Locates errors in JSON settings. The messages of JSON.parse quote the text, which may hold secrets, and not all have a position.
 
+import { FENCE, FENCE_MISTAKE } from "./quotes";
+
 /** Line and column, from 1. */
 export function findPosition(text: string, offset: number): { line: number; column: number } {
   const lines = text.slice(0, offset).split("\n");
@@ -34,6 +36,7 @@ function findCause(before: string, rest: string): string {
   if (structure.includes('"'))
     return rest < " " ? "a closing quote is missing, or a string contains a tab" : "write a backslash as \\\\";
   if (/^(\/[/*]|#)/.test(rest)) return "JSON does not allow comments";
+  if (FENCE.test(rest)) return FENCE_MISTAKE;
   if (/^['`‘’“”„]/.test(rest)) return "use straight double quotes";
   if (/^[,:\]}]/.test(rest)) return `unexpected "${rest[0]}"`;
   if (/[S\d\]}]$|(true|false|null)$/.test(structure)) return "a comma, colon or closing bracket is missing";

@@ -77,6 +77,15 @@ export function textWhere(isValid: (text: string) => boolean, error: string): z.
   return z.string(error).refine(isValid, { error, abort: true });
 }
 
+/** One line of text, with a message for each way to get it wrong. */
+export function shortText(field: string, lengthMax: number): z.ZodString {
+  return z
+    .string(`${field} must be a string.`)
+    .min(1, { error: `${field} must not be empty.`, abort: true })
+    .max(lengthMax, { error: `${field} must be a string of at most ${lengthMax} characters.`, abort: true })
+    .regex(/^\P{Cc}*$/u, `${field} must not contain control characters, such as a line break.`);
+}
+
 export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import type { DeclaredLayout } from "@/lib/masters/layouts";
-import { entry, isObject, jsonList, textWhere } from "./json";
+import { entry, isObject, jsonList, shortText, textWhere } from "./json";
 
 const TYPES = ["string", "hash", "set", "zset"] as const;
 const HOLDERS = ["regex", "json", "field"];
@@ -17,7 +17,7 @@ const ENDLESS = /^(?:[*+]|\{\d+,\})$/;
 const layout = entry(
   {
     id: textWhere((id) => isText(id) && /^[a-z0-9-]+$/.test(id), "id must be a short name of a-z, 0-9 and dashes."),
-    label: textWhere(isText, `label must be a string of at most ${TEXT_MAX} characters.`).optional(),
+    label: shortText("label", TEXT_MAX).optional(),
     pattern: textWhere(isText, "pattern must be a Redis glob pattern, such as pay:*:lock."),
     type: z
       .preprocess(

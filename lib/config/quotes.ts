@@ -25,6 +25,10 @@ const LONE_QUOTE = new RegExp(`(?<![^\\s,;])[${OPENING}]|[${CLOSING}](?![^\\s,;]
 /** Soft hyphen, zero-width space, word joiner and byte-order mark, which are copied along with text from pages and documents. */
 const INVISIBLE = /[\u00AD\u200B\u2060\uFEFF]/g;
 
+/** A line that opens or closes a code block in Markdown. It is often copied along with the settings. */
+export const FENCE = /^\s*(```|~~~)\w*\s*(\n|$)/;
+export const FENCE_MISTAKE = "remove the lines of the Markdown code fence";
+
 /** A value without surrounding spaces and quotes, comments, and a comma or semicolon at the end. */
 export function bareText(text: string): string {
   return withoutQuotes(text.replace(INVISIBLE, "").replace(QUOTED_OR_COMMENT, (_, quoted) => quoted ?? ""));

@@ -2,7 +2,7 @@
 
 import type * as z from "zod";
 import { describeFileError } from "@/lib/engine/node-url";
-import { bareText, hasLoneQuote } from "./quotes";
+import { bareText, FENCE, FENCE_MISTAKE, hasLoneQuote } from "./quotes";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -105,6 +105,7 @@ export function readText({ variable, secret, shared }: Setting, env: Variables, 
   }
   try {
     const content = context.readFile(path);
+    if (FENCE.test(content)) return fail(`${fileVariable} points to ${path}: ${FENCE_MISTAKE}.`);
     const skippedLines = content.split("\n").findIndex((line) => !/^\s*(#|$)/.test(line));
     context.files?.set(variable, { path, skippedLines: Math.max(0, skippedLines) });
     // Otherwise a secret that is still empty would silently start the embedded cluster.

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { readEnvironment, readSettings } from "@/lib/config";
+import { withFiles } from "../../support/released";
 
 const HOOK = '"url": "https://example.com/S3CR3T"';
 
@@ -62,4 +63,31 @@ test("a damaged CA certificate is reported before any connection", () => {
   writeFileSync(path, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
   const { errors } = readEnvironment({ REDLOCK_NODES: "rediss://h", REDLOCK_TLS_CA: path });
   expect(errors).toEqual([expect.stringContaining(`${path} has a damaged certificate`)]);
+});
+
+test.each([
+  ["REDLOCK_ALERTS", `\`\`\`json\n[{${HOOK}}]\n\`\`\`\n`],
+  ["REDLOCK_ALERTS", `[{${HOOK}}]\r\n\`\`\`\r\n`],
+  ["REDLOCK_ALERTS_FILE", `\n\`\`\`\n[{${HOOK}}]\n\`\`\`\n`],
+  ["REDLOCK_NODES_FILE", "~~~\nredis://:S3CR3T@h\n~~~"],
+  ["REDLOCK_ENV_FILE", "```sh\nREDLOCK_NODES=redis://:S3CR3T@h\n```\n"],
+])("a Markdown fence in the file of %s is named as the cause", (name, text) => {
+  const { errors } = withFiles({ file: text }, (folder) => readSettings(folder, { [name]: join(folder, "file") }));
+  expect(errors).toEqual([expect.stringContaining("Markdown code fence")]);
+  expect(errors.join()).not.toContain("S3CR3T");
+});
+
+test.each([
+  [" ", "must not be empty"],
+  ["a\nb", "must not contain control characters"],
+  ["a".repeat(101), "must be a string of at most"],
+  [7, "must be a string."],
+])("the name or label %j gets its own cause", (text, cause) => {
+  const read = (name: string, entry: object) => readEnvironment({ [name]: JSON.stringify([entry]) }).errors;
+  expect(read("REDLOCK_TOKENS", { name: text, role: "admin", sha256: "0".repeat(64) })).toEqual([
+    expect.stringContaining(`name ${cause}`),
+  ]);
+  expect(read("REDLOCK_CLUSTERS", { id: "a", label: text, nodes: "redis://h" })).toEqual([
+    expect.stringContaining(`label ${cause}`),
+  ]);
 });
