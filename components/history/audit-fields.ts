@@ -1,4 +1,4 @@
-import { formatDuration, type HolderClient, readableKey } from "@/lib/api/contract";
+import { escapeInvisible, formatDuration, type HolderClient, readableKey } from "@/lib/api/contract";
 import { formatProcess } from "../clients/client-identity";
 
 /** One labelled field of an audit entry. `at` is Unix time in milliseconds. */
@@ -99,7 +99,7 @@ function formatValue(name: string, value: unknown): string {
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value === "number" && /(^m|M)s$/.test(name))
     return (value < 0 ? "-" : "") + formatDuration(Math.abs(value));
-  if (isClient(value)) return `${readableKey(value.name)} on ${formatProcess(value)} (${value.status})`;
+  if (isClient(value)) return escapeInvisible(`${value.name} on ${formatProcess(value)} (${value.status})`);
   if (isRecord(value) && !Array.isArray(value)) {
     return Object.entries(value)
       .map(([field, each]) => `${splitWords(field)}: ${formatValue(field, each)}`)

@@ -57,6 +57,17 @@ function untilStatus(inventory: Inventory, resource: string, status: string): Pr
   return until(async () => (await search(inventory, resource))[0]?.holder?.client?.status === status, status);
 }
 
+test("escapes the invisible characters in a client's name and labels", async () => {
+  const inventory = await openConsole();
+  await openClient("bill\u202eing").acquire(["invoice"], TTL_MS, { label: "job\u200b1" });
+  await until(async () => Boolean((await inventory.detail("invoice")).holding?.label), "the label");
+  expect(await inventory.detail("invoice")).toMatchObject({
+    holder: { client: { name: "bill\\u202eing" } },
+    holding: { label: "job\\u200b1" },
+  });
+  expect((await inventory.listClients()).clients.map(({ name }) => name)).toEqual(["bill\\u202eing"]);
+});
+
 test("names holder and waiter, and delivers a release request", async () => {
   const inventory = await openConsole();
   const lock = await openClient("billing").acquire(["invoice"], TTL_MS, { label: "job 1" });

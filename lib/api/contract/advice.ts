@@ -1,6 +1,5 @@
 import * as z from "zod";
 import type { HolderClient } from "./clients";
-import { readableKey } from "./readable-key";
 
 /** What an operator should do about a lock. The server decides; pages, CLI and alerts only show it. */
 export const adviceSchema = z.strictObject({
@@ -35,9 +34,9 @@ export function labelAdvice({ action }: Advice, { verdict, hasBaseline, holding 
   return isUnknown ? "Unknown" : ADVICE_LABELS[action];
 }
 
-/** How advice and alerts name a process. Clients choose their own names, so control characters are escaped. */
+/** How advice and alerts name a process. */
 export function describeClient({ name, pid, host }: Pick<HolderClient, "name" | "pid" | "host">): string {
-  return `${readableKey(name)} (PID ${pid} on ${readableKey(host)})`;
+  return `${name} (PID ${pid} on ${host})`;
 }
 
 /** Advice as one line of text, always with its check. */

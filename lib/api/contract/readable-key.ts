@@ -22,11 +22,16 @@ export function readableKey(resource: string): string {
     .replace(ESCAPE_START, escapeText)
     .replace(HIDDEN_SPACES, escapeText);
   if (bytes !== null) return text.replace(/[^ -~]/g, (byte) => `\\x${toHex(byte, 2)}`);
-  return text
-    .replace(SEQUENCE, (sequence) =>
+  return escapeInvisible(
+    text.replace(SEQUENCE, (sequence) =>
       sequence === sequence.normalize() ? sequence : sequence.replace(/[^ -~]+/g, escapeText),
-    )
-    .replace(INVISIBLE, escapeText);
+    ),
+  );
+}
+
+/** For text that a client chose, which could otherwise hide or reverse the words around it. Applying it twice changes nothing. */
+export function escapeInvisible(text: string): string {
+  return text.replace(INVISIBLE, escapeText);
 }
 
 /** `\xNN` always stands for one byte, so it is used only for ASCII. */

@@ -1,4 +1,4 @@
-import type { ClientStatus, HolderClient } from "@/lib/api/contract";
+import { type ClientStatus, escapeInvisible, type HolderClient } from "@/lib/api/contract";
 import type { ClientInfo, ClientRecord, ReportedHold, ReportedWait } from "@/lib/engine/redis";
 
 /** A client whose connections were only reset has subscribed again within this time. */
@@ -50,7 +50,8 @@ export class Client {
   #disconnectedSince: number | null = null;
 
   constructor(info: ClientInfo, keyPrefix: string, wallClock: () => number) {
-    const { id, name, host, pid } = info;
+    const { id, pid } = info;
+    const [name, host] = [escapeInvisible(info.name), escapeInvisible(info.host)];
     this.info = info;
     this.keyPrefix = keyPrefix;
     this.#wallClock = wallClock;

@@ -1,4 +1,4 @@
-import type { HolderClient, LockHolding, WaitingClient } from "@/lib/api/contract";
+import { escapeInvisible, type HolderClient, type LockHolding, type WaitingClient } from "@/lib/api/contract";
 import type { Clock } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";
@@ -326,7 +326,7 @@ export class ClientRegistry implements ClientDirectory {
     if (!isPartial && report.holdCount <= report.holds.length) client.holds.clear();
     for (const hold of report.holds) {
       if (hold.database === database)
-        setBounded(client.holds, hold.fingerprint, { ...hold, reportedAt }, 2 * ENTRIES_MAX);
+        setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), reportedAt }, 2 * ENTRIES_MAX);
     }
     if (isPartial) {
       // Its last full report may still have it waiting for the lock that it now holds.
@@ -338,7 +338,10 @@ export class ClientRegistry implements ClientDirectory {
     client.omittedWaits = Math.max(0, report.waitCount - report.waits.length);
     client.waits = report.waits
       .filter((wait) => wait.database === database)
-      .map((wait) => ({ ...wait, resources: wait.resources.filter((resource) => this.#setup.isVisible(resource)) }));
+      .map((wait) => ({
+        ...escapeLabel(wait),
+        resources: wait.resources.filter((resource) => this.#setup.isVisible(resource)),
+      }));
   }
 
   #indexWaiters(): void {
@@ -384,4 +387,8 @@ function isRenewedSince(before: readonly NodeKeyState[], after: readonly NodeKey
 function rotate<Item>(items: readonly Item[], turn: number, size: number): readonly Item[] {
   const start = (turn % Math.max(1, Math.ceil(items.length / size))) * size;
   return items.slice(start, start + size);
+}
+
+function escapeLabel<Call extends { readonly label: string | null }>(call: Call): Call {
+  return { ...call, label: call.label && escapeInvisible(call.label) };
 }
