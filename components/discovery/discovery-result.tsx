@@ -1,5 +1,6 @@
 import { CircleCheck, CircleDashed, CircleOff, KeyRound, ServerOff } from "lucide-react";
 import type { DiscoveryAnswer } from "@/lib/api/contract";
+import { useForbiddenReason } from "@/lib/web";
 import { TimeAgo } from "../ui/clock-time";
 import { ButtonLink } from "../ui/link";
 import { Panel } from "../ui/panel";
@@ -70,6 +71,7 @@ function SampledNodes({ nodes }: { readonly nodes: DiscoveryAnswer["nodes"] }) {
 }
 
 function NoGroups({ answer: { nodes } }: Props) {
+  const isLimited = useForbiddenReason("operator", null) !== null;
   const silent = nodes.filter(({ sampled, reason }) => sampled === 0 && reason !== null);
   if (silent.length === nodes.length) {
     return (
@@ -83,9 +85,10 @@ function NoGroups({ answer: { nodes } }: Props) {
     );
   }
   return (
-    <EmptyState icon={<KeyRound />} title="No keys">
-      No application keys{silent.length > 0 && " on the nodes that responded"}. Locks are short-lived: sample again
-      while clients are running.
+    <EmptyState icon={<KeyRound />} title={isLimited ? "No visible keys" : "No keys"}>
+      No application keys{isLimited && " that you may see"}
+      {silent.length > 0 && " on the nodes that responded"}. Locks are short-lived: sample again while clients are
+      running.
     </EmptyState>
   );
 }

@@ -2,7 +2,7 @@
 
 import { RefreshCw, Search } from "lucide-react";
 import type { DiscoveryAnswer } from "@/lib/api/contract";
-import { type DiscoveryState, useDiscovery } from "@/lib/web";
+import { type DiscoveryState, useDiscovery, useForbiddenReason } from "@/lib/web";
 import { LocksHeader } from "../locks/locks-header";
 import { Button } from "../ui/button";
 import { EmptyState, FailedState } from "../ui/states";
@@ -12,6 +12,7 @@ import { DiscoveryResult } from "./discovery-result";
 export function DiscoverySection() {
   const state = useDiscovery();
   const { answer, isRunning, error } = state;
+  const isLimited = useForbiddenReason("operator", null) !== null;
   return (
     <div className="grid gap-4">
       <LocksHeader current="/discovery">
@@ -19,6 +20,7 @@ export function DiscoverySection() {
       </LocksHeader>
       <p className="text-mute">
         Samples keys, groups them by name and type, and identifies likely locks. Read-only; values are not shown.
+        {isLimited && " You see only listed locks and the keys that you have permission to search."}
       </p>
       <p role="status" className={isRunning ? "rounded-xl border border-line bg-panel px-4 py-3" : "sr-only"}>
         {isRunning && "Sampling about 2,000 keys per node…"}

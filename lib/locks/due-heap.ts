@@ -22,6 +22,11 @@ export class DueHeap<Entry extends Due> {
     if (this.#heap.length > this.#sweptAbove) this.#sweep();
   }
 
+  /** Call when an entry ends without a successor, so that it is not kept until its time. @param left at most so many are current */
+  shrinkTo(left: number): void {
+    if (this.#heap.length > 2 * left + SWEPT_MIN) this.#sweep();
+  }
+
   /** Takes out entries whose time has come by `now`, at most `max`; replaced ones are dropped. */
   take(now: number, max = Number.POSITIVE_INFINITY): readonly Entry[] {
     const taken: Entry[] = [];

@@ -40,6 +40,8 @@ export interface InventoryOptions extends LockStoreOptions {
   readonly waitsForStatus?: boolean;
   /** See `KeyTable`. */
   readonly rowsMax?: number;
+  /** Heap that the locks may take, bytes. */
+  readonly memoryBytes?: number;
   /** What this console holds under a name. */
   readonly ownedByConsole: (resource: string) => LockDetail["ownedByConsole"];
   /** See `ViewContext`. */

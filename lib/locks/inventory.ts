@@ -7,6 +7,9 @@ import {
   type LockList,
   type LockState,
   type LocksQuery,
+  maySeeKey,
+  maySeeLock,
+  type Reader,
   type Scan,
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
@@ -24,7 +27,7 @@ import { PageFeed, type PageView, pageOf } from "./list/page";
 import { LockStore } from "./lock-store";
 import { Admission } from "./mirror/admission";
 import type { ColumnListener } from "./mirror/column";
-import { earliestEnd, type NodeKeyState } from "./mirror/key-state";
+import { earliestEnd, type NodeKeyState, withoutContent } from "./mirror/key-state";
 import { KeyTable } from "./mirror/key-table";
 import { Patterns } from "./mirror/patterns";
 import { PollScheduler } from "./mirror/poll-scheduler";
@@ -67,7 +70,7 @@ export class Inventory {
     this.#options = options;
     const { masters, clock, isShared = false, layouts, verifyEveryMs = VERIFY_EVERY_MS } = options;
     this.#patterns = new Patterns(options.patterns, options.rules);
-    this.#table = new KeyTable(masters.length, options.rowsMax);
+    this.#table = new KeyTable(masters.length, options.rowsMax, options.memoryBytes);
     this.#store = new LockStore(options);
     this.#queueReader = createQueueReader(masters, layouts);
     this.#causes = new Causes(this.#store);
@@ -143,14 +146,14 @@ export class Inventory {
   }
 
   /** One page of the list, after a short wait for current readings. */
-  async list(query: LocksQuery): Promise<LockList> {
+  async list(query: LocksQuery, reader?: Reader): Promise<LockList> {
     if (this.#options.waitsForStatus) {
       await this.#decideClients((client) => client.hasLocks);
       this.#updateWaits();
     }
     await this.#freshen();
     const context = this.#publisher.context();
-    const page = pageOf(this.#store, query, context);
+    const page = pageOf(this.#store, { ...query, reader }, context);
     return { readAt: context.readAt, ...page, scan: this.scan() };
   }
 
@@ -169,8 +172,14 @@ export class Inventory {
   }
 
   /** Every listed lock, as last read. */
-  listNames(): Iterable<Pick<LockState, "resource" | "confirmedBy">> {
+  listNames(): Iterable<Pick<LockState, "resource" | "confirmedBy" | "certainty">> {
     return this.#store.rows.all.values();
+  }
+
+  /** Whether someone may learn the name of a key. */
+  isVisibleTo(reader: Reader, resource: string): boolean {
+    const row = this.#store.rows.all.get(resource);
+    return row === undefined ? maySeeKey(reader, resource) : maySeeLock(reader, row);
   }
 
   /** The first event of the stream. */
@@ -187,7 +196,7 @@ export class Inventory {
   }
 
   /** One lock, read from every node now; also when it is free. */
-  async detail(resource: string): Promise<LockDetail> {
+  async detail(resource: string, reader?: Reader): Promise<LockDetail> {
     this.#scheduler.noteRequest();
     let states = await this.#readLock(resource);
     const fingerprint = this.#store.viewOf(resource, states, this.#publisher.context()).holder?.fingerprint;
@@ -200,6 +209,7 @@ export class Inventory {
     if (this.#publisher.isOpen && this.#patterns.keeps(resource, false)) this.#publisher.publish([resource], false);
     if (this.#options.waitsForStatus) this.#updateWaits();
     const lock = this.#store.viewOf(resource, states, this.#publisher.context());
+    if (reader !== undefined && !this.#mayOpen(reader, lock, states)) return this.#conceal(resource, states);
     const holder = this.clients.findHolder(lock.holder?.fingerprint ?? null, states);
     const statusReason = this.clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
@@ -212,6 +222,28 @@ export class Inventory {
       identityNote: notes.join(" ") || null,
       waiters: addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
     };
+  }
+
+  #mayOpen(reader: Reader, lock: LockState, states: readonly NodeKeyState[]): boolean {
+    if (lock.certainty === "confirmed" || this.isVisibleTo(reader, lock.resource)) return true;
+    return states.every(({ key }) => key === null) && maySeeLock(reader, lock);
+  }
+
+  /** Shows only that the name is taken, and until when. A store without a past judges it, so that no earlier reading shows either. */
+  #conceal(resource: string, states: readonly NodeKeyState[]): Promise<LockDetail> {
+    const store = new LockStore({
+      isShared: this.#options.isShared,
+      listsEverything: false,
+      maxTtlMs: null,
+      incidents: null,
+    });
+    const lock = store.viewOf(resource, states.map(withoutContent), this.#publisher.context());
+    const mayNotBeLock = states.some(({ key }) => key !== null);
+    return detailOf(
+      { ...lock, rule: null, holding: null, lastRenewedAt: null, mayNotBeLock },
+      store.history,
+      this.#options,
+    );
   }
 
   /** Reads locks by name from every node, whether they are listed or not. */

@@ -130,6 +130,7 @@ export class LockStore {
     if (now - this.#evidenceAt < Math.max(EVIDENCE_EVERY_MS, this.size / EVIDENCE_LOCKS_PER_MS)) return;
     this.#evidenceAt = now;
     this.history.settle(readAt);
+    this.rows.keptOrders.expire(now);
     for (let left = Math.ceil(this.size / USUAL_PARTS); left > 0; left -= 1) {
       const { value, done } = this.#place.next();
       // The next round begins with the next call.

@@ -9,6 +9,7 @@ export {
   type ChangeListener,
   type Elements,
   type KeyReading,
+  type KeyTtl,
   type Master,
   type ReadAnswer,
   type ScanAnswer,

@@ -38,6 +38,7 @@ import type {
   WaiterAnswer,
 } from "./master";
 import { KeyLosses } from "./reading/key-losses";
+import { NoTouch } from "./reading/no-touch";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
 import { RecentChanges } from "./reading/recent-changes";
 import { Tracking } from "./reading/tracking";
@@ -74,7 +75,7 @@ export class MasterNode extends VotingNode implements Master {
     this.#failover = failover;
     this.#losses = losses;
     this.#createClient = createClient;
-    this.#keys = new KeyReader(this.reads, this.limits);
+    this.#keys = new KeyReader(this.reads, this.limits, new NoTouch(this.reads, () => this.health.status().version));
     this.#losses.readWith((resources) => this.#keys.read(resources));
     if (options.sentinels === undefined) failover.start(() => this.status());
     clusterIds.register(this.id);

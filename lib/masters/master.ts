@@ -25,6 +25,9 @@ export interface KeyReading {
   readonly remainingMs: number | null;
 }
 
+/** A key whose content was not read. */
+export type KeyTtl = Pick<KeyReading, "resource" | "remainingMs">;
+
 /** Part of the content of a key that is not a string: enough to recognise a lock. Secret like a value. */
 export interface Elements {
   /** Number of fields, members or items. */
@@ -50,6 +53,8 @@ export interface ScanStep {
   readonly prefixes?: readonly string[];
   /** Names that the caller has read already. They may be missing from the answer. */
   isKnown?(resource: string): boolean;
+  /** Whether the content of a key is worth changing its idle time. Not asked where a read leaves that alone. */
+  needsContent?(key: KeyTtl): boolean;
   /** Allows the server to skip strings that are too short for a token. */
   readonly filter?: {
     /** Names that are read whatever their value. */
@@ -61,7 +66,13 @@ export interface ScanStep {
 
 /** The keys of one scan step, already read. After the last step `cursor` is "0". */
 export type ScanAnswer =
-  | { readonly kind: "page"; readonly cursor: string; readonly readings: readonly KeyReading[] }
+  | {
+      readonly kind: "page";
+      readonly cursor: string;
+      readonly readings: readonly KeyReading[];
+      /** Where `needsContent` was asked: the keys that exist and are not among the readings. */
+      readonly skipped?: readonly KeyTtl[];
+    }
   | Fault;
 
 export type ChangeAnswer =

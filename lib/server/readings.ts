@@ -1,3 +1,4 @@
+import { getHeapStatistics } from "node:v8";
 import { isPossibleOverlap } from "@/lib/api/contract";
 import { systemClock } from "@/lib/engine/redis";
 import type { HoldTimes } from "@/lib/history";
@@ -13,9 +14,17 @@ type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" |
   readonly waitsForStatus: boolean;
 };
 
+/** Heap that the console needs without any lock, including V8's young generation. */
+const BASE_BYTES = 128 * 2 ** 20;
+/** The part of the remaining heap that the locks of all clusters may take. Requests and garbage need the rest. */
+const LOCKS_SHARE = 0.6;
+const LOCKS_BYTES_MIN = 8 * 2 ** 20;
+
 /** The list of locks on the masters. */
 export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
+  const locksBytes = Math.max(LOCKS_BYTES_MIN, LOCKS_SHARE * (getHeapStatistics().heap_size_limit - BASE_BYTES));
   return new Inventory({
+    memoryBytes: locksBytes / (config.clusters?.length ?? 1),
     masters: parts.masters,
     clock: systemClock,
     wallClock: Date.now,

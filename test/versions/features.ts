@@ -121,7 +121,7 @@ export const FEATURES_OF_READERS: Readonly<Record<string, Step>> = {
 };
 
 async function discovery({ console }: Stage): Promise<void> {
-  const { nodes } = await console.cluster.discovery.run();
+  const { nodes } = await console.cluster.discovery.run(() => true);
   const ends = nodes.map(({ complete, reason }) => reason ?? complete);
   same(ends, [true, true, true], "whether every key was looked at");
 }

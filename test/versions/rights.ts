@@ -84,7 +84,8 @@ async function playAll(
         });
       }
       const refused = await refusals(stage.servers);
-      const harmful = refused.filter((refusal) => !harmless.includes(refusal));
+      // NO-TOUCH is an optional grant, since older servers reject it.
+      const harmful = refused.filter((refusal) => !harmless.includes(refusal) && !refusal.includes("client|no-touch"));
       same(harmful, [], "what the servers refused");
       const stats = await everywhere(stage.servers, (client) => client.info("commandstats"));
       for (const [, command = ""] of stats.join("\n").matchAll(/^cmdstat_([^:]+):/gm)) called.add(command);

@@ -1,5 +1,5 @@
 import { type LockDetail, type Reading, readableKey } from "@/lib/api/contract";
-import { formatRoundTrip, type Timed, useCluster } from "@/lib/web";
+import { formatRoundTrip, type Timed, useCluster, useForbiddenReason } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
@@ -125,7 +125,9 @@ function Obstacle({ lock, node }: ObstacleProps) {
 
 function RedisCli({ lock, reading }: { readonly lock: LockDetail; readonly reading: Reading }) {
   const node = useCluster().data?.nodes.find(({ id }) => id === reading.node);
-  if (node === undefined) return null;
+  // Viewers do not get the arguments for TLS and the login.
+  const isForbidden = useForbiddenReason("operator") !== null;
+  if (node === undefined || isForbidden) return null;
   return (
     <CopyButton
       text={redisCliCommand(node, lock.resource, reading.type)}

@@ -4,6 +4,7 @@ import {
   auditQuerySchema,
   clientDetailSchema,
   clientListSchema,
+  clusterFor,
   clusterListSchema,
   clusterSchema,
   discoverySchema,
@@ -39,21 +40,22 @@ export const listClusters = endpoint("GET /clusters", {
 export const readCluster = endpoint("GET /cluster", {
   summary: "Get node and quorum health",
   answer: clusterSchema,
-  run: async (_, context: ActionContext) => context.cluster.status(),
+  run: async (_, { cluster, caller }: ActionContext) => clusterFor(caller.person, cluster.status()),
 });
 
 export const listLocks = endpoint("GET /locks", {
   summary: "List locks found on any node",
   query: locksQuerySchema,
   answer: lockListSchema,
-  run: async ({ query }, { cluster: { inventory } }: ActionContext) => inventory.list(query),
+  run: async ({ query }, { cluster, caller }: ActionContext) => cluster.inventory.list(query, caller.person),
 });
 
 export const readLock = endpoint("GET /locks/{id}", {
   summary: "Get the per-node state of a lock, even if it is free",
   params: lockParamsSchema,
   answer: lockDetailSchema,
-  run: async ({ params }, { cluster: { inventory } }: ActionContext) => inventory.detail(params.resource),
+  run: async ({ params }, { cluster, caller }: ActionContext) =>
+    cluster.inventory.detail(params.resource, caller.person),
 });
 
 export const listClients = endpoint("GET /clients", {
@@ -98,7 +100,8 @@ function incidentList({ cluster: { store, incidents, wallClock } }: ActionContex
 export const discover = endpoint("GET /discovery", {
   summary: "Sample each node's keys and report which look like locks; one sample at a time",
   answer: discoverySchema,
-  run: async (_, { cluster: { discovery } }: ActionContext) => discovery.run(),
+  run: async (_, { cluster: { discovery, inventory }, caller }: ActionContext) =>
+    discovery.run((key) => inventory.isVisibleTo(caller.person, key)),
 });
 
 export const listActions = endpoint("GET /audit", {

@@ -3,6 +3,7 @@ import {
   AppError,
   endpoint,
   hasRole,
+  maySeeLock,
   RULES_MAX,
   type Rule,
   type RuleList,
@@ -96,8 +97,9 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   const possible: string[] = [];
   // Brings the list up to date on a console that nobody is watching.
   const { scan } = await cluster.inventory.list({ q: "", sort: "verdict", limit: 1 });
-  for (const { resource, confirmedBy } of cluster.inventory.listNames()) {
-    if (matches(resource) && rules.match(resource) === draft)
+  for (const lock of cluster.inventory.listNames()) {
+    const { resource, confirmedBy } = lock;
+    if (matches(resource) && rules.match(resource) === draft && maySeeLock(context.caller.person, lock))
       (confirmedBy === null ? possible : confirmed).push(resource);
   }
   const listed = new Set([...confirmed, ...possible]);

@@ -43,3 +43,4 @@ export { describeShardOutage } from "./shard-outage";
 export { type CommandWord, formatCommand, lockWord } from "./shell-command";
 export * from "./stuck";
 export * from "./trace";
+export * from "./visibility";

@@ -16,27 +16,41 @@ export interface DiscoveryOptions
   readonly patternsRead: readonly string[];
 }
 
+interface Sampled {
+  readonly nodes: readonly NodeSample[];
+  readonly samples: readonly Sample[];
+}
+
 /** Finds locks: samples the keys of every node, groups them by name, and decides which groups look like locks. Only reads. */
 export class Discovery {
   readonly #options: DiscoveryOptions;
-  #underWay: Promise<DiscoveryAnswer> | null = null;
+  #underWay: Promise<Sampled> | null = null;
 
   constructor(options: DiscoveryOptions) {
     this.#options = options;
   }
 
-  /** Samples now, within a few seconds. Calls at the same time share one sample. Never rejects because of a node. */
-  run(): Promise<DiscoveryAnswer> {
+  /**
+   * Samples now, within a few seconds. Calls at the same time share one sample. Never rejects because of a node.
+   *
+   * @param isVisible other keys are in no group, since a group's pattern can spell out a whole name
+   */
+  async run(isVisible: (key: string) => boolean): Promise<DiscoveryAnswer> {
     this.#underWay ??= this.#sampleAll().finally(() => {
       this.#underWay = null;
     });
-    return this.#underWay;
+    const { nodes, samples } = await this.#underWay;
+    return this.#report({ nodes, samples: samples.filter(({ sighting }) => isVisible(sighting.key)) });
   }
 
-  async #sampleAll(): Promise<DiscoveryAnswer> {
-    const { masters, clock, wallClock, layouts, patternsSet, patternsRead, rules } = this.#options;
+  async #sampleAll(): Promise<Sampled> {
+    const { masters, clock } = this.#options;
     const nodes = await Promise.all(masters.map((master) => sampleNode(master, clock)));
-    const samples = [...nodes.flatMap((node) => node.samples), ...(await this.#compare(nodes))];
+    return { nodes, samples: [...nodes.flatMap((node) => node.samples), ...(await this.#compare(nodes))] };
+  }
+
+  #report({ nodes, samples }: Sampled): DiscoveryAnswer {
+    const { masters, wallClock, layouts, patternsSet, patternsRead, rules } = this.#options;
     const matchers = patternsRead.map(globMatcher);
     const copies = notCountedOf(new Map(masters.map((master) => [master.id, master.status()])));
     // A pattern that matches every name confirms nothing.

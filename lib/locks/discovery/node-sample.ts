@@ -1,7 +1,7 @@
 import type { DiscoveryAnswer } from "@/lib/api/contract";
 import type { Clock } from "@/lib/engine/core";
 import { asSighting, type KeyReading, type Master } from "@/lib/masters";
-import { isHelperKey } from "@/lib/masters/layouts";
+import { isBeyondNames, isHelperKey } from "@/lib/masters/layouts";
 import { reasonOf } from "../mirror/scan-reasons";
 import type { Sample } from "./groups";
 
@@ -43,7 +43,8 @@ export async function sampleNode(master: Master, clock: Clock): Promise<NodeSamp
         // A scan may name a key twice.
         if (seen.has(reading.resource)) continue;
         seen.add(reading.resource);
-        if (!isHelperKey(reading.resource, reading.type)) samples.push(sampleOf(master, reading));
+        if (!isHelperKey(reading.resource, reading.type) && !isBeyondNames(reading.resource))
+          samples.push(sampleOf(master, reading));
       }
       cursor = answer.cursor;
       if (cursor === "0") return end(true, null);

@@ -1,15 +1,18 @@
-import { randomUUID } from "node:crypto";
 import {
   dependsOnTime,
   type LOCK_SORTS,
   type LocksQuery,
+  maySeeEveryKey,
+  maySeeLock,
   type PageNow,
+  type Reader,
   searchedTest,
   VERDICTS,
 } from "@/lib/api/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
 import { DueHeap } from "../due-heap";
+import { KeptOrders } from "./kept-orders";
 import type { LockRow, Moment } from "./row";
 
 /** Lists that are kept up to date; the least recently used is removed first. Each costs one pointer for each lock in it. */
@@ -22,7 +25,10 @@ const UPDATES_MAX = 1000;
 const UPDATE_EVERY_MS = 50;
 
 /** What a list is filtered and sorted by. */
-export type Listing = Pick<LocksQuery, "q" | "verdict" | "certainty" | "layout" | "node" | "sort">;
+export interface Listing extends Pick<LocksQuery, "q" | "verdict" | "certainty" | "layout" | "node" | "sort"> {
+  /** Whom it is for; left out for the console's own use. */
+  readonly reader?: Reader | undefined;
+}
 
 /** How many locks there are, whatever the filter. */
 type Counters = Pick<
@@ -76,6 +82,8 @@ export class LockRows {
   remove(resource: string): void {
     this.#retire(this.#rows.get(resource));
     this.#rows.delete(resource);
+    this.#due.shrinkTo(this.#rows.size);
+    this.#dropWornOutLists();
   }
 
   /** One lock as of `context`. */
@@ -84,9 +92,9 @@ export class LockRows {
     return this.#rows.get(resource);
   }
 
-  counters(context: ViewContext): Counters {
+  counters(context: ViewContext, reader?: Reader): Counters {
     this.#update(context);
-    return {
+    const counters = {
       counts: { ...this.#counts },
       confirmedCounts: { ...this.#confirmedCounts },
       ...this.#byCertainty,
@@ -94,18 +102,33 @@ export class LockRows {
       possibleNoExpiry: this.#noExpiry.possible,
       problems: this.#problems,
     };
+    for (const { verdict, noExpiry } of this.#listHidden(reader)) {
+      counters.counts[verdict] -= 1;
+      if (verdict === "free") continue;
+      counters.possible -= 1;
+      if (noExpiry) counters.possibleNoExpiry -= 1;
+    }
+    return counters;
+  }
+
+  #listHidden(reader: Reader | undefined): readonly LockRow[] {
+    if (reader === undefined || maySeeEveryKey(reader)) return [];
+    const order = orderOf("resource");
+    const isHidden = (row: LockRow): boolean => !maySeeLock(reader, row);
+    const make = (): SortedRows => new SortedRows(order, isHidden, this.#whole(order).rows.filter(isHidden));
+    return this.#kept(JSON.stringify([reader.role, reader.patterns]), make).rows;
   }
 
   /** Locks that fit, in order, as of `context`. */
   list(listing: Listing, context: ViewContext): readonly LockRow[] {
     this.#update(context);
     const order = orderOf(listing.sort);
-    if (isWhole(listing)) return this.#whole(order).rows;
+    if (isWhole(listing) && this.#listHidden(listing.reader).length === 0) return this.#whole(order).rows;
     const fits = filterOf(listing);
     // Such a list is valid at one moment only.
     if (dependsOnTime(listing.q)) return this.#whole(order).rows.filter((row) => fits(row, context));
-    const { q, verdict, certainty, layout, node } = listing;
-    const key = JSON.stringify([order.name, q, verdict, certainty, layout, node]);
+    const { q, verdict, certainty, layout, node, reader } = listing;
+    const key = JSON.stringify([order.name, q, verdict, certainty, layout, node, reader?.role, reader?.patterns]);
     const fitsAlways = (row: LockRow) => fits(row, context);
     return this.#kept(key, () => new SortedRows(order, fitsAlways, this.#whole(order).rows.filter(fitsAlways))).rows;
   }
@@ -148,10 +171,12 @@ export class LockRows {
     this.#rows.set(row.resource, row);
     this.#count(row, 1);
     this.#due.add(row);
-    for (const [key, list] of this.#lists) {
-      list.noteNew(row);
-      if (list.isWornOut) this.#lists.delete(key);
-    }
+    for (const list of this.#lists.values()) list.noteNew(row);
+    this.#dropWornOutLists();
+  }
+
+  #dropWornOutLists(): void {
+    for (const [key, list] of this.#lists) if (list.isWornOut) this.#lists.delete(key);
   }
 
   #retire(row: LockRow | undefined): void {
@@ -199,13 +224,14 @@ export function isWhole({ q, verdict, certainty, layout, node }: Listing): boole
   return q === "" && !verdict?.length && certainty === undefined && layout === undefined && !node;
 }
 
-function filterOf({ q, verdict, certainty, layout, node }: Listing): (row: LockRow, at: Moment) => boolean {
+function filterOf({ q, verdict, certainty, layout, node, reader }: Listing): (row: LockRow, at: Moment) => boolean {
   const fits = searchedTest(q);
   return (row, at) =>
     (!verdict?.length || verdict.includes(row.verdict)) &&
     (certainty === undefined || row.certainty === certainty) &&
     (layout === undefined || row.recognition?.id === layout) &&
     (node === undefined || row.hasKeyOn(node)) &&
+    (reader === undefined || maySeeLock(reader, row)) &&
     fits(row, at);
 }
 
@@ -280,28 +306,24 @@ const CHANGES_MIN = 1000;
 /** More arguments than this do not fit on the stack; joining that many pieces takes several times as long. */
 const ARGUMENTS_MAX = 20_000;
 
-/** The names in a list that is read in pages. They are updated with it, since collecting them for each first page is slow. */
-const resourcesByList = new WeakMap<readonly LockRow[], readonly string[]>();
-
 /**
  * Copies the items between two edits as one piece: a loop over a hundred thousand rows would take most of the time.
  *
  * @param edits in ascending order; one without a row removes the item at its index
  */
-function applyEdits<Item extends LockRow | string>(
-  items: readonly Item[],
+function applyEdits(
+  items: readonly LockRow[],
   edits: readonly { readonly at: number; readonly row: LockRow | null }[],
-  toItem: (row: LockRow) => Item,
-): readonly Item[] {
-  const pieces: (readonly Item[])[] = [];
+): readonly LockRow[] {
+  const pieces: (readonly LockRow[])[] = [];
   let from = 0;
   for (const { at, row } of edits) {
     if (at > from) pieces.push(items.slice(from, at));
-    if (row !== null) pieces.push([toItem(row)]);
+    if (row !== null) pieces.push([row]);
     from = row === null ? at + 1 : at;
   }
   pieces.push(items.slice(from));
-  return pieces.length > ARGUMENTS_MAX ? pieces.flat() : ([] as Item[]).concat(...pieces);
+  return pieces.length > ARGUMENTS_MAX ? pieces.flat() : ([] as LockRow[]).concat(...pieces);
 }
 
 /** The rows that fit a filter, sorted. Changes are merged when the rows are read. */
@@ -350,94 +372,8 @@ class SortedRows {
     const joins = added.map((row) => ({ at: placeOf(row), row }));
     // Sorting is stable: at one place the new rows stay in order, and come before the old one is cut out.
     const edits = [...joins, ...cuts].sort((a, b) => a.at - b.at);
-    const resources = resourcesByList.get(this.#rows);
-    this.#rows = applyEdits(this.#rows, edits, (row) => row);
-    if (resources !== undefined)
-      resourcesByList.set(
-        this.#rows,
-        applyEdits(resources, edits, (row) => row.resource),
-      );
+    this.#rows = applyEdits(this.#rows, edits);
     this.#added = [];
     this.#gone = [];
-  }
-}
-
-/** Resources that all kept orders have together at most, some eight bytes each: forty lists of a hundred thousand locks. */
-const RESOURCES_MAX = 4_000_000;
-/** What an order takes beside its resources, counted in resources. */
-const OWN_SIZE = 100;
-/** An order from which no page was read for this time is removed, milliseconds. */
-export const IDLE_MS_MAX = 10 * 60_000;
-
-/** The resources of a list in the order in which its pages bring them. */
-interface KeptOrder {
-  /** Filter and sort. */
-  readonly listing: string;
-  resources: readonly string[];
-  /** Locks that came to fit after the first page were added. */
-  isCompleted: boolean;
-  /** A second page was read from it. */
-  isFollowed: boolean;
-  usedAt: number;
-}
-
-/**
- * The orders of lists whose first page was read and which have more.
- *
- * Verdicts, holders and remaining times change between two pages, and with them the place of a lock: one that moves to the front would be
- * on no page. So the first page fixes the order of all that follow.
- */
-class KeptOrders {
-  readonly #orders = new Map<string, KeptOrder>();
-  #size = 0;
-
-  /** @param now monotonic milliseconds @returns the name of the order */
-  add(listing: string, rows: readonly LockRow[], now: number): string {
-    const id = randomUUID();
-    const resources = resourcesByList.get(rows) ?? rows.map(({ resource }) => resource);
-    resourcesByList.set(rows, resources);
-    this.#orders.set(id, { listing, resources, isCompleted: false, isFollowed: false, usedAt: now });
-    this.#size += resources.length + OWN_SIZE;
-    this.#makeRoom(id, now);
-    return id;
-  }
-
-  /** An order for one more page; undefined when it was removed, or belongs to another list. */
-  follow(id: string, listing: string, now: number): KeptOrder | undefined {
-    const order = this.#orders.get(id);
-    if (order === undefined || order.listing !== listing || now - order.usedAt > IDLE_MS_MAX) return undefined;
-    order.isFollowed = true;
-    order.usedAt = now;
-    // Moved to the end: the least recently used is removed first.
-    this.#orders.delete(id);
-    this.#orders.set(id, order);
-    return order;
-  }
-
-  /**
-   * Adds the locks that fit now and did not when the first page was read. Once: where locks come all the time the pages would never end.
-   *
-   * @returns whether there are any
-   */
-  complete(order: KeptOrder, rows: readonly LockRow[]): boolean {
-    if (order.isCompleted) return false;
-    order.isCompleted = true;
-    const known = new Set(order.resources);
-    const added = rows.flatMap(({ resource }) => (known.has(resource) ? [] : [resource]));
-    order.resources = [...order.resources, ...added];
-    this.#size += added.length;
-    return added.length > 0;
-  }
-
-  /** Programs that read nothing but first pages, again and again, must not take the order from one that reads on. */
-  #makeRoom(newest: string, now: number): void {
-    for (const isFollowed of [false, true]) {
-      for (const [id, order] of this.#orders) {
-        const isOld = now - order.usedAt > IDLE_MS_MAX;
-        if (id === newest || !(isOld || (this.#size > RESOURCES_MAX && order.isFollowed === isFollowed))) continue;
-        this.#orders.delete(id);
-        this.#size -= order.resources.length + OWN_SIZE;
-      }
-    }
   }
 }

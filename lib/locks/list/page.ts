@@ -2,6 +2,7 @@ import {
   AppError,
   type LockList,
   type LocksQuery,
+  maySeeLock,
   type PageNow,
   resourceIdOf,
   type Scan,
@@ -9,7 +10,8 @@ import {
 } from "@/lib/api/contract";
 import type { ViewContext } from "../context";
 import type { LockStore } from "../lock-store";
-import { firstPlace, IDLE_MS_MAX, isWhole, type Listing, type Order, orderOf } from "./lock-rows";
+import { IDLE_MS_MAX } from "./kept-orders";
+import { firstPlace, isWhole, type Listing, type Order, orderOf } from "./lock-rows";
 import type { LockRow } from "./row";
 
 /** One page of the locks that fit a query. */
@@ -28,7 +30,7 @@ interface Rows {
  *
  * @throws AppError invalid_request for a cursor of another query, or of an order that is no longer kept
  */
-export function pageOf(store: LockStore, query: LocksQuery, context: ViewContext): LockPage {
+export function pageOf(store: LockStore, query: LocksQuery & Listing, context: ViewContext): LockPage {
   const rows = store.rows.list(query, context);
   const order = orderOf(query.sort);
   const { page, nextCursor } =
@@ -36,7 +38,7 @@ export function pageOf(store: LockStore, query: LocksQuery, context: ViewContext
   return {
     locks: page.map((row) => store.published(row.resource, context)),
     total: rows.length,
-    ...store.rows.counters(context),
+    ...store.rows.counters(context, query.reader),
     nextCursor,
   };
 }
@@ -55,19 +57,18 @@ function steadyPage(rows: readonly LockRow[], { cursor, offset = 0, limit }: Loc
   return { page, nextCursor: hasMore ? cursorOf(order.name, last, last) : null };
 }
 
-/** Everywhere else the first page fixes the order of the following ones. */
+/** Everywhere else the order is kept from page to page. */
 function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery, context: ViewContext): Rows {
   const { q, verdict, certainty, layout, node, sort, cursor, offset = 0, limit } = query;
   const { keptOrders } = store.rows;
   const listing = JSON.stringify([q, verdict, certainty, layout, node, sort]);
   if (cursor === undefined) {
     const page = rows.slice(offset, offset + limit);
-    const next = offset + page.length;
-    const hasMore = next < rows.length;
-    return { page, nextCursor: hasMore ? cursorOf(keptOrders.add(listing, rows, context.now), next) : null };
+    if (offset + page.length >= rows.length) return { page, nextCursor: null };
+    return { page, nextCursor: cursorOf(keptOrders.add(listing, offset, page, context.now), page.length) };
   }
   const [id, from] = listIn(cursor);
-  const order = typeof id === "string" ? keptOrders.follow(id, listing, context.now) : undefined;
+  const order = typeof id === "string" ? keptOrders.follow(id, listing, rows, context.now) : undefined;
   // From a place that is none, such as one far below 0, the search below would not end.
   if (order === undefined || typeof from !== "number" || !Number.isInteger(from) || from < 0) {
     const minutes = IDLE_MS_MAX / 60_000;
@@ -155,18 +156,24 @@ export class PageFeed {
   }
 
   #next(): Difference & { readonly page: PageNow } {
-    const { offset, limit, watch } = this.#view;
+    const { offset, limit, watch, reader } = this.#view;
     const context = this.#source.context();
     const rows = this.#store.rows.list(this.#view, context);
     const shown = rows.slice(offset, offset + limit);
-    const watched = watch.flatMap((resource) => this.#store.rows.get(resource, context) ?? []);
+    const watched = watch.flatMap((resource) => this.#find(resource, context) ?? []);
     const { changed, removed } = this.#changesIn([...shown, ...watched], context);
     const ids = shown.map(({ resource }) => resourceIdOf(resource));
-    const page = { offset, ids, total: rows.length, ...this.#store.rows.counters(context) };
+    const page = { offset, ids, total: rows.length, ...this.#store.rows.counters(context, reader) };
     const scan = this.#source.scan();
     this.#sentPage = JSON.stringify(page);
     this.#sentScan = JSON.stringify(scan);
     return { readAt: context.readAt, changed, removed, scan, page };
+  }
+
+  #find(resource: string, context: ViewContext): LockRow | undefined {
+    const { reader } = this.#view;
+    const row = this.#store.rows.get(resource, context);
+    return row === undefined || reader === undefined || maySeeLock(reader, row) ? row : undefined;
   }
 
   #changesIn(inSight: readonly LockRow[], context: ViewContext): Pick<Difference, "changed" | "removed"> {
@@ -177,7 +184,7 @@ export class PageFeed {
       this.#sent.delete(row.resource);
     }
     for (const [resource, version] of this.#sent) {
-      const row = this.#store.rows.get(resource, context);
+      const row = this.#find(resource, context);
       if (row === undefined) {
         removed.push(resourceIdOf(resource));
         this.#sent.delete(resource);

@@ -1,13 +1,15 @@
 import type { Master, ScanStep } from "@/lib/masters";
 import {
   confirmKey,
+  hasLockWord,
   isConfirmedByAgreement,
   type Layouts,
   looksLikeLock,
   mayBeListed,
   TELLING_NAME,
 } from "@/lib/masters/layouts";
-import type { StoredKey } from "./key-state";
+import type { DropReason } from "./dropped-keys";
+import { hasOtherExpiry, type KeyExpiry, type StoredKey } from "./key-state";
 import type { KeyTable, Rank, Row } from "./key-table";
 import type { Patterns } from "./patterns";
 import { SeenValues } from "./seen-values";
@@ -18,6 +20,14 @@ const PENDING_ROOM = 0.5;
 export const POSSIBLE_ROOM = 0.1;
 /** Possible locks whose name suggests a lock still fit when sessions have used up `POSSIBLE_ROOM`. */
 const NAMED_ROOM = 0.4;
+/** A rank gets no more rows once all rows together take this part of the memory. The rest is reserved for surer locks. */
+export const MEMORY_ROOM: Readonly<Record<Rank, number>> = {
+  lock: 1,
+  pending: 0.9,
+  tagged: 0.7,
+  possible: 0.5,
+  unreadable: 0.5,
+};
 
 interface AdmissionSetup {
   readonly table: KeyTable;
@@ -54,28 +64,58 @@ export class Admission {
     this.filter = listsEverything ? undefined : { mustRead, readsExpiring: masters.length > 1 };
   }
 
+  /** Whether a scan must read a key although that counts as a use of it: a lock always, any other key only if it is new or has changed. */
+  needsContent(resource: string, key: KeyExpiry, node: number): boolean {
+    const { table, patterns, findCertainty } = this.#setup;
+    if (hasLockWord(resource) || patterns.isMarkedAs("locks", resource)) return true;
+    const stored = table.findScanned(resource)?.seen[node];
+    if (stored === null) return true;
+    if (stored !== undefined)
+      return stored.content.isForbidden || hasOtherExpiry(stored, key) || findCertainty?.(resource) === "confirmed";
+    const reason = table.dropped[node]?.find(resource, key) ?? null;
+    return reason === null || (reason !== "data" && this.#hasRoom(reason, resource, null));
+  }
+
+  /** A scan found a key that has no row, and skipped it: it is too short for a token, or was dropped before. */
+  keepDropped(resource: string, key: KeyExpiry, node: number): void {
+    this.#drop(resource, key, node, this.#setup.table.dropped[node]?.find(resource, key) ?? "data");
+  }
+
   /** Adds a row for a key that has none. @returns undefined if the key cannot be listed, or there is no room */
   admit(resource: string, key: StoredKey, node: number): Row | undefined {
-    const { table, masters } = this.#setup;
-    let rank: Rank = "possible";
-    if (this.#isLock(resource, key)) rank = "lock";
-    else if (mayNameClient(key)) rank = "tagged";
-    else if (key.content.isForbidden) rank = "unreadable";
-    else if (!this.#mayBeListed(resource, key)) return undefined;
-    else if (masters.length > 1) {
-      if (this.#seen.add(resource, key.fingerprint, node)) rank = "pending";
-      else if (!looksLikeLock(resource, key.content)) return undefined;
-      else if (this.#hasRoom("possible", resource, key) && table.ranks.pending < table.rowsMax * PENDING_ROOM)
-        rank = "pending";
-    }
-    if (this.#hasRoom(rank, resource, key)) return table.add(resource, rank);
-    table.leftOut[node]?.note(rank, key.sentAt);
+    const rank = this.#rankKey(resource, key, node);
+    if (rank !== null && this.#hasRoom(rank, resource, key)) return this.#setup.table.add(resource, rank);
+    this.#drop(resource, key, node, rank ?? "data");
     return undefined;
+  }
+
+  /** Whether a key, by itself, is a lock or a possible one. */
+  resemblesLock(resource: string, key: StoredKey): boolean {
+    return this.#isLock(resource, key) || looksLikeLock(resource, key.content);
+  }
+
+  #rankKey(resource: string, key: StoredKey, node: number): Rank | null {
+    const { table, masters } = this.#setup;
+    if (this.#isLock(resource, key)) return "lock";
+    if (mayNameClient(key)) return "tagged";
+    if (key.content.isForbidden) return "unreadable";
+    if (!this.#mayBeListed(resource, key)) return null;
+    if (masters.length === 1) return "possible";
+    if (this.#seen.add(resource, key.fingerprint, node)) return "pending";
+    if (!looksLikeLock(resource, key.content)) return null;
+    const mayWait = this.#hasRoom("possible", resource, key) && table.ranks.pending < table.rowsMax * PENDING_ROOM;
+    return mayWait ? "pending" : "possible";
+  }
+
+  #drop(resource: string, key: KeyExpiry, node: number, reason: DropReason): void {
+    const { leftOut, dropped } = this.#setup.table;
+    if (reason !== "data") leftOut[node]?.note(reason, key.sentAt);
+    dropped[node]?.note(resource, key, reason);
   }
 
   /** Ranks a row again, or removes it, after its name was read on every node that answers. */
   review(resource: string): void {
-    const { table, findCertainty } = this.#setup;
+    const { table, patterns, findCertainty } = this.#setup;
     const row = table.find(resource);
     if (row === undefined) return;
     const certainty = findCertainty?.(resource);
@@ -93,7 +133,8 @@ export class Admission {
     }
     for (const [node, key] of row.seen.entries()) {
       if (key === null) continue;
-      if (rank !== null) table.leftOut[node]?.note(rank, key.sentAt);
+      // A key that a rule hides must be read again when the rule is removed.
+      if (!patterns.isMarkedAs("not_locks", resource)) this.#drop(resource, key, node, rank ?? "data");
       if (row.seen.length > 1) this.#seen.add(resource, key.fingerprint, node);
     }
     table.delete(row);
@@ -126,11 +167,11 @@ export class Admission {
     return mayBeListed(resource, content, { hasExpiry: remainingMs !== null, nodeCount: this.#setup.masters.length });
   }
 
-  #hasRoom(rank: Rank, resource: string, key: StoredKey): boolean {
-    const { ranks, rowsMax } = this.#setup.table;
+  #hasRoom(rank: Rank, resource: string, key: StoredKey | null): boolean {
+    const { ranks, rowsMax, memoryUsed } = this.#setup.table;
+    if (memoryUsed >= MEMORY_ROOM[rank]) return false;
     if (rank === "pending") return ranks.pending < rowsMax;
-    if (rank === "lock" || rank === "tagged")
-      return ranks[rank] < rowsMax * (key.recognition === null ? 1 : RECOGNISED_ROOM);
+    if (rank === "lock" || rank === "tagged") return ranks[rank] < rowsMax * (key?.recognition ? RECOGNISED_ROOM : 1);
     return ranks[rank] < rowsMax * (TELLING_NAME.test(resource) ? NAMED_ROOM : POSSIBLE_ROOM);
   }
 }

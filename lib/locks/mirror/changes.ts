@@ -25,6 +25,8 @@ const WAITING_MAX = 250_000;
 
 export interface ChangeQueueSetup {
   readonly clock: Clock;
+  /** Lowers `WAITING_MAX` where memory is short. */
+  readonly waitingMax?: number | undefined;
   /** Reads keys and stores the result. Never rejects. */
   read(resources: readonly string[]): Promise<ReadAnswer>;
   /** Too many keys waited, and the queue was cleared. */
@@ -54,7 +56,7 @@ export class ChangeQueue {
   add(resources: readonly string[]): void {
     this.#rate.note(this.#setup.clock.now(), resources.length);
     for (const resource of resources) this.#waiting.add(resource);
-    if (this.#waiting.size <= WAITING_MAX) this.#readSoon();
+    if (this.#waiting.size <= (this.#setup.waitingMax ?? WAITING_MAX)) this.#readSoon();
     else {
       this.clear();
       this.#setup.onOverflow();

@@ -1,6 +1,6 @@
 import type { Scan } from "@/lib/api/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
-import { asSighting, type KeyReading, type Master, type ReadAnswer, type ScanStep } from "@/lib/masters";
+import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanStep } from "@/lib/masters";
 import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
 import { UnreadShards } from "../unread-shards";
 import type { Admission } from "./admission";
@@ -12,7 +12,7 @@ import {
   latestEnd,
   type NodeKeyState,
   ReplyTimes,
-  type StoredKey,
+  StoredKey,
   storedKeyOf,
 } from "./key-state";
 import type { KeyTable, LeftOut, Row } from "./key-table";
@@ -86,14 +86,22 @@ export class NodeColumn {
 
   /** The keys that a scan reads. During the first one, most locks were already read because another node's scan found them. */
   selectKeys(startedAt: MonotonicMs): Omit<ScanStep, "cursor" | "count"> {
-    const { table, nodeIndex, patterns, admission } = this.#setup;
+    const { table, nodeIndex, patterns, admission, clock } = this.#setup;
     const { all } = patterns;
     const { filter } = admission;
     const isKnown = (resource: string): boolean =>
       !this.#hasBeenRead && (table.findScanned(resource)?.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt;
-    return all.length > 1
-      ? { match: "*", prefixes: prefixesOf(all), isKnown, filter }
-      : { match: all[0] ?? "*", isKnown, filter };
+    const sentAt = clock.now();
+    let receivedAt: MonotonicMs | undefined;
+    const needsContent = ({ resource, remainingMs }: KeyTtl): boolean => {
+      receivedAt ??= clock.now();
+      if (table.findScanned(resource) === undefined && !patterns.keeps(resource, true)) return false;
+      return (
+        isBeyondNames(resource) || admission.needsContent(resource, { remainingMs, sentAt, receivedAt }, nodeIndex)
+      );
+    };
+    const names = all.length > 1 ? { match: "*", prefixes: prefixesOf(all) } : { match: all[0] ?? "*" };
+    return { ...names, isKnown, needsContent, filter };
   }
 
   /** The node has answered a step of a scan. */
@@ -166,7 +174,7 @@ export class NodeColumn {
   }
 
   /** Stores what a scan found. @returns the keys whose type or token differs from the stored one */
-  take(readings: readonly KeyReading[], sentAt: MonotonicMs): readonly string[] {
+  take(readings: readonly KeyReading[], sentAt: MonotonicMs, skipped: readonly KeyTtl[] = []): readonly string[] {
     this.#lastReplyAt = this.#setup.clock.now();
     const times = this.#timesSince(sentAt);
     this.#hasScanBegun = true;
@@ -177,7 +185,10 @@ export class NodeColumn {
     for (const reading of readings) {
       const { resource, type, remainingMs } = reading;
       const row = table.find(resource);
-      if (!this.#belongs(resource, type, row)) continue;
+      if (!this.#belongs(resource, type, row)) {
+        if (row === undefined && isHelperKey(resource, type)) this.#keepUnchanged(reading, times);
+        continue;
+      }
       const before = row?.seen[nodeIndex] ?? null;
       const key = storedKeyOf(reading, times, layouts, row?.content);
       const isNearEnd = remainingMs !== null && remainingMs < NEAR_END_MS;
@@ -189,7 +200,23 @@ export class NodeColumn {
         row === undefined ? stored !== undefined && stored.rank !== "pending" && !this.#leftOut.isAny : !wasUnread;
       if (isOther && !isNearEnd && wasKnown) others.push(resource);
     }
+    for (const key of skipped) this.#keepUnchanged(key, times);
     return others;
+  }
+
+  /** A key that a scan found and did not read stays what it was: stored or dropped. */
+  #keepUnchanged({ resource, remainingMs }: KeyTtl, times: ReplyTimes): void {
+    const { table, nodeIndex, patterns, admission } = this.#setup;
+    const { sentAt, receivedAt } = times;
+    const row = table.findScanned(resource);
+    const stored = row?.seen[nodeIndex] ?? null;
+    if (row === undefined) {
+      if (patterns.keeps(resource, true))
+        admission.keepDropped(resource, { remainingMs, sentAt, receivedAt }, nodeIndex);
+      else this.noteSkipped(resource);
+    } else if (stored !== null && stored.sentAt < sentAt) {
+      table.put(row, nodeIndex, keepFoundFlag(stored, new StoredKey(stored.content, remainingMs, times)));
+    }
   }
 
   /** On a Redis Cluster a scan misses keys that migrate meanwhile, so those that it did not find are read. @returns false after a failure */
@@ -217,6 +244,7 @@ export class NodeColumn {
       if (latestEnd(seen) > now + NEAR_END_MS) gone.push(row.resource);
     }
     this.#leftOut.finishScan(startedAt);
+    table.dropped[nodeIndex]?.finishScan();
     this.#shards.finishScan(startedAt);
     this.#hasBeenRead = true;
     this.#markStale = null;
@@ -324,8 +352,11 @@ export class NodeColumn {
     const before = known?.seen[nodeIndex] ?? null;
     // A later request was answered first.
     if (before !== null && key !== null && before.sentAt > key.sentAt) return known;
+    if (isBeyondNames(resource)) {
+      this.#noteLongName(reading, key);
+      return undefined;
+    }
     const row = known ?? (key === null ? undefined : admission.admit(resource, key, nodeIndex));
-    if (isBeyondNames(resource)) this.#noteLongName(reading, row === undefined ? key : null);
     if (row === undefined) return undefined;
     if (key === null) table.remove(row, nodeIndex);
     else table.put(row, nodeIndex, keepFoundFlag(before, key));
@@ -335,12 +366,13 @@ export class NodeColumn {
     return row;
   }
 
-  /** Counts a skipped key that the layouts would recognise under a shorter name. */
-  #noteLongName(reading: KeyReading, skipped: StoredKey | null): void {
+  /** An overlong name is never stored. It is counted if its key could be listed under a shorter one. */
+  #noteLongName(reading: KeyReading, key: StoredKey | null): void {
+    const { layouts, admission } = this.#setup;
     const resource = reading.resource.slice(0, NAME_END_LENGTH) + reading.resource.slice(-NAME_END_LENGTH);
-    const identity = this.#setup.layouts.identify(asSighting({ ...reading, resource }));
-    const mayBeLock = skipped !== null && identity !== null && identity.recognition.counts !== "never";
-    this.#leftOut.noteLongName(reading.resource, mayBeLock ? skipped.sentAt : null);
+    const shortened = key && storedKeyOf({ ...reading, resource }, key.times, layouts);
+    const mayBeLock = shortened !== null && admission.resemblesLock(resource, shortened);
+    this.#leftOut.noteLongName(reading.resource, mayBeLock ? shortened.sentAt : null);
   }
 }
 

@@ -1,7 +1,7 @@
-import { readableKey } from "@/lib/api/contract";
-import { asSighting } from "@/lib/masters";
+import { asSighting, type KeyTtl } from "@/lib/masters";
 import { isHelperKey } from "@/lib/masters/layouts";
 import type { ColumnScan, ColumnSetup } from "./column";
+import { describeExample } from "./scan-reasons";
 
 /** Keys read to find out whether some match no pattern. */
 const SAMPLE_KEYS = 250;
@@ -23,6 +23,8 @@ export class Elsewhere {
   #databases: ReadonlyMap<number, number> | null | undefined;
   /** A key that matches no pattern, one that looks like a lock if there is any. */
   #other: { readonly key: string; readonly isLock: boolean } | null = null;
+  /** The last sample: whether each key looks like a lock; null if it is no example. Reading a key again would change its idle time. */
+  #sample = new Map<string, boolean | null>();
   #looking: Promise<void> | null = null;
 
   constructor(setup: ElsewhereSetup) {
@@ -53,21 +55,24 @@ export class Elsewhere {
 
   async #findOther() {
     const { master, layouts, patterns } = this.#setup;
-    const answer = await master.scan({ cursor: "0", match: "*", count: SAMPLE_KEYS });
+    const needsContent = ({ resource }: KeyTtl): boolean => !this.#sample.has(resource);
+    const answer = await master.scan({ cursor: "0", match: "*", count: SAMPLE_KEYS, needsContent });
     if (answer.kind !== "page") return this.#other;
-    const others = answer.readings
-      .filter(({ resource, type }) => !isHelperKey(resource, type) && !patterns.keeps(resource, true))
-      .map((reading) => {
-        const recognition = layouts.identify(asSighting(reading))?.recognition;
-        return { key: reading.resource, isLock: recognition !== undefined && recognition.counts === undefined };
-      });
+    const sample = new Map(answer.skipped?.map(({ resource }) => [resource, this.#sample.get(resource) ?? null]));
+    for (const reading of answer.readings) {
+      const isOther = !isHelperKey(reading.resource, reading.type) && !patterns.keeps(reading.resource, true);
+      const recognition = layouts.identify(asSighting(reading))?.recognition;
+      sample.set(reading.resource, isOther ? recognition !== undefined && recognition.counts === undefined : null);
+    }
+    this.#sample = sample;
+    const others = [...sample].flatMap(([key, isLock]) => (isLock === null ? [] : { key, isLock }));
     return others.find(({ isLock }) => isLock) ?? others[0] ?? null;
   }
 
   #patternScan(): ColumnScan | null {
     const { unmatched, areAllUnmatched } = this.#setup.patterns;
     if (this.#other === null || unmatched.length === 0 || !(areAllUnmatched || this.#other.isLock)) return null;
-    const reason = `no key matches ${unmatched.join(" or ")}, but other keys exist, such as ${readableKey(this.#other.key)}; check REDLOCK_KEY_PATTERNS`;
+    const reason = `no key matches ${unmatched.join(" or ")}, but other keys exist${describeExample(this.#other.key)}; check REDLOCK_KEY_PATTERNS`;
     return { state: "running", problem: "pattern", reason };
   }
 

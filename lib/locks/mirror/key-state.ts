@@ -1,3 +1,4 @@
+import { escapeInvisible } from "@/lib/api/contract";
 import type { MonotonicMs, NodeId } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
 import { asSighting, type KeyReading } from "@/lib/masters";
@@ -16,6 +17,9 @@ export interface KeyState
   readonly remainingMs: number | null;
 }
 
+/** All that is needed to tell when a key expires. */
+export type KeyExpiry = Pick<KeyState, "remainingMs" | "sentAt" | "receivedAt">;
+
 /** Why a key is unknown although the node answers. */
 export const LEFT_OUT = "not tracked: too many keys match";
 export const FORBIDDEN = "no permission to read the key";
@@ -28,6 +32,16 @@ export interface NodeKeyState {
   /** Why the state is unknown now; null when it is known. */
   readonly silent: string | null;
   readonly roundTripMs: number | null;
+}
+
+/** In place of the Redis type of a key whose content must not be shown. */
+export const HIDDEN_TYPE = "hidden";
+
+export function withoutContent(state: NodeKeyState): NodeKeyState {
+  if (state.key === null) return state;
+  const { remainingMs, sentAt, receivedAt, isFound } = state.key;
+  const key = { type: HIDDEN_TYPE, fingerprint: null, recognition: null, remainingMs, sentAt, receivedAt, isFound };
+  return { ...state, key };
 }
 
 /** The times of one reply, shared by all keys in it. */
@@ -121,24 +135,27 @@ export function keepFoundFlag(before: StoredKey | null, seen: StoredKey): Stored
 }
 
 /** Earliest time at which the key can expire, monotonic; infinite without an expiry. */
-export function earliestEnd({ remainingMs, sentAt }: KeyState): number {
+export function earliestEnd({ remainingMs, sentAt }: KeyExpiry): number {
   return remainingMs === null ? Number.POSITIVE_INFINITY : sentAt + remainingMs;
 }
 
 /** Latest time at which the key can expire, monotonic; infinite without an expiry. */
-export function latestEnd({ remainingMs, receivedAt }: KeyState): number {
+export function latestEnd({ remainingMs, receivedAt }: KeyExpiry): number {
   return remainingMs === null ? Number.POSITIVE_INFINITY : receivedAt + remainingMs;
 }
 
 /** Whether the expiry was extended between two readings, by more than a slow reply explains. */
-export function isRenewed(before: KeyState, after: KeyState): boolean {
+export function isRenewed(before: KeyExpiry, after: KeyExpiry): boolean {
   return earliestEnd(after) > latestEnd(before) + JUMP_MS;
 }
 
 /** Whether two readings of a key differ by more than the time that passed. */
 export function isChanged(before: KeyState | null, after: KeyState | null): boolean {
   if (before === null || after === null) return before !== after;
-  if (before.type !== after.type || before.fingerprint !== after.fingerprint) return true;
+  return before.type !== after.type || before.fingerprint !== after.fingerprint || hasOtherExpiry(before, after);
+}
+
+export function hasOtherExpiry(before: KeyExpiry, after: KeyExpiry): boolean {
   const isShortened = latestEnd(after) < earliestEnd(before) - JUMP_MS;
   return isShortened || isRenewed(before, after);
 }
@@ -178,10 +195,21 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const identity = layouts.identify(key);
   const owner = identity?.owner ?? value;
   const fingerprint = owner === null ? null : fingerprintOfBytes(owner);
-  const recognition = sharedRecognition(identity?.recognition ?? null);
+  const recognition = identity === null ? null : sharedRecognition(escapeHolder(identity.recognition));
   const valueKind = classifyValue(value, recognition?.id);
   const clientTag = value === null ? null : parseToken(value);
   return { type, fingerprint, recognition, clientTag, valueKind, mark, isForbidden };
+}
+
+/** The holder's name is part of the value, which any client can write. */
+function escapeHolder(recognition: Recognition): Recognition {
+  const { holderLabel, holderProcess } = recognition;
+  if (holderLabel === null) return recognition;
+  return {
+    ...recognition,
+    holderLabel: escapeInvisible(holderLabel),
+    holderProcess: holderProcess && escapeInvisible(holderProcess),
+  };
 }
 
 const RECOGNITION_FIELDS = Object.keys({
@@ -201,8 +229,7 @@ const RECOGNITION_FIELDS = Object.keys({
 const lastRecognitions = new Map<string, Recognition>();
 
 /** Most locks of a client are recognised alike. One object for all of them takes 400 bytes less for each lock. */
-function sharedRecognition(recognition: Recognition | null): Recognition | null {
-  if (recognition === null) return null;
+function sharedRecognition(recognition: Recognition): Recognition {
   const last = lastRecognitions.get(recognition.id);
   if (last !== undefined && RECOGNITION_FIELDS.every((name) => last[name] === recognition[name])) return last;
   lastRecognitions.set(recognition.id, recognition);

@@ -1,9 +1,13 @@
 import { fingerprintOf } from "@/lib/engine/redis";
 import { type Due, DueHeap } from "../due-heap";
+import { DroppedKeys } from "./dropped-keys";
 import { earliestEnd, type KeyContent, type StoredKey } from "./key-state";
 
 /** Locks that are kept, of all nodes together. `Admission` derives the other limits from it. */
 const ROWS_MAX = 250_000;
+/** Heap that a listed lock takes in all parts of the console, as measured: by itself, and for each node. */
+const ROW_BYTES = 1200;
+const NODE_KEY_BYTES = 300;
 /** The nodes' keys of one lock expire about together. The first one of them counts, or one that expires so much earlier, milliseconds. */
 const TOGETHER_MS = 50;
 
@@ -56,15 +60,21 @@ export class KeyTable {
   readonly #forbidden: { count: number; example: string }[];
   readonly #due = new DueHeap<RowDue>();
   readonly rowsMax: number;
+  readonly #bytesMax: number;
+  #bytes = 0;
   /** Number of rows by rank. */
   readonly ranks: Record<Rank, number> = { lock: 0, possible: 0, pending: 0, tagged: 0, unreadable: 0 };
   /** By the index of the node. */
   readonly leftOut: readonly LeftOut[];
+  /** By the index of the node. */
+  readonly dropped: readonly DroppedKeys[];
 
-  /** @param nodes how many @param rowsMax see `ROWS_MAX` */
-  constructor(nodes: number, rowsMax = ROWS_MAX) {
+  /** @param nodes how many @param rowsMax see `ROWS_MAX` @param bytesMax heap for all rows */
+  constructor(nodes: number, rowsMax = ROWS_MAX, bytesMax = Number.POSITIVE_INFINITY) {
+    this.#bytesMax = bytesMax;
     this.rowsMax = rowsMax;
     this.leftOut = Array.from({ length: nodes }, () => new LeftOut());
+    this.dropped = Array.from({ length: nodes }, () => new DroppedKeys());
     this.#counts = new Array<number>(nodes).fill(0);
     this.#forbidden = Array.from({ length: nodes }, () => ({ count: 0, example: "" }));
   }
@@ -103,6 +113,20 @@ export class KeyTable {
     return this.#rows.size;
   }
 
+  /** The part of their memory that the rows take, from 0 to about 1. */
+  get memoryUsed(): number {
+    return this.#bytes / this.#bytesMax;
+  }
+
+  /** About how many locks fit. */
+  get capacity(): number {
+    return Math.min(ROWS_MAX, Math.floor(this.#bytesMax / this.#bytesOf("")));
+  }
+
+  #bytesOf(resource: string): number {
+    return ROW_BYTES + NODE_KEY_BYTES * this.#counts.length + 2 * resource.length;
+  }
+
   /** Keys of a node that were last read before then, monotonic milliseconds. */
   notShownSince(node: number, since: number): readonly (readonly [Row, StoredKey])[] {
     const found: [Row, StoredKey][] = [];
@@ -117,6 +141,7 @@ export class KeyTable {
   add(resource: string, rank: Rank): Row {
     const row = new Row(resource, this.#counts.length, rank);
     this.ranks[rank] += 1;
+    this.#bytes += this.#bytesOf(resource);
     this.#rows.set(resource, row);
     this.#prefixes[hashPrefix(resource)] = 1;
     return row;
@@ -149,8 +174,10 @@ export class KeyTable {
     this.#counts[node] = this.countOf(node) - 1;
     if (row.seen.some((seen) => seen !== null)) return;
     this.#rows.delete(row.resource);
+    this.#bytes -= this.#bytesOf(row.resource);
     this.ranks[row.rank] -= 1;
     this.#setDue(row, null);
+    this.#due.shrinkTo(this.#rows.size);
   }
 
   #noteEnd(row: Row, endAt: number): void {
@@ -208,7 +235,7 @@ const LONG_NAMES_MAX = 10_000;
 export class LeftOut {
   /** When a key of each rank last found no room, monotonic milliseconds. */
   readonly #ranks = new Map<Rank, number>();
-  /** When each name that is too long for the layouts was last read, by its fingerprint. */
+  /** When each name that is too long to be listed was last read, by its fingerprint. */
   readonly #longNames = new Map<string, number>();
 
   note(rank: Rank, at: number): void {

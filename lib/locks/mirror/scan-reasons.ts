@@ -1,6 +1,7 @@
-import { readableKey, type Scan } from "@/lib/api/contract";
+import type { Scan } from "@/lib/api/contract";
 import type { Fault } from "@/lib/engine/core";
-import { POSSIBLE_ROOM } from "./admission";
+import { NAME_LENGTH_MAX } from "@/lib/masters/layouts";
+import { MEMORY_ROOM, POSSIBLE_ROOM } from "./admission";
 import type { KeyTable, LeftOut } from "./key-table";
 
 /** Why keys of a node are missing in the list. */
@@ -27,12 +28,15 @@ export function gapOf(fault: Fault): Gap {
 export function gapIn(table: KeyTable, nodeIndex: number, leftOut: LeftOut): Gap | null {
   const { count, example } = table.forbiddenOf(nodeIndex);
   if (count > 0) {
-    const keys = count === 1 ? `the key ${readableKey(example)}` : `${count} keys, such as ${readableKey(example)}`;
+    const keys = `${count} ${count === 1 ? "key" : "keys"}${describeExample(example)}`;
     const step = "grant the Redis user +@read on them, or limit REDLOCK_KEY_PATTERNS to readable keys";
     return { problem: "forbidden", reason: `no permission to read ${keys}; ${step}` };
   }
   const reasons: string[] = [];
-  if (leftOut.hasLocks)
+  if (leftOut.isAny && table.memoryUsed >= MEMORY_ROOM.possible) {
+    const step = "raise --max-old-space-size in NODE_OPTIONS, or narrow REDLOCK_KEY_PATTERNS";
+    reasons.push(`the console has too little memory to list all ${leftOut.hasLocks ? "" : "possible "}locks; ${step}`);
+  } else if (leftOut.hasLocks)
     reasons.push(`more than ${table.rowsMax} keys match; narrow REDLOCK_KEY_PATTERNS to see them all`);
   else if (leftOut.isAny) {
     const step = 'mark their names as "locks" or "not locks" in Discovery';
@@ -43,9 +47,15 @@ export function gapIn(table: KeyTable, nodeIndex: number, leftOut: LeftOut): Gap
   if (leftOut.longNames > 0) {
     const keys =
       leftOut.longNames === 1 ? "1 possible lock has a name" : `${leftOut.longNames} possible locks have names`;
-    reasons.push(`${keys} too long to recognize; a "locks" rule lists such keys`);
+    reasons.push(`${keys} of more than ${NAME_LENGTH_MAX} characters, which cannot be listed`);
   }
   return reasons.length === 0 ? null : { problem: "limit", reason: reasons.join("; ") };
+}
+
+/** The start of a name, up to its first separator. Every viewer sees the reasons, and the rest of a name may be a secret. */
+export function describeExample(name: string): string {
+  const [prefix] = /^[A-Za-z][a-z_-]{0,23}[:/.|]/.exec(name) ?? [];
+  return prefix === undefined ? "" : `, such as ${prefix}…`;
 }
 
 /** What must have changed before a scan is published by itself: not its age, and its progress only in steps of 10 %. */

@@ -99,7 +99,7 @@ export class Scanner {
       const cursor: string | null = answer.cursor === "0" ? null : answer.cursor;
       // The node reads the next keys while these are stored.
       step = cursor === null || restMs > 0 ? null : this.#ask(cursor, startedAt);
-      onOthers(this.#column.take(answer.readings, sentAt));
+      onOthers(this.#column.take(answer.readings, sentAt, answer.skipped));
       if (cursor === null || step !== null) continue;
       await this.#pause(restMs);
       step = this.#ask(cursor, startedAt);

@@ -2,7 +2,7 @@ import type { Scan } from "@/lib/api/contract";
 import type { Clock, MonotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";
-import { AverageRate, ChangeQueue } from "./changes";
+import { AverageRate, ChangeQueue, type ChangeQueueSetup } from "./changes";
 import { type ColumnSetup, NodeColumn } from "./column";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
 import type { Patterns } from "./patterns";
@@ -62,6 +62,7 @@ export class NodeWatch {
     this.#follower = new Follower({
       ...setup,
       column: this.column,
+      waitingMax: setup.table.capacity,
       onStale: (why, when) => this.#noteStale(why, when),
       onChange: () => {
         listener.scanChanged();
@@ -260,7 +261,7 @@ const GRACE_MS = 5;
 /** SWAPDB is not reported, so it is checked at every so many beats. */
 const BEATS_PER_SWAP_CHECK = 2;
 
-interface FollowerSetup {
+interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax"> {
   readonly clock: Clock;
   readonly column: NodeColumn;
   readonly patterns: Patterns;

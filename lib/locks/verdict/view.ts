@@ -2,7 +2,7 @@ import { type LockState, type Reading, resourceIdOf } from "@/lib/api/contract";
 import { type NodeReading, type Verdict, verdictOf } from "@/lib/engine/core";
 import { findResemblance, REVOKED_LAYOUT_ID, type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
 import type { ViewContext } from "../context";
-import { earliestEnd, type KeyState, LEFT_OUT, type NodeKeyState } from "../mirror/key-state";
+import { earliestEnd, HIDDEN_TYPE, type KeyState, LEFT_OUT, type NodeKeyState } from "../mirror/key-state";
 import { evidenceOf, type Findings, heldForMs, isUneven } from "../timeline/evidence";
 import type { ResourceFacts } from "../timeline/history";
 import { isEnough, type Known, needsMajority } from "./claims";
@@ -215,6 +215,7 @@ function leftBehind(key: KeyState, now: number): Extract<NodeReading, { readonly
 function reasonOf(reading: NodeReading): string | null {
   if (reading.kind === "unknown") return reading.reason;
   if (reading.kind !== "foreign") return null;
+  if (reading.type === HIDDEN_TYPE) return "a key that you do not have permission to inspect";
   return reading.type === "string" ? "a string too long for a token" : `a key of type ${reading.type}`;
 }
 

@@ -1,5 +1,6 @@
 import { nodeId } from "@/lib/engine/core";
 import { type ClientFactory, type Connection, VotingNode } from "@/lib/engine/redis/node-api";
+import { NoTouch } from "../reading/no-touch";
 import type { MemberInfo } from "./topology";
 
 const CLUSTER_DOWN = "CLUSTERDOWN The cluster is down";
@@ -9,6 +10,7 @@ export class Member extends VotingNode {
   declare readonly reads: Connection;
   declare readonly locks: Connection;
   readonly createClient: ClientFactory;
+  readonly noTouch: NoTouch;
   info: MemberInfo;
   /** A read that failed. The shard counts as unread until `retry` succeeds. */
   failure: { readonly reason: string; retry(): Promise<boolean> } | null = null;
@@ -19,6 +21,7 @@ export class Member extends VotingNode {
     const createClient: ClientFactory = (safe) => createSeedClient({ ...safe, host, port, path: undefined });
     super({ id: nodeId(address), address, database: 0, createClient });
     this.createClient = createClient;
+    this.noTouch = new NoTouch(this.reads, () => this.status().version);
     this.info = info;
   }
 

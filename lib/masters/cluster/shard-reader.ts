@@ -1,6 +1,7 @@
 import { keyArgument, type TimeLimits, wholeMicroseconds, withinLimit } from "@/lib/engine/redis/node-api";
 import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
 import { NoAnswer, PLAIN_TRIPS, PlainReader, selectNames } from "../reading/plain-reader";
+import { selectAll, selectByTtl } from "../reading/scan-selection";
 import type { Member } from "./member";
 import type { Members } from "./members";
 import { REDIRECTION, type Router } from "./router";
@@ -59,13 +60,19 @@ export class ShardReader {
       const reply = await shard.reads.send("SCAN", cursor, "MATCH", step.match, "COUNT", step.count);
       if (reply.kind !== "answer") throw new NoAnswer(reply);
       const [next, keys] = reply.value as [Buffer, Buffer[]];
-      return { cursor: String(next), readings: await this.#readKeys(reader, selectNames(keys, step.prefixes ?? [])) };
+      const names = selectNames(keys, step.prefixes ?? []);
+      const { wanted, listSkipped } =
+        step.needsContent === undefined || shard.noTouch.isOn
+          ? selectAll(names)
+          : selectByTtl(names, await reader.readTtls(names), step.needsContent);
+      const readings = await this.#readKeys(reader, wanted);
+      return { cursor: String(next), readings, skipped: listSkipped(readings) };
     });
-    const readings = page?.readings.filter(({ type }) => type !== "none") ?? [];
+    const found = { readings: page?.readings.filter(({ type }) => type !== "none") ?? [], skipped: page?.skipped };
     if (page !== null && page.cursor !== "0")
-      return { kind: "page", cursor: `${shard.info.id}:${page.cursor}`, readings };
+      return { kind: "page", cursor: `${shard.info.id}:${page.cursor}`, ...found };
     const next = this.#members.readable.find(({ info }) => info.id > shard.info.id);
-    return { kind: "page", cursor: next === undefined ? "0" : `${next.info.id}:0`, readings };
+    return { kind: "page", cursor: next === undefined ? "0" : `${next.info.id}:0`, ...found };
   }
 
   /** A redirection that cannot be followed makes only its slot unread, not the shard that sent it. */
@@ -95,6 +102,7 @@ export class ShardReader {
         together: (sends) => shard.reads.together(sends),
       });
     this.#readers.set(shard, reader);
+    shard.noTouch.request();
     const attempt = (): Promise<Result | string> =>
       read(reader).catch((error: unknown) => (error instanceof NoAnswer ? error.reply.reason : String(error)));
     const result = await this.#waitFor(shard, attempt());

@@ -20,8 +20,8 @@ const HELPER_KEYS: readonly RegExp[] = [
   /:readers:[0-9a-f]{40}$/,
 ];
 
-/** No lock client has longer names, characters. Expressions are not applied to longer ones, since that could take very long. */
-const NAME_LENGTH_MAX = 8192;
+/** No lock client has longer names, characters. Longer ones are not listed, and expressions are not applied to them, since that could take very long. */
+export const NAME_LENGTH_MAX = 8192;
 
 /** Whether the name of a key is longer than those of any known client. */
 export function isBeyondNames(key: string): boolean {

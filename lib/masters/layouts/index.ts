@@ -5,7 +5,7 @@ export type { Bytes } from "./bytes";
 export * from "./certainty";
 export type { DeclaredLayout } from "./declared";
 export { globMatcher, prefixesOf } from "./glob";
-export { isBeyondNames, isHelperKey, TELLING_NAME } from "./helper-keys";
+export { isBeyondNames, isHelperKey, NAME_LENGTH_MAX, TELLING_NAME } from "./helper-keys";
 export type { Identity, LocksOn, Recognition, Sighting, WaiterProbe, WaiterSource } from "./layout";
 export { hasLockWord } from "./lock-words";
 export { REVOKED_LAYOUT_ID, revokedValue } from "./operator";

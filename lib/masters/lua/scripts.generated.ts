@@ -76,6 +76,11 @@ local function expiresAtOneOf(key, times)
 end
 return expiresAt(KEYS[1])`);
 
+export const READ_TTLS = script(`
+local call, keys, ttls = redis.call, KEYS, {}
+for index = 1, #keys do ttls[index] = call('PTTL', keys[index]) end
+return ttls`);
+
 export const READ = script(`
 local call = redis.call
 local ELEMENTS_MAX = 16

@@ -43,7 +43,12 @@ export class KeyLosses extends Losses {
     const now = performance.now();
     for (const { resource, type } of answer.readings) if (type === "none") this.#keys.delete(resource);
     for (const reading of answer.readings.slice(-KEYS_PER_ANSWER_MAX)) this.#note(reading, now);
-    if (answer.kind === "page" && answer.cursor === "0") this.#endReading(now);
+    if (answer.kind !== "page") return answer;
+    for (const { resource } of answer.skipped ?? []) {
+      const known = this.#keys.get(resource);
+      if (known !== undefined) this.#keys.set(resource, { ...known, readAt: now });
+    }
+    if (answer.cursor === "0") this.#endReading(now);
     return answer;
   }
 

@@ -52,6 +52,15 @@ export class PlainReader {
     return Promise.all(resources.map((resource) => this.#readKey(resource)));
   }
 
+  /** The PTTL of each key; -2 also where the server replies with an error. @throws NoAnswer */
+  readTtls(resources: readonly string[]): Promise<readonly number[]> {
+    const asMissing = (error: unknown): number => {
+      if (error instanceof NoAnswer && error.reply.kind === "error") return -2;
+      throw error;
+    };
+    return Promise.all(resources.map((resource) => this.#ask("PTTL", keyArgument(resource)).then(Number, asMissing)));
+  }
+
   async #readKey(resource: string): Promise<KeyReading> {
     const key = keyArgument(resource);
     const reading = { resource, value: null, elements: null, remainingMs: null };

@@ -1,3 +1,4 @@
+import type { Fault } from "@/lib/engine/core";
 import {
   type Connection,
   faultOf,
@@ -10,9 +11,11 @@ import {
   withinLimit,
 } from "@/lib/engine/redis/node-api";
 import type { Bytes, Sighting } from "@/lib/masters/layouts";
-import { READ } from "../lua/scripts.generated";
+import { READ, READ_TTLS } from "../lua/scripts.generated";
 import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
+import type { NoTouch } from "./no-touch";
 import { KEY_REFUSED, NoAnswer, PLAIN_TRIPS, PlainReader, selectNames } from "./plain-reader";
+import { type ScanSelection, selectAll, selectByTtl } from "./scan-selection";
 
 /** After a refusal, scripts are tried again after this time, since an operator may have granted the right, milliseconds. */
 const SCRIPTS_AGAIN_MS = 60_000;
@@ -28,6 +31,7 @@ type Word = Bytes | number | null | readonly Word[];
 export class KeyReader {
   readonly #connection: Connection;
   readonly #limits: TimeLimits;
+  readonly #noTouch: NoTouch;
   /** Some keys of this node are not strings: see `LOOK`. */
   #isMixed = false;
   /** Reads instead of the scripts until then, monotonic milliseconds. */
@@ -37,7 +41,8 @@ export class KeyReader {
   /** The last script was refused because of a key that the user may not access. */
   #isKeyRefused = false;
 
-  constructor(connection: Connection, limits: TimeLimits) {
+  constructor(connection: Connection, limits: TimeLimits, noTouch: NoTouch) {
+    this.#noTouch = noTouch;
     this.#connection = connection;
     this.#limits = limits;
   }
@@ -45,6 +50,7 @@ export class KeyReader {
   /** Reads the given keys; by a script all at one instant. */
   async read(resources: readonly string[]): Promise<ReadAnswer> {
     if (resources.length === 0) return { kind: "readings", readings: [], roundTripMs: 0 };
+    this.#noTouch.request();
     const sentAt = performance.now();
     const answer = await this.#read(resources);
     if (answer.kind !== "readings") return answer;
@@ -52,8 +58,10 @@ export class KeyReader {
   }
 
   /** One step of a scan, its keys already read. */
-  async scan({ cursor: from, match, count, prefixes = [], isKnown, filter }: ScanStep): Promise<ScanAnswer> {
+  async scan(step: ScanStep): Promise<ScanAnswer> {
+    const { cursor: from, match, count, prefixes = [], isKnown, filter } = step;
     if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
+    this.#noTouch.request();
     const request = this.#connection.send("SCAN", from, "MATCH", match, "COUNT", count);
     const reply = await withinLimit(request, this.#limits.readMs);
     if (reply.kind === "timeout") return reply;
@@ -62,15 +70,42 @@ export class KeyReader {
     if (!Array.isArray(keys)) return UNEXPECTED;
     const cursor = String(next);
     const names = selectNames(keys, prefixes).filter((name) => !isKnown?.(name));
+    const selection = await this.#select(names, step);
+    if ("kind" in selection) return selection;
+    const answer = await this.#readScanned(selection.wanted, filter);
+    if (answer.kind !== "readings") return answer;
+    const { readings } = answer;
+    return { kind: "page", cursor, readings: readings.filter(exists), skipped: selection.listSkipped(readings) };
+  }
+
+  async #select(names: readonly string[], { needsContent }: ScanStep): Promise<ScanSelection | Fault> {
+    if (needsContent === undefined || this.#noTouch.isOn || names.length === 0) return selectAll(names);
+    const plain = this.#plainReaderInUse;
+    if (plain === null && !this.#isSharded) {
+      const request = runScript(this.#connection.send, READ_TTLS, { keys: names.map(keyArgument), args: [] });
+      const reply = await withinLimit(request, this.#limits.readMs);
+      if (reply.kind === "timeout") return reply;
+      if (reply.kind === "answer")
+        return Array.isArray(reply.value) ? selectByTtl(names, reply.value, needsContent) : UNEXPECTED;
+      if (reply.kind !== "error") return faultOf(reply);
+    }
+    const request = (plain ?? new PlainReader(this.#connection)).readTtls(names);
+    return this.#awaitPlain(request.then((pttls) => selectByTtl(names, pttls, needsContent)));
+  }
+
+  get #plainReaderInUse(): PlainReader | null {
+    return this.#plain !== null && performance.now() < this.#plain.until ? this.#plain.reader : null;
+  }
+
+  async #readScanned(names: readonly string[], filter: ScanStep["filter"]): Promise<ReadAnswer> {
     const [firstKey] = names;
-    if (firstKey === undefined) return { kind: "page", cursor, readings: [] };
+    if (firstKey === undefined) return { kind: "readings", readings: [], roundTripMs: 0 };
     const answer = await this.#read(names, filter);
     if (answer.kind !== "readings") return answer;
     const missing = answer.readings.filter(({ type }) => type === "none").map(({ resource }) => resource);
-    if (missing.length === 0) return { kind: "page", cursor, readings: answer.readings };
+    if (missing.length === 0) return answer;
     const again = await this.#readMissing(missing, firstKey);
-    if (again.kind !== "readings") return again;
-    return { kind: "page", cursor, readings: [...answer.readings, ...again.readings].filter(exists) };
+    return again.kind === "readings" ? { ...answer, readings: [...answer.readings, ...again.readings] } : again;
   }
 
   /** Keys that SCAN named and the script did not find were deleted in between, or are on another shard than its first key. */
@@ -95,7 +130,7 @@ export class KeyReader {
   async #read(resources: readonly string[], filter?: ScanStep["filter"]): Promise<ReadAnswer> {
     if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
     const now = performance.now();
-    const known = this.#plain !== null && now < this.#plain.until ? this.#plain.reader : null;
+    const known = this.#plainReaderInUse;
     if (known === null && !this.#isSharded) {
       const answer = await this.#readByScript(resources, filter);
       if (answer.kind !== "error") return answer;
@@ -118,10 +153,12 @@ export class KeyReader {
     return readings.map((reading) => byName.get(reading.resource) ?? reading);
   }
 
-  async #readPlainly(reader: PlainReader, resources: readonly string[]): Promise<ReadAnswer> {
-    const request = reader
-      .read(resources)
-      .then((readings): ReadAnswer => ({ kind: "readings", readings, roundTripMs: 0 }));
+  #readPlainly(reader: PlainReader, resources: readonly string[]): Promise<ReadAnswer> {
+    const request = reader.read(resources);
+    return this.#awaitPlain(request.then((readings): ReadAnswer => ({ kind: "readings", readings, roundTripMs: 0 })));
+  }
+
+  async #awaitPlain<Result>(request: Promise<Result>): Promise<Result | Fault> {
     try {
       return await withinLimit(request, PLAIN_TRIPS * this.#limits.readMs);
     } catch (error) {

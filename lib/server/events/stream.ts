@@ -3,6 +3,7 @@ import { clientOf } from "../http/client";
 import type { HttpContext } from "../http/session";
 import type { StreamEvent } from "./hub";
 import { StreamQuota } from "./quota";
+import { createReaderFilter } from "./reader-filter";
 import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./writer";
 
 /** Shortest time between two differences of a page, milliseconds: it leaves the browser time to draw. */
@@ -30,19 +31,22 @@ const events = endpoint("GET /events", {
     const { events, inventory } = context.cluster;
     return streamFor(context, async (writer) => {
       const limit = query.limit ?? (isFiltered(query) ? FILTERED_MAX : undefined);
+      const reader = context.caller.person;
+      const filter = createReaderFilter(reader);
+      const send = (event: StreamEvent): void => writer.send(filter(event));
       // What happens before the snapshot is sent follows it.
       let backlog: StreamEvent[] | null = [...events.since(lastIdOf(headers))];
       const unsubscribe = events.subscribe((event) => {
         if (event.name === "locks" && limit !== undefined) return;
-        if (backlog === null) writer.send(event);
+        if (backlog === null) send(event);
         else if (backlog.push(event) > BACKLOG_MAX) writer.end();
       });
       writer.onEnd(unsubscribe);
       const sendSnapshot = (snapshot: StreamEvent): void => {
-        writer.send(snapshot);
+        send(snapshot);
         for (const event of backlog ?? []) {
           const isOutdated = event.id < snapshot.id && (event.name === "locks" || event.name === "cluster");
-          if (!isOutdated) writer.send(event);
+          if (!isOutdated) send(event);
         }
         backlog = null;
       };
@@ -52,7 +56,7 @@ const events = endpoint("GET /events", {
         return;
       }
       writer.schedule(() => {
-        const page = inventory.follow({ ...query, limit });
+        const page = inventory.follow({ ...query, limit, reader });
         writer.onEnd(inventory.subscribe(throttled(writer, () => page.next(), dependsOnTime(query.q))));
         sendSnapshot({
           id: events.newId(),

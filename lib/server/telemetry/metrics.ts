@@ -1,3 +1,4 @@
+import { getHeapStatistics } from "node:v8";
 import {
   assessAvailability,
   type Cluster,
@@ -147,10 +148,13 @@ function countedFamilies({ incidents, possibleOverlaps, actions, votes, extensio
 function processFamilies(): Family[] {
   const { user, system } = process.cpuUsage();
   const cpu = { labels: {}, value: (user + system) / US_PER_S };
+  const heap = getHeapStatistics();
   const startedAt = Date.now() / MS_PER_S - process.uptime();
   return [
     { name: "process_cpu_seconds_total", type: "counter", help: "CPU time of the console process.", series: [cpu] },
     gauge("process_resident_memory_bytes", "Memory usage of the console process.", process.memoryUsage.rss()),
+    gauge("nodejs_heap_size_used_bytes", "Used JavaScript heap of the console process.", heap.used_heap_size),
+    gauge("nodejs_heap_size_limit_bytes", "Largest heap that the console process may use.", heap.heap_size_limit),
     gauge("process_start_time_seconds", "Start time of the console, as Unix time in seconds.", Math.round(startedAt)),
   ];
 }

@@ -181,17 +181,18 @@ test("a slow node's first scan skips the locks that were read for other nodes, a
   expect(await countHeld()).toBe(40);
 });
 
-test("a lock with a long name is listed, or counted in an incomplete list", async () => {
-  const [long, longer, hash] = ["a".repeat(2000), "b".repeat(20_000), "c".repeat(20_000)];
+test("a lock with an overlong name is counted in an incomplete list, and other such keys are ignored", async () => {
+  const [long, longer, hash] = ["a".repeat(8192), `lock:${"b".repeat(5_000_000)}`, "c".repeat(8193)];
   for (const name of [long, longer]) await set(ALL, name, TOKEN);
   await servers[0]?.client.hset(hash, `${randomUUID()}:1`, "1");
+  await set([0], "d".repeat(20_000), "<p>cached</p>");
   await start();
-  await poll(listVotes).toEqual({ [long]: 3, [longer]: 3 });
+  await poll(listVotes).toEqual({ [long]: 3 });
   await poll(() => inventory?.scan().nodes[0]).toMatchObject({
     state: "running",
-    reason: expect.stringMatching(/^1 possible lock/),
+    reason: expect.stringMatching(/^2 possible locks have names of more than 8192 characters/),
   });
-  await servers[0]?.client.del(hash);
+  for (const { client } of servers) await client.del(hash, longer);
   await poll(() => inventory?.scan().complete).toBe(3);
 });
 

@@ -52,7 +52,7 @@ test("patterns that match no key are named while the servers have others", async
   await until(() => kinds().length === 3, "the other key to be found");
   expect(kinds()).toEqual(["n1 pattern", "n2 pattern", "n3 pattern"]);
   expect(firstMessage()).toMatch(
-    /^No key matches mutex\/\*, but other keys exist, such as mutex:1; check REDLOCK_KEY_PATTERNS\.$/,
+    /^No key matches mutex\/\*, but other keys exist, such as mutex:…; check REDLOCK_KEY_PATTERNS\.$/,
   );
   expect(world.reading.complete).toBe(false);
 });
@@ -67,7 +67,7 @@ test("a pattern without a key matters beside others only if a lock may be missin
   await world.lock("mutex:1");
   await world.open({ REDLOCK_KEY_PATTERNS: "lock:* mutex/*" });
   await until(() => kinds().length === 3, "the other lock to be found");
-  expect(firstMessage()).toMatch(/^No key matches mutex\/\*, but other keys exist, such as mutex:1;/);
+  expect(firstMessage()).toMatch(/^No key matches mutex\/\*, but other keys exist, such as mutex:…;/);
 });
 
 test("without the command that lists keys nothing passes for read, and the command is named", async () => {

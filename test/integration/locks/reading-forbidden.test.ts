@@ -28,7 +28,7 @@ test("a hash that may not be read costs that hash, and is named with what to gra
     ["n3", "forbidden"],
   ]);
   expect(world.reading.problems[0]?.message).toMatch(
-    /^No permission to read the key session:1; grant the Redis user \+@read/,
+    /^No permission to read 1 key, such as session:…; grant the Redis user \+@read/,
   );
   await world.everywhere((client) => client.del("session:1"));
   await until(() => world.reading.complete, "nothing to be forbidden any more");

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Argument, Connection, Reply } from "@/lib/engine/redis/node-api";
+import { NoTouch } from "@/lib/masters/reading/no-touch";
 import { KeyReader } from "@/lib/masters/reading/reader";
 import { MasterWorld, TOKEN } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
@@ -31,8 +32,8 @@ function createReader(refuseScript: (keys: readonly Argument[]) => string | null
       (value) => ({ kind: "answer", value }),
       (error: Error) => ({ kind: "error", reason: error.message }),
     );
-  const connection = { isUsable: true, send, together: (write: () => void) => write() };
-  return new KeyReader(connection as unknown as Connection, { voteMs: 5000, readMs: 5000, actionMs: 5000 });
+  const connection = { isUsable: true, send, together: (write: () => void) => write() } as unknown as Connection;
+  return new KeyReader(connection, { voteMs: 5000, readMs: 5000, actionMs: 5000 }, new NoTouch(connection, () => null));
 }
 
 test.each<[string, Parameters<typeof createReader>[0]]>([

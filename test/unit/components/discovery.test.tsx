@@ -71,7 +71,7 @@ const ERROR: Answer = [{ code: "internal", message: "Something went wrong.", req
 it("samples nothing before it is asked to", async () => {
   const seen = await sampled();
   expect(screen.getByText("No sample yet")).toBeTruthy();
-  expect(seen).toEqual([]);
+  expect(seen.map(({ path }) => path)).not.toContain("/discovery");
 });
 
 it("says what looks like locks and why, the other groups too, and what is read now", async () => {
@@ -133,7 +133,7 @@ it("shows a failure with its next step, and keeps what was found before", async 
 
 it("says that it is at work and when it is done, and takes no second order meanwhile", async () => {
   let settle = (_: Response): void => undefined;
-  const fetched = vi.fn(() => new Promise<Response>((resolve) => (settle = resolve)));
+  const fetched = vi.fn((_url: string) => new Promise<Response>((resolve) => (settle = resolve)));
   vi.stubGlobal("fetch", fetched);
   show(<DiscoverySection />);
   await userEvent.click(screen.getByRole("button", { name: "Sample keys" }));
@@ -142,7 +142,7 @@ it("says that it is at work and when it is done, and takes no second order meanw
   expect(button.getAttribute("aria-disabled")).toBe("true");
   await userEvent.keyboard("{Enter}");
   await userEvent.click(button);
-  expect(fetched).toHaveBeenCalledTimes(1);
+  expect(fetched.mock.calls.filter(([url]) => url.includes("/discovery"))).toHaveLength(1);
   settle(new Response(JSON.stringify({ data: answerOf() })));
   expect(await screen.findByText("jobs:*")).toBeTruthy();
   expect(screen.getByRole("status").textContent).toBe("Sampled: 1 of 2 key groups look like locks.");

@@ -89,7 +89,7 @@ const storeOf = (count: number) => {
   return store;
 };
 
-test("locks that come to fit while the pages are read are on the last ones", () => {
+test("locks that come to fit while the pages are read are on the following ones", () => {
   const store = storeOf(6);
   const query = { verdict: "at_risk", limit: "2" };
   const judge = (name: string) =>
@@ -101,8 +101,8 @@ test("locks that come to fit while the pages are read are on the last ones", () 
   expect([first, second].flatMap(({ locks }) => locks.map(({ resource }) => resource))).toEqual([
     "lock:3",
     "lock:4",
-    "lock:5",
     "lock:0",
+    "lock:5",
   ]);
   expect(second).toMatchObject({ total: 4, nextCursor: null });
 });

@@ -23,10 +23,10 @@ const scansOf = (masters: readonly FakeMaster[]) => masters.map(({ scans }) => s
 test("at most one sampling at a time: who asks meanwhile shares it", async () => {
   const masters = fakeMasters(3);
   const discovery = discoveryOf(masters);
-  const [first, second] = await Promise.all([discovery.run(), discovery.run()]);
-  expect(second).toBe(first);
+  const [first, second] = await Promise.all([discovery.run(() => true), discovery.run(() => true)]);
+  expect(second.groups).toEqual(first.groups);
   expect(scansOf(masters)).toEqual([1, 1, 1]);
-  expect(await discovery.run()).not.toBe(first);
+  await discovery.run(() => true);
   expect(scansOf(masters)).toEqual([2, 2, 2]);
 });
 
@@ -37,7 +37,7 @@ test("a node that is late is asked a few times and then given up; what the other
   late.fault = { kind: "timeout" };
   refusing.fault = { kind: "error", reason: "NOPERM this user may not scan" };
   well.put("orders:1", TOKEN, 60_000);
-  const answer = await discoveryOf(masters).run();
+  const answer = await discoveryOf(masters).run(() => true);
   expect(scansOf(masters)).toEqual([3, 1, 1]);
   expect(answer.nodes).toEqual([
     { node: "a", sampled: 0, of: null, complete: false, reason: "timeout" },
@@ -51,7 +51,7 @@ test("a node that is late is asked a few times and then given up; what the other
 test("keys that lock clients keep beside their locks are counted, but are no group", async () => {
   const masters = fakeMasters(1);
   masters[0]?.put("redlock:{guard}:node", "x", null);
-  const answer = await discoveryOf(masters).run();
+  const answer = await discoveryOf(masters).run(() => true);
   expect(answer).toMatchObject({ nodes: [{ sampled: 1, complete: true }], groups: [], patterns: null });
 });
 
@@ -60,7 +60,7 @@ test("lists a bounded number of groups, locks first, and says how many there are
   const letters = [..."abcdefghijklmnop"].map((letter) => `${letter}x`);
   for (const a of letters) for (const b of letters) masters[0]?.put(`lock-${a}.lock-${b}.kind`, "x", null);
   masters[0]?.put("mutex:1", TOKEN, 60_000);
-  const answer = discoverySchema.parse(await discoveryOf(masters).run());
+  const answer = discoverySchema.parse(await discoveryOf(masters).run(() => true));
   expect(answer.groups[0]?.pattern).toBe("mutex:*");
   expect(answer.groups).toHaveLength(200);
   expect(answer.moreGroups).toBe(16 * 16 + 1 - 200);

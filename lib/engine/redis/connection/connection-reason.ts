@@ -22,6 +22,9 @@ const REASONS: Readonly<Record<string, Cause>> = {
   EACCES: { code: "other", text: "no permission to open the socket" },
 };
 
+/** Since 7.2, Redis names the user whom it refuses. Errors are shown to people who must not learn that name. */
+const USER_NAME = /\bUser \S+(?= has no permissions)/;
+
 /** Of `TLSSocket` and OpenSSL. An ALERT comes from the server and is about this side. */
 const TLS_REASONS: readonly (readonly [code: RegExp, cause: Cause])[] = [
   [/^CERT_HAS_EXPIRED$/, { code: "cert_expired", text: "its certificate has expired" }],
@@ -66,7 +69,7 @@ export function isServerError(error: unknown): error is Error {
 
 /** The error message of the server, without the part of the command that it repeats, which could contain the token. */
 export function serverWords(error: Error): string {
-  const words = error.message.replace(/,? with args beginning with:[\s\S]*$/, "");
+  const words = error.message.replace(/,? with args beginning with:[\s\S]*$/, "").replace(USER_NAME, "this user");
   return words.length > WORDS_MAX ? `${words.slice(0, WORDS_MAX)}…` : words;
 }
 

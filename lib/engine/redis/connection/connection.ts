@@ -169,6 +169,11 @@ export class Connection {
     return this.#state !== "open" || this.silentForMs >= DOWN_AFTER_MS;
   }
 
+  /** Changes with each new connection, on which the server has forgotten all client settings. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
   get isOpen(): boolean {
     return this.#state === "open";
   }

@@ -1,0 +1,36 @@
+import type { KeyReading, KeyTtl, ScanStep } from "../master";
+
+/** Which keys of one scan step are read. */
+export interface ScanSelection {
+  readonly wanted: readonly string[];
+  /** See `ScanAnswer`. */
+  listSkipped(readings: readonly KeyReading[]): readonly KeyTtl[];
+}
+
+export function selectAll(names: readonly string[]): ScanSelection {
+  return { wanted: names, listSkipped: () => [] };
+}
+
+/** @param pttls one reply to PTTL per name. A key that seems to be missing is read, which finds out why. */
+export function selectByTtl(
+  names: readonly string[],
+  pttls: readonly number[],
+  needsContent: NonNullable<ScanStep["needsContent"]>,
+): ScanSelection {
+  const existing: KeyTtl[] = [];
+  const wanted = names.filter((resource, index) => {
+    const pttl = pttls[index] ?? -2;
+    if (pttl === -2) return true;
+    const key = { resource, remainingMs: pttl < 0 ? null : pttl };
+    existing.push(key);
+    return needsContent(key);
+  });
+  return {
+    wanted,
+    listSkipped(readings) {
+      if (readings.length === 0) return existing;
+      const read = new Set(readings.map(({ resource }) => resource));
+      return existing.filter(({ resource }) => !read.has(resource));
+    },
+  };
+}

@@ -1,0 +1,36 @@
+import { clusterFor, type LockState, maySeeEveryKey, maySeeLock, type Reader, resourceOfId } from "@/lib/api/contract";
+import type { StreamEvent } from "./hub";
+
+/**
+ * Removes from the events of all locks what one reader may not see. An event that loses nothing keeps its data, whose encoded bytes all streams
+ * share.
+ */
+export function createReaderFilter(reader: Reader): (event: StreamEvent) => StreamEvent {
+  if (maySeeEveryKey(reader)) return (event) => event;
+  const needsConfirmation = (resource: string): boolean => !maySeeLock(reader, { resource, certainty: "possible" });
+  /** IDs of the locks that the reader sees only because they are confirmed. A removal does not say whether its lock was. */
+  const sent = new Set<string>();
+  const select = (locks: readonly LockState[]): readonly LockState[] => {
+    const visible = locks.filter((lock) => maySeeLock(reader, lock));
+    for (const { id, resource } of visible) if (needsConfirmation(resource)) sent.add(id);
+    return visible.length === locks.length ? locks : visible;
+  };
+  return (event) => {
+    if (event.name === "cluster") return { ...event, data: clusterFor(reader, event.data) };
+    if (event.name === "snapshot") {
+      const { data } = event;
+      const [cluster, locks] = [clusterFor(reader, data.cluster), select(data.locks)];
+      if (cluster === data.cluster && locks === data.locks) return event;
+      return { ...event, data: { ...data, cluster, locks, total: data.total - data.locks.length + locks.length } };
+    }
+    if (event.name !== "locks") return event;
+    const { data } = event;
+    const changed = select(data.changed);
+    const gone = data.removed.filter((id) => sent.delete(id) || !needsConfirmation(resourceOfId(id) ?? ""));
+    if (changed === data.changed && gone.length === data.removed.length) return event;
+    const unconfirmed = data.changed.flatMap((lock) =>
+      !maySeeLock(reader, lock) && sent.delete(lock.id) ? lock.id : [],
+    );
+    return { ...event, data: { ...data, changed, removed: [...gone, ...unconfirmed] } };
+  };
+}
