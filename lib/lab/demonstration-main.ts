@@ -59,13 +59,15 @@ function buildReport(): Promise<unknown> {
 }
 
 /** Two transfers in opposite directions deadlock. */
-function transfer(from: string, to: string, label: string): Promise<void> {
-  return redlock.using([from], ttlMs, { label }, async (signal) => {
+function transfer(from: string, to: string, label: string): Promise<unknown> {
+  const work = async (signal: AbortSignal): Promise<void> => {
     // Makes the race certain, however late the other process starts.
     while ((await redlock.inspect(to)).holder === null) await sleep(200, undefined, { signal });
     await sleep(500, undefined, { signal });
-    await redlock.using([to], ttlMs, { label, signal }, () => sleep(500));
-  });
+    await redlock.using([to], ttlMs, { label, signal }, (inner) => sleep(500, undefined, { signal: inner }));
+  };
+  // Ends at once when it is stopped: a shutdown leaves the lock of a running function to expire.
+  return redlock.using([from], ttlMs, { label }, (signal) => Promise.race([work(signal), waitForAbort(signal)]));
 }
 
 const SERVICES: Record<ServiceTask["name"], () => Promise<unknown>> = {

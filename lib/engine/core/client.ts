@@ -48,7 +48,7 @@ export interface NodeGroup {
 }
 
 export interface ShutdownOptions {
-  /** How long to wait for functions that run under a lock, milliseconds. Default 5000. */
+  /** How long to wait for the program to release its locks, milliseconds. Default 5000. */
   readonly graceMs?: number;
 }
 
@@ -111,8 +111,8 @@ export class RedlockClient extends RedlockEngine {
   }
 
   /**
-   * Ends all locks in order, then closes the connections: refuses waiters and later calls, aborts the signals of the functions that `using` runs, waits for
-   * these functions, and releases every lock. Never rejects.
+   * Refuses waiters and later calls, aborts the signal of every lock, waits up to `graceMs` for their release, then closes the connections. After that time
+   * a lock whose `using` function still runs is left to expire, and the others are released. Locks with `intent: "expire"` are left alone. Never rejects.
    */
   shutdown({ graceMs = GRACE_MS }: ShutdownOptions = {}): Promise<void> {
     this.#closing ??= this.endLocks(graceMs).then(() => this.quit());

@@ -86,6 +86,8 @@ export class Cancellation {
   users = 0;
   /** The lock that was won with this token, until it is released. */
   holding: Holding | null = null;
+  /** Set by a shutdown that waits for the release. */
+  onCancel: (() => void) | null = null;
   #isCancelled = false;
 
   get isCancelled(): boolean {
@@ -94,6 +96,7 @@ export class Cancellation {
 
   cancel(): void {
     this.#isCancelled = true;
+    this.onCancel?.();
   }
 }
 

@@ -51,7 +51,7 @@ export class LockLostError extends ExecutionError {
   override readonly name = "LockLostError";
 }
 
-/** `shutdown` was called: no lock is granted any more, and functions that run under a lock should end. */
+/** `shutdown` was called: no lock is granted any more, and holders should finish and release. */
 export class ShutdownError extends Error {
   override readonly name = "ShutdownError";
 

@@ -90,7 +90,7 @@ export async function extendWithRetries(
 ): Promise<ExtendOutcome> {
   for (let tries = 0; ; tries += 1) {
     const outcome = await extendOnce(engine, call);
-    const mayRetry = call.retryCount < 0 || tries < call.retryCount;
+    const mayRetry = (call.retryCount < 0 || tries < call.retryCount) && !engine.lines.isClosed;
     if (outcome.kind !== "unknown" || !mayRetry || isStopped()) return outcome;
     await pause(engine.clock, retryPauseMs(engine, call));
   }
@@ -119,7 +119,9 @@ export interface KeepAliveOptions {
 export function keepExtending(engine: Engine, holding: Holding, ttlMs: number, options: KeepAliveOptions): KeepAlive {
   let isStopped = false;
   let cancelTimer = (): void => {};
+  holding.extenders += 1;
   const stop = (): void => {
+    if (!isStopped) holding.extenders -= 1;
     isStopped = true;
     cancelTimer();
   };

@@ -60,7 +60,8 @@ export class Lock implements LockKey, AsyncDisposable {
 
   /**
    * Aborts when the lock is lost: its validity has ended, or a majority of the nodes no longer has it. Does not abort on a release. Reading `aborted`
-   * reads the clock. Once this property has been read, an operator can also abort it with a `ReleaseRequestedError`; the lock is still held then.
+   * reads the clock. It also aborts while the lock is still held: with a `ShutdownError`, or, once this property has been read, with an operator's
+   * `ReleaseRequestedError`.
    */
   get signal(): LockSignal {
     return this.#holding.signal;
@@ -149,7 +150,9 @@ export type LockSignal = AbortSignal & { readonly error?: Error };
 /** The result of releasing a detached handle: no node is asked. */
 const NOT_SENT: ReleaseOutcome = { kind: "unknown", ballots: [], settled: () => Promise.resolve([]) };
 
-type End = { readonly kind: "released" | "detached" } | { readonly kind: "lost"; readonly error: LockLostError };
+type End =
+  | { readonly kind: "released" | "detached" }
+  | { readonly kind: "lost"; readonly error: LockLostError; readonly isPlanned?: boolean };
 
 /**
  * The state of a lock that this engine holds: until when it is valid, and whether and why it has ended.
@@ -176,11 +179,14 @@ export class Holding implements LockKey {
   /** Computed when the lock is first reported. */
   fingerprint: Fingerprint | null = null;
   releaseRequestedAt: MonotonicMs | null = null;
+  /** Automatic extensions that have not been stopped. */
+  extenders = 0;
   readonly #clock: Clock;
   #deadline: number;
   #ttlMs: number;
   #extensions = 0;
   #end: End | null = null;
+  #stopReason: Error | null = null;
   #interruption: Error | null = null;
   #signal: { readonly controller: AbortController; readonly signal: LockSignal } | null = null;
   #cancelTimer: (() => void) | null = null;
@@ -233,6 +239,7 @@ export class Holding implements LockKey {
       const controller = new AbortController();
       this.#signal = { controller, signal: refreshingSignal(controller, () => this.#refresh()) };
       if (this.#end?.kind === "lost") controller.abort(this.#end.error);
+      else if (this.#stopReason !== null) controller.abort(this.#stopReason);
     }
     return this.#signal.signal;
   }
@@ -278,6 +285,7 @@ export class Holding implements LockKey {
 
   /** Aborts the signal although the lock is still valid, so that its holder can finish in time. */
   askToStop(reason: Error): void {
+    this.#stopReason ??= reason;
     this.#signal?.controller.abort(reason);
   }
 
@@ -301,6 +309,14 @@ export class Holding implements LockKey {
     this.#finish({ kind: "detached" });
   }
 
+  /** Ends the lock for a holder that is still working, and leaves its keys to expire. */
+  abandon(reason: Error): void {
+    this.releasing = Promise.resolve(NOT_SENT);
+    this.cancellation.cancel();
+    this.engine.cancellations.letGo(this);
+    this.lose(new LockLostError(`lost ${this.#names()}: ${reason.message}`, null, { cause: reason }));
+  }
+
   lose(error: LockLostError): void {
     this.#finish({ kind: "lost", error });
   }
@@ -314,7 +330,8 @@ export class Holding implements LockKey {
 
   #refresh(): void {
     if (this.#end !== null || this.#clock.now() < this.#deadline) return;
-    this.lose(new LockLostError(`the validity of ${this.#names()} has ended`, null));
+    const error = new LockLostError(`the validity of ${this.#names()} has ended`, null);
+    this.#finish({ kind: "lost", error, isPlanned: this.settings.intent === "expire" && this.extenders === 0 });
   }
 
   #finish(end: End): void {
@@ -324,7 +341,8 @@ export class Holding implements LockKey {
     this.#cancelTimer = null;
     const loss = end.kind === "lost" ? end.error : null;
     if (loss !== null) this.#signal?.controller.abort(loss);
-    if (loss !== null) this.engine.events.emit("lost", { resources: [...this.resources], error: loss });
+    if (end.kind === "lost" && !end.isPlanned)
+      this.engine.events.emit("lost", { resources: [...this.resources], error: end.error });
     for (const callback of this.#onEnd ?? []) callback(loss);
     this.#onEnd = null;
   }

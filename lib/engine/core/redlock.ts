@@ -14,9 +14,11 @@ import { type CallSettings, checkResources, checkTtl, type Settings, settingsFor
 import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome } from "./outcomes";
 import { TimeLimit } from "./poll";
 import type { LockNode } from "./ports";
+import { releaseEverywhere } from "./release";
+import { endLocks } from "./shutdown";
 import { takeOverLock } from "./takeover";
 import type { NodeId } from "./units";
-import { endLocks, type Routine, RunningFunctions, runUnderLock } from "./using";
+import { type Routine, RunningFunctions, runUnderLock } from "./using";
 import { WaitingLines } from "./waiting-line";
 
 const NONE: CallSettings = {};
@@ -89,7 +91,7 @@ export class RedlockEngine implements LockOperations {
     const isPlain = options === NONE;
     const settings = isPlain ? this.#settingsOfTry : settingsOfCall(this.settings, options, { retryCount: 0 });
     const call = this.#callFor(resources, ttlMs, options, settings);
-    const last = await acquireWithRetries(engine, call);
+    const last = refuseAfterShutdown(engine, call, await acquireWithRetries(engine, call));
     this.#reportAcquire(call, last);
     if (last.kind === "lost") return notAcquired(last);
     const [lock, { attempts, poll }] = [this.#lockOf(engine, call, last), last];
@@ -106,7 +108,7 @@ export class RedlockEngine implements LockOperations {
     const engine = found instanceof Promise ? await found : found;
     const all = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
     const call = this.#callFor(resources, ttlMs, settings, all);
-    const last = await acquireWithRetries(engine, call);
+    const last = refuseAfterShutdown(engine, call, await acquireWithRetries(engine, call));
     this.#reportAcquire(call, last);
     if (last.kind === "won") return this.#lockOf(engine, call, last);
     const cause = this.#engine.lines.isShutDown ? new ShutdownError() : settings.signal?.reason;
@@ -242,7 +244,12 @@ export class RedlockEngine implements LockOperations {
 
   /** For a subclass that is about to close its nodes, see `endLocks`. */
   protected endLocks(graceMs: number): Promise<void> {
-    return endLocks(this.#engine, graceMs);
+    return endLocks(this.#engine, (end) => this.scheduleGraceEnd(graceMs, end));
+  }
+
+  /** @returns cancels the call of `end` */
+  protected scheduleGraceEnd(graceMs: number, end: () => void): () => void {
+    return this.#engine.clock.schedule(graceMs, end, true);
   }
 
   /** For a subclass that has closed its nodes: every caller that still waits for a lock makes one last attempt. */
@@ -307,6 +314,15 @@ export class RedlockEngine implements LockOperations {
     if (fencing && this.#engine.fences === null)
       throw new TypeError("fencing needs a wallClock in the engine's options");
   }
+}
+
+/** A shutdown that began between the last vote and this call does not know the lock, and would neither stop its holder nor wait for it. */
+function refuseAfterShutdown(engine: Engine, call: AcquireCall, last: Attempt): Attempt {
+  if (last.kind === "lost" || !engine.lines.isShutDown) return last;
+  const holding = new Holding(engine, call, last);
+  void releaseEverywhere(engine, holding, holding);
+  const { attempts, poll } = last;
+  return { kind: "lost", attempts, ballots: poll.ballots(), settled: () => poll.settled(), refusal: "aborted" };
 }
 
 function notAcquired({ attempts, ballots, settled, refusal }: LostAttempt) {

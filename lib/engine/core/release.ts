@@ -61,7 +61,8 @@ class ReleasePoll extends Poll<ReleaseVote, ReleaseOutcome> implements ReleaseRe
   }
 
   protected override needsMoreVotes(votes: readonly VoteSoFar<ReleaseVote>[]): boolean {
-    return !this.#engine.lines.isClosed && needsPendingVotes(votes, this.#engine.quorum);
+    const { lines, quorum } = this.#engine;
+    return !lines.isShutDown && !lines.isClosed && needsPendingVotes(votes, quorum);
   }
 
   protected decide(votes: readonly VoteSoFar<ReleaseVote>[]): ReleaseOutcome | null {

@@ -1,7 +1,6 @@
 import type { Engine } from "./engine";
 import { releaseLossError, ShutdownError } from "./errors";
 import { type Holding, holdingOf, type Lock, type LockSignal } from "./lock";
-import { releaseAndReport } from "./lock-events";
 import type { ReleaseOutcome } from "./outcomes";
 
 export interface UsingContext {
@@ -42,47 +41,34 @@ export async function runUnderLock<Result>(engine: Engine, lock: Lock, routine: 
     if (loss !== null) throw loss;
     return result;
   };
-  return engine.running.add(holding, run());
+  return engine.running.add(holding, run);
 }
 
 /** The functions that `using` runs, with their locks. */
 export class RunningFunctions {
   readonly #runs = new Map<Holding, Promise<unknown>>();
 
-  /** @param run settles when the function has ended and its lock is released @returns `run` */
-  add<Result>(holding: Holding, run: Promise<Result>): Promise<Result> {
-    const forget = () => void this.#runs.delete(holding);
-    this.#runs.set(holding, run);
+  /** @param start calls the function, and settles when it has ended and its lock is released */
+  add<Result>(holding: Holding, start: () => Promise<Result>): Promise<Result> {
+    // Listed before it starts, because the function itself may call `shutdown`.
+    let forget = (): void => {};
+    const ended = new Promise<void>((resolve) => {
+      forget = () => {
+        this.#runs.delete(holding);
+        resolve();
+      };
+    });
+    this.#runs.set(holding, ended);
+    const run = start();
     run.then(forget, forget);
     return run;
   }
 
-  /** Aborts their signals. Resolves when all have ended. */
-  async stop(reason: Error): Promise<void> {
-    for (const holding of this.#runs.keys()) holding.askToStop(reason);
-    await Promise.allSettled(this.#runs.values());
+  has(holding: Holding): boolean {
+    return this.#runs.has(holding);
   }
-}
 
-/**
- * Ends everything that needs a lock: refuses waiters and later calls, stops the functions that run under a lock, then releases every lock.
- *
- * @param graceMs how long to wait for the functions
- */
-export async function endLocks(engine: Engine, graceMs: number): Promise<void> {
-  const { clock, running, lines, cancellations } = engine;
-  // First, or a waiter would win a lock that is released below.
-  lines.shutDown();
-  let stopWaiting = () => {};
-  const limit = new Promise<void>((resolve) => {
-    stopWaiting = clock.schedule(graceMs, resolve, true);
-  });
-  const reason = new ShutdownError();
-  await Promise.race([running.stop(reason), limit]);
-  stopWaiting();
-  for (const holding of cancellations.held()) {
-    holding.interrupt(reason);
-    void releaseAndReport(holding.engine, holding, holding);
+  async whenEnded(): Promise<void> {
+    await Promise.all(this.#runs.values());
   }
-  await cancellations.idle();
 }

@@ -59,6 +59,10 @@ export class WaitingLines {
   /** The connections are closed: every waiter makes one last attempt, however long it was prepared to wait. */
   close(): void {
     this.#isClosed = true;
+    this.#wakeAll();
+  }
+
+  #wakeAll(): void {
     for (const { first, others } of [...this.#lines.values(), ...this.#fairLines.values()])
       for (const waiter of [first, ...(others ?? [])]) waiter?.wake();
   }
@@ -70,7 +74,7 @@ export class WaitingLines {
   /** Every waiter is refused, without another attempt. */
   shutDown(): void {
     this.#isShutDown = true;
-    this.close();
+    this.#wakeAll();
   }
 
   /** No lock is granted any more, not even by an attempt in flight. */

@@ -24,6 +24,9 @@ export interface TestRedlockOptions extends Partial<Settings> {
   readonly time?: "real" | "manual";
 }
 
+/** Taken when the module loads, before a test installs fake timers. */
+const { setTimeout: setRealTimeout, clearTimeout: clearRealTimeout } = globalThis;
+
 /** What `Date.now()` returns at the beginning of manual time. */
 const MANUAL_START_MS = Date.UTC(2026, 0, 1);
 
@@ -31,6 +34,9 @@ const STOPPED = "The simulated master is stopped or hung.";
 
 /** Longest interval of `setInterval`, milliseconds. */
 const INTERVAL_MS_MAX = 2 ** 31 - 1;
+
+/** Real time after which the grace period of `shutdown` ends in manual time, milliseconds. Below the default timeouts of test runners. */
+const MANUAL_GRACE_MS = 1000;
 
 interface World {
   /** Null in real time. */
@@ -92,6 +98,17 @@ export class TestRedlock extends RedlockClient {
     const { manual } = this.#world;
     if (manual === null) throw new TypeError('advance needs createTestRedlock({ time: "manual" })');
     return manual.advance(ms);
+  }
+
+  /** A test that awaits `shutdown()` with a lock still held cannot advance the time. */
+  protected override scheduleGraceEnd(graceMs: number, end: () => void): () => void {
+    const cancel = super.scheduleGraceEnd(graceMs, end);
+    if (this.#world.manual === null) return cancel;
+    const timer = setRealTimeout(end, MANUAL_GRACE_MS);
+    return () => {
+      cancel();
+      clearRealTimeout(timer);
+    };
   }
 
   override tryAcquire(

@@ -185,14 +185,3 @@ describe.skipIf(postgres === null)("fencing a database row (needs PostgreSQL)", 
     expect(await state()).toBe("delivered");
   });
 });
-
-test("shutdown at SIGTERM releases every lock", async () => {
-  const known = process.listeners("SIGTERM");
-  await load("stop");
-  const stop = process.listeners("SIGTERM").find((listener) => !known.includes(listener));
-  await redlock.acquire(["held"], 60_000);
-  await untilKeys(1);
-  stop?.("SIGTERM");
-  await untilKeys(0);
-  await expect(redlock.acquire(["r"], 60_000)).rejects.toThrow("redlock is shutting down");
-});

@@ -24,7 +24,7 @@ afterAll(() => servers.stop());
 
 function createRedlock(client: GivenClient) {
   const redlock = new Redlock([client], { retryCount: 0, nodeTimeoutMs: 5000 });
-  onTestFinished(() => redlock.shutdown());
+  onTestFinished(() => redlock.shutdown({ graceMs: 0 }));
   return redlock;
 }
 

@@ -46,7 +46,7 @@ describe("events", () => {
     await redlock.advance(3000);
     expect(lock.remaining()).toBeGreaterThan(0);
     expect(names.filter((name) => name === "warning")).toHaveLength(lock.extensions + 1);
-    await redlock.shutdown();
+    await redlock.shutdown({ graceMs: 0 });
     expect(names.at(-1)).toBe("released");
   });
 });
@@ -109,7 +109,7 @@ describe("takeOver", () => {
     await redlock.takeOver(first, 1000);
     await first.release();
     expect((await other.inspect("a")).verdict).toBe("held");
-    await redlock.shutdown();
+    await redlock.shutdown({ graceMs: 0 });
     expect((await other.inspect("a")).verdict).toBe("free");
     await expect(redlock.takeOver(first, 1000)).rejects.toThrow(ShutdownError);
   });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { asToken, ShutdownError } from "@/lib/engine/core";
+import { asToken, type Lock, LockLostError, ShutdownError } from "@/lib/engine/core";
 import { Cancellations } from "@/lib/engine/core/engine";
 import type { Holding } from "@/lib/engine/core/lock";
 import { createTestRedlock, type TestRedlock } from "@/lib/engine/testing";
@@ -19,7 +19,7 @@ test("a waiter of the same process does not get the lock that a shutdown release
   );
   const outside = other.acquire(["r"], TTL_MS, { retryCount: -1 });
   await redlock.advance(1000);
-  await redlock.shutdown();
+  await redlock.shutdown({ graceMs: 0 });
   for (const refused of await Promise.all(waiting)) {
     expect(refused).toMatchObject({ message: expect.stringContaining("redlock is shutting down") });
   }
@@ -45,19 +45,86 @@ test("functions under a lock are told to stop, and keep it until they have ended
   expect(valuesOf(redlock, "r")).toEqual([null, null, null]);
 });
 
-test("a function that does not stop loses its lock after the grace period", async () => {
+test("after the grace period, the lock of a running function is left to expire and the others are released", async () => {
   const redlock = createTestRedlock({ time: "manual" });
-  let isDone = false;
-  void redlock.using(["r"], TTL_MS, () => new Promise(() => {}));
-  await redlock.advance(0);
-  const done = redlock.shutdown({ graceMs: 500 }).then(() => {
-    isDone = true;
+  const plain = await redlock.acquire(["plain"], TTL_MS);
+  const used = await new Promise<Lock>((resolve) => {
+    void redlock.using(["used"], 3000, (_, { lock }) => new Promise(() => resolve(lock)));
   });
+  const done = redlock.shutdown({ graceMs: 500 });
   await redlock.advance(499);
-  expect([isDone, valuesOf(redlock, "r").includes(null)]).toEqual([false, false]);
+  expect([plain.remaining(), used.remaining()]).not.toContain(0);
   await redlock.advance(1);
   await done;
+  expect(() => used.check()).toThrow(LockLostError);
+  await used.release();
+  expect(valuesOf(redlock, "plain")).toEqual([null, null, null]);
+  expect(valuesOf(redlock, "used")).toEqual(Array(3).fill(used.token));
+  await redlock.advance(2500);
+  expect(valuesOf(redlock, "used")).toEqual([null, null, null]);
+});
+
+test("a function that calls shutdown keeps its lock", async () => {
+  const redlock = createTestRedlock({ time: "manual" });
+  const values = await redlock.using(["r"], TTL_MS, async () => {
+    await redlock.shutdown({ graceMs: 0 });
+    return valuesOf(redlock, "r");
+  });
+  expect(values).not.toContain(null);
+});
+
+test.each<[string, (redlock: TestRedlock) => Promise<Lock>]>([
+  ["a plain", (redlock) => redlock.acquire(["r"], 1000)],
+  ["a fair", (redlock) => redlock.acquire(["r"], 1000, { fair: true })],
+  ["a leader's", (redlock) => redlock.acquire(["r"], 1000, { intent: "leader" })],
+  ["a taken-over", async (redlock) => redlock.takeOver((await redlock.acquire(["r"], 1000)).detach(), 1000)],
+])("%s lock is told to stop, and is extended until the program releases it", async (_, acquire) => {
+  const redlock = createTestRedlock({ time: "manual" });
+  const lock = await acquire(redlock);
+  redlock.keepAlive(lock, 1000);
+  const done = redlock.shutdown({ graceMs: 10_000 });
+  expect(lock.signal.reason).toBeInstanceOf(ShutdownError);
+  await redlock.advance(3000);
+  expect(valuesOf(redlock, "r")).toEqual(Array(3).fill(lock.token));
+  expect((await lock.release()).kind).toBe("released");
+  await done;
+});
+
+test.each<[string, (redlock: TestRedlock, lock: Lock) => unknown]>([
+  ["is released by its token", (redlock, { resources, token }) => redlock.release({ resources, token })],
+  ["is detached", (_, lock) => lock.detach()],
+  ["expires", (redlock) => redlock.advance(1000)],
+])("the grace period ends early when the last lock %s", async (_, end) => {
+  const redlock = createTestRedlock({ time: "manual" });
+  const lock = await redlock.acquire(["r"], 1000);
+  let isDone = false;
+  void redlock.shutdown({ graceMs: TTL_MS }).then(() => {
+    isDone = true;
+  });
+  await end(redlock, lock);
+  await redlock.advance(1);
+  expect(isDone).toBe(true);
+});
+
+test("in manual time, a shutdown with a forgotten lock ends without advance", async () => {
+  const redlock = createTestRedlock({ time: "manual" });
+  await redlock.acquire(["r"], TTL_MS);
+  await redlock.shutdown();
   expect(valuesOf(redlock, "r")).toEqual([null, null, null]);
+});
+
+test("a lock that is meant to expire is left alone, and only an unplanned end is reported as lost", async () => {
+  const redlock = createTestRedlock({ time: "manual" });
+  const lost: string[] = [];
+  redlock.on("lost", ({ resources }) => lost.push(...resources));
+  const planned = await redlock.acquire(["planned"], 1000, { intent: "expire" });
+  redlock.keepAlive(await redlock.acquire(["extended"], 1000, { intent: "expire" }), 1000);
+  await redlock.shutdown();
+  expect(planned.signal.aborted).toBe(false);
+  expect(valuesOf(redlock, "planned")).toEqual(Array(3).fill(planned.token));
+  await redlock.advance(1000);
+  expect(planned.signal.reason).toBeInstanceOf(LockLostError);
+  expect(lost).toEqual(["extended"]);
 });
 
 test("an acquire in flight is refused, and leaves no key behind", async () => {
