@@ -1,23 +1,48 @@
+import { once } from "node:events";
 import { Cluster } from "ioredis";
 import { Cluster as Cluster5 } from "ioredis-5";
 import { expect, onTestFinished, test } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
-import { startRedisServers } from "../support/servers/redis-server";
+import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
-test.each([
+/** A cluster of one member. */
+async function startCluster(): Promise<TestServer> {
+  const started = await startRedisServers(1, ["--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1"]);
+  onTestFinished(() => started.stop());
+  const [server] = started.servers;
+  if (server === undefined) throw new Error("no server");
+  await server.client.call("CLUSTER", "ADDSLOTS", ...Array.from({ length: 16_384 }, (_, slot) => slot));
+  await until(async () => String(await server.client.cluster("INFO")).includes("state:ok"), "the cluster to be up");
+  return server;
+}
+
+const CLIENTS = [
   ["ioredis 5", Cluster5],
   ["ioredis 6", Cluster as unknown as typeof Cluster5],
-])(
+] as const;
+
+test.each(CLIENTS)(
+  "the engine follows a Cluster of %s to another cluster while the old one stays up",
+  async (_, Client) => {
+    const [old, next] = await Promise.all([startCluster(), startCluster()]);
+    const startup = { host: "127.0.0.1", port: old.port };
+    const cluster = new Client([startup]).on("error", () => {});
+    const redlock = new Redlock([cluster], { nodeTimeoutMs: 5000 });
+    onTestFinished(() => redlock.quit());
+    await Promise.all([redlock.acquire(["before"], 30_000), cluster.ping()]);
+    startup.port = next.port;
+    cluster.disconnect(true);
+    await once(cluster, "ready");
+    const { value } = await redlock.acquire(["after"], 30_000);
+    expect([await old.client.get("after"), await next.client.get("after")]).toEqual([null, value]);
+  },
+);
+
+test.each(CLIENTS)(
   "instances share one connection to a Cluster of %s, follow its password and wait for a reconnect",
   async (_, Client) => {
-    const started = await startRedisServers(1, ["--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1"]);
-    onTestFinished(() => started.stop());
-    const [server] = started.servers;
-    if (server === undefined) throw new Error("no server");
-    const { client: admin, port } = server;
-    await admin.call("CLUSTER", "ADDSLOTS", ...Array.from({ length: 16_384 }, (_, slot) => slot));
-    await until(async () => String(await admin.cluster("INFO")).includes("state:ok"), "the cluster to be up");
+    const { client: admin, port } = await startCluster();
     await admin.config("SET", "requirepass", "first");
     const cluster = new Client([{ host: "127.0.0.1", port }], {
       redisOptions: { password: "first", keyPrefix: "app:" },

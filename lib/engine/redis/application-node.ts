@@ -23,6 +23,8 @@ export class ApplicationNode extends VotingNode {
   readonly #link: ClientLink;
   readonly #isGuarded: boolean;
   readonly #onResume = new Set<() => void>();
+  readonly #stopFollowing: () => void;
+  #replacements = 0;
   #timer: NodeJS.Timeout | null = null;
   #quietTicks = 0;
   /** The last status, while the connections are suspended or resuming. */
@@ -34,6 +36,7 @@ export class ApplicationNode extends VotingNode {
     super({ ...options, sockets: link.sockets, probeEveryMs: 0, quickStart: true });
     this.#link = link;
     this.#isGuarded = this.health.guard.isOn;
+    this.#stopFollowing = link.onReplace(() => this.#followClient());
     this.#startTimer();
   }
 
@@ -42,6 +45,11 @@ export class ApplicationNode extends VotingNode {
     this.#quietTicks = 0;
     if (this.#link.isInDoubt && this.#resuming === null && !this.#isClosed) this.#suspend();
     return this.#lastStatus === null ? null : this.#resume();
+  }
+
+  /** Resolves when `status()` is no longer that of replaced connections. */
+  async whenResumed(): Promise<void> {
+    await this.#resuming;
   }
 
   override status(): MasterStatus {
@@ -69,9 +77,18 @@ export class ApplicationNode extends VotingNode {
 
   override close(): Promise<void> {
     this.#isClosed = true;
+    this.#stopFollowing();
     this.#lastStatus = null;
     this.#stopTimer();
     return super.close();
+  }
+
+  /** Holds requests back until the new sockets are open, so that their replacement costs no vote and is reported as no fault. */
+  #followClient(): void {
+    this.#replacements += 1;
+    if (this.#lastStatus !== null) return;
+    this.#suspend();
+    void this.#resume();
   }
 
   #tick(): void {
@@ -136,7 +153,19 @@ export class ApplicationNode extends VotingNode {
   }
 
   async #reopen(): Promise<void> {
-    if (this.#link.isInDoubt) await this.#link.verify();
+    let replacements: number;
+    do {
+      await this.#link.verify();
+      replacements = this.#replacements;
+      await this.#open();
+    } while (
+      this.#resuming !== null &&
+      !this.#isClosed &&
+      (replacements !== this.#replacements || this.#link.isInDoubt)
+    );
+  }
+
+  async #open(): Promise<void> {
     const isOldSocket = this.#link.sockets?.votes.isReady === true;
     if (this.#isGuarded) this.reads.resume();
     const isOpen = await this.locks.whenOpen();

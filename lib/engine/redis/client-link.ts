@@ -1,8 +1,16 @@
+import type { EventEmitter } from "node:events";
 import type { Redis } from "ioredis";
 import { Subscriber } from "./connection/subscriber";
 import { withinLimit } from "./connection/time-limit";
 import { Transport } from "./connection/transport";
-import { type GivenClient, isIoredis, type Target, targetOf } from "./given-clients";
+import {
+  type GivenClient,
+  type IoredisClient,
+  isIoredis,
+  type NodeRedisClient,
+  type Target,
+  targetOf,
+} from "./given-clients";
 import type { SharedSockets } from "./voting-node";
 
 /** How long a request waits for a reconnecting client before the engine resolves the address itself, milliseconds. */
@@ -30,8 +38,12 @@ export class ClientLink {
   /** A Cluster has its own. */
   readonly sockets: SharedSockets | undefined;
   readonly #client: GivenClient;
+  readonly #onReplace = new Set<() => void>();
   #wasOpen = false;
-  #peer: string | null = null;
+  /** The client was already connecting when the engine got it, so no socket of the engine is older than that attempt. */
+  #isFirstAttempt = false;
+  /** The client's options when the sockets were last replaced. */
+  #options: string | undefined;
   /** The sockets were replaced after the client lost its connection. */
   #isReplaced = false;
   #verifying: Promise<void> | null = null;
@@ -51,9 +63,15 @@ export class ClientLink {
     };
     if (typeof client === "string") return;
     this.#wasOpen = !isIoredis(client) && client.isOpen;
-    this.#peer = readPeer(client);
+    this.#isFirstAttempt = isConnecting(client) && Reflect.get(client, "status") !== "reconnecting";
+    this.#options = this.#readOptions();
+    const events = client as unknown as EventEmitter;
+    const endFirstAttempt = (): void => {
+      this.#isFirstAttempt = false;
+    };
+    events.once("reconnecting", endFirstAttempt).once("end", endFirstAttempt);
     // Before the application's listeners, which may acquire a lock.
-    (client as Partial<Redis>).prependListener?.("ready", () => this.#followReconnect());
+    events.prependListener("ready", () => this.#followConnect());
   }
 
   /** Whether the application has closed its client. One that has yet to connect is not closed. */
@@ -67,23 +85,36 @@ export class ClientLink {
     );
   }
 
-  /** The client is between two connections, so the engine's socket may lead to a server that the client has left. */
+  /** The client has no connection, and its next one may lead elsewhere than the engine's sockets. */
   get isInDoubt(): boolean {
     const client = this.#client;
-    if (typeof client === "string" || this.#isReplaced || !this.sockets?.votes.isReady) return false;
-    if (!isIoredis(client)) return this.#wasOpen && client.isOpen && Reflect.get(client, "isReady") === false;
-    if (client.status === "ready" && (client as Partial<Redis>).stream?.writable) return false;
-    return this.#peer !== null && client.status !== "end" && Reflect.get(client, "manuallyClosing") !== true;
+    if (typeof client === "string" || isConnected(client) || this.isClosed) return false;
+    return this.#isAwaitingClient || this.#options !== this.#readOptions();
   }
 
-  /** Waits briefly for the client, and replaces the sockets unless it has returned to the same server. Never rejects. */
-  verify(): Promise<void> {
-    this.#verifying ??= this.#waitForClient().then((isReady) => {
-      this.#verifying = null;
-      this.#isReplaced = !isReady;
-      if (!isReady || this.#peer === null) this.reconnect();
-    });
-    return this.#verifying;
+  get #isAwaitingClient(): boolean {
+    const client = this.#client;
+    if (typeof client === "string" || this.#isReplaced || this.#isFirstAttempt) return false;
+    return this.sockets?.votes.isReady === true && isConnecting(client);
+  }
+
+  /** Ends the doubt: waits briefly for a client that is connecting, and otherwise replaces the sockets. Never rejects. */
+  async verify(): Promise<void> {
+    if (this.#isAwaitingClient) {
+      this.#verifying ??= this.#waitForClient().then((isReady) => {
+        this.#verifying = null;
+        this.#isReplaced = !isReady;
+        if (!isReady) this.#replace();
+      });
+      await this.#verifying;
+    }
+    if (this.isInDoubt) this.#replace();
+  }
+
+  /** Calls back just before the sockets are replaced to follow the client. @returns removes the listener */
+  onReplace(listener: () => void): () => void {
+    this.#onReplace.add(listener);
+    return () => void this.#onReplace.delete(listener);
   }
 
   async #waitForClient(): Promise<boolean> {
@@ -100,22 +131,39 @@ export class ClientLink {
     this.sockets?.subscriber.reconnect();
   }
 
-  #followReconnect(): void {
-    if (this.sockets === undefined) return;
-    const { votes, reads } = this.sockets;
+  /** An unchanged address proves nothing: a proxy or a DNS name may send new connections to another server while the old one stays up. */
+  #followConnect(): void {
+    if (!this.#isFirstAttempt) this.#replace();
     this.#wasOpen = true;
-    const peer = readPeer(this.#client);
-    if (this.#peer !== null && peer !== this.#peer) this.reconnect();
-    this.#peer = peer;
+    this.#isFirstAttempt = false;
     this.#isReplaced = false;
     this.#onReady?.();
-    votes.connectNow();
-    reads.connectNow();
+    this.sockets?.votes.connectNow();
+    this.sockets?.reads.connectNow();
+  }
+
+  #replace(): void {
+    this.#options = this.#readOptions();
+    for (const listener of [...this.#onReplace]) listener();
+    this.sockets?.votes.drop();
+    this.sockets?.reads.drop();
+    // Messages would be lost meanwhile. A subscriber that knows its server follows the votes when they have moved.
+    if (this.sockets?.subscriber.runId === null) this.sockets.subscriber.reconnect();
+  }
+
+  #readOptions(): string | undefined {
+    return this.target.kind === "master" ? this.target.followed?.describeOptions() : undefined;
   }
 }
 
-/** Address and port that an ioredis client is connected to; null when unknown. */
-function readPeer(client: GivenClient): string | null {
-  const { stream } = client as Partial<Redis>;
-  return stream?.remoteAddress === undefined ? null : `${stream.remoteAddress} ${stream.remotePort}`;
+function isConnected(client: IoredisClient | NodeRedisClient): boolean {
+  // node-redis 4.0 has no `isReady`.
+  if (!isIoredis(client)) return Reflect.get(client, "isReady") ?? Reflect.get(client, "isOpen");
+  return client.status === "ready" && (client as Partial<Redis>).stream?.writable === true;
+}
+
+function isConnecting(client: IoredisClient | NodeRedisClient): boolean {
+  if (isConnected(client)) return false;
+  if (!isIoredis(client)) return client.isOpen;
+  return client.status !== "wait" && client.status !== "end" && Reflect.get(client, "manuallyClosing") !== true;
 }

@@ -73,11 +73,15 @@ export class ClientNodes {
 
   /** Resumes idle nodes. @returns what a new call must wait for, if anything */
   use(): Promise<void> | null {
+    if (this.#resumeNodes() && this.#contact === null) this.#holdCalls(this.#waitForResume());
+    return this.#contact;
+  }
+
+  /** @returns whether a majority needs the nodes that are resuming */
+  #resumeNodes(): boolean {
     let resuming = 0;
     for (const node of this.#masters) if (node.use() !== null) resuming += 1;
-    if (this.#contact === null && this.nodes.length - resuming < quorumOf(this.nodes.length))
-      this.#holdCalls(this.#waitForResume());
-    return this.#contact;
+    return this.nodes.length - resuming < quorumOf(this.nodes.length);
   }
 
   /** What represents a node in `ExecutionError.attempts`. */
@@ -93,7 +97,12 @@ export class ClientNodes {
 
   /** Reports each node once it is known: a node that was never reached, or is already shared, has no change to notify of. */
   replay(observer: NodeObserver): void {
-    for (const node of this.nodes) void node.firstContact.then(() => observer(readStatus(node)));
+    for (const node of this.nodes) {
+      void node.firstContact.then(async () => {
+        if (node instanceof ApplicationNode) await node.whenResumed();
+        observer(readStatus(node));
+      });
+    }
   }
 
   status(): readonly NodeStatus[] {
@@ -121,6 +130,7 @@ export class ClientNodes {
       node instanceof ApplicationNode ? node.firstOutcome : node.firstContact,
     );
     await withinLimit(waitForMajority(outcomes), MAJORITY_WITHIN_MS);
+    if (this.#resumeNodes()) await this.#waitForResume();
   }
 
   async #waitForResume(): Promise<void> {

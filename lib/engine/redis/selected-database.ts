@@ -1,6 +1,8 @@
 // Which logical database an application's client is using. `select` changes it without changing the client's options.
 
+import type { Redis } from "ioredis";
 import { withinLimit } from "./connection/time-limit";
+import { withPromises } from "./follow/node-redis";
 import { type GivenClient, type IoredisClient, isIoredis, type NodeRedisClient } from "./given-clients";
 
 /** How long an acquire waits for a node-redis client to report or change its database, milliseconds. */
@@ -31,7 +33,7 @@ function watchIoredis(client: IoredisClient): SelectedDatabase {
     pending: null,
     get database() {
       // While ioredis 5 reconnects, `condition` is reset and `prevCondition` has the database it will return to.
-      return (state.prevCondition ?? state.condition)?.select;
+      return (state.prevCondition ?? state.condition)?.select ?? (client as Redis).options.db;
     },
   };
 }
@@ -58,8 +60,7 @@ class NodeRedisDatabase implements SelectedDatabase {
   #applied = 0;
 
   constructor(client: NodeRedisClient) {
-    const isLegacy = Reflect.get(client.options ?? {}, "legacyMode") === true;
-    const promised: CommandSender = isLegacy ? Reflect.get(client, "v4") : client;
+    const promised = withPromises(client as NodeRedisClient & CommandSender);
     if (client.isOpen) {
       const reported = queryDatabase(promised).catch(() => undefined);
       this.#expect(reported);

@@ -1,14 +1,15 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { Redis as Redis5 } from "ioredis-5";
 import RedisMock from "ioredis-mock";
-import { createClient, createCluster } from "redis";
+import { createClient, createClientPool, createCluster, createSentinel } from "redis";
 import { createClient as createClient4 } from "redis-4";
-import { createClient as createClient6 } from "redis-6";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { createClient as createClient6, createSentinel as createSentinel6 } from "redis-6";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type GivenClient, Redlock } from "@/lib/engine/redis";
 import { freePort, startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -85,6 +86,17 @@ describe("a node-redis client with TLS", () => {
   });
 });
 
+/** Version 3 has no types, and connects at once. */
+function createClient3(): unknown {
+  const require = createRequire(import.meta.url);
+  const client = require("redis-3").createClient({ port: servers.servers[0]?.port });
+  onTestFinished(() => client.end(false));
+  return client;
+}
+
+const SENTINELS = { name: "main", sentinelRootNodes: [] };
+const METHODS = { sendCommand() {}, duplicate() {}, quit() {}, QUIT() {}, SELECT() {}, on() {} };
+
 describe("refuses, with the way to go on,", () => {
   test.each<[string, () => unknown, string]>([
     [
@@ -94,12 +106,29 @@ describe("refuses, with the way to go on,", () => {
     ],
     ["a mocked Cluster", () => new RedisMock.Cluster([]), "use createTestRedlock"],
     ["a cluster of node-redis", () => createCluster({ rootNodes: [] }), "for Redis Cluster, use an ioredis Cluster"],
+    ["a Sentinel client of node-redis 5", () => createSentinel(SENTINELS), "or a sentinel:// URL"],
+    ["a Sentinel client of node-redis 6", () => createSentinel6(SENTINELS), "or a sentinel:// URL"],
+    ["a pool", () => createClientPool(), "instead of a pool, pass a client from createClient()"],
+    ["node-redis 3", createClient3, "instead of a client of redis 3, pass its URL"],
+    ["the callback interface of node-redis", () => createClient().legacy(), "pass the client itself"],
+    ["a look-alike of node-redis", () => ({ ...METHODS, isOpen: true, options: {} }), "pass the client itself"],
+    ["a look-alike of ioredis", () => ({ ...METHODS, status: "ready", options: {} }), "pass the client itself"],
+    [
+      "a client whose port another client may have overwritten",
+      () => {
+        const socket = {};
+        return ["redis://127.0.0.1", "redis://127.0.0.2:1"].map((url) => createClient({ url, socket }))[0];
+      },
+      "needs a port in its URL",
+    ],
     [
       "null",
       () => null,
       "each client must be an ioredis client, a client of the package redis, or the URL of a master",
     ],
   ])("%s", (_, make, message) => {
-    expect(() => new Redlock([make() as GivenClient])).toThrow(message);
+    const construct = () => new Redlock([make() as GivenClient]);
+    expect(construct).toThrow(TypeError);
+    expect(construct).toThrow(message);
   });
 });

@@ -1,7 +1,9 @@
-import { connect, type Socket } from "node:net";
+import { type EventEmitter, once } from "node:events";
+import { type AddressInfo, connect, createServer, type LookupFunction, type Socket } from "node:net";
 import { AbstractConnector, Redis as Redis5 } from "ioredis-5";
 import { createClient } from "redis";
 import { createClient as createClient4 } from "redis-4";
+import { createClient as createClient6 } from "redis-6";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type GivenClient, Redlock } from "@/lib/engine/redis";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
@@ -39,6 +41,61 @@ async function expectLock(redlock: Redlock, server = 0): Promise<void> {
   expect(await redlock.using([key], 30_000, async () => servers.servers[server]?.client.exists(key))).toBe(1);
 }
 
+/** Without retries, so that the first call after a change has to be right. */
+function startStrict(client: GivenClient): Redlock {
+  const redlock = new Redlock([client], { retryCount: 0, nodeTimeoutMs: 5000 });
+  onTestFinished(() => redlock.quit());
+  return redlock;
+}
+
+/** A TCP proxy whose `move` sends new connections to the second server and keeps the existing ones. */
+async function startProxy(): Promise<{ port: number; move(): void }> {
+  let target = port;
+  const proxy = createServer((socket) => {
+    const upstream = connect(target, "127.0.0.1");
+    socket.pipe(upstream).pipe(socket);
+    socket.on("error", () => upstream.destroy());
+    upstream.on("error", () => socket.destroy());
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  return {
+    port: (proxy.address() as AddressInfo).port,
+    move() {
+      target = servers.servers[1]?.port ?? 0;
+    },
+  };
+}
+
+type Client = Exclude<GivenClient, string> & EventEmitter & { connect(): Promise<unknown> };
+
+async function readClientId(client: Client): Promise<string> {
+  const { call, sendCommand } = client as unknown as Record<string, (...words: unknown[]) => Promise<unknown>>;
+  return String(await (call?.call(client, "CLIENT", "ID") ?? sendCommand?.call(client, ["CLIENT", "ID"])));
+}
+
+describe.each<[string, (port: number) => unknown]>([
+  ["ioredis 5", (port) => new Redis5({ port, host: "127.0.0.1", lazyConnect: true })],
+  ["ioredis 6", (port) => new Redis6({ port, host: "127.0.0.1", lazyConnect: true })],
+  ["node-redis 4", (port) => createClient4({ url: `redis://127.0.0.1:${port}` })],
+  ["node-redis 5", (port) => createClient({ url: `redis://127.0.0.1:${port}` })],
+  ["node-redis 6", (port) => createClient6({ url: `redis://127.0.0.1:${port}` })],
+])("behind a proxy that moves to another server, the engine follows %s", (_, create) => {
+  test.each(["reconnects", "first connects"])("when it %s, and reports no error", async (when) => {
+    const proxy = await startProxy();
+    const client = (create(proxy.port) as Client).on("error", () => {});
+    const errors: Error[] = [];
+    const redlock = startStrict(client).on("error", (error) => errors.push(error));
+    if (when === "reconnects") await client.connect();
+    await expectLock(redlock);
+    proxy.move();
+    const moved = new Promise((resolve) => client.once("ready", () => resolve(expectLock(redlock, 1))));
+    await (when === "reconnects" ? admin("CLIENT", "KILL", "ID", await readClientId(client)) : client.connect());
+    await moved;
+    expect(errors).toEqual([]);
+  });
+});
+
 describe.each([
   ["ioredis 5", Redis5],
   ["ioredis 6", Redis6 as unknown as typeof Redis5],
@@ -51,6 +108,43 @@ describe.each([
     if (way === "auth") await client.auth("app", "second");
     else client.options.password = "second";
     await expect(client.auth("app", "wrong")).rejects.toThrow("WRONGPASS");
+    await client.call("CLIENT", "KILL", "USER", "app");
+    await expectLock(redlock);
+  });
+
+  test.each([
+    ["before connect()", true],
+    ["without connect()", false],
+  ])("a login, address and database that are set %s", async (_, connects) => {
+    await admin("ACL", "SETUSER", "default", "-eval", "-evalsha", "-set");
+    onTestFinished(async () => void (await admin("ACL", "SETUSER", "default", "+@all")));
+    const client = new Redis({ port: servers.servers[1]?.port, lazyConnect: true });
+    const redlock = startStrict(client);
+    Object.assign(client.options, { port, db: 2, ...LOGIN });
+    if (connects) await client.connect();
+    const key = crypto.randomUUID();
+    const { value } = await redlock.acquire([key], 30_000);
+    expect(await client.get(key)).toBe(value);
+  });
+
+  test("a required password that is set after the first attempt was refused", async () => {
+    const own = await startRedisServers(1);
+    onTestFinished(() => own.stop());
+    await own.servers[0]?.client.config("SET", "requirepass", "secret");
+    const client = new Redis({ port: own.servers[0]?.port, lazyConnect: true });
+    const redlock = startStrict(client);
+    await expect(redlock.acquire(["r"], 30_000)).rejects.toThrow();
+    client.options.password = "secret";
+    await client.connect();
+    const { value } = await redlock.acquire(["r"], 30_000);
+    expect(await client.get("r")).toBe(value);
+  });
+
+  test("the client's connection, not an address that it has yet to use", async () => {
+    const client = new Redis({ port, ...LOGIN });
+    const redlock = start(client);
+    await Promise.all([expectLock(redlock), client.ping()]);
+    client.options.port = servers.servers[1]?.port;
     await client.call("CLIENT", "KILL", "USER", "app");
     await expectLock(redlock);
   });
@@ -115,6 +209,30 @@ describe.each([
 });
 
 describe("with node-redis, the engine follows", () => {
+  test.each([
+    ["5", createClient],
+    ["6", createClient6 as unknown as typeof createClient],
+  ])("the URL of a version %s client that shares its socket options", async (_, create) => {
+    const socket = {};
+    const clients = servers.servers.map(({ url }) => create({ url, socket }));
+    for (const [index, client] of clients.entries()) await expectLock(start(await client.connect()), index);
+  });
+
+  test("the address that the client has copied, not a later change", async () => {
+    const socket = { port };
+    const client = createClient({ socket });
+    const redlock = start(client);
+    socket.port = servers.servers[1]?.port ?? 0;
+    await client.connect();
+    await expectLock(redlock);
+  });
+
+  test("the client's own DNS lookup", async () => {
+    const lookup: LookupFunction = (_host, { all }, reply) =>
+      all ? reply(null, [{ address: "127.0.0.1", family: 4 }]) : reply(null, "127.0.0.1", 4);
+    await expectLock(start(await createClient({ socket: { host: "redis.invalid", port, lookup } }).connect()));
+  });
+
   test("auth()", async () => {
     const client = await createClient4({ socket: { port }, ...LOGIN }).connect();
     const redlock = start(client);

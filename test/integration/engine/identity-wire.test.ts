@@ -146,10 +146,12 @@ test("with minimal permissions the client has a name and records the denied subs
 });
 
 test("record and subscription return after an empty restart, without a new lock", async () => {
-  const lock = await create("survivor").acquire(["restart"], 60_000);
+  const client = connect();
+  const lock = await create("survivor", client).acquire(["restart"], 60_000);
   const { id, runId } = await waitForSubscription(lock.value);
   await server.kill();
   await server.restart();
+  await client.ping();
   await expect.poll(async () => (await readRecord(lock.value))?.runId ?? runId, PATIENT).not.toBe(runId);
   expect(await ask(clientChannel(id), { kind: "report" })).toMatchObject({ holdCount: 1 });
 });

@@ -11,7 +11,7 @@ export interface Login {
 
 /** Reads the present state of an application's client. */
 export interface ClientSource {
-  /** The configured login and connect timeout, and whatever else `create` needs. */
+  /** The address, the configured login and connect timeout, and whatever else `create` needs. */
   options(): RedisOptions;
   create(options: RedisOptions): Redis;
   /** Asks the client's credentials provider, if it has one, for one connection of `own`. */
@@ -81,9 +81,10 @@ export class FollowedClient {
     this.#accepted = null;
   }
 
-  /** Reconnects where the application has left for another server: locks on the old one would exclude nobody. */
-  reconnectWhere(isOutdated: (own: Redis) => boolean): void {
-    for (const own of this.#active) if (isOutdated(own)) own.stream?.destroy();
+  /** Changes with the address or the configured login. Contains the password. */
+  describeOptions(): string {
+    const { host, port, path, username, password, tls } = this.#source.options();
+    return JSON.stringify([host, port, path, username, password, Boolean(tls)]);
   }
 
   #options(): RedisOptions {

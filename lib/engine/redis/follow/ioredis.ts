@@ -10,10 +10,18 @@ const SENTINEL_OPTIONS: RedisOptions = {
 
 /** Call once per client: it adds a listener and observes its AUTH commands. */
 export function followIoredis(client: Redis): FollowedClient {
+  let connected = { stream: client.stream, address: readAddress(client) };
+  /** A changed address takes effect with the client's next socket, which a maintenance handoff installs without an event. */
+  const currentAddress = (): RedisOptions => {
+    if (client.status !== "ready" || client.stream !== connected.stream)
+      connected = { stream: client.stream, address: readAddress(client) };
+    return connected.address;
+  };
+  client.on("connect", currentAddress);
   const followed = new FollowedClient({
     options() {
-      const { username, password, connectTimeout } = client.options;
-      return { username, password, connectTimeout };
+      const { username, password, connectTimeout, tls } = client.options;
+      return { ...currentAddress(), username, password, connectTimeout, tls };
     },
     create(options) {
       // Includes the Sentinels that the client has discovered since it was configured.
@@ -22,25 +30,11 @@ export function followIoredis(client: Redis): FollowedClient {
     },
   });
   observeLogins(client, followed);
-  let peer = describePeer(client);
-  client.on("ready", () => {
-    const previous = peer;
-    peer = describePeer(client);
-    if (peer !== previous) {
-      // A first connection is no move: one name may have several addresses.
-      const locate = previous === undefined ? describeAddress : describePeer;
-      followed.reconnectWhere((own) => locate(own) !== locate(client));
-    }
-  });
   return followed;
 }
 
-function describeAddress({ options }: Redis): string {
-  return options.path || `${options.host}:${options.port}`;
-}
-
-function describePeer({ stream, options }: Redis): string | undefined {
-  return stream?.remoteAddress === undefined ? options.path : `${stream.remoteAddress}:${stream.remotePort}`;
+function readAddress({ options: { host, port, path } }: Redis): RedisOptions {
+  return { host, port, path };
 }
 
 /** ioredis does not remember the arguments of `auth()`, and emits no event for it. */

@@ -1,6 +1,8 @@
 import type { EventEmitter } from "node:events";
-import { Redis, type RedisOptions } from "ioredis";
+import { connect, type LookupFunction, type NetConnectOpts, type Socket } from "node:net";
+import { AbstractConnector, Redis, type RedisOptions } from "ioredis";
 import { serverName } from "../connection/address";
+import { SAFE_OPTIONS } from "../connection/client-options";
 import { authenticate, FollowedClient, type Login, parseLogin } from "./followed-client";
 
 interface StreamingProvider {
@@ -8,17 +10,24 @@ interface StreamingProvider {
   subscribe(listener: { onNext(login: Login): void; onError(): void }): Promise<[Login, { dispose(): void }]>;
 }
 
-/** What locks need of a client of node-redis. The other socket options are those of TLS. */
+/** The other options are those of `net.connect` and TLS. */
+type SocketOptions = Pick<RedisOptions, "host" | "port" | "path" | "family" | "connectTimeout"> & {
+  readonly tls?: boolean;
+  readonly lookup?: LookupFunction;
+};
+
+/** What locks need of a client of node-redis. */
 export interface NodeRedis extends EventEmitter {
+  /** From version 5 on: the client behind the object that `createClient` or `withTypeMapping` returns. */
+  readonly _self?: object;
   readonly options?: Login & {
+    readonly url?: string;
     readonly database?: number;
     readonly legacyMode?: boolean;
     readonly credentialsProvider?:
       | StreamingProvider
       | { readonly type: "async-credentials-provider"; credentials(): Promise<Login> };
-    readonly socket?: Pick<RedisOptions, "host" | "port" | "path" | "family" | "connectTimeout"> & {
-      readonly tls?: boolean;
-    };
+    readonly socket?: SocketOptions;
   };
 }
 
@@ -29,6 +38,10 @@ const CONNECT_TIMEOUT_MS = 5000;
 export function followNodeRedis(client: NodeRedis): FollowedClient {
   const subscriptions = new Set<() => void>();
   let hasEnded = false;
+  let socket = readSocketOptions(client);
+  onHandoff(client, () => {
+    socket = readSocketOptions(client);
+  });
 
   /** A subscription may keep the provider's refresh timer running, so it ends with the connection or with the application's client. */
   const subscribe = async (provider: StreamingProvider, own: Redis): Promise<Login> => {
@@ -44,7 +57,7 @@ export function followNodeRedis(client: NodeRedis): FollowedClient {
   };
 
   const followed = new FollowedClient({
-    options: () => translateOptions(client),
+    options: () => translateOptions(client, socket),
     create: (options) => new Redis(options),
     requestLogin(own) {
       const provider = client.options?.credentialsProvider;
@@ -53,22 +66,56 @@ export function followNodeRedis(client: NodeRedis): FollowedClient {
   });
   client.on("ready", () => {
     hasEnded = false;
-    const { host, port, path, password } = translateOptions(client);
-    if (password || client.options?.credentialsProvider) followed.forgetAuth();
-    followed.reconnectWhere(
-      ({ options }) => options.host !== host || Number(options.port) !== Number(port) || options.path !== path,
-    );
+    if (client.options?.password || client.options?.credentialsProvider) followed.forgetAuth();
   });
   client.on("end", () => {
     hasEnded = true;
     for (const end of subscriptions) end();
   });
-  observeLogins(client.options?.legacyMode ? Reflect.get(client, "v4") : client, followed);
+  observeLogins(withPromises(client), followed);
   return followed;
 }
 
-function translateOptions({ options = {} }: NodeRedis): RedisOptions {
-  const { username, password, socket = {} } = options;
+/** The methods of a version 4 client in `legacyMode` take callbacks. */
+export function withPromises<Client extends { readonly options?: object }>(client: Client): Client {
+  return Reflect.get(client.options ?? {}, "legacyMode") ? (Reflect.get(client, "v4") as Client) : client;
+}
+
+/**
+ * The options with which the client connects. Version 4 reads its `socket` object for each connection. Later versions copy it when they are created,
+ * after writing the URL's address into it, so an object that several clients share has the address of the last one.
+ *
+ * @throws TypeError when the port cannot be known
+ */
+export function readSocketOptions(client: NodeRedis): SocketOptions {
+  const { url, socket = {} } = client.options ?? {};
+  if (client._self === undefined) return socket;
+  if (!url) return { ...socket };
+  const parsed: SocketOptions = Reflect.get(client.constructor, "parseURL").call(client.constructor, url).socket;
+  if (
+    parsed.host !== undefined &&
+    parsed.host !== socket.host &&
+    parsed.port === undefined &&
+    socket.port !== undefined
+  ) {
+    throw new TypeError("a client of the package redis that shares its socket options needs a port in its URL");
+  }
+  return { ...socket, ...parsed };
+}
+
+/** During the maintenance of a managed server, the client changes its address and replaces its socket without an event. */
+function onHandoff({ _self: inner }: NodeRedis, listener: () => void): void {
+  const insert: unknown = inner && Reflect.get(inner, "_insertSocket");
+  if (inner === undefined || typeof insert !== "function") return;
+  Reflect.set(inner, "_insertSocket", function (this: unknown, ...args: unknown[]): unknown {
+    const result: unknown = insert.apply(this, args);
+    listener();
+    return result;
+  });
+}
+
+function translateOptions({ options = {} }: NodeRedis, socket: SocketOptions): RedisOptions {
+  const { username, password } = options;
   const {
     host = "localhost",
     port = 6379,
@@ -79,7 +126,24 @@ function translateOptions({ options = {} }: NodeRedis): RedisOptions {
     ...tlsOptions
   } = socket;
   const secure = tls ? { ...serverName(host), ...tlsOptions } : undefined;
-  return { host, port, path, family, connectTimeout, username, password, tls: secure };
+  const Connector = tls || socket.lookup === undefined ? undefined : lookupConnector({ ...socket, host, port });
+  return { host, port, path, family, connectTimeout, username, password, tls: secure, Connector };
+}
+
+/** Without TLS, ioredis passes on no `lookup` function, and the system's resolver may name another server. */
+function lookupConnector(options: SocketOptions): RedisOptions["Connector"] {
+  return class extends AbstractConnector {
+    constructor() {
+      super(SAFE_OPTIONS.disconnectTimeout);
+    }
+
+    override async connect(): Promise<Socket> {
+      this.stream = connect(options as NetConnectOpts).once("error", (error) => {
+        this.firstError = error;
+      });
+      return this.stream;
+    }
+  };
 }
 
 function observeLogins(client: object, followed: FollowedClient): void {

@@ -15,6 +15,10 @@ const RECONNECT_MS = 500;
 
 const shared = new WeakMap<Cluster, SharedCluster>();
 
+function describeMember({ options: { host, port } }: Redis): string {
+  return `${host}:${port}`;
+}
+
 /** The engine's one duplicate of an application's Cluster. While idle, it does not keep the process alive. */
 export class SharedCluster {
   readonly firstContact: Promise<void>;
@@ -74,8 +78,17 @@ export class SharedCluster {
       };
       own.on("ready", notify).on("close", notify);
     });
+    given.prependListener("ready", this.#followConnect);
     startConnecting(own);
   }
+
+  /** The application's client has connected, possibly with a new login, or to another cluster behind the same startup nodes. */
+  readonly #followConnect = (): void => {
+    if (this.#own.status === "end") startConnecting(this.#own);
+    if (!this.isReady) return;
+    const theirs = new Set(this.#given.nodes().map(describeMember));
+    if (!this.#own.nodes().some((node) => theirs.has(describeMember(node)))) this.#own.disconnect();
+  };
 
   get isReady(): boolean {
     return this.#own.status === "ready";
@@ -100,6 +113,7 @@ export class SharedCluster {
   leave(onChange: () => void): void {
     if (!this.#users.delete(onChange) || this.#users.size > 0) return;
     shared.delete(this.#given);
+    this.#given.off("ready", this.#followConnect);
     clearTimeout(this.#keepAlive);
     this.#own.disconnect();
   }
