@@ -7,6 +7,7 @@ import { type GivenClient, type IoredisClient, isIoredis, type Target, withDatab
 import { Clocks } from "./guard/clocks";
 import { checkGuard, Guard, type GuardMode, memberOf, noGuard } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
+import { quitClient } from "./quit-client";
 import type { RedlockSettings } from "./redlock";
 import { warnSelectedDatabase } from "./selected-database";
 
@@ -20,9 +21,6 @@ const FIRST_CONTACT_WITHIN_MS = 1000;
 
 /** How much longer it waits for connections to a majority, milliseconds. */
 const MAJORITY_WITHIN_MS = 2000;
-
-/** How long `quit` waits for the reply to QUIT, milliseconds. */
-const QUIT_WITHIN_MS = 1000;
 
 /** How long the first call after a pause waits for the other nodes once a majority is back, milliseconds. */
 const STRAGGLERS_WITHIN_MS = 50;
@@ -190,13 +188,4 @@ function checkAddresses(targets: readonly Target[]): void {
   const twice = addresses.find((address, index) => addresses.indexOf(address) !== index);
   if (twice === undefined) return;
   throw new RangeError(`clients must be different servers, got ${twice} twice: its crash would cost two votes`);
-}
-
-async function quitClient(client: Exclude<GivenClient, string>): Promise<void> {
-  // Rejects without a connection, and never settles with a hung server.
-  const hasQuit = client.quit().then(
-    () => true,
-    () => false,
-  );
-  if ((await withinLimit(hasQuit, QUIT_WITHIN_MS)) !== true && isIoredis(client)) client.disconnect();
 }
