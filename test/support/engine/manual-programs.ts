@@ -11,6 +11,8 @@ export interface ManualPrograms {
   readonly names: readonly string[];
   /** Runs one of them. Programs that import `./redlock` share it. @returns its exports */
   load(name: string): Promise<Readonly<Record<string, unknown>>>;
+  /** The URL of a compiled program, for a child process to import. */
+  urlOf(name: string): string;
   remove(): void;
 }
 
@@ -49,9 +51,11 @@ export async function compileManual(urls: readonly string[]): Promise<ManualProg
     },
     build: { ssr: true, outDir, minify: false, target: "node20", rollupOptions: { input } },
   });
+  const urlOf = (name: string): string => pathToFileURL(join(outDir, `${name}.js`)).href;
   return {
+    urlOf,
     names: Object.keys(input),
-    load: (name) => import(/* @vite-ignore */ pathToFileURL(join(outDir, `${name}.js`)).href),
+    load: (name) => import(/* @vite-ignore */ urlOf(name)),
     remove: () => rmSync(folder, { recursive: true, force: true }),
   };
 }
