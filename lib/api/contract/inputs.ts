@@ -79,12 +79,11 @@ export const eventsQuerySchema = z.strictObject({
     .default([]),
 });
 
-/** A time as text, as milliseconds since 1970. */
+/** A time as text or as a number, which is how the API returns it, as milliseconds since 1970. */
 export const momentSchema = z
-  .string()
-  .max(64)
-  .transform((text, context) => {
-    const read = readMoment(text);
+  .union([z.string().max(64), z.number()], { error: "must be a time such as 2026-01-31T08:00:00Z, or Unix time" })
+  .transform((time, context) => {
+    const read = readMoment(String(time));
     if ("at" in read) return read.at;
     context.addIssue({ code: "custom", message: read.problem });
     return z.NEVER;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { auditQuerySchema, formatDuration, readDuration, readMoment } from "@/lib/api/contract";
+import { auditQuerySchema, formatDuration, momentSchema, readDuration, readMoment } from "@/lib/api/contract";
 
 const AT = Date.UTC(2026, 0, 31, 8, 0, 0);
 
@@ -51,6 +51,11 @@ describe("a moment", () => {
   ])("%s is refused with the form to write", (text, problem) => {
     expect(readMoment(text)).toEqual({ problem: expect.stringContaining(problem) });
     expect(readMoment(text)).toEqual({ problem: expect.stringContaining("2026-01-31T08:00:00Z") });
+  });
+
+  test("is accepted as the number that the API returns", () => {
+    expect([AT, AT / 1000].map((time) => momentSchema.parse(time))).toEqual([AT, AT]);
+    expect([-1, 1e21, null].map((time) => momentSchema.safeParse(time).success)).toEqual([false, false, false]);
   });
 
   test("of GET /audit is read by the same rules", () => {
