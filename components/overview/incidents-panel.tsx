@@ -26,7 +26,7 @@ function Latest({ incidents, since, historyUnavailable }: IncidentList) {
   if (incidents.length === 0) {
     return (
       <p className="text-mute">
-        No outages or overlapping holders recorded since <ClockTime at={since} />
+        No outages recorded since <ClockTime at={since} />
       </p>
     );
   }

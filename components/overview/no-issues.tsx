@@ -21,10 +21,9 @@ export function NoIssues({ cluster, confirmed, possible }: Props): ReactNode {
         {title}
       </h2>
       <p>{confirmed > 0 ? `${locks}, none flagged` : isClear ? "No locks held" : `${locks} so far`}</p>
-      {incidents !== undefined && (isClear || latest !== undefined) && (
+      {latest !== undefined && (
         <p>
-          {latest === undefined ? "No overlap detected since " : "Last possible overlap: "}
-          <ClockTime at={latest?.at ?? incidents.since} />
+          Last possible overlap: <ClockTime at={latest.at} />
         </p>
       )}
     </section>

@@ -121,7 +121,7 @@ function EvidenceList({ lock }: Props): ReactNode {
     return (
       <p className="flex items-center gap-2">
         <CircleCheck aria-hidden className="size-4 shrink-0 text-ok" />
-        No anomalies
+        No signs of a stuck lock
       </p>
     );
   }

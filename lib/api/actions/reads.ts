@@ -82,7 +82,7 @@ export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
 });
 
 export const listIncidents = endpoint("GET /incidents", {
-  summary: "List overlapping holders and quorum outages, newest first",
+  summary: "List detected overlaps and quorum outages, newest first",
   answer: incidentListSchema,
   run: async (_, context: ActionContext) => incidentList(context),
 });

@@ -45,7 +45,7 @@ export function summaryOf(range: Range, happened: Happened, timeZone: string): s
     ...gapSentences(gaps, words),
   ];
   const isCalm = outages.length + freed.length + doubleHolders.length === 0;
-  const calm = "No outages, double holders, force-expires or revokes.";
+  const calm = "No outages, force-expires or revokes.";
   const meanwhile = `In the recorded periods: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
   return [words.heading(), ...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said].join(" ");
 }

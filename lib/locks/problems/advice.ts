@@ -121,7 +121,7 @@ const RULES: readonly Rule[] = [
         `No baseline yet: too few holds were observed to tell whether this one is unusually long.${lock.mayNotBeLock || lock.holder?.client?.status === "responsive" ? "" : ` If clients are blocked, check whether ${holder} is running. ${describeNextSteps(lock)}`}`,
       ),
   },
-  { when: (lock) => !isAbnormal(lock), advice: none("Nothing unusual was observed.") },
+  { when: (lock) => !isAbnormal(lock), advice: none("No sign of a stuck lock was observed.") },
   {
     when: (lock) => expiresSoon(lock) && !isRenewing(lock),
     advice: wait("The lock is about to expire, and no recent renewal was seen."),

@@ -70,17 +70,17 @@ describe("a lock's page", () => {
   it("gives no all-clear without a baseline", () => {
     showDetail({ hasBaseline: false });
     expect(screen.getByText("No baseline yet")).toBeTruthy();
-    expect(screen.queryByText(/No anomalies/)).toBeNull();
+    expect(screen.queryByText(/No signs of a stuck lock/)).toBeNull();
   });
 
   it("gives no all-clear while the server advises waiting", () => {
     showDetail({ hasBaseline: true, advice: { action: "wait", reason: "Too few nodes.", check: null } });
-    expect(screen.queryByText(/No anomalies/)).toBeNull();
+    expect(screen.queryByText(/No signs of a stuck lock/)).toBeNull();
   });
 
   it("gives an all-clear with a baseline and no evidence", () => {
     showDetail({ hasBaseline: true });
-    expect(screen.getByText("No anomalies")).toBeTruthy();
+    expect(screen.getByText("No signs of a stuck lock")).toBeTruthy();
   });
 
   it("says when the next chance is, and on a node that is barred for longer than its key lives", () => {

@@ -113,7 +113,7 @@ describe("the Overview", () => {
   it("shows that nothing needs anybody with the numbers for it", async () => {
     await open({ now: [] });
     const calm = await screen.findByRole("region", { name: "No issues" });
-    await within(calm).findByText(/No overlap detected since/);
+    expect((await screen.findByText(/^No outages/)).textContent + calm.textContent).not.toMatch(/overlap|holders/i);
     expect(calm.textContent).toContain("2 locks, none flagged");
   });
 

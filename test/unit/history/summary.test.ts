@@ -57,7 +57,7 @@ test("many outages are counted, with the longest one", () => {
 });
 
 test("a quiet night is called so, but a time without a console is not", () => {
-  expect(summaryOf(RANGE, QUIET, "UTC")).toMatch(/No outages, double holders/);
+  expect(summaryOf(RANGE, QUIET, "UTC")).toMatch(/No outages, force-expires or revokes\.$/);
   const all = summaryOf(RANGE, { ...QUIET, gaps: [{ at: RANGE.from, until: null }] }, "UTC");
   expect(all).not.toContain("There was a quorum");
   expect(all).toMatch(/No data for 00:00 to 08:00\./);
