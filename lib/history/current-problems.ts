@@ -28,6 +28,7 @@ export async function readCurrentProblems({ database, owner }: Store, now: numbe
     .select(["resource", "fingerprint", "verdict", "evidence", "since", "until"])
     .where("cluster", "=", owner.cluster)
     .where("until", ">=", latest)
+    .where("until", "<=", now + MAX_AGE_MS)
     .orderBy("since")
     .execute();
   return rows.map((row) => ({

@@ -20,6 +20,7 @@ export { BUCKET_MS, type Measurement, Measurements } from "./store/measurements"
 export { followActions } from "./store/new-actions";
 export { Notes } from "./store/notes";
 export { takeOverFile } from "./store/old-record";
+export { RetentionClock } from "./store/retention-clock";
 export { StoredRules } from "./store/rules";
 export { type Session, Sessions } from "./store/sessions";
 export { Store } from "./store/store";

@@ -5,6 +5,7 @@ import {
   HOLDS_BUCKET_MS,
   type HoldTimes,
   Measurements,
+  RetentionClock,
   trimHistory,
   trimStore,
   writeCurrentAdvice,
@@ -54,17 +55,27 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     clearTimeout(slow);
     if (hasFailed) await savePending();
   };
+  const clock = new RetentionClock();
+  let isPauseNoted = false;
+  const notePause = async (): Promise<void> => {
+    if (!isPauseNoted) await clock.notePause(parts.store);
+    isPauseNoted = true;
+  };
   let [writing, isFailing] = [Promise.resolve(), false];
   const attempt = (work: () => Promise<void>): void => {
-    writing = writing.then(work).then(
-      () => {
-        isFailing = false;
-      },
-      (error: unknown) => {
-        if (!isFailing) log("warn", "History cannot be written. It is buffered until the database is back.", {}, error);
-        isFailing = true;
-      },
-    );
+    writing = writing
+      .then(notePause)
+      .then(work)
+      .then(
+        () => {
+          isFailing = false;
+        },
+        (error: unknown) => {
+          if (!isFailing)
+            log("warn", "History cannot be written. It is buffered until the database is back.", {}, error);
+          isFailing = true;
+        },
+      );
   };
   let writeAdvice = async (): Promise<void> => undefined;
   let isFlushQueued = false;
@@ -90,7 +101,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     flush();
     void saveUnlessWritten(writing);
   };
-  const trim = () => attempt(() => trimmed(parts));
+  const trim = () => attempt(() => trimmed(parts, clock.measureLead()));
 
   let settling: NodeJS.Timeout | undefined;
   const measureSoon = (): void => {
@@ -140,8 +151,9 @@ function measurementOf({ inventory, cluster, incidents }: MeasuringParts) {
   };
 }
 
-async function trimmed({ store, config }: MeasuringParts): Promise<void> {
-  const { retentionMs, storeMaxMb } = config;
+async function trimmed({ store, config }: MeasuringParts, clockLeadMs: number): Promise<void> {
+  const { storeMaxMb } = config;
+  const retentionMs = config.retentionMs + clockLeadMs;
   const maxBytes = storeMaxMb === null ? null : storeMaxMb * MEGABYTE;
   await trimHistory(store, Date.now() - retentionMs);
   const deleted = await trimStore(store, Date.now(), { retentionMs, maxBytes });

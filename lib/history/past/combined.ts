@@ -1,4 +1,6 @@
+import { consoleOfRun } from "../store/history-rows";
 import type { Tables } from "../store/tables";
+import { groupedBy } from "./grouped";
 
 /** A time in which a console was measuring. */
 export type Run = Omit<Tables["runs"], "cluster">;
@@ -20,15 +22,17 @@ export interface Since<Value> {
  * What all consoles together knew at each time of a range.
  *
  * A console that does not reach a node cannot tell whether others do. So where several were running, the best of their values counts.
+ * One console that measured a time twice, because its clock stepped back, saw both values, so the worst counts.
  *
  * @param seen oldest first
- * @param best of at least one value
+ * @param best, worst of at least one value
  */
 export function combined<Value>(
   runs: readonly Run[],
   seen: readonly Seen<Value>[],
   { from, to }: { readonly from: number; readonly to: number },
   best: (values: readonly Value[]) => Value,
+  worst: (values: readonly Value[]) => Value,
 ): readonly Since<Value>[] {
   const changes = [...runs.flatMap(({ since, until }) => [since, until]), ...seen.map(({ at }) => at)];
   const times = [...new Set([from, ...changes.filter((at) => at > from && at < to)])].toSorted((a, b) => a - b);
@@ -40,11 +44,13 @@ export function combined<Value>(
       latest.set(entry.console, entry);
       next += 1;
     }
-    const values = runs.flatMap(({ console, since, until }) => {
+    const current = runs.flatMap(({ console, since, until }) => {
       const last = latest.get(console);
       // An entry from before the run may be about a node that has left the configuration since.
-      return at >= since && at < until && last !== undefined && last.at >= since ? [last.value] : [];
+      return at >= since && at < until && last !== undefined && last.at >= since ? [last] : [];
     });
+    const byConsole = groupedBy(current, ({ console }) => consoleOfRun(console));
+    const values = [...byConsole.values()].map((entries) => worst(entries.map(({ value }) => value)));
     const value = values.length === 0 ? null : best(values);
     if (found.length === 0 || found.at(-1)?.value !== value) found.push({ at, value });
   }

@@ -1,4 +1,5 @@
 import type { History } from "@/lib/api/contract";
+import { consoleOfRun } from "../store/history-rows";
 import { BUCKET_MS } from "../store/measurements";
 import type { Store } from "../store/store";
 import { combined, type Run, type Seen, type Since } from "./combined";
@@ -33,7 +34,10 @@ export async function runsIn(
     .where("since", "<=", to)
     .execute();
   const findEnd = ({ console, since, until }: Run): number => {
-    const wasRestarted = runs.some((other) => other.console === console && other.since > since);
+    // A run that still lies ahead was recorded before the clock stepped back.
+    const follows = (other: Run): boolean =>
+      other.since > since && other.since >= until && (other.since <= now || until > now);
+    const wasRestarted = runs.some((other) => follows(other) && consoleOfRun(other.console) === consoleOfRun(console));
     // A running console's last measurement holds until its next one, which is not stored yet.
     if (!wasRestarted && to - until <= AGE_MS_MAX) return to;
     if (!wasRestarted && Math.abs(now - until) <= AGE_MS_MAX) return Math.min(to, now + BUCKET_MS);
@@ -67,7 +71,7 @@ async function quorumIn(store: Store, runs: readonly Run[], range: Range): Promi
   const votingOf = (value: string): number => Number.parseInt(value, 10);
   const most = (values: readonly string[]) => values.reduce((a, b) => (votingOf(b) > votingOf(a) ? b : a));
   const least = (values: readonly string[]) => values.reduce((a, b) => (votingOf(b) < votingOf(a) ? b : a));
-  const steps = thinned(combined(runs, seen, range, most), range, least);
+  const steps = thinned(combined(runs, seen, range, most, least), range, least);
   let n = Number(seen[0]?.n ?? 0);
   return steps.map(({ at, value }) => {
     if (value === null) return { at, voting: null, n };
@@ -111,7 +115,7 @@ async function nodesIn(store: Store, runs: readonly Run[], range: Range): Promis
 
 /** @returns nothing for a node that was not configured in the range */
 function statesOf(node: string, seen: readonly Seen<string>[], runs: readonly Run[], range: Range): History["nodes"] {
-  const states = thinned(combined(runs, seen, range, bestState), range, worstState);
+  const states = thinned(combined(runs, seen, range, bestState, worstState), range, worstState);
   if (states.every(({ value }) => value === null)) return [];
   return [{ node, states: states.map(({ at, value }) => ({ at, state: value ?? "unknown" })) }];
 }

@@ -8,12 +8,15 @@ import { isCausedByRow } from "./write-failure";
 const ROWS_PER_TRANSACTION = 1000;
 const [number, text] = [z.number(), z.string()];
 
+/** The start of the run that measured a row. Missing in files of earlier versions. */
+const run = number.optional();
+
 /** A row of the history without its owner: a cluster's stored name is unknown until the database has been opened. */
 export const historyRowSchema = z.discriminatedUnion("kind", [
-  z.object({ kind: z.literal("quorum"), at: number, voting: number, n: number }),
-  z.object({ kind: z.literal("node"), at: number, node: text, state: text }),
+  z.object({ kind: z.literal("quorum"), at: number, voting: number, n: number, run }),
+  z.object({ kind: z.literal("node"), at: number, node: text, state: text, run }),
   z.object({ kind: z.literal("incident"), at: number, id: text, resource: text, incident: text }),
-  z.object({ kind: z.literal("run"), since: number, until: number }),
+  z.object({ kind: z.literal("run"), since: number, until: number, run }),
   z.object({
     kind: z.literal("problem"),
     resource: text,
@@ -39,6 +42,15 @@ type Row<Kind> = Extract<HistoryRow, { kind: Kind }>;
 
 /** A run says that all changes during it are known, so it is written after them. */
 const WRITE_ORDER: readonly HistoryRow["kind"][] = ["quorum", "node", "incident", "run", "problem", "counts"];
+
+/** Each run has its own name in the column `console`: after the clock has stepped back, two runs of one console cover the same times. */
+function nameRun(console: string, since: number | undefined): string {
+  return since === undefined ? console : `${console}#${since}`;
+}
+
+export function consoleOfRun(name: string): string {
+  return name.replace(/#\d+$/, "");
+}
 
 /** Writing a row again, or an older version of it, changes nothing. @throws WriteFailure */
 export async function writeHistoryRows(store: Store, console: string, rows: readonly HistoryRow[]): Promise<void> {
@@ -67,9 +79,11 @@ async function addBatch(
       "kind"
     > &
       Columns)[];
+  const ofRuns = <Row extends { readonly run?: number }>(selected: readonly Row[]) =>
+    selected.map(({ run, ...row }) => ({ ...row, console: nameRun(owner.console, run) }));
   const { cluster } = owner;
-  await addRows(transaction, "quorum", select("quorum", owner));
-  await addRows(transaction, "node_states", select("node", owner));
+  await addRows(transaction, "quorum", ofRuns(select("quorum", owner)));
+  await addRows(transaction, "node_states", ofRuns(select("node", owner)));
   await addRows(transaction, "double_holders", select("incident", owner));
   await addRows(transaction, "lock_counts", select("counts", { cluster }));
   // Not an upsert: the unique index differs between the two databases.
@@ -83,7 +97,7 @@ async function addBatch(
       .where("until", "<=", until)
       .execute();
   }
-  for (const run of select("run", owner)) {
+  for (const run of ofRuns(select("run", owner))) {
     await transaction
       .insertInto("runs")
       .values(run)

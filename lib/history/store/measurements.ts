@@ -53,13 +53,14 @@ export class Measurements {
   observe({ at, nodes, voting, n, counts, problems, problemLocks, doubleHolders }: Measurement): void {
     // Changes alone fill the queue. Dropping one would extend the state before it, so the history gets a gap instead.
     const isFull = this.#pending.size > PENDING_ROWS_MAX;
-    if (isFull || (this.#run !== null && at - this.#run.until > PAUSE_MS_MAX)) this.#beginAnew();
+    if (isFull || !this.#continuesRun(at)) this.#beginAnew();
     if (isFull) return;
+    const run = this.#run?.since ?? at;
     for (const { node, state } of nodes) {
-      if (this.#nodeStates.get(node) !== state) this.#queue(`${at} ${node}`, { kind: "node", at, node, state });
+      if (this.#nodeStates.get(node) !== state) this.#queue(`${at} ${node}`, { kind: "node", at, node, state, run });
       this.#nodeStates.set(node, state);
     }
-    if (this.#quorum !== `${voting}/${n}`) this.#queue(at, { kind: "quorum", at, voting, n });
+    if (this.#quorum !== `${voting}/${n}`) this.#queue(at, { kind: "quorum", at, voting, n, run });
     this.#quorum = `${voting}/${n}`;
 
     const bucket = Math.floor(at / BUCKET_MS) * BUCKET_MS;
@@ -95,7 +96,7 @@ export class Measurements {
 
   /** The console stops now: until then it would have noticed a change. @throws WriteFailure */
   end(at: number): Promise<void> {
-    if (this.#run !== null) this.#extendRun(at);
+    if (this.#continuesRun(at)) this.#extendRun(at);
     return this.flush();
   }
 
@@ -103,9 +104,13 @@ export class Measurements {
     this.#pending.set(`${row.kind} ${key}`, row);
   }
 
+  #continuesRun(at: number): boolean {
+    return this.#run !== null && at >= this.#run.until && at - this.#run.until <= PAUSE_MS_MAX;
+  }
+
   #extendRun(until: number): void {
     this.#run = { since: this.#run?.since ?? until, until };
-    this.#queue(this.#run.since, { kind: "run", ...this.#run });
+    this.#queue(this.#run.since, { kind: "run", ...this.#run, run: this.#run.since });
   }
 
   #dropSamples(): void {
@@ -117,7 +122,7 @@ export class Measurements {
     }
   }
 
-  /** After a pause, as when the machine was asleep, everything is written again. */
+  /** After a pause, as when the machine was asleep, or a step of the clock, everything is written again. */
   #beginAnew(): void {
     this.#run = null;
     this.#nodeStates.clear();

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { ActionRecord, Measurements, Notes, Store, trimStore } from "@/lib/history";
+import { ActionRecord, Measurements, Notes, Store, trimHistory, trimStore } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
@@ -55,28 +55,31 @@ describeStores("the store", (newPlace) => {
     await store.close();
   });
 
-  test("forgets old measurements but for the last state of each node, and no action", async () => {
+  test("forgets old measurements but for the last state that a running console saw, and no action", async () => {
     const place = await newPlace();
     const store = await Store.open(place, OWNER);
     // Its last row is older, and says what it still sees.
     const other = await Store.open(place, { ...OWNER, console: "another" });
     await writeMeasurement(new Measurements(other), measurement(NOW - 25 * DAY_MS, { voting: 3 }));
+    await other.write(
+      async (transaction) => void (await transaction.updateTable("runs").set({ until: NOW }).execute()),
+    );
     await other.close();
     const record = await ActionRecord.open(store, "");
     await record.append({ ...entry("old"), at: 1 });
     const measurements = new Measurements(store);
     for (const days of [30, 20, 1])
       await writeMeasurement(measurements, measurement(NOW - days * DAY_MS, { voting: days % 3 }));
+    await trimHistory(store, NOW - 7 * DAY_MS);
     expect(await trimStore(store, NOW, { retentionMs: 7 * DAY_MS, maxBytes: 1e9 })).toBe(0);
     const { database } = store;
     expect(await database.selectFrom("lock_counts").select("at").execute()).toEqual([{ at: NOW - DAY_MS }]);
     expect(await database.selectFrom("quorum").select("at").orderBy("at").execute()).toEqual([
       { at: NOW - 25 * DAY_MS },
-      { at: NOW - 20 * DAY_MS },
       { at: NOW - DAY_MS },
     ]);
     const states = await database.selectFrom("node_states").select(["at", "node"]).orderBy("at").execute();
-    expect(states.map(({ at }) => (NOW - at) / DAY_MS)).toEqual([25, 25, 25, 20, 20, 20, 1, 1, 1]);
+    expect(states.map(({ at }) => (NOW - at) / DAY_MS)).toEqual([25, 25, 25, 1, 1, 1]);
     expect(await record.list({ limit: 9 })).toHaveLength(1);
     await record.close();
   });
