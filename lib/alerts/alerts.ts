@@ -1,11 +1,13 @@
 import { randomUUID } from "node:crypto";
 import { ALERT_CAUSES, type AlertCause, type AlertList, AppError } from "@/lib/api/contract";
 import type { Store } from "@/lib/history";
+import { measureStep, readClockOffset, SilenceTimers, shiftAlert } from "./clock";
 import type { Facts } from "./facts";
 import { Leadership } from "./leadership";
 import { alertListOf, recheckAlerts } from "./list";
 import { maintenanceIn } from "./node-rules";
-import { Outbox, type OutboxOptions, withNews, withResults } from "./outbox";
+import { listNotices } from "./notices";
+import { measureRoom, Outbox, type OutboxOptions, withNews, withResults } from "./outbox";
 import { markUnconfirmed, sightOf } from "./problems";
 import { type Channel, isSuperseded, progress } from "./progress";
 import { isAlertSilenced } from "./silences";
@@ -26,6 +28,16 @@ const MUTES_MAX = 100;
 const BROWSERS: Channel = { id: "browsers", causes: ALERT_CAUSES, afterMs: 30_000 };
 
 type Change = (state: AlertState, isStored: boolean) => AlertState | null;
+
+/** What this process knows beyond the stored state. */
+interface Memory {
+  /** Alerts whose problem it has seen itself. */
+  readonly seenHere: ReadonlySet<string>;
+  /** Pending messages that it has created. */
+  readonly createdHere: ReadonlySet<string>;
+  /** Missing unless it made the previous evaluation. */
+  readonly previous?: { readonly clockOffsetMs: number; readonly overflowing: ReadonlySet<string> };
+}
 
 export interface AlertsOptions extends OutboxOptions {
   readonly store: Store;
@@ -48,8 +60,10 @@ export class Alerts {
   readonly #outbox: Outbox;
   /** As it was last read or stored. */
   #latest: AlertState = readState(null);
-  /** Alerts whose problem this process has seen itself. */
-  #seenHere: ReadonlySet<string> = new Set();
+  #memory: Memory = { seenHere: new Set(), createdHere: new Set() };
+  readonly #silenceTimers = new SilenceTimers();
+  /** Until this monotonic time, other consoles may not have stored what they sent during a database outage. */
+  #aloneUntil = 0;
   #timer: NodeJS.Timeout | undefined;
   #evaluation: Promise<void> | null = null;
   /** Ends when everything that was begun is stored. */
@@ -111,7 +125,7 @@ export class Alerts {
   /** @throws AppError when there are too many */
   mute(mute: Mute): Promise<void> {
     return this.#change((state) => {
-      const mutes = state.mutes.filter(({ until }) => until > mute.at);
+      const mutes = state.mutes.filter((each) => !isRepeatOf(each, mute));
       if (mutes.length >= MUTES_MAX)
         throw new AppError("invalid_request", `Limit of ${MUTES_MAX} silences reached. End one, or use a pattern.`);
       return { ...state, mutes: [...mutes, mute] };
@@ -147,35 +161,79 @@ export class Alerts {
 
   async #look(): Promise<void> {
     const facts = await this.#options.facts(this.#latest.alerts);
+    // A change can be tried several times, and each try must start from the same knowledge.
+    const memory = this.#memory;
     await this.#change((state, isStored) => {
       const led = this.#leadership.lead(state, isStored);
-      return led === null ? null : this.#advance(led, facts);
+      const known = this.#leadership.isOf(state) ? memory : { ...memory, previous: undefined };
+      return led === null ? null : this.#advance(led, { ...facts, now: Date.now() }, known, isStored);
     });
   }
 
-  #advance(state: AlertState, facts: Facts): AlertState {
+  #advance(state: AlertState, facts: Facts, memory: Memory, isStored: boolean): AlertState {
     const { now, cluster } = facts;
+    const { previous } = memory;
+    const stepMs = previous === undefined ? 0 : measureStep(previous.clockOffsetMs);
+    const before = state.alerts.map((alert) => shiftAlert(alert, stepMs, now));
+    // After a step back, locks look younger than they are, which is no sign that they have recovered.
+    const seenHere = stepMs < 0 ? new Set<string>() : memory.seenHere;
     const maintenance = maintenanceIn(cluster, state.maintenance);
     const mutes = state.mutes.filter(({ until }) => until > now);
-    const sight = sightOf(facts, { alerts: state.alerts, mutes, maintenance, seenHere: this.#seenHere });
+    const sight = sightOf(facts, { alerts: before, mutes, maintenance, seenHere, overflowing: previous?.overflowing });
     const channels = [...this.#webhooks].map(([id, { causes, afterMs, form }]) => ({
       id,
       causes,
       afterMs,
       resolvesWhileSilenced: form === "alertmanager",
+      resendsAlone: form === "alertmanager" && !isStored,
+      room: measureRoom(state.messages, id),
     }));
     const isMuted = (alert: StoredAlert): boolean => isAlertSilenced(alert, mutes);
-    const { alerts, news } = progress(state.alerts, sight, { channels: [BROWSERS, ...channels], isMuted, now });
-    const seen = [...this.#seenHere, ...sight.problems.map(({ id }) => id)];
-    this.#seenHere = new Set(seen.filter((id) => alerts.some((alert) => alert.id === id)));
-    const posted = news.filter(({ channel }) => channel !== BROWSERS.id);
+    const { alerts, news } = progress(before, sight, { channels: [BROWSERS, ...channels], isMuted, now });
+    const messages = withNews(
+      state.messages,
+      news.filter(({ channel }) => channel !== BROWSERS.id),
+      now,
+    );
+    const observed = new Set(sight.problems.map(({ id }) => id));
+    const isOwn = (message: Message): boolean =>
+      memory.createdHere.has(message.id) || !state.messages.includes(message);
+    this.#memory = {
+      seenHere: new Set(alerts.map(({ id }) => id).filter((id) => observed.has(id) || seenHere.has(id))),
+      createdHere: new Set(messages.filter(isOwn).map(({ id }) => id)),
+      previous: {
+        clockOffsetMs: readClockOffset(),
+        overflowing: new Set(sight.problems.flatMap(({ overflow }) => overflow?.issues ?? [])),
+      },
+    };
     return {
       ...state,
       maintenance,
-      mutes,
       alerts: alerts.map((alert) => markUnconfirmed(alert, sight, facts)),
-      messages: withNews(state.messages, posted, now),
+      messages,
     };
+  }
+
+  /**
+   * Without the database, another process's firing message may have been sent and resolved since. It waits, with the later messages about its
+   * alert, until the nodes confirm the issue or the consoles have merged their states.
+   */
+  #selectSendable({ alerts, messages }: AlertState): Message[] {
+    if (performance.now() >= this.#aloneUntil) return messages;
+    const isConfirmed = ({ webhook, alertId = "" }: Message): boolean =>
+      listNotices(alerts, webhook)
+        .get(alertId)
+        ?.members.some((alert) => alert.goneAt === null && !alert.isUnconfirmed) === true;
+    const held = messages.filter(
+      (message) =>
+        message.event === "began" &&
+        message.nextAt !== null &&
+        !this.#memory.createdHere.has(message.id) &&
+        !isConfirmed(message),
+    );
+    return messages.filter(
+      (message) => !held.some(({ webhook, alertId }) => webhook === message.webhook && alertId === message.alertId),
+    );
   }
 
   /**
@@ -196,15 +254,22 @@ export class Alerts {
       const snapshot = await this.#row.read();
       const before = snapshot.state;
       const isStored = snapshot.failure === null;
+      if (!isStored) this.#aloneUntil = performance.now() + MISSED_MAX * this.#everyMs;
       this.#latest = before;
-      const state = change({ ...before, messages: withResults(before.messages, results, Date.now()) }, isStored);
+      const messages = withResults(before.messages, results, Date.now());
+      const state = change({ ...before, messages, mutes: this.#silenceTimers.selectRunning(before.mutes) }, isStored);
       if (!(await this.#row.save(snapshot, state))) continue;
       if (state === null) return;
       this.#latest = state;
       this.#outbox.forget(results);
-      if (this.#leadership.isOf(state)) this.#outbox.send(state);
+      if (this.#leadership.isOf(state)) this.#outbox.send({ ...state, messages: this.#selectSendable(state) });
       return;
     }
     throw new Error("Cannot save alerts: too many concurrent updates from other consoles.");
   }
+}
+
+/** A client that got no response sends the same silence again. Ending one of the two would leave the alerts silenced. */
+function isRepeatOf(a: Mute, b: Mute): boolean {
+  return (["person", "cause", "node", "until", "reason"] as const).every((field) => a[field] === b[field]);
 }

@@ -1,13 +1,21 @@
 import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib/api/contract";
 import type { AlertState, Problem, StoredAlert } from "./state";
 
+/** Locks or nodes with one cause. */
+export interface Issue extends Pick<Cause, "id" | "kind"> {
+  readonly locks: readonly { readonly resource: string }[];
+  /** Costly, so it is called only for issues that get an alert. */
+  describe(itemsMax: number): Cause;
+}
+
 /** What is known of a cluster at one moment. */
 export interface Facts {
   /** Epoch milliseconds. */
   readonly now: number;
   readonly cluster: Cluster;
-  readonly causes: readonly Cause[];
-  /** False while there may be causes that are not in `causes`. */
+  /** All of them, most urgent first. */
+  readonly issues: readonly Issue[];
+  /** False while some locks have not been judged. */
   readonly areCausesWhole: boolean;
   /** The stored rules are not in effect yet, so a lock that only a rule identifies is not listed. */
   readonly areRulesMissing?: boolean;
@@ -19,8 +27,6 @@ export interface Facts {
   readonly reread?: ReadonlyMap<string, LockState>;
   /** A "not locks" rule matches the name. */
   readonly isRuledOut?: (resource: string) => boolean;
-  /** Every lock of a cause, whose `items` are only the first ones. */
-  readonly listResources?: (causeId: string) => readonly string[];
   readonly findRunbook?: (locks: Problem["locks"]) => string | undefined;
   /** Second holders since the start of this process. */
   readonly incidents: readonly DoubleHolder[];
@@ -29,11 +35,18 @@ export interface Facts {
 /** What is known from before: the stored state, and which alerts this process has seen itself. */
 export interface Before extends Pick<AlertState, "alerts" | "mutes" | "maintenance"> {
   readonly seenHere: ReadonlySet<string>;
+  /** IDs of the issues in overflow alerts; missing unless this process made the previous evaluation. */
+  readonly overflowing?: ReadonlySet<string>;
+}
+
+export interface Finding extends Problem {
+  /** For an overflow alert: the IDs of its issues, which are too many to store, and whether one of them is new. */
+  readonly overflow?: { readonly issues: readonly string[]; readonly hasGrown: boolean };
 }
 
 /** How the problems of some causes are found, and when an alert about one of them is over. */
 export interface Rule {
-  find(facts: Facts, before: Before): readonly Problem[];
+  find(facts: Facts, before: Before): readonly Finding[];
   /** Whether a problem that is not found is known to be over. A node that does not answer proves nothing. */
   isOver(alert: StoredAlert, facts: Facts, before: Before): boolean;
 }

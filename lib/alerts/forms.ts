@@ -9,7 +9,13 @@ export interface Frame {
 }
 
 /** Makes the body of a message. Names of locks are in it: no receiver may take them for markup, or for the name of a person. */
-type Form = (message: Message, frame: Frame, labels?: Readonly<Record<string, string>>) => object;
+type Form = (message: Message, frame: Frame, receiver?: Receiver) => object;
+
+export interface Receiver {
+  readonly labels?: Readonly<Record<string, string>>;
+  /** The time on its clock. */
+  readonly now?: number;
+}
 
 const NO_ACTION = "No action is needed for this alert.";
 const BEGINNINGS = { began: "", ended: "Resolved: ", test: "Test: " } as const;
@@ -93,11 +99,15 @@ const ALERTMANAGER_LABELS: Readonly<Record<Message["cause"] | "test", { alertnam
 /** Longer than a usual `group_wait`, within which Alertmanager drops an alert that resolves. */
 const TEST_ALERT_MS = 120_000;
 
-/** API v2. The labels identify the alert, so they hold nothing that changes over time or differs between consoles. */
-const alertmanager: Form = (message, { cluster, linkTo }, labels) => {
+/**
+ * API v2. The labels identify the alert, so they hold nothing that changes over time or differs between consoles.
+ *
+ * Alertmanager compares the times with its own clock: an alert that ends in its future fires, and one that starts there can be rejected.
+ */
+const alertmanager: Form = (message, { cluster, linkTo }, { labels, now = message.at } = {}) => {
   const { id, alertId = id, event, title, text, nextStep, runbookUrl, page, since, at } = message;
   const cause = event === "test" ? "test" : message.cause;
-  const endsAt = { began: null, ended: Math.max(at, since), test: at + TEST_ALERT_MS }[event];
+  const endsAt = { began: null, ended: Math.min(at, now), test: now + TEST_ALERT_MS }[event];
   return [
     {
       labels: { ...ALERTMANAGER_LABELS[cause], cluster, ...labels, cause, alert_id: alertId },
@@ -107,7 +117,7 @@ const alertmanager: Form = (message, { cluster, linkTo }, labels) => {
         next_step: event === "ended" ? NO_ACTION : nextStep,
         runbook_url: runbookUrl,
       },
-      startsAt: new Date(since).toISOString(),
+      startsAt: new Date(Math.min(since, at, now)).toISOString(),
       endsAt: endsAt === null ? undefined : new Date(endsAt).toISOString(),
       generatorURL: linkTo(page),
     },

@@ -1,4 +1,4 @@
-import { type DoubleHolder, isPossibleOverlap, resourceIdOf } from "@/lib/api/contract";
+import { type DoubleHolder, isPossibleOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/api/contract";
 import type { Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import { describeScope } from "./silences";
@@ -17,7 +17,8 @@ export const twoHolders: Rule = {
     for (const incident of incidents) {
       if (isPossibleOverlap(incident) || endOf(incident) <= now) continue;
       const { kind } = incident.cause;
-      groups.set(kind, [...(groups.get(kind) ?? []), incident]);
+      if (!groups.has(kind)) groups.set(kind, []);
+      groups.get(kind)?.push(incident);
     }
     return [...groups].flatMap(([kind, group]) => problemOf(kind, group, mutes) ?? []);
   },
@@ -41,7 +42,7 @@ function problemOf(kind: string, incidents: readonly DoubleHolder[], silences: r
     text: incidents.every(({ cause }) => cause.text === first.cause.text) ? first.cause.text : listCauses(incidents),
     nextStep: first.cause.nextStep,
     page: names.length === 1 ? `/locks/${resourceIdOf(first.lock.resource)}` : "/history",
-    scope: describeScope(names, names.length, silences),
+    scope: describeScope(names, matchSilencedLocks(silences)),
     until: Math.max(...incidents.map(endOf)),
   };
 }

@@ -2,5 +2,6 @@
 // due, outbox.ts sends them to the webhooks. alerts.ts keeps everything in one row of the store.
 
 export { Alerts } from "./alerts";
+export { measureStep, readClockOffset } from "./clock";
 export type { Facts } from "./facts";
 export type { Webhook } from "./webhook";

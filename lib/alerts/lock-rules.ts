@@ -5,21 +5,29 @@ import {
   formatAdvice,
   isStuck,
   type LockState,
+  matchSilencedLocks,
+  namePatternOf,
   readableKey,
 } from "@/lib/api/contract";
-import { type Facts, isKnown, type Rule } from "./facts";
+import { admitIssues } from "./admission";
+import { type Before, type Facts, type Finding, type Issue, isAnswering, isKnown, type Rule } from "./facts";
 import { describeScope } from "./silences";
-import type { Mute, Problem, StoredAlert } from "./state";
+import type { Problem, StoredAlert } from "./state";
 
 /** Longest part of a lock's name in a message. */
 const NAME_MAX = 100;
 const HOLDERS_MAX = 4;
+/** Locks that an alert stores, to read them by name before it resolves. */
+const FOLLOWED_MAX = 12;
+const PATTERNS_MAX = 10;
 
 const WORDS = {
   stuck: {
+    subject: "stuck locks",
     title: (names: string, count: number) => (count === 1 ? `Stuck lock: ${names}` : `${count} stuck locks: ${names}`),
   },
   no_expiry: {
+    subject: "locks that have no TTL",
     title: (names: string, count: number) =>
       count === 1 ? `Lock with no TTL: ${names}` : `${count} locks with no TTL: ${names}`,
   },
@@ -37,15 +45,73 @@ const CAUSE_KINDS: Readonly<Record<Kind, readonly Cause["kind"][]>> = {
 /** Locks that are stuck, or that have no TTL. */
 export function lockRule(kind: Kind): Rule {
   return {
-    find: (facts, { mutes }) =>
-      facts.causes
-        .filter((cause) => CAUSE_KINDS[kind].includes(cause.kind))
-        .map((cause) => problemOf(kind, cause, facts, mutes)),
-    isOver: (alert, facts, { seenHere }) =>
-      facts.areCausesWhole &&
-      (!facts.areRulesMissing || seenHere.has(alert.id)) &&
-      alert.locks.every((lock) => isOver(lock, alert, facts, seenHere.has(alert.id))),
+    find: (facts, before) => findProblems(kind, facts, before),
+    isOver(alert, facts, { seenHere }) {
+      const hasOtherLocks = (alert.scope?.count ?? 0) > alert.locks.length;
+      const isFree = alert.locks.every((lock) => isReadAsFree(lock, kind, facts));
+      if (isFree && !hasOtherLocks) return true;
+      const mayNeedRules = !isFree || alert.locks.some(({ confirmedBy }) => confirmedBy === "rule");
+      return (
+        facts.areCausesWhole &&
+        (!facts.areRulesMissing || !mayNeedRules || seenHere.has(alert.id)) &&
+        alert.nodes.every((node) => isKnown(facts.cluster, node, facts.lacksOnlyPossibleLocks?.(node))) &&
+        alert.locks.every((lock) => isOver(lock, alert, facts, seenHere.has(alert.id)))
+      );
+    },
   };
+}
+
+function findProblems(kind: Kind, facts: Facts, before: Before): Finding[] {
+  const isCovered = matchSilencedLocks(before.mutes);
+  const overflowId = `${kind}-overflow`;
+  const { own, overflow, hasGrown } = admitIssues(
+    facts.issues.filter((issue) => CAUSE_KINDS[kind].includes(issue.kind)),
+    { ...before, alerts: before.alerts.filter(({ cause }) => cause === kind) },
+    { overflowId, isCovered },
+  );
+  const problems = own.map((issue) => problemOf(kind, issue, facts, isCovered));
+  if (overflow.length === 0) return problems;
+  const names = overflow.flatMap(listResources);
+  const items = overflow.slice(0, FOLLOWED_MAX).flatMap((issue) => issue.describe(1).items);
+  const rest: Finding = {
+    ...describeStorm(kind, overflow.length, names),
+    ...followLocks(kind, items, names.length, facts),
+    id: overflowId,
+    scope: describeScope(names, isCovered),
+    until: null,
+    overflow: { issues: overflow.map(({ id }) => id), hasGrown },
+  };
+  return [...problems, rest];
+}
+
+/** The words for many issues in one message. Rare name patterns come first, so that a storm does not bury them. */
+export function describeStorm(
+  cause: Kind,
+  issues: number,
+  names: readonly string[],
+): Pick<Problem, "cause" | "title" | "text" | "nextStep" | "page"> {
+  const groups = new Map<string, { readonly name: string; count: number }>();
+  for (const name of names) {
+    const pattern = namePatternOf(name.replace(/(?<=[:/|#._-])\d.*/s, "")) ?? name;
+    const group = groups.get(pattern) ?? { name, count: 0 };
+    group.count += 1;
+    groups.set(pattern, group);
+  }
+  const named = [...groups]
+    .sort(([, a], [, b]) => a.count - b.count)
+    .slice(0, PATTERNS_MAX)
+    .map(([pattern, { name, count }]) => shownName(count === 1 ? name : pattern));
+  return {
+    cause,
+    title: `${issues} ${issues === 1 ? "issue" : "issues"} with ${WORDS[cause].subject}`,
+    text: `Affected: ${named.join(", ")}${groups.size > named.length ? " and others" : ""}.`,
+    nextStep: "Look for a common cause, such as a deployment or a failed host. The Overview has advice for each issue.",
+    page: "/",
+  };
+}
+
+function listResources({ locks }: Issue): string[] {
+  return locks.map(({ resource }) => resource);
 }
 
 function formatTitle(kind: Kind, cause: Cause): string {
@@ -66,11 +132,11 @@ function describeHolders({ client, holder, items }: Cause, { lockOf }: Facts): s
   });
 }
 
-function problemOf(kind: Kind, cause: Cause, facts: Facts, silences: readonly Mute[]): Problem {
+function problemOf(kind: Kind, issue: Issue, facts: Facts, isCovered: (name: string) => boolean): Problem {
+  const cause = issue.describe(FOLLOWED_MAX);
   const { id, locks, items, advice } = cause;
-  const states = items.map((item) => ({ ...item, state: facts.lockOf(item.resource) }));
-  const signs = states[0]?.state?.evidence.map(({ text }) => text) ?? [];
   const [first] = items;
+  const signs = (first && facts.lockOf(first.resource))?.evidence.map(({ text }) => text) ?? [];
   return {
     id,
     cause: kind,
@@ -79,19 +145,33 @@ function problemOf(kind: Kind, cause: Cause, facts: Facts, silences: readonly Mu
     title: formatTitle(kind, cause),
     text: [...describeHolders(cause, facts), ...signs].join(" "),
     page: locks === 1 && first !== undefined ? `/locks/${first.id}` : `/?cause=${id}`,
-    nodes: [],
-    scope: describeScope(
-      items.map(({ resource }) => resource),
-      locks,
-      silences,
-      () => facts.listResources?.(id) ?? [],
-    ),
-    locks: states.map(({ resource, fingerprint, state }) => ({
-      ...{ resource, fingerprint },
-      nodes: state === undefined ? [] : nodesWith(state, kind, fingerprint),
-      confirmedBy: state?.confirmedBy ?? undefined,
-    })),
+    scope: describeScope(listResources(issue), isCovered),
+    ...followLocks(kind, items, locks, facts),
   };
+}
+
+/** What must be checked before the alert resolves. A key without a TTL that is not among `items` may be on any node that responds now. */
+function followLocks(kind: Kind, items: Cause["items"], count: number, facts: Facts): Pick<Problem, "nodes" | "locks"> {
+  const nodes = kind === "no_expiry" && count > items.length ? facts.cluster.nodes.filter(isAnswering) : [];
+  return {
+    nodes: nodes.map(({ id }) => id),
+    locks: items.map(({ resource, fingerprint }) => {
+      const state = facts.lockOf(resource);
+      return {
+        resource,
+        fingerprint,
+        nodes: state === undefined ? [] : nodesWith(state, kind, fingerprint),
+        confirmedBy: state?.confirmedBy ?? undefined,
+      };
+    }),
+  };
+}
+
+/** Every node was asked for the key by name, so neither missing rules nor an incomplete scan can hide it. */
+function isReadAsFree({ resource, fingerprint }: AlertLock, kind: Kind, { reread }: Facts): boolean {
+  const state = reread?.get(resource);
+  if (state === undefined || state.nodes.some(({ reading }) => reading === "unknown")) return false;
+  return nodesWith(state, kind, fingerprint).length === 0;
 }
 
 /**

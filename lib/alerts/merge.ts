@@ -63,13 +63,19 @@ function isDelivered({ nextAt, failure }: Message): boolean {
 /** Drops pending messages that repeat the other side's, or that would arrive after a newer one and undo it. */
 function dropRepeats(messages: readonly Message[], storedIds: ReadonlySet<string>): Message[] {
   const kept: Message[] = [];
-  for (const message of [...messages].sort((a, b) => a.at - b.at)) {
+  for (const message of [...messages].sort((a, b) => orderOf(a) - orderOf(b))) {
     const isRelated = (other: Message): boolean =>
       other.alertId !== undefined && other.alertId === message.alertId && other.webhook === message.webhook;
     const previous = kept.filter((other) => isRelated(other) && (other.nextAt !== null || isDelivered(other))).at(-1);
     const isRepeat = previous?.event === message.event && storedIds.has(previous.id) !== storedIds.has(message.id);
-    const isOutdated = messages.some((other) => isRelated(other) && isDelivered(other) && other.at > message.at);
+    const isOutdated = messages.some(
+      (other) => isRelated(other) && isDelivered(other) && orderOf(other) > orderOf(message),
+    );
     if (message.nextAt === null || !(isRepeat || isOutdated)) kept.push(message);
   }
   return kept;
+}
+
+function orderOf({ at, order = at }: Message): number {
+  return order;
 }

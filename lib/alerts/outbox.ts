@@ -1,21 +1,22 @@
 import { randomUUID } from "node:crypto";
-import { FORMS, type Frame } from "./forms";
-import { type Failure, type Fetch, post } from "./post";
+import { STEP_MS_MIN } from "./clock";
+import { FORMS, type Frame, type Receiver } from "./forms";
+import { listNotices } from "./notices";
+import { type Failure, type Fetch, post, type Reply } from "./post";
 import type { News } from "./progress";
 import type { AlertState, Message, StoredAlert } from "./state";
 import type { Webhook } from "./webhook";
 
 /** Delays before each retry. After the last retry the message has failed. */
 const RETRY_MS = [5000, 15_000, 60_000, 300_000, 900_000];
-/** A message is not retried beyond this age. */
+/** A message that the receiver keeps postponing is not retried beyond this age. */
 const DEADLINE_MS = 60 * 60 * 1000;
 /** A request that takes longer no longer holds back messages about other alerts. */
 const SLOW_MS = 1000;
 /** Alertmanager resolves an alert that is not sent again within its `resolve_timeout`. */
 const RESEND_MS = 30_000;
-/** Pending messages per webhook; further ones fail at once. */
+/** Pending messages per webhook. Further ones about locks wait as alerts; those about nodes and overlaps are few, and always queued. */
 const WAITING_MAX = 100;
-const QUEUE_FULL = `Queue full: ${WAITING_MAX} notifications pending.`;
 /** Delivered and failed messages that are kept. */
 const DONE_MAX = 20;
 
@@ -44,11 +45,12 @@ export class Outbox {
   /** By message ID, or by webhook ID for a re-send. */
   readonly #sending = new Map<string, Attempt>();
   readonly #results = new Map<string, Failure | null>();
-  /** By webhook: the end of its Retry-After, as Unix time in milliseconds. */
+  /** By webhook: the end of its Retry-After, in monotonic milliseconds. */
   readonly #pausedUntil = new Map<string, number>();
   /** By webhook, in monotonic milliseconds. */
   readonly #resendAt = new Map<string, number>();
-  #overflowCountedAt = Date.now();
+  /** By Alertmanager webhook: its clock minus the monotonic one. */
+  readonly #clockOffsets = new Map<string, number>();
   #failures = 0;
   #isStopped = false;
 
@@ -77,11 +79,10 @@ export class Outbox {
   /** Sends what is due. */
   send({ messages, alerts }: Pick<AlertState, "messages" | "alerts">): void {
     if (this.#isStopped) return;
-    this.#countOverflow(messages);
     const pending = messages.filter(({ nextAt }) => nextAt !== null);
     for (const message of pending) {
-      const { id, webhook, nextAt } = message;
-      if ((nextAt ?? 0) > Date.now() || this.#sending.has(id) || this.#results.has(id)) continue;
+      const { id, webhook } = message;
+      if (!isDue(message, Date.now()) || this.#sending.has(id) || this.#results.has(id)) continue;
       if (!this.#isReady(webhook) || pending.find((other) => isSameSequence(other, message)) !== message) continue;
       this.#start(id, webhook, async () => {
         const failure = await this.#postMessage(message);
@@ -108,15 +109,15 @@ export class Outbox {
   #resend(id: string, webhook: Webhook, alerts: readonly StoredAlert[]): void {
     if (performance.now() < (this.#resendAt.get(id) ?? 0) || !this.#isReady(id)) return;
     this.#resendAt.set(id, performance.now() + RESEND_MS);
-    const firing = alerts.flatMap((alert) => {
-      const since = alert.told[id]?.since ?? null;
-      if (since === null) return [];
-      const message = createMessage({ channel: id, event: "began", alert, since }, Date.now());
-      return FORMS.alertmanager(message, this.#options.frame, webhook.labels);
-    });
+    // An issue that is gone is not re-sent while its resolved message waits: another console may have sent one already.
+    const firing = [...listNotices(alerts, id).values()]
+      .filter(({ members }) => members.some(({ goneAt }) => goneAt === null))
+      .map((alert) => createMessage({ channel: id, event: "began", alert, order: 0 }, Date.now()));
     if (firing.length === 0) return;
     this.#start(id, id, async () => {
-      const failure = await this.#post(id, webhook, firing);
+      const failure = await this.#post(id, webhook, (receiver) =>
+        firing.flatMap((message) => FORMS.alertmanager(message, this.#options.frame, receiver)),
+      );
       if (failure === null) return;
       this.#failures += 1;
       this.#options.onResendFailure?.(webhook.name, failure.reason);
@@ -125,7 +126,7 @@ export class Outbox {
 
   #isReady(id: string): boolean {
     // A re-send that arrived after a resolved message would fire the alert again.
-    if (this.#sending.has(id) || Date.now() < (this.#pausedUntil.get(id) ?? 0)) return false;
+    if (this.#sending.has(id) || performance.now() < (this.#pausedUntil.get(id) ?? 0)) return false;
     return [...this.#sending.values()].every(
       ({ webhook, startedAt }) => webhook !== id || performance.now() - startedAt >= SLOW_MS,
     );
@@ -142,22 +143,43 @@ export class Outbox {
   async #postMessage(message: Message): Promise<Failure | null> {
     const webhook = this.#webhooks.get(message.webhook);
     if (webhook === undefined) return { kind: "temporary", reason: "The webhook is no longer in REDLOCK_ALERTS." };
-    return this.#post(message.webhook, webhook, FORMS[webhook.form](message, this.#options.frame, webhook.labels));
+    return this.#post(message.webhook, webhook, (receiver) =>
+      FORMS[webhook.form](message, this.#options.frame, receiver),
+    );
   }
 
-  async #post(id: string, webhook: Webhook, body: object): Promise<Failure | null> {
-    const failure = await post(webhook, body, this.#options.fetch);
-    if (failure?.kind === "throttled") this.#pausedUntil.set(id, failure.retryAt);
+  async #post(id: string, webhook: Webhook, render: (receiver: Receiver) => object): Promise<Failure | null> {
+    const send = (now: number): Promise<Reply> =>
+      post(webhook, render({ labels: webhook.labels, now }), this.#options.fetch);
+    const assumedAt = this.#estimateTime(id);
+    const startedAt = performance.now();
+    let reply = await send(assumedAt);
+    if (webhook.form === "alertmanager" && !Number.isNaN(reply.receivedAt)) {
+      this.#clockOffsets.set(id, reply.receivedAt - performance.now());
+      const isWrong = Math.abs(reply.receivedAt - assumedAt) >= STEP_MS_MIN + (performance.now() - startedAt);
+      // Alertmanager takes a repeat as an update of the same alert.
+      if (isWrong && reply.failure?.kind !== "throttled") reply = await send(this.#estimateTime(id));
+    }
+    const { failure } = reply;
+    if (failure?.kind === "throttled") this.#pausedUntil.set(id, performance.now() + failure.waitMs);
     return failure;
   }
 
-  #countOverflow(messages: readonly Message[]): void {
-    const refused = messages.filter(
-      ({ tries, nextAt, at }) => tries === 0 && nextAt === null && at > this.#overflowCountedAt,
-    );
-    this.#failures += refused.length;
-    this.#overflowCountedAt = Math.max(this.#overflowCountedAt, ...refused.map(({ at }) => at));
+  /** The time on a webhook's clock. A Date header has whole seconds, so ours is used unless it is clearly different. */
+  #estimateTime(id: string): number {
+    const theirs = Math.round(performance.now() + (this.#clockOffsets.get(id) ?? Number.NaN));
+    return Math.abs(theirs - Date.now()) >= STEP_MS_MIN ? theirs : Date.now();
   }
+}
+
+/** An attempt in the future means that the clock has stepped back. Waiting for that time would hold back the message. */
+function isDue({ at, triedAt = at, nextAt }: Message, now: number): boolean {
+  return (nextAt ?? 0) <= now || triedAt > now;
+}
+
+/** Number of further messages about locks that a webhook's queue can take. */
+export function measureRoom(messages: readonly Message[], id: string): number {
+  return WAITING_MAX - messages.filter(({ webhook, nextAt }) => webhook === id && nextAt !== null).length;
 }
 
 /** Messages stored by earlier versions have no `alertId`, and are ordered by cause. */
@@ -169,8 +191,10 @@ function isSameSequence(a: Message, b: Message): boolean {
 /** @returns the time of the next attempt; null when there is none */
 function scheduleRetry({ tries, at }: Message, failure: Failure, now: number): number | null {
   if (failure.kind === "permanent") return null;
-  const nextAt = failure.kind === "throttled" ? failure.retryAt : now + (RETRY_MS[tries] ?? Number.POSITIVE_INFINITY);
-  return nextAt > at + DEADLINE_MS ? null : nextAt;
+  const delayMs = RETRY_MS[tries];
+  if (failure.kind !== "throttled") return delayMs === undefined ? null : now + delayMs;
+  // Age alone ends no message, since the clock may have stepped.
+  return delayMs === undefined && Math.abs(now + failure.waitMs - at) > DEADLINE_MS ? null : now + failure.waitMs;
 }
 
 /** The stored messages with what became of them. */
@@ -179,24 +203,19 @@ export function withResults(messages: readonly Message[], results: Results, now:
     const failure = results.get(message.id);
     if (failure === undefined || message.nextAt === null) return message;
     const nextAt = failure === null ? null : scheduleRetry(message, failure, now);
-    return { ...message, tries: message.tries + 1, failure: failure?.reason ?? null, nextAt };
+    return { ...message, tries: message.tries + 1, triedAt: now, failure: failure?.reason ?? null, nextAt };
   });
 }
 
-/** The stored messages and new ones, as far as there is room. */
+/** The stored messages and new ones. */
 export function withNews(messages: readonly Message[], news: readonly News[], now: number): Message[] {
   const waiting = messages.filter(({ nextAt }) => nextAt !== null);
   const done = messages.filter(({ nextAt }) => nextAt === null);
-  for (const each of news) {
-    const message = createMessage(each, now);
-    if (waiting.filter(({ webhook }) => webhook === message.webhook).length < WAITING_MAX) waiting.push(message);
-    else done.push({ ...message, nextAt: null, failure: QUEUE_FULL });
-  }
-  return [...done.slice(-DONE_MAX), ...waiting];
+  return [...done.slice(-DONE_MAX), ...waiting, ...news.map((each) => createMessage(each, now))];
 }
 
-function createMessage({ channel, event, alert, since }: News, now: number): Message {
-  const { id: alertId, cause, title, text, nextStep, runbookUrl, page } = alert;
-  const facts = { alertId, cause, title, text, nextStep, runbookUrl, page, since };
-  return { ...facts, id: randomUUID(), event, webhook: channel, at: now, tries: 0, nextAt: now, failure: null };
+function createMessage({ channel, event, alert, order }: News, now: number): Message {
+  const { id: alertId, cause, title, text, nextStep, runbookUrl, page, since } = alert;
+  const facts = { alertId, cause, title, text, nextStep, runbookUrl, page, since: Math.min(since, now) };
+  return { ...facts, id: randomUUID(), event, webhook: channel, at: now, order, tries: 0, nextAt: now, failure: null };
 }

@@ -11,14 +11,19 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 /** `reason` contains nothing of the URL, the headers or the response body, which may echo them. */
 export type Failure =
   | { readonly kind: "permanent" | "temporary"; readonly reason: string }
-  | { readonly kind: "throttled"; readonly reason: string; readonly retryAt: number };
+  | { readonly kind: "throttled"; readonly reason: string; readonly waitMs: number };
+
+export interface Reply {
+  /** Null when the request was accepted. */
+  readonly failure: Failure | null;
+  /** The receiver's clock, from its Date header; NaN when unknown. */
+  readonly receivedAt: number;
+}
 
 /**
  * Sends one request. A redirect is not followed: only the operator may choose who gets the message and the headers.
- *
- * @returns null when it was accepted
  */
-export async function post({ url, headers }: Webhook, body: object, send: Fetch = fetch): Promise<Failure | null> {
+export async function post({ url, headers }: Webhook, body: object, send: Fetch = fetch): Promise<Reply> {
   try {
     const response = await send(url, {
       method: "POST",
@@ -28,9 +33,12 @@ export async function post({ url, headers }: Webhook, body: object, send: Fetch 
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     await response.body?.cancel();
-    return response.ok ? null : classifyResponse(response);
+    return {
+      failure: response.ok ? null : classifyResponse(response),
+      receivedAt: Date.parse(response.headers.get("date") ?? ""),
+    };
   } catch (error) {
-    return { kind: "temporary", reason: describeError(error) };
+    return { failure: { kind: "temporary", reason: describeError(error) }, receivedAt: Number.NaN };
   }
 }
 
@@ -39,8 +47,7 @@ function classifyResponse({ status, headers }: Response): Failure {
   if (status < 500 && !TEMPORARY_CLIENT_ERRORS.includes(status)) return { kind: "permanent", reason };
   const waitMs = parseRetryAfterMs(headers);
   if (Number.isNaN(waitMs)) return { kind: "temporary", reason };
-  const retryAt = Date.now() + Math.min(Math.max(waitMs, RETRY_AFTER_MIN_MS), RETRY_AFTER_MAX_MS);
-  return { kind: "throttled", reason, retryAt };
+  return { kind: "throttled", reason, waitMs: Math.min(Math.max(waitMs, RETRY_AFTER_MIN_MS), RETRY_AFTER_MAX_MS) };
 }
 
 /** NaN when the header is missing or invalid. A date is compared with the receiver's own clock. */

@@ -1,9 +1,9 @@
 import { type AlertCause, assessAvailability } from "@/lib/api/contract";
-import type { Before, Facts, Rule } from "./facts";
+import type { Before, Facts, Finding, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";
 import { noQuorum, oneFailureAway, quarantined } from "./node-rules";
-import type { Problem, StoredAlert } from "./state";
+import type { StoredAlert } from "./state";
 
 const RULES: Readonly<Record<AlertCause, Rule>> = {
   no_quorum: noQuorum,
@@ -16,7 +16,7 @@ const RULES: Readonly<Record<AlertCause, Rule>> = {
 
 /** What is seen at one moment. */
 export interface Sight {
-  readonly problems: readonly Problem[];
+  readonly problems: readonly Finding[];
   /** Whether an alert that is not among the problems is known to be over. */
   readonly isOver: (alert: StoredAlert) => boolean;
 }

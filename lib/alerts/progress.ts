@@ -1,6 +1,8 @@
 import type { AlertCause } from "@/lib/api/contract";
+import type { Finding } from "./facts";
+import { listNotices, type Notice, summarize } from "./notices";
 import type { Sight } from "./problems";
-import type { Problem, StoredAlert } from "./state";
+import { isOpen, type StoredAlert, type Told } from "./state";
 
 /** Where messages go: a webhook, or the browsers. */
 export interface Channel {
@@ -10,18 +12,26 @@ export interface Channel {
   readonly afterMs: number;
   /** For a receiver that keeps paging until the alert resolves. */
   readonly resolvesWhileSilenced?: boolean;
+  /** This console re-sends lasting alerts while it cannot see what other consoles send. */
+  readonly resendsAlone?: boolean;
+  /** Number of messages about locks that its queue can take. The others stay due. */
+  readonly room?: number;
 }
 
 /** A message that is due. */
 export interface News {
   readonly channel: string;
   readonly event: "began" | "ended";
-  readonly alert: StoredAlert;
-  readonly since: number;
+  readonly alert: Notice;
+  readonly order: number;
 }
 
 /** An alert that is over is kept for this time: when it returns, that is not new. Milliseconds. */
 const KEPT_MS = 60 * 60 * 1000;
+const KEPT_MAX = 500;
+/** An overflow alert that keeps growing is sent again at most this often. */
+const GROWTH_EVERY_MS = 60_000;
+const UNTOLD: Told = { since: null, ends: 0 };
 /** How long a problem must be gone before that is a message, at most for the first time, and at least after it returned, milliseconds. */
 const CALM_MS_MAX = 30_000;
 const RETURNED_CALM_MS = 10_000;
@@ -52,33 +62,91 @@ export function progress(
   const known = new Set(alerts.map(({ id }) => id));
   const silenced = new Set(alerts.filter(({ scope }) => scope?.isSilenced).map(({ id }) => id));
   const added = sight.problems.filter(({ id }) => !known.has(id));
-  const seen = [
-    ...alerts.map((alert) => lookedAt(alert, problems.get(alert.id), sight, now)),
-    ...added.map((problem): StoredAlert => ({ ...problem, since: now, goneAt: null, told: {} })),
-  ];
-  const news: News[] = [];
-  const after = seen.map((alert) => {
+  const seen = [...alerts, ...added.map((problem): StoredAlert => ({ ...problem, since: now, goneAt: null, told: {} }))]
+    .map((alert) => lookedAt(alert, problems.get(alert.id), sight, now))
     // Its delay starts again when the worse alert ends, so that nodes returning one by one send no new message.
-    if (isSuperseded(alert, seen)) return { ...alert, since: now };
-    const isSilenced = isMuted(alert);
-    const told: StoredAlert["told"] = {};
-    for (const channel of channels.filter(({ causes }) => causes.includes(alert.cause))) {
-      const before = alert.told[channel.id] ?? { since: null, ends: 0 };
-      const due = eventFor(channel, alert, before, {
+    .map((alert, _, all) => (isSuperseded(alert, all) ? { ...alert, since: now } : alert));
+  const results = channels.map((channel) => {
+    const own = seen.filter(({ cause }) => channel.causes.includes(cause));
+    const steps = own.map((alert): Step => {
+      if (isSuperseded(alert, seen)) return { alert, due: null };
+      const due = eventFor(channel, alert, {
         isSeen: problems.has(alert.id),
         wasSilenced: silenced.has(alert.id),
         now,
       });
-      const event = !isSilenced || (due === "ended" && channel.resolvesWhileSilenced) ? due : null;
-      const since = before.since ?? alert.since;
-      if (event !== null) news.push({ channel: channel.id, event, alert, since });
-      if (event === "began") told[channel.id] = { ...before, since, at: now };
-      else if (event === "ended") told[channel.id] = { since: null, ends: before.ends + 1, at: now };
-      else if (channel.id in alert.told) told[channel.id] = before;
-    }
-    return { ...alert, told };
+      return { alert, due: !isMuted(alert) || (due === "ended" && channel.resolvesWhileSilenced) ? due : null };
+    });
+    return { id: channel.id, ...notify(channel, steps, now) };
   });
-  return { alerts: after.filter((alert) => isKept(alert, now)), news };
+  const after = seen.map((alert) => {
+    const entries = results.flatMap(({ id, told }) => (told.has(alert.id) ? [[id, told.get(alert.id)]] : []));
+    return { ...alert, told: Object.fromEntries(entries) };
+  });
+  return { alerts: dropOld(after, now), news: results.flatMap(({ news }) => news) };
+}
+
+interface Step {
+  readonly alert: StoredAlert;
+  /** `waiting`: it fires once it has lasted long enough. */
+  readonly due: News["event"] | "waiting" | null;
+}
+
+/** The messages for one channel, and what it knows afterward, by alert ID. */
+function notify(channel: Channel, steps: readonly Step[], now: number): { told: Map<string, Told>; news: News[] } {
+  const toldOf = (alert: StoredAlert): Told => alert.told[channel.id] ?? UNTOLD;
+  const orderAfter = (alerts: readonly StoredAlert[]): number =>
+    Math.max(now, ...alerts.map((alert) => (toldOf(alert).at ?? -1) + 1));
+  const alerts = steps.map(({ alert }) => alert);
+  const told = new Map(alerts.filter((alert) => channel.id in alert.told).map((alert) => [alert.id, toldOf(alert)]));
+  const select = (due: Step["due"]): StoredAlert[] =>
+    steps.filter((step) => step.due === due).map(({ alert }) => alert);
+  const [firing, waiting, ending] = [new Set(select("began")), select("waiting"), new Set(select("ended"))];
+  const news: News[] = [];
+  const hasRoom = ({ locks }: StoredAlert): boolean =>
+    locks.length === 0 || news.length < (channel.room ?? Number.POSITIVE_INFINITY);
+
+  for (const cause of channel.causes) {
+    const due = [...firing].filter((alert) => alert.cause === cause && toldOf(alert).since === null);
+    // An overflow alert is a summary already.
+    const single = due.filter(({ growth }) => growth === undefined);
+    const summary = summarize(single, waiting.filter((alert) => alert.cause === cause).length);
+    const groups = due.filter((alert) => summary === null || !single.includes(alert)).map((alert) => [alert]);
+    for (const group of summary === null ? groups : [single, ...groups]) {
+      if (!group.every(hasRoom)) continue;
+      const at = orderAfter(group);
+      const announced = group.map((alert) => {
+        const next = {
+          since: alert.since,
+          ends: toldOf(alert).ends,
+          at,
+          growth: alert.growth,
+          ...(group === single && summary),
+        };
+        told.set(alert.id, next);
+        return { ...alert, told: { [channel.id]: next } };
+      });
+      for (const alert of listNotices(announced, channel.id).values())
+        news.push({ channel: channel.id, event: "began", alert, order: at });
+    }
+  }
+
+  for (const notice of listNotices(alerts, channel.id).values()) {
+    const { members } = notice;
+    const at = orderAfter(members);
+    const lasting = members.filter((alert) => !ending.has(alert));
+    const event = lasting.length === 0 ? "ended" : lasting.some((alert) => firing.has(alert)) ? "began" : null;
+    if (event !== null && !members.every(hasRoom)) continue;
+    if (event !== null) news.push({ channel: channel.id, event, alert: notice, order: at });
+    for (const alert of members) {
+      const before = toldOf(alert);
+      if (ending.has(alert)) told.set(alert.id, { since: null, ends: before.ends + 1, at });
+      else if (event === "began") told.set(alert.id, { ...before, at, growth: alert.growth });
+      // A re-send can undo another console's resolved message, so the merge must see it as the later one.
+      else if (channel.resendsAlone && alert.goneAt === null) told.set(alert.id, { ...before, at });
+    }
+  }
+  return { told, news };
 }
 
 /** Whether a worse alert replaces this one. It then neither fires nor resolves: "resolved" would be a false all-clear. */
@@ -89,32 +157,35 @@ export function isSuperseded({ cause, goneAt }: StoredAlert, alerts: readonly St
 
 export function lookedAt(
   alert: StoredAlert,
-  problem: Problem | undefined,
+  finding: Finding | undefined,
   { isOver }: Sight,
   now: number,
 ): StoredAlert {
-  if (problem === undefined) return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now } : alert;
+  if (finding === undefined) return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now } : alert;
+  const { overflow, ...problem } = finding;
   return {
-    ...alert,
     ...problem,
-    isUnconfirmed: undefined,
+    told: alert.told,
+    growth: overflow && (alert.growth ?? 0) + Number(overflow.hasGrown),
     since: alert.goneAt === null ? alert.since : now,
     goneAt: null,
   };
 }
 
-/** What a channel must be told now. @param before what it was told */
+/** What a channel must be told now. */
 function eventFor(
-  { afterMs }: Channel,
-  { cause, since, goneAt, scope }: StoredAlert,
-  before: StoredAlert["told"][string],
+  { id, afterMs }: Channel,
+  { cause, since, goneAt, scope, growth = 0, told }: StoredAlert,
   { isSeen, wasSilenced, now }: { readonly isSeen: boolean; readonly wasSilenced: boolean; readonly now: number },
-): News["event"] | null {
+): Step["due"] {
+  const before = told[id] ?? UNTOLD;
   // A second holder may have done harm in a moment.
   const lastsMs = cause === "two_holders" ? 0 : afterMs;
   const mayFire = isSeen && !scope?.isSilenced;
-  if (before.since === null) return mayFire && now - since >= lastsMs ? "began" : null;
-  if (mayFire && wasSilenced) return "began";
+  if (before.since === null && !mayFire) return null;
+  if (before.since === null) return now - since >= lastsMs ? "began" : "waiting";
+  const hasGrown = growth > (before.growth ?? 0) && Math.abs(now - (before.at ?? 0)) >= GROWTH_EVERY_MS;
+  if (mayFire && (wasSilenced || hasGrown)) return "began";
   return goneAt !== null && now - goneAt >= calmMs(afterMs, before.ends) ? "ended" : null;
 }
 
@@ -123,7 +194,10 @@ function calmMs(afterMs: number, ends: number): number {
   return ends === 0 ? first : Math.min(KEPT_MS, Math.max(first, RETURNED_CALM_MS) * 2 ** ends);
 }
 
-function isKept({ goneAt, told }: StoredAlert, now: number): boolean {
-  const all = Object.values(told);
-  return goneAt === null || all.some(({ since }) => since !== null) || (all.length > 0 && now - goneAt < KEPT_MS);
+function dropOld(alerts: readonly StoredAlert[], now: number): StoredAlert[] {
+  const recent = alerts
+    .filter((alert) => !isOpen(alert) && Object.keys(alert.told).length > 0 && now - (alert.goneAt ?? 0) < KEPT_MS)
+    .sort((a, b) => (b.goneAt ?? 0) - (a.goneAt ?? 0));
+  const kept = new Set(recent.slice(0, KEPT_MAX));
+  return alerts.filter((alert) => isOpen(alert) || kept.has(alert));
 }

@@ -8,24 +8,12 @@ export function isAlertSilenced(alert: StoredAlert, silences: readonly Mute[]): 
   return silences.some(({ cause, node }) => node === null && [null, alert.cause, alert.id].includes(cause));
 }
 
-/**
- * The locks of an alert. It is silenced only when every one of them is.
- *
- * @param first at least the first names
- * @param listAll may be slow, so it is called only when `first` does not decide
- */
-export function describeScope(
-  first: readonly string[],
-  count: number,
-  silences: readonly Mute[],
-  listAll: () => readonly string[] = () => first,
-): Problem["scope"] {
-  const isCovered = matchSilencedLocks(silences);
-  const names = first.length < count && first.every(isCovered) ? listAll() : first;
+/** The locks of an alert. It is silenced only when every one of them is. */
+export function describeScope(names: readonly string[], isCovered: (name: string) => boolean): Problem["scope"] {
   return {
-    resources: first.slice(0, RESOURCES_MAX),
-    count,
-    isSilenced: count > 0 && names.length >= count && names.every(isCovered),
+    resources: names.slice(0, RESOURCES_MAX),
+    count: names.length,
+    isSilenced: names.length > 0 && names.every(isCovered),
   };
 }
 

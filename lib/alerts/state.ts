@@ -39,8 +39,12 @@ const toldSchema = z.object({
   since: epochMs.nullable(),
   /** Number of messages about its end. */
   ends: z.number(),
-  /** When the last message was created. */
+  /** When the last message was created, but always after the one before it, whatever the clock does. */
   at: epochMs.optional(),
+  /** The alert's `growth` at that time. */
+  growth: z.number().optional(),
+  /** The message that announced it together with other alerts. */
+  summary: z.object({ id: z.string(), title: z.string() }).optional(),
 });
 
 const alertSchema = problemSchema.extend({
@@ -49,6 +53,8 @@ const alertSchema = problemSchema.extend({
   goneAt: epochMs.nullable(),
   /** Neither observed nor known to be resolved; `text` already says so. */
   isUnconfirmed: z.literal(true).optional(),
+  /** For an overflow alert: counts the evaluations in which issues joined it. */
+  growth: z.number().optional(),
   /** By channel. */
   told: z.record(z.string(), toldSchema),
 });
@@ -62,7 +68,10 @@ const messageSchema = problemSchema.omit({ nodes: true, locks: true, scope: true
   webhook: z.string(),
   since: epochMs,
   at: epochMs,
+  /** Orders the messages about one alert: its `told.at`. Missing in test messages and in those of earlier versions. */
+  order: z.number().optional(),
   tries: z.number(),
+  triedAt: epochMs.optional(),
   /** When it is sent next; null when that is over. */
   nextAt: epochMs.nullable(),
   failure: z.string().nullable(),
@@ -82,6 +91,7 @@ const stateSchema = z.object({
 
 export type Problem = z.infer<typeof problemSchema>;
 export type StoredAlert = z.infer<typeof alertSchema>;
+export type Told = z.infer<typeof toldSchema>;
 export type Message = z.infer<typeof messageSchema>;
 export type Mute = z.infer<typeof muteSchema>;
 export type AlertState = z.infer<typeof stateSchema>;
@@ -90,4 +100,9 @@ export type AlertState = z.infer<typeof stateSchema>;
 export function readState(text: string | null): AlertState {
   if (text !== null) return stateSchema.parse(JSON.parse(text));
   return { leader: null, beat: 0, alerts: [], mutes: [], maintenance: [], messages: [] };
+}
+
+/** Whether the alert lasts, or a channel has yet to be told of its end. */
+export function isOpen({ goneAt, told }: StoredAlert): boolean {
+  return goneAt === null || Object.values(told).some(({ since }) => since !== null);
 }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { Alerts, type Facts } from "@/lib/alerts";
-import type { ClusterSummary, LockState } from "@/lib/api/contract";
+import { Alerts, type Facts, measureStep, readClockOffset } from "@/lib/alerts";
+import type { ClusterSummary, DoubleHolder, LockState } from "@/lib/api/contract";
 import { identifyDatabase } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import type { ClusterConfig } from "./env";
@@ -25,6 +25,12 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
     return url.href;
   };
   let rulesApplyAt = 0;
+  const clockOffsets = new WeakMap<DoubleHolder, number>();
+  parts.incidents.onIncident((incident) => clockOffsets.set(incident, readClockOffset()));
+  const listIncidents = (): DoubleHolder[] =>
+    parts.incidents
+      .list()
+      .map((incident) => shiftIncident(incident, measureStep(clockOffsets.get(incident) ?? readClockOffset())));
   return new Alerts({
     store: parts.store,
     // A SQLite database is in the same folder, so a copy would fail with it.
@@ -40,34 +46,46 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
       if (!parts.rules.isLoaded) rulesApplyAt = performance.now() + RULES_SETTLE_MS;
       const areRulesMissing = performance.now() < rulesApplyAt;
       const facts = await factsOf(parts);
-      const ending = stored.filter(
-        ({ id, goneAt }) => goneAt === null && !facts.causes.some((cause) => cause.id === id),
-      );
+      const current = new Set(facts.issues.map(({ id }) => id));
+      const ending = stored.filter(({ id, goneAt }) => goneAt === null && !current.has(id));
       const names = new Set(
         ending.flatMap(({ cause, locks }) => (cause === "two_holders" ? [] : locks.map(({ resource }) => resource))),
       );
       const reread = await parts.inventory.readLocks([...names]);
       // The list may have changed during the read, and the causes must agree with it.
-      return { ...(names.size === 0 ? facts : await factsOf(parts)), reread, areRulesMissing };
+      return {
+        ...(names.size === 0 ? facts : await factsOf(parts)),
+        reread,
+        areRulesMissing,
+        incidents: listIncidents(),
+      };
     },
     onFailure: (error) => log("warn", "The alerts could not be checked or stored.", { cluster: id }, error),
   });
 }
 
-async function factsOf({ cluster, inventory, incidents, rules }: AlertingParts): Promise<Facts> {
+/** The times that decide how long its alert fires, on the clock after a step. */
+function shiftIncident(incident: DoubleHolder, stepMs: number): DoubleHolder {
+  const { at, first, oldHolderActiveAt } = incident;
+  return {
+    ...incident,
+    at: at + stepMs,
+    first: { ...first, promisedUntil: first.promisedUntil && first.promisedUntil + stepMs },
+    oldHolderActiveAt: oldHolderActiveAt && oldHolderActiveAt + stepMs,
+  };
+}
+
+async function factsOf({ cluster, inventory, rules }: AlertingParts): Promise<Omit<Facts, "incidents">> {
   const now = Date.now();
   const clusterNow = cluster();
-  const { list, listResources } = await inventory.causes(clusterNow, false);
-  const { causes, total } = list();
+  const issues = (await inventory.causes(clusterNow, false)).all();
   return {
-    ...{ now, cluster: clusterNow, causes },
-    areCausesWhole: causes.length === total && inventory.scan().unjudged === undefined,
-    listResources,
+    ...{ now, cluster: clusterNow, issues },
+    areCausesWhole: inventory.scan().unjudged === undefined,
     lacksOnlyPossibleLocks: (node) => inventory.lacksOnlyPossibleLocks(node),
     lockOf: (resource) => lockIn(inventory, resource),
     isRuledOut: (resource) => rules.match(resource)?.kind === "not_locks",
     findRunbook: (locks) => rules.findRunbook(locks),
-    incidents: incidents.list(),
   };
 }
 

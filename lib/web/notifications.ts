@@ -5,6 +5,8 @@ import { call } from "./request";
 
 const CHOICE_KEY = "redlock-console:notifications";
 const EVERY_MS = 10_000;
+/** More alerts at once are one notification. */
+const STORM_ABOVE = 10;
 
 /** `denied`: the browser refuses them until the reader changes that in its settings. `unsupported`: also on pages without HTTPS. */
 export type Notifications = "on" | "off" | "denied" | "unsupported";
@@ -71,14 +73,26 @@ function showNew(alerts: readonly Alert[], storageKey: string): void {
     storageKey,
     JSON.stringify(Object.fromEntries(raised.map(({ id, raisedAt }) => [id, raisedAt]))),
   );
-  for (const alert of raised) if (shown[alert.id] !== alert.raisedAt) show(alert, alert.title, alert.nextStep);
-  for (const alert of alerts) {
-    if (alert.raisedAt === null && alert.endedAt !== null && alert.id in shown)
-      show(alert, `Resolved: ${alert.title}`, "");
-  }
+  const firing = raised.filter(({ id, raisedAt }) => shown[id] !== raisedAt);
+  const resolved = alerts.filter(({ id, raisedAt, endedAt }) => raisedAt === null && endedAt !== null && id in shown);
+  for (const alert of summarize(firing)) show(alert, alert.title, alert.nextStep);
+  for (const alert of summarize(resolved)) show(alert, `Resolved: ${alert.title}`, "");
 }
 
-function show({ id, page }: Alert, title: string, body: string): void {
+/** Only lock alerts are summarized, so that a storm does not bury an outage. */
+function summarize(alerts: readonly Alert[]): readonly Pick<Alert, "id" | "page" | "title" | "nextStep">[] {
+  const locks = alerts.filter(({ cause }) => cause === "stuck" || cause === "no_expiry");
+  if (locks.length <= STORM_ABOVE) return alerts;
+  const summary = {
+    id: "summary",
+    page: "/alerts",
+    title: `${locks.length} lock alerts`,
+    nextStep: "See the Alerts page.",
+  };
+  return [...alerts.filter((alert) => !locks.includes(alert)), summary];
+}
+
+function show({ id, page }: Pick<Alert, "id" | "page">, title: string, body: string): void {
   const notification = new Notification(title, { body, tag: id });
   notification.onclick = () => {
     window.focus();

@@ -30,7 +30,7 @@ async function startAlerts(entry: object, nodes = { voting: 5 }, env: Record<str
       voting,
       canLose: voting - 3,
     });
-    return { now: Date.now(), cluster, causes: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
+    return { now: Date.now(), cluster, issues: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
   };
   const alerts = new Alerts({
     store,
@@ -94,11 +94,8 @@ test.each([
 ])("Retry-After: %s sets a delay of %s ms", async (value, delayMs) => {
   const receiver = await startReceiver();
   receiver.answer(429, { "retry-after": value, date: "Fri, 01 Jan 2021 00:00:00 GMT" });
-  const now = Date.now();
-  const clock = vi.spyOn(Date, "now").mockReturnValue(now);
-  onTestFinished(() => clock.mockRestore());
-  const failure = await post({ url: receiver.url, form: "json", causes: [], afterMs: 0, name: "" }, {});
-  expect(failure).toMatchObject(delayMs === null ? { kind: "temporary" } : { retryAt: now + delayMs });
+  const { failure } = await post({ url: receiver.url, form: "json", causes: [], afterMs: 0, name: "" }, {});
+  expect(failure).toMatchObject(delayMs === null ? { kind: "temporary" } : { waitMs: delayMs });
 });
 
 test("a message that waits for a retry holds back only its own resolved message", async () => {
@@ -137,6 +134,9 @@ test("Retry-After pauses all messages to the webhook", async () => {
   await until(async () => (await list()).deliveries.length === 4, "the last message");
   expect(receiver.received).toHaveLength(1);
   clock.mockReturnValue(Date.now() + 60_000);
+  const now = performance.now.bind(performance);
+  const steady = vi.spyOn(performance, "now").mockImplementation(() => now() + 120_000);
+  onTestFinished(() => steady.mockRestore());
   await until(() => receiver.received.length === 5, "all messages");
 });
 

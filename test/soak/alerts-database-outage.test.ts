@@ -51,7 +51,7 @@ describe.skipIf(programs === null)("alerts without the database", () => {
         consoles.set(alerts, (consoles.get(alerts) ?? 0) + 1);
         const nodes = NODE_IDS.map((id, index) => clusterNode(id, { voting: index < voting }));
         const cluster = clusterOf({ nodes, voting, canLose: voting - 3 });
-        return { now: Date.now(), cluster, causes: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
+        return { now: Date.now(), cluster, issues: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
       },
     });
     consoles.set(alerts, 0);

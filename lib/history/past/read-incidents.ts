@@ -27,7 +27,10 @@ export async function readIncidents(store: Store, found: FoundHere, now: number)
   const outages = outagesIn(await lanesIn(store, range))
     .slice(-INCIDENTS_MAX)
     .map((outage) => ({ ...outage, id: `outage-${outage.at}` }));
-  const doubleHolders = eachOnce([...found.list(), ...(await doubleHoldersIn(store, range))]).slice(0, INCIDENTS_MAX);
+  const doubleHolders = eachOnce([
+    ...found.list().slice(0, INCIDENTS_MAX),
+    ...(await doubleHoldersIn(store, range)),
+  ]).slice(0, INCIDENTS_MAX);
   return {
     readAt: now,
     since: Math.min(range.from, found.since),

@@ -10,6 +10,8 @@ import { incidentOf, withActivity } from "./report";
 
 /** Incidents that are remembered; the oldest goes first. */
 const INCIDENTS_MAX = 200;
+/** Those of a burst stay beyond that number, up to `LOST_TOKENS_MAX`, until the alerts and the history have read them. */
+const BURST_MS = 60_000;
 /** Tokens that are followed after they lost a key. If there are more, the oldest are dropped. */
 const LOST_TOKENS_MAX = 5000;
 /** Resources whose actions are remembered, and actions on each. */
@@ -170,7 +172,8 @@ export class IncidentWatch {
 
   #raise(incident: DoubleHolder): void {
     this.#incidents.push(incident);
-    if (this.#incidents.length > INCIDENTS_MAX) this.#incidents.shift();
+    const isRecent = Math.abs(incident.at - (this.#incidents[0]?.at ?? 0)) < BURST_MS;
+    this.#incidents.splice(0, this.#incidents.length - (isRecent ? LOST_TOKENS_MAX : INCIDENTS_MAX));
     for (const listener of this.#listeners) listener(incident);
   }
 }

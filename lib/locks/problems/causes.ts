@@ -4,7 +4,7 @@ import type { LockRow } from "../list/row";
 import type { LockStore } from "../lock-store";
 import { type AdviceFacts, advise, shouldFinishForceExpire } from "./advice";
 import { FollowedActions } from "./followed";
-import { causesOf } from "./group";
+import { type Issue, listIssues } from "./group";
 
 const CAUSES_MAX = 50;
 /** Locks that the list of causes names for each. */
@@ -14,13 +14,15 @@ const MANY = 5000;
 const SHARED_MS = 2000;
 const PROBLEMS = { q: "is:problem", sort: "attention" } as const;
 
+type FirstCauses = Pick<CauseList, "causes" | "total">;
+
 export type CausesNow = ReturnType<Causes["at"]>;
 
 /** What needs attention, by its cause. */
 export class Causes {
   readonly #store: LockStore;
   readonly #followed = new FollowedActions();
-  #last: (ReturnType<typeof causesOf> & { readonly at: number }) | null = null;
+  #last: (FirstCauses & { readonly at: number }) | null = null;
 
   constructor(store: LockStore) {
     this.#store = store;
@@ -36,10 +38,8 @@ export class Causes {
     const forced = this.#store.forced.listRemaining(this.#store.rows.all);
     // Callers may wait for the database before they group, and a lock that has ended by then has no facts.
     const isListed = ({ isCurrent, resource }: LockRow): boolean => isCurrent || this.#store.rows.all.has(resource);
-    const group = (itemsMax: number, causesMax: number): ReturnType<typeof causesOf> =>
-      causesOf(locks.filter(isListed), cluster, {
-        itemsMax,
-        causesMax,
+    const group = (): Issue[] =>
+      listIssues(locks.filter(isListed), cluster, {
         now,
         adviseLock: (resource) => advise(readFacts(resource)),
         waits: this.#store.waits,
@@ -47,30 +47,28 @@ export class Causes {
           forced.filter(isListed).filter(({ resource }) => shouldFinishForceExpire(readFacts(resource))),
         ),
       });
-    let complete: readonly Cause[] | undefined;
     return {
-      /** Every lock of a listed cause. */
-      listResources: (id: string): string[] => {
-        complete ??= group(Number.POSITIVE_INFINITY, CAUSES_MAX).causes;
-        return complete.find((cause) => cause.id === id)?.items.map(({ resource }) => resource) ?? [];
-      },
+      /** Every issue, most urgent first. */
+      all: group,
       list: (): CauseList => {
-        const { causes, total } = this.#grouped(locks.length + forced.length, now, () => group(NAMED_MAX, CAUSES_MAX));
+        const { causes, total } = this.#grouped(locks.length + forced.length, now, group);
         const followed = this.#followed.list(readAt, (resource) => this.#store.history.timelineOf(resource));
         const { confirmed, possible } = this.#store.rows.counters(context);
         return { readAt, causes, total, confirmed, possible, followed };
       },
       /** One cause, with as many of its locks as one action takes; null when it is over. */
-      find: (id: string): Cause | null => {
-        const all = group(BULK_ITEMS_MAX, Number.POSITIVE_INFINITY);
-        return all.causes.find((cause) => cause.id === id) ?? null;
-      },
+      find: (id: string): Cause | null =>
+        group()
+          .find((issue) => issue.id === id)
+          ?.describe(BULK_ITEMS_MAX) ?? null,
     };
   }
 
-  #grouped(lockCount: number, now: number, group: () => ReturnType<typeof causesOf>): ReturnType<typeof causesOf> {
+  #grouped(lockCount: number, now: number, group: () => Issue[]): FirstCauses {
     if (this.#last !== null && lockCount > MANY && now - this.#last.at < SHARED_MS) return this.#last;
-    this.#last = { ...group(), at: now };
+    const issues = group();
+    const causes = issues.slice(0, CAUSES_MAX).map((issue) => issue.describe(NAMED_MAX));
+    this.#last = { causes, total: issues.length, at: now };
     return this.#last;
   }
 }

@@ -51,10 +51,14 @@ interface Group
   freeAt: number;
 }
 
+/** An issue without its advice and texts, which are too costly to compute for thousands. */
+export interface Issue extends Pick<Cause, "id" | "kind"> {
+  readonly locks: readonly { readonly resource: string }[];
+  /** @param itemsMax number of locks to name */
+  describe(itemsMax: number): Cause;
+}
+
 interface Grouping {
-  /** Locks that are named for each cause. */
-  readonly itemsMax: number;
-  readonly causesMax: number;
   /** Monotonic milliseconds. */
   readonly now: number;
   readonly adviseLock: (resource: string) => Advice;
@@ -75,14 +79,8 @@ const NAMES_MAX = 3;
 /**
  * Problems by their cause, most urgent first. Locks that are a problem only because of a node's failure belong to the cause of that node. The locks
  * of one deadlock, or of one absent client, are one cause. The others share a cause when the kind of problem, the pattern of their names and the holder are the same.
- *
- * @returns the first `causesMax`, and how many there are
  */
-export function causesOf(
-  locks: Iterable<ProblemLock>,
-  cluster: Cluster,
-  grouping: Grouping,
-): { readonly causes: Cause[]; readonly total: number } {
+export function listIssues(locks: Iterable<ProblemLock>, cluster: Cluster, grouping: Grouping): Issue[] {
   const troubled = nodeGroups(cluster);
   const groups = new Map(troubled.map((group) => [group.key, group]));
   const absent = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
@@ -100,8 +98,12 @@ export function causesOf(
     if (failure === undefined || hasOwnProblem(lock, hasQuorum)) addSeparately(lock, identifyGroup(lock, waits));
     else add(lock, failure);
   }
-  const sorted = [...groups.values()].sort(byUrgency);
-  return { causes: sorted.slice(0, grouping.causesMax).map((group) => causeOf(group, grouping)), total: sorted.length };
+  return [...groups.values()].sort(byUrgency).map((group) => ({
+    id: idOf(group),
+    kind: group.kind,
+    locks: group.locks,
+    describe: (itemsMax) => causeOf(group, itemsMax, grouping),
+  }));
 }
 
 function add(lock: ProblemLock, group: Group): void {
@@ -231,15 +233,19 @@ function kindOf(lock: ProblemLock): Kind {
   return status === "possibly_held" ? "unclear" : (CAUSE_KINDS.find((kind) => kind === status) ?? "expiry");
 }
 
-function causeOf(group: Group, { itemsMax, now, adviseLock }: Grouping): Cause {
-  const { key, kind, pattern, holder, nodes, trouble, locks, counts, signs, freeAt } = group;
+function idOf({ kind, key }: Group): string {
+  return `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`;
+}
+
+function causeOf(group: Group, itemsMax: number, { now, adviseLock }: Grouping): Cause {
+  const { kind, pattern, holder, nodes, trouble, locks, counts, signs, freeAt } = group;
   const order = LEADING_ACTIONS[kind];
   const leading = order && pickByAdvice(locks, order, adviseLock);
   const first = (leading ? [leading, ...locks.filter((lock) => lock !== leading)] : locks).slice(0, itemsMax);
   const client = trouble === null ? findOnlyClient(locks) : undefined;
   const names = pattern !== null && locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
   return {
-    id: `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`,
+    id: idOf(group),
     kind,
     locks: locks.length,
     locksListedSeparately: group.locksListedSeparately,

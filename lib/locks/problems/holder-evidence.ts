@@ -20,7 +20,8 @@ export function isHolderAbsent(evidence: readonly Pick<Evidence, "kind">[]): boo
 export function assessStatus({ status, statusSince }: HolderClient, readAt: number): Findings {
   const never = Number.POSITIVE_INFINITY;
   if (status !== "disconnected" && status !== "unresponsive") return { evidence: [], moreInMs: never };
-  const forMs = readAt - statusSince;
+  // A status from the future predates a step of the clock. Waiting for that time would hide the issue.
+  const forMs = statusSince - readAt > STATUS_LASTS_MS ? STATUS_LASTS_MS : readAt - statusSince;
   if (forMs < STATUS_LASTS_MS) return { evidence: [], moreInMs: STATUS_LASTS_MS - forMs };
   const text =
     status === "disconnected"

@@ -20,7 +20,7 @@ let voting = 5;
 async function facts(): Promise<Facts> {
   const nodes = NODE_IDS.map((id, index) => clusterNode(id, { voting: index < voting }));
   const cluster = clusterOf({ nodes, voting, canLose: voting - 3 });
-  return { now: Date.now(), cluster, causes: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
+  return { now: Date.now(), cluster, issues: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
 }
 
 beforeEach(async () => {

@@ -16,7 +16,7 @@ async function facts(): Promise<Facts> {
     state: "up",
   }));
   const cluster = { n: 3, quorum: 2, voting, canLose: voting - 2, nodes } as unknown as Facts["cluster"];
-  return { now: Date.now(), cluster, causes: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
+  return { now: Date.now(), cluster, issues: [], areCausesWhole: true, lockOf: () => undefined, incidents: [] };
 }
 
 const alerts = new Alerts({

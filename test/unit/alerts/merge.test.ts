@@ -54,3 +54,9 @@ test("an ended silence stays ended, and new ones are kept", () => {
   const state = (...ids: string[]) => ({ ...EMPTY, mutes: ids.map(silence) });
   expect(mergeStates(state("ended"), state("ended", "ours"), state("theirs"))).toEqual(state("theirs", "ours"));
 });
+
+test("a pending resolution is kept although the clock stepped back after the alert was sent", () => {
+  const base = { ...EMPTY, messages: [{ ...sent("began", 600), order: 600 }] };
+  const local = { ...EMPTY, messages: [...base.messages, pending("ended", 5, { order: 601 })] };
+  expect(mergeStates(base, local, base).messages.map(({ event }) => event)).toEqual(["began", "ended"]);
+});

@@ -4,7 +4,7 @@ import { recheckAlerts } from "@/lib/alerts/list";
 import { maintenanceIn } from "@/lib/alerts/node-rules";
 import { sightOf } from "@/lib/alerts/problems";
 import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
-import type { Cluster, ClusterNode, LockState } from "@/lib/api/contract";
+import type { Cause, Cluster, ClusterNode, LockState } from "@/lib/api/contract";
 import {
   causeOf,
   clusterNode,
@@ -28,8 +28,9 @@ function cluster(changes: Readonly<Record<string, Partial<ClusterNode>>> = {}): 
   return clusterOf({ nodes, voting, canLose: voting - 3 });
 }
 
-function facts(over: Partial<Facts> = {}): Facts {
-  const nothing = { now: NOW, cluster: cluster(), causes: [], areCausesWhole: true, incidents: [] };
+function facts({ causes = [], ...over }: Partial<Facts> & { readonly causes?: readonly Cause[] } = {}): Facts {
+  const issues = causes.map((cause) => ({ ...cause, locks: cause.items, describe: () => cause }));
+  const nothing = { now: NOW, cluster: cluster(), issues, areCausesWhole: true, incidents: [] };
   return { ...nothing, lockOf: () => undefined, ...over };
 }
 
@@ -128,7 +129,7 @@ test("a stored lock alert does not resolve because the rules are missing", () =>
 describe("a lock", () => {
   const specs = (holder: ReadingSpec, nodes: string) =>
     NODE_IDS.map((id): ReadingSpec => (nodes.includes(id) ? holder : "-"));
-  const withLock = (lock: LockState, kind: "stuck" | "no_expiry", more: Partial<Facts> = {}) =>
+  const withLock = (lock: LockState, kind: "stuck" | "no_expiry", more: Parameters<typeof facts>[0] = {}) =>
     facts({ causes: [causeOf({ kind })], lockOf: () => lock, ...more });
   const seenHere = new Set([causeOf().id]);
 
@@ -181,6 +182,23 @@ describe("a lock", () => {
     // A removed rule or pattern, and an alert of an earlier version.
     for (const evidence of ["rule", "configuration", null] as const)
       expect(recheck(evidence, restarted)?.goneAt).toBe(NOW);
+  });
+
+  test("that an alert does not name keeps it firing while a node that may have it is down", () => {
+    const lock = lockView("leftover", specs(["8f3a91c2", null], "a"));
+    const issues = withLock(lock, "no_expiry").issues.map((issue) => ({
+      ...issue,
+      locks: [...issue.locks, { resource: "orders:43" }],
+      describe: () => ({ ...issue.describe(1), locks: 2 }),
+    }));
+    const alert = alertIn(facts({ issues, lockOf: () => lock }));
+    expect([isOver(alert, facts({ cluster: cluster({ b: DOWN }) })), isOver(alert, facts())]).toEqual([false, true]);
+  });
+
+  test("that every node reports as free is over, even without rules and a complete list", () => {
+    const alert = alertIn(withLock(lockView("held", HELD_SPECS), "stuck"));
+    const reread = new Map([["orders:42", lockView("free", specs("-", ""))]]);
+    expect(isOver(alert, facts({ areRulesMissing: true, areCausesWhole: false, reread }))).toBe(true);
   });
 
   test("is not judged before all locks are", () => {

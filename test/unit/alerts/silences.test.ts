@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { progress } from "@/lib/alerts/progress";
 import { describeScope, isAlertSilenced } from "@/lib/alerts/silences";
 import type { Mute, Problem, StoredAlert } from "@/lib/alerts/state";
-import { encodeLockScope } from "@/lib/api/contract";
+import { encodeLockScope, matchSilencedLocks } from "@/lib/api/contract";
 
 function silence(scope: Parameters<typeof encodeLockScope>[0]): Mute {
   return { id: "s", at: 0, until: 1, person: "ann", reason: null, node: null, cause: encodeLockScope(scope) };
@@ -23,7 +23,8 @@ const STUCK: Problem = {
 test("a group notifies unless all of its locks are silenced, and still resolves", () => {
   let alerts: StoredAlert[] = [];
   const observe = (names: string[], silences: Mute[]): string[] => {
-    const problems = names.length === 0 ? [] : [{ ...STUCK, scope: describeScope(names, names.length, silences) }];
+    const problems =
+      names.length === 0 ? [] : [{ ...STUCK, scope: describeScope(names, matchSilencedLocks(silences)) }];
     const channels = [{ id: "chat", causes: [STUCK.cause], afterMs: 0 }];
     const next = progress(alerts, { problems, isOver: () => true }, { channels, isMuted: () => false, now: 0 });
     alerts = next.alerts;
@@ -37,10 +38,6 @@ test("a group notifies unless all of its locks are silenced, and still resolves"
   expect(observe(["job:1", "job:2"], [])).toEqual([]);
   expect(observe(["job:[12]"], exact)).toEqual([]);
   expect(observe([], exact)).toEqual(["ended"]);
-});
-
-test("a group with unknown members is not silenced", () => {
-  expect(describeScope(["a"], 2, [silence({ resource: "a" })])?.isSilenced).toBe(false);
 });
 
 test("a lock silence matches nothing under the rule that earlier releases apply", () => {

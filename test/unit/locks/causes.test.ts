@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { causeFacts, causeTitle, getCauseLook } from "@/components/overview/cause-words";
 import type { Cluster, ClusterNode, Evidence } from "@/lib/api/contract";
-import { causesOf, type ProblemLock } from "@/lib/locks/problems/group";
+import { listIssues, type ProblemLock } from "@/lib/locks/problems/group";
 import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 
 type Made = Partial<Omit<ProblemLock, "evidence" | "states">> & {
@@ -40,7 +40,7 @@ function without(...down: readonly string[]): Cluster {
 }
 
 function grouped(locks: readonly ProblemLock[], cluster = clusterOf(), now = 0) {
-  return causesOf(locks, cluster, { itemsMax: 3, causesMax: 9, now, adviseLock }).causes;
+  return listIssues(locks, cluster, { now, adviseLock }).map((issue) => issue.describe(3));
 }
 const brief = (locks: readonly ProblemLock[], cluster?: Cluster) =>
   grouped(locks, cluster).map(({ kind, names, holder, locks: count }) => [kind, names, holder, count]);
@@ -146,17 +146,11 @@ test("a cause keeps its id while locks come and go, and its time runs down", () 
   expect(two).toMatchObject({ names: "order:*", freeFromMs: 50_000 });
 });
 
-test("of very many causes the first ones are answered, with the number of all", () => {
-  const locks = Array.from({ length: 30 }, (_, index) => stuck(`pattern${index}:1`));
-  const { causes, total } = causesOf(locks, clusterOf(), { itemsMax: 3, causesMax: 9, now: 0, adviseLock });
-  expect([causes.length, total]).toEqual([9, 30]);
-});
-
 test("a failed node's issue counts the affected locks that have issues of their own", () => {
   const unfinished = lock("orders:1", { verdict: "leftover", silent: ["e"] });
   const readFacts = (locks: readonly ProblemLock[]) => {
-    const grouping = { itemsMax: 3, causesMax: 9, now: 0, adviseLock, unfinished: new Set([unfinished]) };
-    const { causes } = causesOf(locks, without("e"), grouping);
+    const grouping = { now: 0, adviseLock, unfinished: new Set([unfinished]) };
+    const causes = listIssues(locks, without("e"), grouping).map((issue) => issue.describe(3));
     return causes.filter(({ kind }) => kind === "nodes").map(causeFacts);
   };
   expect(readFacts([unfinished])).toEqual(["1 lock, listed in another issue"]);

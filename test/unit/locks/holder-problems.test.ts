@@ -63,7 +63,8 @@ function watch(
       .list()
       .causes.map((cause) => causeSchema.parse(cause));
   const notify = (): void => {
-    const facts = { now, cluster, causes: causes(), areCausesWhole: true, lockOf: lock, incidents: [] };
+    const issues = new Causes(store).at(cluster, context(), readFacts).all();
+    const facts = { now, cluster, issues, areCausesWhole: true, lockOf: lock, incidents: [] };
     const sight = sightOf(facts, { alerts, mutes: [], maintenance: [], seenHere: new Set(alerts.map(({ id }) => id)) });
     const next = progress(alerts, sight, {
       channels: [{ id: "hook", causes: ["stuck"], afterMs: 0 }],

@@ -138,6 +138,22 @@ describe("an incident, with its cause", () => {
     expect(rig.raised).toEqual([]);
   });
 
+  test("a flush that affects hundreds of locks keeps all of them listed for the alerts", () => {
+    const names = Array.from({ length: 300 }, (_, index) => `orders:${index}`);
+    const seeAll = (text: string): void => {
+      for (const name of names) rig.see(text, name);
+    };
+    seeAll(HELD);
+    rig.pass(2000);
+    seeAll("B@50000 B@50000 B@50000 B@50000 B@50000");
+    rig.pass(500);
+    rig.say("abcde", () => ({ flushes: 1 }));
+    rig.pass(500);
+    seeAll("B@50000 B@50000 B@50000 B@50000 B@50000");
+    rig.pass(2000);
+    expect(rig.list()).toHaveLength(names.length);
+  });
+
   test("a lock without expiry was promised for ever", () => {
     rig.see("A A A A A");
     rig.pass(2000);

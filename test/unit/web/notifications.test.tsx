@@ -71,3 +71,11 @@ it("one of several tabs shows each alert once, also after that tab was closed", 
   await vi.advanceTimersByTimeAsync(10_000);
   await waitFor(() => expect(shown).toEqual(["No quorum", "Resolved: No quorum"]));
 });
+
+it("shows a storm of lock alerts as one notification, beside an outage", async () => {
+  const locks = Array.from({ length: 55 }, (_, index): Alert => ({ ...ALERT, id: `stuck-${index}`, cause: "stuck" }));
+  alerts = [...locks, ALERT];
+  stubApi({ "GET /alerts": () => [{ alerts }] });
+  openTab();
+  await waitFor(() => expect(shown).toEqual(["No quorum", "55 lock alerts"]));
+});

@@ -1,0 +1,67 @@
+import { createHash } from "node:crypto";
+import { describeStorm } from "./lock-rules";
+import type { Problem, StoredAlert, Told } from "./state";
+
+/** With more unannounced alerts of one cause than this, those that are due together are one message. */
+const STORM_ABOVE = 10;
+
+/** What a receiver sees as one alert: an alert, or the summary of several. */
+export interface Notice extends Pick<Problem, "id" | "cause" | "title" | "text" | "nextStep" | "runbookUrl" | "page"> {
+  readonly since: number;
+  /** The alerts behind it. */
+  readonly members: readonly StoredAlert[];
+}
+
+/** What a channel was told is firing, by the ID under which it knows it. A summary fires as long as one of its alerts does. */
+export function listNotices(alerts: readonly StoredAlert[], channel: string): Map<string, Notice> {
+  const groups = new Map<string, [StoredAlert, ...StoredAlert[]]>();
+  for (const alert of alerts) {
+    const told = alert.told[channel];
+    if (told === undefined || told.since === null) continue;
+    const id = told.summary?.id ?? alert.id;
+    if (groups.has(id)) groups.get(id)?.push(alert);
+    else groups.set(id, [alert]);
+  }
+  return new Map(
+    [...groups].map(([id, members]) => {
+      const [first] = members;
+      const { since = null, summary } = first.told[channel] ?? {};
+      const words = summary === undefined ? first : { ...describeMembers(members), title: summary.title };
+      return [id, { ...words, id, since: since ?? first.since, members }];
+    }),
+  );
+}
+
+/**
+ * Decides whether alerts of one cause are announced together.
+ *
+ * @param due those that fire now
+ * @param waiting number of those that fire once they have lasted long enough
+ */
+export function summarize(due: readonly StoredAlert[], waiting: number): Pick<Told, "since" | "summary"> | null {
+  const cause = due[0]?.cause;
+  if ((cause !== "stuck" && cause !== "no_expiry") || due.length < 2 || due.length + waiting <= STORM_ABOVE)
+    return null;
+  // From the alerts alone, so that Alertmanager deduplicates consoles that have lost their database.
+  const digest = createHash("sha256")
+    .update(
+      due
+        .map(({ id }) => id)
+        .sort()
+        .join(),
+    )
+    .digest("hex");
+  return {
+    since: Math.min(...due.map(({ since }) => since)),
+    summary: { id: `summary-${digest.slice(0, 16)}`, title: describeMembers(due).title },
+  };
+}
+
+function describeMembers(members: readonly StoredAlert[]): Omit<Notice, "id" | "since" | "members"> {
+  const names = members.flatMap(({ locks }) => locks.map(({ resource }) => resource));
+  const runbooks = [...new Set(members.map(({ runbookUrl }) => runbookUrl))];
+  return {
+    ...describeStorm(members[0]?.cause === "stuck" ? "stuck" : "no_expiry", members.length, names),
+    runbookUrl: runbooks.length === 1 ? runbooks[0] : undefined,
+  };
+}
