@@ -2,6 +2,7 @@ import * as z from "zod";
 import {
   AppError,
   endpoint,
+  type LockNote,
   type NoteList,
   noteBodySchema,
   noteListSchema,
@@ -14,7 +15,7 @@ export const listNotes = endpoint("GET /locks/{id}/notes", {
   summary: "List the notes on a lock",
   params: lockParamsSchema,
   answer: noteListSchema,
-  run: ({ params }, context: ActionContext) => notesOn(params.resource, context),
+  run: async ({ params }, context: ActionContext) => describeNotes(await context.cluster.notes.list(params.resource)),
 });
 
 export const addNote = endpoint("POST /locks/{id}/notes", {
@@ -27,8 +28,8 @@ export const addNote = endpoint("POST /locks/{id}/notes", {
   async run({ params: { resource }, body: { text } }, context: ActionContext) {
     const { newId, wallClock } = context.cluster;
     const person = context.caller.actor;
-    await written(context.cluster.notes.add({ id: newId(), at: Math.round(wallClock()), person, resource, text }));
-    return notesOn(resource, context);
+    const note = { id: newId(), at: Math.round(wallClock()), person, resource, text };
+    return describeNotes(await written(context.cluster.notes.add(note)));
   },
 });
 
@@ -42,14 +43,14 @@ export const endNote = endpoint("DELETE /locks/{id}/notes/{note}", {
     .transform(({ id, note }) => ({ resource: id, note })),
   answer: noteListSchema,
   async run({ params: { resource, note } }, context: ActionContext) {
-    const isEnded = await written(context.cluster.notes.end(note, resource, Math.round(context.cluster.wallClock())));
-    if (!isEnded) throw new AppError("not_found", "Note not found on this lock.");
-    return notesOn(resource, context);
+    const notes = await written(context.cluster.notes.end(note, resource, Math.round(context.cluster.wallClock())));
+    if (notes === null) throw new AppError("not_found", "Note not found on this lock.");
+    return describeNotes(notes);
   },
 });
 
-async function notesOn(resource: string, { cluster: { notes } }: ActionContext): Promise<NoteList> {
-  return { notes: (await notes.list(resource)).map(({ resource: _, ...note }) => note) };
+function describeNotes(notes: readonly LockNote[]): NoteList {
+  return { notes: notes.map(({ id, at, person, text }) => ({ id, at, person, text })) };
 }
 
 /** @throws AppError record_unavailable with the reason of the store */
@@ -58,6 +59,10 @@ async function written<Result>(write: Promise<Result>): Promise<Result> {
     return await write;
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new AppError("record_unavailable", `The note could not be saved. ${reason}`, { cause });
+    throw new AppError(
+      "record_unavailable",
+      `The change to the note was not confirmed. It is safe to repeat. ${reason}`,
+      { cause },
+    );
   }
 }

@@ -190,5 +190,9 @@ function reportMissing(): never {
 }
 
 function reportUnavailable(cause: Error): never {
-  throw new AppError("record_unavailable", `The rule could not be changed. ${cause.message}`, { cause });
+  throw new AppError(
+    "record_unavailable",
+    `The change to the rule was not confirmed. It is safe to repeat. ${cause.message}`,
+    { cause },
+  );
 }

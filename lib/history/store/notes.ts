@@ -1,8 +1,11 @@
 import type { LockNote } from "@/lib/api/contract";
+import type { StoreDatabase } from "./database";
 import type { Store } from "./store";
 
 /** Open notes that are read at once. */
 const NOTES_MAX = 500;
+
+type Note = LockNote & { readonly resource: string };
 
 /** What people wrote about locks, for the next shift. */
 export class Notes {
@@ -13,28 +16,34 @@ export class Notes {
   }
 
   /** Notes that nobody has taken back, newest first. @param resource of all locks when left out */
-  async list(resource?: string): Promise<readonly (LockNote & { readonly resource: string })[]> {
-    const { database, owner } = this.#store;
-    let query = database
-      .selectFrom("notes")
-      .select(["id", "at", "person", "resource", "text"])
-      .where("cluster", "=", owner.cluster)
-      .where("ended_at", "is", null);
-    if (resource !== undefined) query = query.where("resource", "=", resource);
-    return query.orderBy("at", "desc").limit(NOTES_MAX).execute();
+  list(resource?: string): Promise<readonly Note[]> {
+    return this.#select(this.#store.database, resource);
   }
 
-  /** @throws WriteFailure */
-  async add(note: LockNote & { readonly resource: string }): Promise<void> {
+  /**
+   * Repeating a person's open note adds nothing: a commit can succeed although its reply is lost, and the caller then tries again.
+   *
+   * @returns the notes on the lock
+   * @throws WriteFailure
+   */
+  async add(note: Note): Promise<readonly Note[]> {
+    let notes: readonly Note[] = [];
     await this.#store.write(async (transaction) => {
+      // The lock on this row makes a retry wait for a first attempt that is still committing.
+      const lock = transaction.insertInto("store_values").values({ name: "notes lock", value: "null" });
+      await lock.onConflict((conflict) => conflict.column("name").doUpdateSet({ value: "null" })).execute();
+      notes = await this.#select(transaction, note.resource);
+      if (notes.some(({ person, text }) => person === note.person && text === note.text)) return;
       const row = { ...this.#store.owner, ...note, ended_at: null };
       await transaction.insertInto("notes").values(row).execute();
+      notes = await this.#select(transaction, note.resource);
     });
+    return notes;
   }
 
-  /** Takes a note back. It stays in the store. @returns false when there is no such note @throws WriteFailure */
-  async end(id: string, resource: string, at: number): Promise<boolean> {
-    let ended = 0n;
+  /** Takes a note back. It stays in the store. @returns the remaining notes on the lock; null when there is no such note @throws WriteFailure */
+  async end(id: string, resource: string, at: number): Promise<readonly Note[] | null> {
+    let notes: readonly Note[] | null = null;
     await this.#store.write(async (transaction) => {
       const { numUpdatedRows } = await transaction
         .updateTable("notes")
@@ -44,8 +53,18 @@ export class Notes {
         .where("cluster", "=", this.#store.owner.cluster)
         .where("ended_at", "is", null)
         .executeTakeFirst();
-      ended = numUpdatedRows;
+      if (numUpdatedRows > 0n) notes = await this.#select(transaction, resource);
     });
-    return ended > 0n;
+    return notes;
+  }
+
+  #select(database: StoreDatabase, resource?: string): Promise<Note[]> {
+    let query = database
+      .selectFrom("notes")
+      .select(["id", "at", "person", "resource", "text"])
+      .where("cluster", "=", this.#store.owner.cluster)
+      .where("ended_at", "is", null);
+    if (resource !== undefined) query = query.where("resource", "=", resource);
+    return query.orderBy("at", "desc").limit(NOTES_MAX).execute();
   }
 }

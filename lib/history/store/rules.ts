@@ -33,7 +33,10 @@ export class StoredRules {
   /** @throws the error of the database */
   async load({ database }: Store = this.#store): Promise<void> {
     const load = ++this.#loadsStarted;
-    const rows = await this.#select(database);
+    this.#apply(load, await this.#select(database));
+  }
+
+  #apply(load: number, rows: readonly Row[]): void {
     // A slow poll must not undo a change that was made since it began.
     if (load < this.#loadApplied) return;
     this.#loadApplied = load;
@@ -78,12 +81,15 @@ export class StoredRules {
 
   async #change(apply: (transaction: StoreDatabase, rows: readonly Row[]) => Promise<boolean>): Promise<boolean> {
     let isChanged = false;
+    let rows: readonly Row[] = [];
     await this.#store.write(async (transaction) => {
       // The lock on this row makes writers take turns, so the rows that they read stay current.
       await upsert(transaction, { name: "rules lock", value: "null" });
       isChanged = await apply(transaction, await this.#select(transaction));
+      // Read here, so that a committed change takes effect even if the database fails right after it.
+      rows = await this.#select(transaction);
     });
-    await this.refresh();
+    this.#apply(++this.#loadsStarted, rows);
     return isChanged;
   }
 

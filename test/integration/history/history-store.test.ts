@@ -44,12 +44,12 @@ describeStores("the store", (newPlace) => {
     const notes = new Notes(store);
     const note = { at: NOW, person: "ann", text: "Ask the ledger team at nine. ☎" };
     for (const [id, resource] of ["job", "job", "other"].entries()) {
-      await notes.add({ ...note, at: NOW + id, id: String(id), resource });
+      await notes.add({ ...note, at: NOW + id, id: String(id), resource, ...(id > 0 && { text: `Note ${id}` }) });
     }
     expect((await notes.list("job")).map(({ id }) => id)).toEqual(["1", "0"]);
-    expect(await notes.end("1", "other", NOW)).toBe(false);
-    expect(await notes.end("1", "job", NOW)).toBe(true);
-    expect(await notes.end("1", "job", NOW)).toBe(false);
+    expect(await notes.end("1", "other", NOW)).toBeNull();
+    expect(await notes.end("1", "job", NOW)).not.toBeNull();
+    expect(await notes.end("1", "job", NOW)).toBeNull();
     expect(await notes.list("job")).toEqual([{ ...note, id: "0", resource: "job" }]);
     expect(await notes.list()).toHaveLength(2);
     await store.close();

@@ -27,7 +27,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
     storedRules: undefined as never,
     rules: new LockRules(),
     patternsRead: ["*"],
-    notes: { list: async () => [], add: async () => undefined, end: async () => false },
+    notes: { list: async () => [], add: async () => [], end: async () => null },
     holdings: new Holdings(),
     isGuarded: false,
     maxTtlMs: 86_400_000,
