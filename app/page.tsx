@@ -1,6 +1,6 @@
 import { FirstValues } from "@/components/layout/first-values";
 import { OverviewSection } from "@/components/overview/overview-section";
-import { resourceIdOf, resourceOfId } from "@/lib/api/contract";
+import { resourceIdOf, resourceOfId } from "@/lib/contract";
 import { firstList, type PageProps, pageApi, titled } from "@/lib/server";
 
 /** If the database takes longer, the browser requests the incidents itself. */

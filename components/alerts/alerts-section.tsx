@@ -2,7 +2,7 @@
 
 import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Alert } from "@/lib/api/contract";
+import type { Alert } from "@/lib/contract";
 import { useAlerts } from "@/lib/web";
 import { RunbookLink } from "../rules/runbook-link";
 import { Badge } from "../ui/badge";

@@ -1,4 +1,4 @@
-import type { AlertCause } from "@/lib/api/contract";
+import type { AlertCause } from "@/lib/contract";
 
 export const CAUSE_WORDS: Readonly<Record<AlertCause, string>> = {
   no_quorum: "Outage",

@@ -1,4 +1,4 @@
-import type { AlertList } from "@/lib/api/contract";
+import type { AlertList } from "@/lib/contract";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { Panel } from "../ui/panel";

@@ -1,6 +1,6 @@
 import { BellOff } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { type Alert, matchSilencedLocks } from "@/lib/api/contract";
+import { type Alert, matchSilencedLocks } from "@/lib/contract";
 import { useAlerts } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";

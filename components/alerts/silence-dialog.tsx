@@ -1,5 +1,5 @@
 import { type FormEvent, type ReactNode, useState } from "react";
-import { ALERT_CAUSES, matchSilencedLocks, mayChange, readableKey, suggestPattern } from "@/lib/api/contract";
+import { ALERT_CAUSES, matchSilencedLocks, mayChange, readableKey, suggestPattern } from "@/lib/contract";
 import { formatDuration, muteAlerts, useAlerts, useCluster, useMe } from "@/lib/web";
 import { DatabaseNotice } from "../locks/database-notice";
 import { Button } from "../ui/button";

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { ALERT_CAUSES, type AlertList } from "@/lib/api/contract";
+import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
 import { unmuteAlerts } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";

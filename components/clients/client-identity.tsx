@@ -1,5 +1,5 @@
 import { Info } from "lucide-react";
-import type { HolderClient, LockHolding } from "@/lib/api/contract";
+import type { HolderClient, LockHolding } from "@/lib/contract";
 import { Link } from "../ui/link";
 import { ResourceName } from "../ui/resource-name";
 

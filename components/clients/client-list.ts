@@ -1,4 +1,4 @@
-import type { ClientStatus, ClientSummary } from "@/lib/api/contract";
+import type { ClientStatus, ClientSummary } from "@/lib/contract";
 
 /** In sort order. */
 export const STATUSES = ["disconnected", "unresponsive", "unknown", "responsive"] as const satisfies ClientStatus[];

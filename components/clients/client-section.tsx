@@ -3,7 +3,7 @@
 import { SearchX } from "lucide-react";
 import { useParams } from "next/navigation";
 import { useState } from "react";
-import type { ClientDetail } from "@/lib/api/contract";
+import type { ClientDetail } from "@/lib/contract";
 import { type BulkItem, type TakeAwayVerb, type Timed, useClient } from "@/lib/web";
 import { ActionDialog } from "../locks/actions/action-dialog";
 import { WatchedLockStatus } from "../locks/lock-status";

@@ -1,5 +1,5 @@
 import { CircleCheck, CirclePause, CircleQuestionMark, type LucideIcon, Unplug } from "lucide-react";
-import type { ClientStatus } from "@/lib/api/contract";
+import type { ClientStatus } from "@/lib/contract";
 import { Badge, type Tone } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 

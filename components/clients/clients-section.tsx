@@ -2,7 +2,7 @@
 
 import { Cpu, Search } from "lucide-react";
 import { parseAsBoolean, parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import type { ClientList, ClientSummary } from "@/lib/api/contract";
+import type { ClientList, ClientSummary } from "@/lib/contract";
 import { useClients } from "@/lib/web";
 import { FILTER_CHIP } from "../locks/list/list-controls";
 import { Button } from "../ui/button";

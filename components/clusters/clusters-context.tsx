@@ -2,7 +2,7 @@
 
 import { useSearchParams } from "next/navigation";
 import { createContext, type ReactNode, useContext, useEffect, useMemo } from "react";
-import type { ClusterSummary } from "@/lib/api/contract";
+import type { ClusterSummary } from "@/lib/contract";
 import { clusterOfPage } from "@/lib/web";
 
 /** What the settings say of a cluster. */

@@ -2,7 +2,7 @@
 
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
-import type { CauseList, Cluster } from "@/lib/api/contract";
+import type { CauseList, Cluster } from "@/lib/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { OutageBanner } from "../layout/banners";
 import { formatPossibleCount } from "../locks/possible-locks";

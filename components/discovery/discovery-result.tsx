@@ -1,5 +1,5 @@
 import { CircleCheck, CircleDashed, CircleOff, KeyRound, ServerOff } from "lucide-react";
-import type { DiscoveryAnswer } from "@/lib/api/contract";
+import type { DiscoveryAnswer } from "@/lib/contract";
 import { useForbiddenReason } from "@/lib/web";
 import { TimeAgo } from "../ui/clock-time";
 import { ButtonLink } from "../ui/link";

@@ -1,7 +1,7 @@
 "use client";
 
 import { RefreshCw, Search } from "lucide-react";
-import type { DiscoveryAnswer } from "@/lib/api/contract";
+import type { DiscoveryAnswer } from "@/lib/contract";
 import { type DiscoveryState, useDiscovery, useForbiddenReason } from "@/lib/web";
 import { LocksHeader } from "../locks/locks-header";
 import { Button } from "../ui/button";

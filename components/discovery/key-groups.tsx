@@ -1,5 +1,5 @@
 import { CircleCheck, CircleHelp, CircleSlash } from "lucide-react";
-import { type DiscoveryAnswer, type Rule, readableKey } from "@/lib/api/contract";
+import { type DiscoveryAnswer, type Rule, readableKey } from "@/lib/contract";
 import { useRules } from "@/lib/web";
 import { EditRuleButton, MarkButtons } from "../rules/rule-buttons";
 import { RULE_LABELS } from "../rules/rule-form";

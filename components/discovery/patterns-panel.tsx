@@ -1,4 +1,4 @@
-import type { DiscoveryAnswer } from "@/lib/api/contract";
+import type { DiscoveryAnswer } from "@/lib/contract";
 import { Panel } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { type HistoryEvent, resourceIdOf } from "@/lib/api/contract";
+import { type HistoryEvent, resourceIdOf } from "@/lib/contract";
 import { useAction } from "@/lib/web";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";

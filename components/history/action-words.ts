@@ -1,4 +1,4 @@
-import { type AuditEntry, readableKey } from "@/lib/api/contract";
+import { type AuditEntry, readableKey } from "@/lib/contract";
 
 interface ActionWords {
   readonly label: string;

@@ -1,4 +1,4 @@
-import { escapeInvisible, formatDuration, type HolderClient, readableKey } from "@/lib/api/contract";
+import { escapeInvisible, formatDuration, type HolderClient, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 
 /** One labelled field of an audit entry. `at` is Unix time in milliseconds. */

@@ -1,5 +1,5 @@
 import { Clock, Eraser, Gavel, type LucideIcon, Power, Scissors } from "lucide-react";
-import type { DoubleHolder, IncidentCause } from "@/lib/api/contract";
+import type { DoubleHolder, IncidentCause } from "@/lib/contract";
 import { formatDuration } from "@/lib/web";
 
 export const CAUSE_LOOKS: Readonly<Record<IncidentCause, { readonly icon: LucideIcon; readonly word: string }>> = {

@@ -1,5 +1,5 @@
 import { X } from "lucide-react";
-import { HISTORY_KINDS, type HistoryKind } from "@/lib/api/contract";
+import { HISTORY_KINDS, type HistoryKind } from "@/lib/contract";
 import { badgeLook } from "../ui/badge";
 import { inputLook } from "../ui/field";
 import { ACTION_CHOICES } from "./action-words";

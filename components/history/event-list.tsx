@@ -1,7 +1,7 @@
 import { Download, SearchX } from "lucide-react";
 import { useState } from "react";
 import { toast } from "sonner";
-import type { History, HistoryEvent } from "@/lib/api/contract";
+import type { History, HistoryEvent } from "@/lib/contract";
 import { asApiError, type EventFilter, type ExportFormat, exportHistory } from "@/lib/web";
 import { Button } from "../ui/button";
 import { download } from "../ui/download";

@@ -8,13 +8,7 @@ import {
   UserRound,
   UsersRound,
 } from "lucide-react";
-import {
-  type DoubleHolder,
-  formatDuration,
-  type HistoryEvent,
-  isPossibleOverlap,
-  readableKey,
-} from "@/lib/api/contract";
+import { type DoubleHolder, formatDuration, type HistoryEvent, isPossibleOverlap, readableKey } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS } from "../locks/verdicts";
 import { describeAction, describeTarget } from "./action-words";

@@ -1,6 +1,6 @@
 import { ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { HistoryEvent } from "@/lib/api/contract";
+import type { HistoryEvent } from "@/lib/contract";
 import { useServerTime } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";

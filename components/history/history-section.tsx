@@ -1,7 +1,7 @@
 "use client";
 
 import { useEffect } from "react";
-import type { AuditList } from "@/lib/api/contract";
+import type { AuditList } from "@/lib/contract";
 import { useAudit, useCluster, useHistory, useRecordProblem } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 import { Loaded } from "../ui/states";

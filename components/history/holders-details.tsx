@@ -1,5 +1,5 @@
 import { type CSSProperties, Fragment } from "react";
-import { type DoubleHolder, isPossibleOverlap } from "@/lib/api/contract";
+import { type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import { tokenHues } from "../locks/token-hue";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";

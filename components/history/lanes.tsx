@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import type { History } from "@/lib/api/contract";
+import type { History } from "@/lib/contract";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { useIsNarrow } from "../ui/use-media";
 import { Bar, LANES_LOOK, Lane, OVER_ALL_LANES } from "./lane";

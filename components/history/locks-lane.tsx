@@ -1,7 +1,7 @@
 import { scaleLinear } from "@visx/scale";
 import { AreaStack } from "@visx/shape";
 import type { ReactNode } from "react";
-import type { History } from "@/lib/api/contract";
+import type { History } from "@/lib/contract";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 import { Lane } from "./lane";
 import type { TimeScale } from "./time-axis";

@@ -1,5 +1,5 @@
 import clsx from "clsx";
-import type { HistoryEvent } from "@/lib/api/contract";
+import type { HistoryEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
 import { EVENT_LOOKS, getEventLook } from "./event-looks";
 import { Lane } from "./lane";

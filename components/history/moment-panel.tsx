@@ -1,4 +1,4 @@
-import { getLockStatus, type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/api/contract";
+import { getLockStatus, type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS } from "../locks/verdicts";

@@ -1,6 +1,6 @@
 import { ZoomIn, ZoomOut } from "lucide-react";
 import { type FormEvent, type ReactNode, useRef, useState } from "react";
-import { readMoment } from "@/lib/api/contract";
+import { readMoment } from "@/lib/contract";
 import { formatInput, useZone } from "@/lib/web";
 import { Button } from "../ui/button";
 import { inputLook } from "../ui/field";

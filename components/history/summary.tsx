@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import type { History } from "@/lib/api/contract";
+import type { History } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { CopyButton } from "../ui/copy-button";
 import { TextWithDurations } from "../ui/time-left";

@@ -1,4 +1,4 @@
-import type { History } from "@/lib/api/contract";
+import type { History } from "@/lib/contract";
 import { useZone } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 import { Lanes } from "./lanes";

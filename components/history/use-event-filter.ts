@@ -1,5 +1,5 @@
 import { parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import { HISTORY_KINDS } from "@/lib/api/contract";
+import { HISTORY_KINDS } from "@/lib/contract";
 import type { EventFilter } from "@/lib/web";
 
 const PARAMETERS = {

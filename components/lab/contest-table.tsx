@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 
 type Contest = Extract<LabEvent, { readonly kind: "contest" }>;
 

@@ -1,5 +1,5 @@
 import { memo, useLayoutEffect, useMemo, useRef, useState } from "react";
-import type { LabEvent, LabRun } from "@/lib/api/contract";
+import type { LabEvent, LabRun } from "@/lib/contract";
 import { overlapWords, seconds, wordsOf } from "./lab-words";
 import { crowdWords, type LogLine, logLines } from "./log-lines";
 import { overlappingsOf } from "./picture/lanes";

@@ -1,7 +1,7 @@
 "use client";
 
 import { useState } from "react";
-import type { Lab, LabRun } from "@/lib/api/contract";
+import type { Lab, LabRun } from "@/lib/contract";
 import { useForbiddenReason, useKeptRun, useLab, useLabRun } from "@/lib/web";
 import { Button } from "../ui/button";
 import { ButtonLink } from "../ui/link";

@@ -1,4 +1,4 @@
-import { type LabEvent, type LabRun, type LabVote, labClientName } from "@/lib/api/contract";
+import { type LabEvent, type LabRun, type LabVote, labClientName } from "@/lib/contract";
 import type { Overlapping } from "./picture/lanes";
 
 /** Seconds of a run's clock, with hundredths. */

@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { seconds } from "./lab-words";
 
 /** A line of the log: one event, or all events of a crowd in one contest. */

@@ -1,5 +1,5 @@
 import { type ReactNode, useMemo } from "react";
-import type { LabQuestion, LabRun, LabScenario } from "@/lib/api/contract";
+import type { LabQuestion, LabRun, LabScenario } from "@/lib/contract";
 import { isRunOn, type LabSeen } from "@/lib/web";
 import { Panel } from "../ui/panel";
 import { ContestTable } from "./contest-table";

@@ -1,4 +1,4 @@
-import { type LabEvent, labClientName } from "@/lib/api/contract";
+import { type LabEvent, labClientName } from "@/lib/contract";
 
 interface TokenOwner {
   /** Null for a token of no known client. */

@@ -1,5 +1,5 @@
 import { CircleCheck, CircleX, Info } from "lucide-react";
-import type { LabRun, LabScenario } from "@/lib/api/contract";
+import type { LabRun, LabScenario } from "@/lib/contract";
 import { isRunOn } from "@/lib/web";
 import { stateWords } from "./lab-words";
 

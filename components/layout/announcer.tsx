@@ -1,7 +1,7 @@
 "use client";
 
 import { useEffect, useRef, useState } from "react";
-import { type LockState, readableKey } from "@/lib/api/contract";
+import { type LockState, readableKey } from "@/lib/contract";
 import { type LockPage, useIsMuted, useLockPage } from "@/lib/web";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 

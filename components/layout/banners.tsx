@@ -3,7 +3,7 @@
 import { CloudOff, TriangleAlert } from "lucide-react";
 import { usePathname } from "next/navigation";
 import type { ReactNode } from "react";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { useCluster, useConnection } from "@/lib/web";
 import { unreadTitle } from "../overview/unread-notice";
 import { Link } from "../ui/link";

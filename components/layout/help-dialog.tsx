@@ -1,5 +1,5 @@
 import { CircleQuestionMark } from "lucide-react";
-import { VERDICTS } from "@/lib/api/contract";
+import { VERDICTS } from "@/lib/contract";
 import { QUALIFIERS, useIsSingleNode } from "@/lib/web";
 import { STATUS_LOOKS } from "../clients/client-status";
 import { LOCK_STATUS_LOOKS, SINGLE_NODE_MEANINGS, VERDICT_LOOKS } from "../locks/verdicts";

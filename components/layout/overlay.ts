@@ -1,4 +1,4 @@
-import type { Rule } from "@/lib/api/contract";
+import type { Rule } from "@/lib/contract";
 import { Store, type TakeAwayVerb, useStore } from "@/lib/web";
 import type { ActionItem } from "../locks/actions/targets";
 import type { ReleaseTarget } from "../locks/request-release";

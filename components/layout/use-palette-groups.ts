@@ -1,5 +1,5 @@
 import { ArrowRight, Boxes, Cpu, Plus, ScanSearch, Search, Server } from "lucide-react";
-import { isProblem, readableKey, resourceIdOf } from "@/lib/api/contract";
+import { isProblem, readableKey, resourceIdOf } from "@/lib/contract";
 import { belowProxy, useClients, useCluster, useForbiddenReason, useLocksNamed, withCluster } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { searchClients } from "../clients/client-list";

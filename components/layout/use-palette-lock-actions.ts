@@ -1,5 +1,5 @@
 import { Ban, Hand, List, LockOpen } from "lucide-react";
-import { readableKey } from "@/lib/api/contract";
+import { readableKey } from "@/lib/contract";
 import { useLocksNamed } from "@/lib/web";
 import { listQuickActions } from "../locks/quick-actions";
 import { useBlockedReason } from "../locks/use-blocked-reason";

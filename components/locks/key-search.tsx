@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useEffectEvent } from "react";
-import { type FoundKey, type KeySearchResult, readableKey } from "@/lib/api/contract";
+import { type FoundKey, type KeySearchResult, readableKey } from "@/lib/contract";
 import { useForbiddenReason, useKeySearch } from "@/lib/web";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";

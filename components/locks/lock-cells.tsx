@@ -1,5 +1,5 @@
 import { memo, type ReactNode } from "react";
-import { getLockStatus, getSecondaryVerdict, type LockState, readableKey, seenForMs } from "@/lib/api/contract";
+import { getLockStatus, getSecondaryVerdict, type LockState, readableKey, seenForMs } from "@/lib/contract";
 import { belowProxy, type Timed } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { usePath } from "../ui/link";

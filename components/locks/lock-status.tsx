@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { memo, type ReactNode } from "react";
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import { useLockPage, useWatchedLock } from "@/lib/web";
 import { useVerdictTooltip } from "./verdict-tooltip";
 import { getLockLook } from "./verdicts";

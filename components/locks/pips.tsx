@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { type CSSProperties, Fragment, memo } from "react";
-import type { LockState, Reading } from "@/lib/api/contract";
+import type { LockState, Reading } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { isPossibleLock, LOCK_STATUS_LOOKS } from "./verdicts";
 

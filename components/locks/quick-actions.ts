@@ -1,4 +1,4 @@
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import { openOverlay } from "../layout/overlay";
 import { toActionItems, whyNotRevocable } from "./actions/targets";
 

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { HolderClient, LockDetail } from "@/lib/api/contract";
+import type { HolderClient, LockDetail } from "@/lib/contract";
 import { requestRelease, useCluster } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { Button } from "../ui/button";

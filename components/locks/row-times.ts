@@ -1,4 +1,4 @@
-import { type LockState, seenForMs } from "@/lib/api/contract";
+import { type LockState, seenForMs } from "@/lib/contract";
 import { ageOf, formatCountdown, type Timed, useTicking } from "@/lib/web";
 import { barStep } from "./validity-bar";
 

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import { type LockDetail, TRACE_COST, TRACE_MS_DEFAULT, TRACE_MS_MAX, type Trace } from "@/lib/api/contract";
+import { type LockDetail, TRACE_COST, TRACE_MS_DEFAULT, TRACE_MS_MAX, type Trace } from "@/lib/contract";
 import { formatDuration, traceLock } from "@/lib/web";
 import { IdentityNote } from "../clients/client-identity";
 import { Badge } from "../ui/badge";

@@ -1,4 +1,4 @@
-import type { Role } from "@/lib/api/contract";
+import type { Role } from "@/lib/contract";
 import { useCluster, useForbiddenReason } from "@/lib/web";
 
 /**

@@ -1,6 +1,6 @@
 import { type FocusEvent, type PointerEvent, type ReactNode, useEffect, useId, useLayoutEffect, useState } from "react";
 import { createPortal } from "react-dom";
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import { useIsSingleNode } from "@/lib/web";
 import { useEscape } from "../ui/use-escape";
 import { arithmeticOf, marginSentence, meaningOf } from "./verdicts";

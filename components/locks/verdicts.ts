@@ -11,7 +11,7 @@ import {
   Split,
   TriangleAlert,
 } from "lucide-react";
-import { getLockStatus, LOCK_STATUS_LABELS, type LockState, type LockStatusKind } from "@/lib/api/contract";
+import { getLockStatus, LOCK_STATUS_LABELS, type LockState, type LockStatusKind } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { Tone } from "../ui/badge";
 

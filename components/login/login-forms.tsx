@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { useState } from "react";
-import type { Credentials } from "@/lib/api/contract";
+import type { Credentials } from "@/lib/contract";
 import { logIn } from "@/lib/web";
 import { Button } from "../ui/button";
 import { TextField } from "../ui/field";

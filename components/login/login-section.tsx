@@ -1,7 +1,7 @@
 "use client";
 
 import { useSearchParams } from "next/navigation";
-import type { LoginProblem } from "@/lib/api/contract";
+import type { LoginProblem } from "@/lib/contract";
 import { openAfterLogin } from "@/lib/web";
 import { LoginWays } from "./login-ways";
 

@@ -1,4 +1,4 @@
-import { assessAvailability, type Cluster, describeUnknownRoles } from "@/lib/api/contract";
+import { assessAvailability, type Cluster, describeUnknownRoles } from "@/lib/contract";
 import { nodeLook } from "./node-looks";
 
 /** Summary of all nodes. */

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import type { Cluster, ClusterNode } from "@/lib/api/contract";
+import type { Cluster, ClusterNode } from "@/lib/contract";
 import { drainNode, undrainNode } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";

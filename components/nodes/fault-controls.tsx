@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { ClusterNode } from "@/lib/api/contract";
+import type { ClusterNode } from "@/lib/contract";
 import { type FaultBody, formatDuration, healFault, setFault } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";

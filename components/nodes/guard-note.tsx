@@ -1,6 +1,6 @@
 import { ShieldAlert, ShieldOff } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { type Cluster, readableKey } from "@/lib/api/contract";
+import { type Cluster, readableKey } from "@/lib/contract";
 import { bootstrapCluster, type Timed, useLocksNamed } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";

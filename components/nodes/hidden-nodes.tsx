@@ -1,7 +1,7 @@
 import { EyeOff } from "lucide-react";
 import { parseAsArrayOf, parseAsString, useQueryState } from "nuqs";
 import { useEffect, useRef } from "react";
-import type { ClusterNode } from "@/lib/api/contract";
+import type { ClusterNode } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { nodeLook } from "./node-looks";
 

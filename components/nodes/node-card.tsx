@@ -1,6 +1,6 @@
 import { EyeOff, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/api/contract";
+import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/contract";
 import { formatRoundTrip, type Timed } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { CopyButton } from "../ui/copy-button";

@@ -1,4 +1,4 @@
-import type { ClusterNode } from "@/lib/api/contract";
+import type { ClusterNode } from "@/lib/contract";
 import type { Tone } from "../ui/badge";
 
 export interface NodeLook {

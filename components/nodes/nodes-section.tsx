@@ -2,7 +2,7 @@
 
 import clsx from "clsx";
 import { Presentation } from "lucide-react";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { type Timed, useCluster } from "@/lib/web";
 import { ButtonLink } from "../ui/link";
 import { Loaded } from "../ui/states";

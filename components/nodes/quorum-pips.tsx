@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { Fragment, type ReactNode } from "react";
-import { assessAvailability, type Cluster } from "@/lib/api/contract";
+import { assessAvailability, type Cluster } from "@/lib/contract";
 import { clusterStatus } from "./cluster-status";
 import { type NodeLook, nodeLook } from "./node-looks";
 

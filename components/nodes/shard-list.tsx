@@ -1,4 +1,4 @@
-import type { ClusterNode } from "@/lib/api/contract";
+import type { ClusterNode } from "@/lib/contract";
 
 /** The primaries of a Redis Cluster. */
 export function ShardList({ shards }: { readonly shards: ClusterNode["shards"] }) {

@@ -1,4 +1,4 @@
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 
 interface AllClear {
   readonly isClear: boolean;

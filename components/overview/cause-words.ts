@@ -1,5 +1,5 @@
 import { type LucideIcon, RefreshCcw, ServerCrash, Unplug } from "lucide-react";
-import { type Cause, LOCK_STATUS_LABELS, type LockStatusKind, readableKey } from "@/lib/api/contract";
+import { type Cause, LOCK_STATUS_LABELS, type LockStatusKind, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 import { STATUS_LOOKS } from "../clients/client-status";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";

@@ -1,6 +1,6 @@
 import { FlaskConical, Play, ServerOff, Square } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { setDemonstration, useForbiddenReason } from "@/lib/web";
 
 import { Button } from "../ui/button";

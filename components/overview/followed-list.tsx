@@ -1,5 +1,5 @@
 import { Gavel } from "lucide-react";
-import { type Followed, formatDuration, resourceIdOf } from "@/lib/api/contract";
+import { type Followed, formatDuration, resourceIdOf } from "@/lib/contract";
 import { useLock } from "@/lib/web";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";

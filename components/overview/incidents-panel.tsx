@@ -1,4 +1,4 @@
-import type { DoubleHolder, IncidentList, Outage } from "@/lib/api/contract";
+import type { DoubleHolder, IncidentList, Outage } from "@/lib/contract";
 import { useIncidents } from "@/lib/web";
 import { CAUSE_LOOKS, overlapWords } from "../history/cause-words";
 import { EVENT_LOOKS, getIncidentLook } from "../history/event-looks";

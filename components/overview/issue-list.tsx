@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import { StickyNote } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useState } from "react";
-import { ADVICE_LABELS, CAUSE_KINDS, type Cause, type CauseList } from "@/lib/api/contract";
+import { ADVICE_LABELS, CAUSE_KINDS, type Cause, type CauseList } from "@/lib/contract";
 import { ageOf, formatCountdown, type Timed, useTicking } from "@/lib/web";
 import { ResourceName } from "../ui/resource-name";
 import { Timer } from "../ui/time-left";

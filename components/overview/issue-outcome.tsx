@@ -1,6 +1,6 @@
 import { CircleCheck, CircleQuestionMark, ShieldBan, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cause, LockDetail } from "@/lib/api/contract";
+import type { Cause, LockDetail } from "@/lib/contract";
 import type { Loadable } from "@/lib/web";
 import { Button } from "../ui/button";
 import { causeTitle } from "./cause-words";

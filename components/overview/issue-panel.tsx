@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import { type Cause, type CauseList, type Cluster, readableKey } from "@/lib/api/contract";
+import { type Cause, type CauseList, type Cluster, readableKey } from "@/lib/contract";
 import { type BulkItem, readCause, type TakeAwayVerb, type Timed, useIssueLock } from "@/lib/web";
 import { ActionDialog } from "../locks/actions/action-dialog";
 import { ACTIONS } from "../locks/actions/outcomes";

@@ -1,6 +1,6 @@
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { useIncidents } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 import { assessAllClear } from "./all-clear";

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { Cause, Cluster } from "@/lib/api/contract";
+import type { Cause, Cluster } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { QuorumWords } from "../nodes/quorum-pips";
 import { PanelLink } from "../ui/panel";

@@ -1,5 +1,5 @@
 import { Fragment } from "react";
-import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/api/contract";
+import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/contract";
 import { formatRoundTrip } from "@/lib/web";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";

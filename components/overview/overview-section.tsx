@@ -3,7 +3,7 @@
 import clsx from "clsx";
 import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import type { CauseList, Cluster, ListFilter } from "@/lib/api/contract";
+import type { CauseList, Cluster, ListFilter } from "@/lib/contract";
 import { type LockPage, presetCounts, type Timed, useCauses, useCluster, useLocks, WINDOW_ROWS } from "@/lib/web";
 import { CurrentLocks } from "../locks/list/current-locks";
 import { PossibleLocksNotice } from "../locks/possible-locks";

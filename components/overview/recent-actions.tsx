@@ -1,4 +1,4 @@
-import type { AuditEntry } from "@/lib/api/contract";
+import type { AuditEntry } from "@/lib/contract";
 import { useAudit } from "@/lib/web";
 import { describeAction, describeTarget } from "../history/action-words";
 import { TimeAgo } from "../ui/clock-time";

@@ -1,5 +1,5 @@
 import { TriangleAlert } from "lucide-react";
-import { type Cluster, SEVERITY } from "@/lib/api/contract";
+import { type Cluster, SEVERITY } from "@/lib/contract";
 import type { LockPage } from "@/lib/web";
 import { AcquireButton } from "../locks/acquire/acquire-dialog";
 import { formatPossibleCount, REVIEW_PATH } from "../locks/possible-locks";

@@ -1,5 +1,5 @@
 import { TriangleAlert } from "lucide-react";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 
 /** Why locks may be missing, with the next step. Unreachable nodes are a cause of their own. */
 export function UnreadNotice({ cluster }: { readonly cluster: Cluster }) {

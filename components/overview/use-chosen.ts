@@ -1,6 +1,6 @@
 import { parseAsString, useQueryStates } from "nuqs";
 import { useState } from "react";
-import type { Cause } from "@/lib/api/contract";
+import type { Cause } from "@/lib/contract";
 
 export interface Selection {
   /** The issue in the panel, as it was last listed. */

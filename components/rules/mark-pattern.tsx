@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { toast } from "sonner";
-import { type Rule, type RulePreview, readableKey } from "@/lib/api/contract";
+import { type Rule, type RulePreview, readableKey } from "@/lib/contract";
 import { asApiError, deleteRule, loadRulePreview, saveRule } from "@/lib/web";
 import { openOverlay } from "../layout/overlay";
 import { formatPossibleCount } from "../locks/possible-locks";

@@ -1,4 +1,4 @@
-import { type Rule, readableKey } from "@/lib/api/contract";
+import { type Rule, readableKey } from "@/lib/contract";
 import { openOverlay } from "../layout/overlay";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";

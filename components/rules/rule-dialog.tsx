@@ -1,6 +1,6 @@
 import { type FormEvent, useEffect, useState } from "react";
 import { toast } from "sonner";
-import { type RulePreview, readableKey } from "@/lib/api/contract";
+import { type RulePreview, readableKey } from "@/lib/contract";
 import { deleteRule, saveRule, useRulePreview } from "@/lib/web";
 import { closeOverlay, type RuleDraft } from "../layout/overlay";
 import { useBlockedReason } from "../locks/use-blocked-reason";

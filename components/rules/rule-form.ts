@@ -1,4 +1,4 @@
-import { type Rule, readDuration, ruleBodySchema } from "@/lib/api/contract";
+import { type Rule, readDuration, ruleBodySchema } from "@/lib/contract";
 
 export const RULE_LABELS: Readonly<Record<Rule["kind"], string>> = { locks: "Locks", not_locks: "Not locks" };
 

@@ -1,7 +1,7 @@
 "use client";
 
 import { useState } from "react";
-import type { Rule, RuleList } from "@/lib/api/contract";
+import type { Rule, RuleList } from "@/lib/contract";
 import { deleteRule, useRules } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Badge } from "../ui/badge";

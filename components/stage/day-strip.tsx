@@ -1,4 +1,4 @@
-import type { History } from "@/lib/api/contract";
+import type { History } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { useLastDay } from "@/lib/web";
 import styles from "./wall.module.css";

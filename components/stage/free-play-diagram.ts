@@ -1,4 +1,4 @@
-import { type Cluster, type ClusterNode, type LockDetail, labClientName } from "@/lib/api/contract";
+import { type Cluster, type ClusterNode, type LockDetail, labClientName } from "@/lib/contract";
 import { type AcquireAnswer, ageOf, formatCountdown, formatDuration, type Timed } from "@/lib/web";
 import type { Diagram, DiagramClient, DiagramNode, Label } from "../lab/diagram/model";
 import { describeHolders } from "../lab/diagram/resources";

@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import { type Cluster, type LabScenarioId, labClientName } from "@/lib/api/contract";
+import { type Cluster, type LabScenarioId, labClientName } from "@/lib/contract";
 import { healFault, setFault, useForbiddenReason, useLock, useOwnTicking } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { QuorumDiagram } from "../lab/diagram/quorum-diagram";

@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
-import type { Lab, LabRun, LabScenario } from "@/lib/api/contract";
+import type { Lab, LabRun, LabScenario } from "@/lib/contract";
 import { isRunOn, type LabSeen, startLabRun, useForbiddenReason, useKeptRun, useLab, useLabRun } from "@/lib/web";
 import { ContestTable } from "../lab/contest-table";
 import { RunButtons, whyNotDriver } from "../lab/controls/run-buttons";

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { LabScenarioId } from "@/lib/api/contract";
+import type { LabScenarioId } from "@/lib/contract";
 import { useLab } from "@/lib/web";
 import { useEscape } from "../ui/use-escape";
 import styles from "./frame.module.css";

@@ -2,7 +2,7 @@
 
 import { useSearchParams } from "next/navigation";
 import { useState } from "react";
-import type { LabScenarioId } from "@/lib/api/contract";
+import type { LabScenarioId } from "@/lib/contract";
 import { useCluster } from "@/lib/web";
 import { useChoice } from "../lab/controls/use-choice";
 import { FailedState, LoadingState } from "../ui/states";

@@ -1,5 +1,5 @@
 import { Fragment, useEffect, useState } from "react";
-import { assessAvailability, type Cluster } from "@/lib/api/contract";
+import { assessAvailability, type Cluster } from "@/lib/contract";
 import { useCauses, useServerTime } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { formatPossibleCount, REVIEW_PATH } from "../locks/possible-locks";

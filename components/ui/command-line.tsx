@@ -1,5 +1,5 @@
 import { createContext, useContext } from "react";
-import { type CommandWord, formatCommand } from "@/lib/api/contract";
+import { type CommandWord, formatCommand } from "@/lib/contract";
 import { clusterOfPage } from "@/lib/web";
 import { CopyButton } from "./copy-button";
 
@@ -29,4 +29,4 @@ export function CommandLine({ commands }: { readonly commands: readonly Command[
   );
 }
 
-export { lockWord } from "@/lib/api/contract";
+export { lockWord } from "@/lib/contract";

@@ -1,4 +1,4 @@
-import { readableKey } from "@/lib/api/contract";
+import { readableKey } from "@/lib/contract";
 
 /** A key name or pattern, escaped so that different names never look identical. */
 export function ResourceName({ name }: { readonly name: string }) {

@@ -7,7 +7,7 @@ import {
   type PasswordCredentials,
   type Person,
   type Rights,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { Attempts } from "./attempts";
 import { cookieIn, SESSION_COOKIE } from "./cookie";
 import { type Begun, digestOf, type LoginOptions, LoginSessions } from "./login-sessions";

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
-import { AppError, type Person } from "@/lib/api/contract";
-import type { Session, Sessions } from "@/lib/history";
+import { AppError, type Person } from "@/lib/contract";
+import type { Session, Sessions } from "@/lib/database";
 import { type PendingLogoutOptions, PendingLogouts } from "./pending-logouts";
 import { sealToken, unsealToken } from "./sealed-token";
 

@@ -2,7 +2,7 @@
 
 import * as oidc from "openid-client";
 import * as z from "zod";
-import type { LoginProblem } from "@/lib/api/contract";
+import type { LoginProblem } from "@/lib/contract";
 
 const CAUSE_MAX = 1000;
 

@@ -1,4 +1,4 @@
-import { hasRole, type Rights } from "@/lib/api/contract";
+import { hasRole, type Rights } from "@/lib/contract";
 import { type Email, type Groups, lowerAscii } from "./oidc-claims";
 
 /** An entry of `REDLOCK_OIDC_ROLES`. Sessions store a digest of these, so renaming a field logs everyone out. */

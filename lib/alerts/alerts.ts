@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
-import { ALERT_CAUSES, type AlertCause, type AlertList, AppError } from "@/lib/api/contract";
-import type { Store } from "@/lib/history";
+import { ALERT_CAUSES, type AlertCause, type AlertList, AppError } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import { measureStep, readClockOffset, SilenceTimers, shiftAlert } from "./clock";
 import type { Facts } from "./facts";
 import { Leadership } from "./leadership";

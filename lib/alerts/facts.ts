@@ -1,4 +1,4 @@
-import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib/api/contract";
+import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib/contract";
 import type { AlertState, Problem, StoredAlert } from "./state";
 
 /** Locks or nodes with one cause. */

@@ -1,4 +1,4 @@
-import { type DoubleHolder, isPossibleOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/api/contract";
+import { type DoubleHolder, isPossibleOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/contract";
 import type { Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import { describeScope } from "./silences";

@@ -1,4 +1,4 @@
-import { type AlertList, decodeLockScope } from "@/lib/api/contract";
+import { type AlertList, decodeLockScope } from "@/lib/contract";
 import type { Facts } from "./facts";
 import { markUnconfirmed, sightOf } from "./problems";
 import { isSuperseded, lookedAt } from "./progress";

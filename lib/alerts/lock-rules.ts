@@ -8,7 +8,7 @@ import {
   matchSilencedLocks,
   namePatternOf,
   readableKey,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { admitIssues } from "./admission";
 import { type Before, type Facts, type Finding, type Issue, isAnswering, isKnown, type Rule } from "./facts";
 import { describeScope } from "./silences";

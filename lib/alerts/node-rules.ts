@@ -1,5 +1,5 @@
-import type { Cluster, ClusterNode } from "@/lib/api/contract";
-import { assessAvailability, describeShardOutage, describeUnknownRoles, formatDuration } from "@/lib/api/contract";
+import type { Cluster, ClusterNode } from "@/lib/contract";
+import { assessAvailability, describeShardOutage, describeUnknownRoles, formatDuration } from "@/lib/contract";
 import { type Before, type Facts, isAnswering, type Rule } from "./facts";
 import type { Problem } from "./state";
 

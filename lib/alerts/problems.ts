@@ -1,4 +1,4 @@
-import { type AlertCause, assessAvailability } from "@/lib/api/contract";
+import { type AlertCause, assessAvailability } from "@/lib/contract";
 import type { Before, Facts, Finding, Rule } from "./facts";
 import { twoHolders } from "./holder-rule";
 import { lockRule } from "./lock-rules";

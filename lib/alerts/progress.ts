@@ -1,4 +1,4 @@
-import type { AlertCause } from "@/lib/api/contract";
+import type { AlertCause } from "@/lib/contract";
 import type { Finding } from "./facts";
 import { listNotices, type Notice, summarize } from "./notices";
 import type { Sight } from "./problems";

@@ -1,4 +1,4 @@
-import { matchSilencedLocks } from "@/lib/api/contract";
+import { matchSilencedLocks } from "@/lib/contract";
 import type { Mute, Problem, StoredAlert } from "./state";
 
 const RESOURCES_MAX = 12;

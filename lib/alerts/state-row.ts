@@ -1,4 +1,4 @@
-import type { Store } from "@/lib/history";
+import type { Store } from "@/lib/database";
 import { mergeStates } from "./merge";
 import { type AlertState, readState } from "./state";
 import { type StateCopy, StateFile, type StateFileOptions } from "./state-file";

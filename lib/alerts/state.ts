@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { ALERT_CAUSES, muteSchema } from "@/lib/api/contract";
+import { ALERT_CAUSES, muteSchema } from "@/lib/contract";
 
 // What is stored about the alerts of one cluster: one JSON document, so that a change is written whole or not at all.
 

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { AlertCause } from "@/lib/api/contract";
+import type { AlertCause } from "@/lib/contract";
 import type { FORMS } from "./forms";
 
 /** One entry of `REDLOCK_ALERTS`. */

@@ -17,8 +17,8 @@ import {
   neededRole,
   type Person,
   readableKey,
-} from "@/lib/api/contract";
-import { isDatabaseFailure } from "@/lib/history";
+} from "@/lib/contract";
+import { isDatabaseFailure } from "@/lib/database";
 
 type Context = ConsoleContext & { readonly cluster?: ClusterServices };
 

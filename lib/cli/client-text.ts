@@ -1,4 +1,4 @@
-import type { HolderClient, LockDetail, LockHolding } from "@/lib/api/contract";
+import type { HolderClient, LockDetail, LockHolding } from "@/lib/contract";
 import { formatName } from "./resource";
 import { plain, table, time } from "./text";
 

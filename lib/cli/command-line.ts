@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { AppError } from "@/lib/api/contract";
 import { type Config, readSettings, setFlags, setLauncherDefaults } from "@/lib/config";
+import { AppError } from "@/lib/contract";
 import type { Host } from "@/lib/server/http";
 import { EXIT, type Output, UsageError, type Values } from "./command";
 import { systemDataFolder } from "./data-folder";

@@ -12,7 +12,7 @@ import {
   type SearchWord,
   searchWords,
   spelledValues,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { StoredProblem } from "@/lib/history";
 import type { Output } from "./command";
 import type { Session } from "./session";

@@ -1,6 +1,6 @@
 import { userInfo } from "node:os";
 import { personOfToken } from "@/lib/access";
-import type { Person } from "@/lib/api/contract";
+import type { Person } from "@/lib/contract";
 import { BootError, type Config } from "@/lib/server";
 
 /**

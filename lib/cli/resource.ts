@@ -1,4 +1,4 @@
-import { AppError, codedIdOf, readableKey, resourceOfId } from "@/lib/api/contract";
+import { AppError, codedIdOf, readableKey, resourceOfId } from "@/lib/contract";
 import { canonicalKey } from "@/lib/engine/core";
 
 /**

@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import type { ActionContext, Calls, ClusterServices } from "@/lib/api/actions";
-import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/api/contract";
 import {
   ANONYMOUS,
   checkNames,
@@ -10,6 +9,7 @@ import {
   findEndpoint,
   type LocalCall,
 } from "@/lib/api/run-endpoint";
+import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { embeddedNodesIn } from "@/lib/embedded";
 import { BootError, openSingleCluster, type Runtime, readEnv } from "@/lib/server";
 import { type Arguments, type Command, UsageError } from "./command";

@@ -1,14 +1,7 @@
 // A name from an application's log often lacks the prefix or the database of its key, so "free" alone would mislead.
 
-import {
-  AppError,
-  type FoundKey,
-  formatCommand,
-  type KeySearchGap,
-  nameInSearch,
-  readableKey,
-} from "@/lib/api/contract";
 import { getCliProgram } from "@/lib/config";
+import { AppError, type FoundKey, formatCommand, type KeySearchGap, nameInSearch, readableKey } from "@/lib/contract";
 import type { Arguments, Output } from "./command";
 import { formatName } from "./resource";
 import type { Session } from "./session";

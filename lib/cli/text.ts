@@ -1,4 +1,4 @@
-import { formatDuration, readDuration } from "@/lib/api/contract";
+import { formatDuration, readDuration } from "@/lib/contract";
 import { UsageError } from "./command";
 
 // What a terminal shows.

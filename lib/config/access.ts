@@ -3,7 +3,7 @@
 import * as z from "zod";
 import type { ProviderSettings } from "@/lib/access";
 import { isPasswordHash } from "@/lib/access/password";
-import { ROLES } from "@/lib/api/contract";
+import { ROLES } from "@/lib/contract";
 import { entry, isObject, jsonList, readJson, shortText, textWhere } from "./json";
 import type { ReadContext } from "./setting";
 

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import type { Webhook } from "@/lib/alerts";
-import { ALERT_CAUSES, readDuration } from "@/lib/api/contract";
+import { ALERT_CAUSES, readDuration } from "@/lib/contract";
 import { entry, jsonList, textWhere } from "./json";
 import { DAY_MS } from "./values";
 

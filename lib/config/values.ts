@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import * as z from "zod";
-import { readDuration, readNumber } from "@/lib/api/contract";
+import { readDuration, readNumber } from "@/lib/contract";
 import { inHome } from "@/lib/engine/node-url";
 import { listItems } from "./quotes";
 

@@ -1,9 +1,9 @@
 // The latest advice of a running console, for commands that read the masters only once. One row per cluster.
 
 import * as z from "zod";
-import { type Advice, adviceSchema, type LockState } from "@/lib/api/contract";
+import { type Advice, adviceSchema, type LockState } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import { MAX_AGE_MS } from "./current-problems";
-import type { Store } from "./store/store";
 
 const rowSchema = z.object({
   at: z.number(),

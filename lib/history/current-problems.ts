@@ -1,6 +1,6 @@
-import type { Evidence, LockState } from "@/lib/api/contract";
-import { BUCKET_MS } from "./store/measurements";
-import type { Store } from "./store/store";
+import type { Evidence, LockState } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import { BUCKET_MS } from "./recording/measurements";
 
 /** A console that has not measured for this long is no longer running. */
 export const MAX_AGE_MS = 3 * BUCKET_MS;

@@ -1,4 +1,4 @@
-import { type LabFault, labClientName } from "@/lib/api/contract";
+import { type LabFault, labClientName } from "@/lib/contract";
 import type { AbortableWait } from "./abortable-wait";
 import type { AcquireWishes, ClientCommands } from "./client-commands";
 import type { LabClient, RemoteCommand } from "./lab-client";

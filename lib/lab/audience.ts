@@ -1,4 +1,4 @@
-import type { LabAudience } from "@/lib/api/contract";
+import type { LabAudience } from "@/lib/contract";
 
 interface AudienceOptions {
   /** How long the driver's page may be closed, milliseconds. A page that is reloaded is back sooner. */

@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { describeRefusal, type Lock, quorumOf, RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, Guard, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters, type Master } from "@/lib/masters";

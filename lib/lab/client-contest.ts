@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { SeededRandom } from "@/lib/engine/testing";

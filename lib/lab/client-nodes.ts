@@ -1,4 +1,4 @@
-import type { LabVote } from "@/lib/api/contract";
+import type { LabVote } from "@/lib/contract";
 import {
   type AcquireRequest,
   type AcquireVote,

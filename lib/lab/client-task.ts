@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import type { ClientCommands } from "./client-commands";
 
 /** The argument of a client process of the lab. */

@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { type Lock, LockLostError, type RedlockEngine } from "@/lib/engine/core";
 import { labVoteOf, type SentRequests } from "./client-nodes";
 import { sendText } from "./raw-command";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
-import { AppError } from "@/lib/api/contract";
+import { AppError } from "@/lib/contract";
 import { type ClientProcess, type EmbeddedCluster, programFile } from "@/lib/embedded";
 import { asToken } from "@/lib/engine/core";
 import type { Guard } from "@/lib/engine/redis";

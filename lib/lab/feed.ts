@@ -1,4 +1,4 @@
-import type { LabStreamEvents } from "@/lib/api/contract";
+import type { LabStreamEvents } from "@/lib/contract";
 import type { Run } from "./run";
 
 /** Events within this time are sent together, milliseconds. */

@@ -1,4 +1,4 @@
-import type { LabClaim, LabEvent } from "@/lib/api/contract";
+import type { LabClaim, LabEvent } from "@/lib/contract";
 
 export type EventOf<Kind extends LabEvent["kind"]> = Extract<LabEvent, { readonly kind: Kind }>;
 

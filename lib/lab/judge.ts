@@ -1,4 +1,4 @@
-import type { LabClaim, LabEvent } from "@/lib/api/contract";
+import type { LabClaim, LabEvent } from "@/lib/contract";
 import { type ClaimRecord, intervalsOf, type Overlap, overlaps } from "./intervals";
 
 /** When clients relied on a lock, according to the record. */

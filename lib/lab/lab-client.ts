@@ -1,4 +1,4 @@
-import { formatDuration, type LabEvent, labClientName } from "@/lib/api/contract";
+import { formatDuration, type LabEvent, labClientName } from "@/lib/contract";
 import type { ClientListeners, ClientProcess } from "@/lib/embedded";
 import type { ClientCommands } from "./client-commands";
 import type { ClientNews, ClientOrder } from "./client-task";

@@ -9,7 +9,7 @@ import {
   type LabRun,
   type LabRunBody,
   type Lab as LabView,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { findServer } from "@/lib/embedded";
 import { Audience } from "./audience";
 import { Feed, type LabStreamEvent } from "./feed";

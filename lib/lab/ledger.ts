@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
-import { labClientName } from "@/lib/api/contract";
+import { labClientName } from "@/lib/contract";
 import type { EventOf } from "./intervals";
 
 const LINE_CHARS_MAX = 512;

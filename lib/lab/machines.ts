@@ -1,4 +1,4 @@
-import { AppError, type LabFault, type LabFaultEvent } from "@/lib/api/contract";
+import { AppError, type LabFault, type LabFaultEvent } from "@/lib/contract";
 import {
   closeLinks,
   type EmbeddedCluster,

@@ -1,4 +1,4 @@
-import type { LabFault, LabLink } from "@/lib/api/contract";
+import type { LabFault, LabLink } from "@/lib/contract";
 import { closeLinks, type Link } from "@/lib/embedded";
 import type { LabRecord } from "./record";
 

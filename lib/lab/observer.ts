@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { createMasters, type Master } from "@/lib/masters";

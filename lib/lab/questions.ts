@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { firstTry, grantTo, of, whetherGranted } from "./reading";
 import type { Question } from "./scenario";
 

@@ -1,6 +1,6 @@
 // Facts from the record of a run, for the checks and the questions of the scenarios.
 
-import type { LabEvent, LabVote } from "@/lib/api/contract";
+import type { LabEvent, LabVote } from "@/lib/contract";
 import type { EventOf } from "./intervals";
 import { judge } from "./judge";
 

@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { clockSince, nowMs } from "./intervals";
 
 /** Events per run at most, so that a run that fails cannot fill the memory. */

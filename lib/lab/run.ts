@@ -6,7 +6,7 @@ import {
   type LabRun,
   type LabRunSummary,
   refusedField,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { judge } from "./judge";
 import { LabRecord } from "./record";
 import type { Scenario } from "./scenario";

@@ -1,4 +1,4 @@
-import { AppError, type LabCommandBody, labClientName, refusedField } from "@/lib/api/contract";
+import { AppError, type LabCommandBody, labClientName, refusedField } from "@/lib/contract";
 import type { ProcessView } from "@/lib/embedded";
 import type { Actor } from "./actor";
 import { DOOR, type Stage } from "./stage";

@@ -1,4 +1,4 @@
-import type { LabCrowd, LabEvent, LabQuestion, LabScenario } from "@/lib/api/contract";
+import type { LabCrowd, LabEvent, LabQuestion, LabScenario } from "@/lib/contract";
 import type { ServerNeeds, Stage } from "./stage";
 
 /** A question, and how the record answers it. */

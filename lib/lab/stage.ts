@@ -5,7 +5,7 @@ import {
   type LabCrowd,
   type LabEvent,
   type LabStep,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { type EmbeddedCluster, openLinks, startEmbeddedCluster } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";

@@ -1,4 +1,4 @@
-import type { Confirmation } from "@/lib/api/contract";
+import type { Confirmation } from "@/lib/contract";
 import {
   confirmKey,
   globMatcher,

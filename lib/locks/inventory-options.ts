@@ -1,11 +1,11 @@
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
-import type { HoldTimes } from "@/lib/history";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import type { ViewContext } from "./context";
 import type { IncidentWatch } from "./incidents/watch";
 import type { LockRules } from "./rules";
+import type { HoldTimes } from "./timeline/usual-times";
 
 /** What the locks of an inventory are judged by. */
 export interface LockStoreOptions {

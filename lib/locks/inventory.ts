@@ -13,7 +13,7 @@ import {
   type Scan,
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { NodeId } from "@/lib/engine/core";
 import type { Client } from "./clients/client";
 import type { HolderFacts } from "./clients/directory";

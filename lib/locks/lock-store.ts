@@ -1,4 +1,4 @@
-import type { AuditEntry, LockState } from "@/lib/api/contract";
+import type { AuditEntry, LockState } from "@/lib/contract";
 import { quorumOf, type Verdict, type VerdictKind } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { Confirmations, type Proof } from "./confirmations";

@@ -1,4 +1,4 @@
-import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/api/contract";
+import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
 import { contextOf, membershipOf, type ViewContext } from "./context";
 import type { InventoryOptions } from "./inventory-options";
 import { CONFIRM_AFTER_MS, type LockStore } from "./lock-store";

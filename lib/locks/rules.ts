@@ -1,4 +1,4 @@
-import type { Rule } from "@/lib/api/contract";
+import type { Rule } from "@/lib/contract";
 import { globMatcher } from "@/lib/masters/layouts";
 
 /** One element of a glob pattern: an escaped character, a class, or any other character. */

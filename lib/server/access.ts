@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Access, type AccessSettings } from "@/lib/access";
-import { Sessions } from "@/lib/history";
+import { Sessions } from "@/lib/database";
 import { type Config, readEnv } from "./env";
 import { createOutboundFetch } from "./outbound-fetch";
 import type { OpenRecord } from "./record";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Alerts, type Facts, measureStep, readClockOffset } from "@/lib/alerts";
-import type { ClusterSummary, DoubleHolder, LockState } from "@/lib/api/contract";
+import type { ClusterSummary, DoubleHolder, LockState } from "@/lib/contract";
 import { identifyDatabase } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import type { ClusterConfig } from "./env";

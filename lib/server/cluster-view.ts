@@ -1,4 +1,4 @@
-import type { Cluster, ClusterNode, ReadingReport, Scan } from "@/lib/api/contract";
+import type { Cluster, ClusterNode, ReadingReport, Scan } from "@/lib/contract";
 import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import type { Guard, MasterStatus } from "@/lib/engine/redis";

@@ -1,4 +1,4 @@
-import { formatDuration } from "@/lib/api/contract";
+import { formatDuration } from "@/lib/contract";
 import type { EmbeddedCluster } from "@/lib/embedded";
 import { Guard, membersOf } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";

@@ -1,4 +1,4 @@
-import { AppError, mayUse } from "@/lib/api/contract";
+import { AppError, mayUse } from "@/lib/contract";
 import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
 import { BootError, isBuilding, readEnv } from "./env";

@@ -1,4 +1,4 @@
-import { assessAvailability } from "@/lib/api/contract";
+import { assessAvailability } from "@/lib/contract";
 import {
   BUCKET_MS,
   HistorySpool,

@@ -1,5 +1,5 @@
 import { getHeapStatistics } from "node:v8";
-import { isPossibleOverlap } from "@/lib/api/contract";
+import { isPossibleOverlap } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
 import type { HoldTimes } from "@/lib/history";
 import { Discovery, IncidentWatch, Inventory, type LockRules } from "@/lib/locks";

@@ -1,19 +1,9 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AuditEntry } from "@/lib/api/contract";
-import {
-  ActionRecord,
-  AuditSpool,
-  FIRST_CLUSTER,
-  followActions,
-  isTransient,
-  Store,
-  StoredRules,
-  type StorePlace,
-  storedClusterName,
-  takeOverFile,
-} from "@/lib/history";
+import type { AuditEntry } from "@/lib/contract";
+import { FIRST_CLUSTER, isTransient, Store, StoredRules, type StorePlace, storedClusterName } from "@/lib/database";
+import { ActionRecord, AuditSpool, followActions, takeOverFile } from "@/lib/history";
 import { LockRules } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
 import { BootError, type ClusterConfig, type Config, clusterConfigsOf, ONLY_CLUSTER } from "./env";

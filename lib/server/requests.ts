@@ -1,4 +1,4 @@
-import { AppError } from "@/lib/api/contract";
+import { AppError } from "@/lib/contract";
 
 /**
  * The requests that are being handled. Once the console stops, no other one begins, and connections stay open until these have ended: an

@@ -1,4 +1,4 @@
-import type { ErrorCode } from "@/lib/api/contract";
+import type { ErrorCode } from "@/lib/contract";
 
 /** Error codes of the server, and of a connection that failed. */
 export type ApiErrorCode = ErrorCode | "console_unreachable" | "console_timeout" | "unreadable_answer";

@@ -1,5 +1,5 @@
 import type { BulkBody, Calls, ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
-import { BULK_ITEMS_MAX, type EmergencyOffer } from "@/lib/api/contract";
+import { BULK_ITEMS_MAX, type EmergencyOffer } from "@/lib/contract";
 import { readLock, refresh, type TakeAwayVerb } from "./actions";
 import { type ApiError, asApiError } from "./api-error";
 import { call } from "./request";

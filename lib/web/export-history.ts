@@ -1,4 +1,4 @@
-import type { AuditEntry, AuditList, HistoryEvent } from "@/lib/api/contract";
+import type { AuditEntry, AuditList, HistoryEvent } from "@/lib/contract";
 import { csvFile, type ExportedFile, type ExportFormat } from "./export-locks";
 import { call } from "./request";
 import { actionsOf } from "./use-audit";

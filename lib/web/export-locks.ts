@@ -1,4 +1,4 @@
-import type { ListFilter, LockState, Scan } from "@/lib/api/contract";
+import type { ListFilter, LockState, Scan } from "@/lib/contract";
 import { readPages } from "./read-pages";
 
 const PAGE_LOCKS = 1000;

@@ -1,6 +1,6 @@
 import { type ReactNode, useMemo } from "react";
 import { SWRConfig } from "swr";
-import type { CauseList, ClientList, Cluster, IncidentList, LockDetail, LockList, LoginWays } from "@/lib/api/contract";
+import type { CauseList, ClientList, Cluster, IncidentList, LockDetail, LockList, LoginWays } from "@/lib/contract";
 import { keys } from "./keys";
 import type { ListPlace } from "./stream-query";
 import { timed } from "./ticker";

@@ -9,7 +9,7 @@ export type {
   ReleaseAnswer,
   Vote,
 } from "@/lib/api/actions";
-export { formatCountdown, formatDuration } from "@/lib/api/contract";
+export { formatCountdown, formatDuration } from "@/lib/contract";
 export {
   acquireLock,
   bootstrapCluster,

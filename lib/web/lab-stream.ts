@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { mutate } from "swr";
-import type { LabAudience, LabRun, LabStreamEvents } from "@/lib/api/contract";
+import type { LabAudience, LabRun, LabStreamEvents } from "@/lib/contract";
 import { keys } from "./keys";
 import { labViewer } from "./lab-viewer";
 import { LiveStream } from "./live-stream";

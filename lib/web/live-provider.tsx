@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect } from "react";
 import { mutate, SWRConfig } from "swr";
-import type { AuditList, IncidentList, StreamEventName, StreamEvents } from "@/lib/api/contract";
+import type { AuditList, IncidentList, StreamEventName, StreamEvents } from "@/lib/contract";
 import { connectionStore } from "./connection";
 import { keys } from "./keys";
 import { LiveStream } from "./live-stream";

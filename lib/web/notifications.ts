@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import type { Alert } from "@/lib/api/contract";
+import type { Alert } from "@/lib/contract";
 import { addressOf, clusterOfPage } from "./address";
 import { call } from "./request";
 

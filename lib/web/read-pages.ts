@@ -1,4 +1,4 @@
-import { type ListFilter, type LockList, type LockState, type LocksQuery, listQuery } from "@/lib/api/contract";
+import { type ListFilter, type LockList, type LockState, type LocksQuery, listQuery } from "@/lib/contract";
 import { call } from "./request";
 
 interface ReadPages {

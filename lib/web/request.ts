@@ -1,5 +1,5 @@
 import type { Calls as ClusterCalls } from "@/lib/api/actions";
-import type { Credentials, ErrorBody, LoginWays, Me } from "@/lib/api/contract";
+import type { Credentials, ErrorBody, LoginWays, Me } from "@/lib/contract";
 import { addressOf, withCluster } from "./address";
 import { ApiError, knownCode } from "./api-error";
 import { keys } from "./keys";

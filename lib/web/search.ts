@@ -6,7 +6,7 @@ import {
   searchWords,
   spelledValues,
   VERDICTS,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 
 export type SortColumn = (typeof LOCK_SORTS)[number];
 

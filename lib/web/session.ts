@@ -1,5 +1,5 @@
 import useSWR, { mutate } from "swr";
-import { type Credentials, hasRole, type LoginWays, type Me, mayChange, ownPath, type Role } from "@/lib/api/contract";
+import { type Credentials, hasRole, type LoginWays, type Me, mayChange, ownPath, type Role } from "@/lib/contract";
 import { belowProxy } from "./address";
 import { ApiError } from "./api-error";
 import { keys } from "./keys";

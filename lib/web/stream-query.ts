@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect } from "react";
-import { listQuery } from "@/lib/api/contract";
+import { listQuery } from "@/lib/contract";
 import { keys } from "./keys";
 import { Store } from "./store";
 

@@ -1,5 +1,5 @@
 import { mutate } from "swr";
-import type { AlertList } from "@/lib/api/contract";
+import type { AlertList } from "@/lib/contract";
 import { keys } from "./keys";
 import { call } from "./request";
 import { type Loadable, useData } from "./use-data";

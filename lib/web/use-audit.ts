@@ -1,5 +1,5 @@
 import useSWR from "swr";
-import type { AuditEntry, AuditList } from "@/lib/api/contract";
+import type { AuditEntry, AuditList } from "@/lib/contract";
 import { asApiError } from "./api-error";
 import { keys } from "./keys";
 import { call, checkReadiness } from "./request";

@@ -1,5 +1,5 @@
 import useSWR from "swr";
-import type { ClientDetail, ClientList } from "@/lib/api/contract";
+import type { ClientDetail, ClientList } from "@/lib/contract";
 import { asApiError } from "./api-error";
 import { useConnection } from "./connection";
 import { keys } from "./keys";

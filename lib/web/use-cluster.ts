@@ -1,5 +1,5 @@
 import useSWR from "swr";
-import { assessAvailability, type Cause, type CauseList, type Cluster, type IncidentList } from "@/lib/api/contract";
+import { assessAvailability, type Cause, type CauseList, type Cluster, type IncidentList } from "@/lib/contract";
 import { connectionStore } from "./connection";
 import { keys } from "./keys";
 import { call } from "./request";

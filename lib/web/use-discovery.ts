@@ -1,5 +1,5 @@
 import useSWR from "swr";
-import type { DiscoveryAnswer } from "@/lib/api/contract";
+import type { DiscoveryAnswer } from "@/lib/contract";
 import { type ApiError, asApiError } from "./api-error";
 import { keys } from "./keys";
 import { call } from "./request";

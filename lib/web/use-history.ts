@@ -1,6 +1,6 @@
 import { useEffect } from "react";
 import useSWR from "swr";
-import type { History, HistoryKind, HistoryMoment, HoldTrend } from "@/lib/api/contract";
+import type { History, HistoryKind, HistoryMoment, HoldTrend } from "@/lib/contract";
 import { useZone } from "./choices";
 import { useConnection } from "./connection";
 import { keys } from "./keys";

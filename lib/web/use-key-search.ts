@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import { followKeySearch, KEY_SEARCH_MS_MAX, type KeySearchQuery, type KeySearchResult } from "@/lib/api/contract";
+import { followKeySearch, KEY_SEARCH_MS_MAX, type KeySearchQuery, type KeySearchResult } from "@/lib/contract";
 import { asApiError } from "./api-error";
 import { call } from "./request";
 

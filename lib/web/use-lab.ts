@@ -1,5 +1,5 @@
 import useSWR from "swr";
-import type { Lab, LabCommandBody, LabRun, LabRunBody } from "@/lib/api/contract";
+import type { Lab, LabCommandBody, LabRun, LabRunBody } from "@/lib/contract";
 import { useConnection } from "./connection";
 import { keys } from "./keys";
 import { labViewer } from "./lab-viewer";

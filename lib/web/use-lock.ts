@@ -1,6 +1,6 @@
 import { useEffect } from "react";
 import useSWR, { useSWRConfig } from "swr";
-import type { Advice, LockDetail } from "@/lib/api/contract";
+import type { Advice, LockDetail } from "@/lib/contract";
 import { asApiError } from "./api-error";
 import { useConnection } from "./connection";
 import { keys } from "./keys";

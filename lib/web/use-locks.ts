@@ -9,7 +9,7 @@ import {
   type Preset,
   type Scan,
   type StreamEvents,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { connectionStore, useConnection } from "./connection";
 import { keys } from "./keys";
 import { readFirstLocks, readPage } from "./read-pages";

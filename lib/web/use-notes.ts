@@ -1,5 +1,5 @@
 import { mutate } from "swr";
-import type { LockNote, NoteList } from "@/lib/api/contract";
+import type { LockNote, NoteList } from "@/lib/contract";
 import { keys } from "./keys";
 import { call } from "./request";
 import { useData } from "./use-data";

@@ -1,5 +1,5 @@
 import { mutate } from "swr";
-import type { Rule, RuleList, RulePreview } from "@/lib/api/contract";
+import type { Rule, RuleList, RulePreview } from "@/lib/contract";
 import { refresh } from "./actions";
 import { keys } from "./keys";
 import { call, type Sent } from "./request";

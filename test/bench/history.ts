@@ -3,7 +3,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readHistory, Store, type StorePlace } from "@/lib/history";
+import { Store, type StorePlace } from "@/lib/database";
+import { readHistory } from "@/lib/history";
 import { writeHistory } from "../support/fakes/made-history";
 import { postgresPrograms, startPostgres } from "../support/servers/postgres";
 import { rounded } from "./support/bench";

@@ -1,6 +1,6 @@
 // What a list costs on the server: a synthetic ledger, filtered, sorted and paged as the API does it. Nothing is asserted: figures.
 
-import { locksQuerySchema } from "@/lib/api/contract";
+import { locksQuerySchema } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import type { ViewContext } from "@/lib/locks/context";
 import { PageFeed, pageOf } from "@/lib/locks/list/page";

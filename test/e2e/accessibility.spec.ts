@@ -1,5 +1,5 @@
 import { expect, type Page } from "@playwright/test";
-import type { IncidentList } from "@/lib/api/contract";
+import type { IncidentList } from "@/lib/contract";
 import { expectNoViolations, expectNoViolationsInBothThemes } from "../support/browser/axe";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";

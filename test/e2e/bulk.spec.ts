@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { expect, type Locator, type Page } from "@playwright/test";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { expectNoViolations } from "../support/browser/axe";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";

@@ -1,7 +1,7 @@
 // Two consoles behind nginx, on one PostgreSQL behind PgBouncer, while the database, a console and the quorum fail.
 
 import { expect, test } from "@playwright/test";
-import type { AlertList, AuditEntry, History } from "@/lib/api/contract";
+import type { AlertList, AuditEntry, History } from "@/lib/contract";
 import { findNginx } from "@/lib/setup/nginx.mjs";
 import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { sleep } from "../bench/support/bench";

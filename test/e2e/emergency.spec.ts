@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "@playwright/test";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { openPage } from "../support/browser/open-page";
 import { redisCli, startConsole } from "../support/console/console";
 import { postgresPrograms, startPostgres } from "../support/servers/postgres";

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { expect, test } from "@playwright/test";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { startConsole } from "../support/console/console";
 import { startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, type Page } from "@playwright/test";
-import type { History, HistoryEvent } from "@/lib/api/contract";
+import type { History, HistoryEvent } from "@/lib/contract";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
 import { type RunningConsole, startConsole } from "../support/console/console";

@@ -1,5 +1,5 @@
 import { expect, type Locator, type Page } from "@playwright/test";
-import type { AuditList, Cluster } from "@/lib/api/contract";
+import type { AuditList, Cluster } from "@/lib/contract";
 import { expectNoViolationsInBothThemes } from "../support/browser/axe";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";

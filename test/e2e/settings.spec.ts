@@ -1,7 +1,7 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, test } from "@playwright/test";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { copyProject } from "../support/console/project-copy";
 import { freePort, startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";

@@ -1,5 +1,5 @@
 import { expect, type Page } from "@playwright/test";
-import type { Lab } from "@/lib/api/contract";
+import type { Lab } from "@/lib/contract";
 import { expectNoViolationsInBothThemes } from "../support/browser/axe";
 import { asNew, test } from "../support/browser/one-page";
 import { type RunningConsole, startConsole } from "../support/console/console";

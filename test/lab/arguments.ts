@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { LAB_NODES_MAX, LAB_SCENARIOS, type LabScenarioId } from "@/lib/api/contract";
+import { LAB_NODES_MAX, LAB_SCENARIOS, type LabScenarioId } from "@/lib/contract";
 import { oneOf, wholeNumber } from "../support/console/command";
 
 const SEED_MAX = 2 ** 31 - 1;

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { Run, SCENARIOS, type Scenario } from "@/lib/lab";
 import { runCommand, say } from "../support/console/command";
 import { inTurns } from "../support/in-turns";

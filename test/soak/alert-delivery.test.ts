@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Alerts, type Facts } from "@/lib/alerts";
 import { post } from "@/lib/alerts/post";
 import { readEnvironment } from "@/lib/config";
-import { Store } from "@/lib/history";
+import { Store } from "@/lib/database";
 import { createOutboundFetch } from "@/lib/server/outbound-fetch";
 import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { clusterNode, clusterOf, NODE_IDS } from "../support/fakes/view-fixtures";

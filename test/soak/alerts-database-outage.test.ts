@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { Alerts, type Facts } from "@/lib/alerts";
-import { Store } from "@/lib/history";
+import { Store } from "@/lib/database";
 import { clusterNode, clusterOf, NODE_IDS } from "../support/fakes/view-fixtures";
 import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { startWebhookReceiver, type WebhookReceiver } from "../support/servers/webhook-receiver";

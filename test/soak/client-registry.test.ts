@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
-import { clientDetailSchema, clientListSchema, type LockState, lockDetailSchema } from "@/lib/api/contract";
+import { clientDetailSchema, clientListSchema, type LockState, lockDetailSchema } from "@/lib/contract";
 import { clientChannel, INDEX_KEY, Redlock, recordKey } from "@/lib/engine/redis";
 import type { Inventory, InventoryOptions } from "@/lib/locks";
 import { createMasters } from "@/lib/masters";

@@ -9,7 +9,7 @@ import {
   lockDetailSchema,
   lockListSchema,
   resourceIdOf,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { closeLinks, type Link, openLinks } from "@/lib/embedded";
 import { parseRecord, parseToken, recordKey } from "@/lib/engine/redis";
 import type { JobPlan } from "../support/advice-safety/protocol";

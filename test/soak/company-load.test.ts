@@ -1,6 +1,6 @@
 import { chromium, type Page } from "@playwright/test";
 import { expect, test } from "vitest";
-import { getLockStatus, LOCK_STATUS_LABELS, type LockList } from "@/lib/api/contract";
+import { getLockStatus, LOCK_STATUS_LABELS, type LockList } from "@/lib/contract";
 import { sleep } from "../bench/support/bench";
 import { CHROMIUM_ARGS } from "../support/browser/chromium";
 import { type RunningConsole, startConsole } from "../support/console/console";

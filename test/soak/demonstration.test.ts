@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { causeListSchema, clientListSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/api/contract";
+import { causeListSchema, clientListSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
 import { bundleDemonstrationClient } from "../../lib/setup/bundle.mjs";
 import { callApi, dataOf } from "../support/console/api";
 import { startConsoleForFile } from "../support/console/api-console";

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from "vitest";
-import { lockDetailSchema, resourceIdOf } from "@/lib/api/contract";
+import { lockDetailSchema, resourceIdOf } from "@/lib/contract";
 import { callApi, dataOf } from "../support/console/api";
 import { startConsoleForFile, TOKEN } from "../support/console/api-console";
 import { EVENTUALLY, get } from "../support/console/redis-cluster-console";

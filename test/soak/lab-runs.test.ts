@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import type { LabStreamEvents } from "@/lib/api/contract";
+import type { LabStreamEvents } from "@/lib/contract";
 import type { Lab } from "@/lib/lab";
 import { clientPids, headlessLab, isAlive } from "../support/lab/lab";
 import { troublesOf } from "../support/lab/lab-verdict";

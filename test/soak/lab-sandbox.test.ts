@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "vitest";
-import { type LabCommandBody, type LabRun, labCommandAnswerSchema } from "@/lib/api/contract";
+import { type LabCommandBody, type LabRun, labCommandAnswerSchema } from "@/lib/contract";
 import type { Lab } from "@/lib/lab";
 import { headlessLab } from "../support/lab/lab";
 import { troublesOf } from "../support/lab/lab-verdict";

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { wordsOf } from "@/components/lab/lab-words";
-import { type LabEvent, type LabRun, matchesCue } from "@/lib/api/contract";
+import { type LabEvent, type LabRun, matchesCue } from "@/lib/contract";
 import { SCENARIOS, type Scenario } from "@/lib/lab";
 import { present } from "../support/engine/redlock-rig";
 import { blindSpots } from "../support/fakes/forged-record";

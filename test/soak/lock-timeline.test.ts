@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/api/actions";
-import { causeListSchema, type Followed } from "@/lib/api/contract";
+import { causeListSchema, type Followed } from "@/lib/contract";
 import { Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, FINGERPRINT } from "../support/console/api-console";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Access, SESSION_COOKIE } from "@/lib/access";
-import { Sessions, Store } from "@/lib/history";
+import { Sessions, Store } from "@/lib/database";
 import { quickHash } from "../support/fakes/quick-hash";
 import { postgresPrograms, startPostgres } from "../support/servers/postgres";
 import { until } from "../support/until";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import type { Redis } from "ioredis";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { LockList } from "@/lib/api/contract";
+import type { LockList } from "@/lib/contract";
 import { type RunningConsole, startConsole } from "../support/console/console";
 import { startRedisServers, type TestServer, type TestServers } from "../support/servers/redis-server";
 import { until } from "../support/until";

@@ -3,7 +3,7 @@ import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { AlertList } from "@/lib/api/contract";
+import type { AlertList } from "@/lib/contract";
 import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { startConsole } from "../support/console/console";
 import { Authority } from "../support/servers/certificates";

@@ -5,7 +5,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Cluster, LockDetail } from "@/lib/api/contract";
+import type { Cluster, LockDetail } from "@/lib/contract";
 import { runProgram } from "@/lib/setup/children.mjs";
 import { npmEnvironment } from "@/lib/setup/dependencies.mjs";
 import { makePackages } from "../support/console/packages";

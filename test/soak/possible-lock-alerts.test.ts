@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
-import { alertListSchema, incidentListSchema } from "@/lib/api/contract";
+import { alertListSchema, incidentListSchema } from "@/lib/contract";
 import { readiness } from "@/lib/server";
 import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, PATIENT_MS } from "../support/console/api-console";

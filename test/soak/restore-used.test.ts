@@ -1,16 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { type AlertState, type Message, type Mute, readState } from "@/lib/alerts/state";
 import { StateRow } from "@/lib/alerts/state-row";
-import type { Rule } from "@/lib/api/contract";
-import {
-  ActionRecord,
-  createBackup,
-  FIRST_CLUSTER,
-  restoreBackup,
-  Store,
-  StoredRules,
-  type StorePlace,
-} from "@/lib/history";
+import type { Rule } from "@/lib/contract";
+import { createBackup, FIRST_CLUSTER, restoreBackup, Store, StoredRules, type StorePlace } from "@/lib/database";
+import { ActionRecord } from "@/lib/history";
 import { describeStores, entry, filePlace, OWNER } from "../support/servers/both-stores";
 
 const RULE: Rule = {

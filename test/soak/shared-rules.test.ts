@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { RULES_MAX } from "@/lib/api/contract";
 import { createLocalCall } from "@/lib/api/run-endpoint";
 import { readEnvironment } from "@/lib/config";
+import { RULES_MAX } from "@/lib/contract";
 import { openAsAdmin } from "../support/console/admin-context";
 import { type CommandLine, makeCommandLine } from "../support/console/command-line";
 import { describeStores, testPostgres } from "../support/servers/both-stores";

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type AlertList, alertListSchema } from "@/lib/api/contract";
+import { type AlertList, alertListSchema } from "@/lib/contract";
 import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, PATIENT_MS, TOKEN } from "../support/console/api-console";
 import { startWebhookReceiver, type WebhookReceiver } from "../support/servers/webhook-receiver";

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { assessAvailability } from "@/lib/api/contract";
+import { assessAvailability } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { type CommandLine, makeCommandLine } from "../support/console/command-line";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { causeListSchema } from "@/lib/api/contract";
+import { causeListSchema } from "@/lib/contract";
 import { Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, PATIENT_MS } from "../support/console/api-console";

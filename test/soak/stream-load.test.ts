@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import type { LockList } from "@/lib/api/contract";
+import type { LockList } from "@/lib/contract";
 import { sleep } from "../bench/support/bench";
 import { startConsole } from "../support/console/console";
 import { listedLocks, StreamPage } from "../support/load/load-pages";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
-import { type Cause, causeListSchema } from "@/lib/api/contract";
+import { type Cause, causeListSchema } from "@/lib/contract";
 import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../support/console/api-console";

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { ERROR_STATUS } from "@/lib/api/contract";
+import { ERROR_STATUS } from "@/lib/contract";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const files = ["app", "components", "docs", "lib"]
@@ -40,7 +40,7 @@ test("every path that the lint configuration names exists", () => {
 
 // Biome matches the text of an import without resolving it.
 test("relative imports stay inside their module", () => {
-  const moduleName = (path: string) => /^(lib\/api\/contract|lib\/masters\/layouts|lib\/[^/]+|[^/]+)/.exec(path)?.[0];
+  const moduleName = (path: string) => /^(lib\/masters\/layouts|lib\/[^/]+|[^/]+)/.exec(path)?.[0];
   const escaping = search(["app/", "components/", "lib/"], /(?<=(from |import |import\()")\.\.[^"]*/g).filter(
     ({ path, match }) => !posix.join(path, "..", match, "/").startsWith(`${moduleName(path)}/`),
   );
@@ -48,7 +48,7 @@ test("relative imports stay inside their module", () => {
 });
 
 test("pure modules read no clock and no random numbers", () => {
-  const pure = ["lib/engine/core/", "lib/masters/layouts/", "lib/api/contract/", "lib/locks/incidents/"];
+  const pure = ["lib/engine/core/", "lib/masters/layouts/", "lib/contract/", "lib/locks/incidents/"];
   expect(search(pure, /Date\.now|new Date\(\)|Math\.random|AbortSignal\.timeout/g)).toEqual([]);
 });
 

@@ -7,7 +7,7 @@ import {
   release,
   revoke,
 } from "@/lib/api/actions";
-import { type LockState, locksQuerySchema } from "@/lib/api/contract";
+import { type LockState, locksQuerySchema } from "@/lib/contract";
 import { inputOf } from "../support/fakes/action-input";
 import type { TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";

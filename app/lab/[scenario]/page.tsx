@@ -1,5 +1,5 @@
 import { notFound, redirect } from "next/navigation";
-import { LAB_SCENARIOS } from "@/lib/api/contract";
+import { LAB_SCENARIOS } from "@/lib/contract";
 
 type Props = {
   readonly params: Promise<{ readonly scenario: string }>;

@@ -2,7 +2,7 @@ import type { Metadata } from "next";
 import { notFound } from "next/navigation";
 import { FirstValues } from "@/components/layout/first-values";
 import { LockSection } from "@/components/locks/detail/lock-section";
-import { readableKey, resourceIdOf, resourceOfId } from "@/lib/api/contract";
+import { readableKey, resourceIdOf, resourceOfId } from "@/lib/contract";
 import { type PageProps, pageApi, titled } from "@/lib/server";
 
 type Props = PageProps & { readonly params: Promise<{ readonly resource: string }> };

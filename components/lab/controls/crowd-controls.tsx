@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { LAB_CROWD, type LabCrowd } from "@/lib/api/contract";
+import { LAB_CROWD, type LabCrowd } from "@/lib/contract";
 import { TextField } from "../../ui/field";
 import { crowdQuery, useChoice } from "./use-choice";
 

@@ -1,5 +1,5 @@
 import clsx from "clsx";
-import type { Lab, LabRunSummary } from "@/lib/api/contract";
+import type { Lab, LabRunSummary } from "@/lib/contract";
 import { belowProxy } from "@/lib/web";
 import { usePath } from "../../ui/link";
 import { mastersWords, seconds, stateWords } from "../lab-words";

@@ -1,4 +1,4 @@
-import type { LabRun, LabScenario } from "@/lib/api/contract";
+import type { LabRun, LabScenario } from "@/lib/contract";
 import type { ExportedFile } from "@/lib/web";
 import { mastersWords, stateWords } from "../lab-words";
 import { lanesOf } from "../picture/lanes";

@@ -1,5 +1,5 @@
 import { ArrowRight } from "lucide-react";
-import type { LabScenario } from "@/lib/api/contract";
+import type { LabScenario } from "@/lib/contract";
 import { Button } from "../../ui/button";
 import { scenarioQuery, useChoice } from "./use-choice";
 

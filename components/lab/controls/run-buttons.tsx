@@ -1,5 +1,5 @@
 import { Play, Square, UserCheck } from "lucide-react";
-import type { LabRun, LabScenario } from "@/lib/api/contract";
+import type { LabRun, LabScenario } from "@/lib/contract";
 import { isRunOn, type LabSeen, startLabRun, stopLabRun, takeOverLabRun } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { Problem } from "../../ui/states";

@@ -1,6 +1,6 @@
 import { Dices } from "lucide-react";
 import type { ReactNode } from "react";
-import type { LabScenario } from "@/lib/api/contract";
+import type { LabScenario } from "@/lib/contract";
 import { Button } from "../../ui/button";
 import { SelectField, TextField } from "../../ui/field";
 import { Panel } from "../../ui/panel";

@@ -1,5 +1,5 @@
 import { Download, Shuffle } from "lucide-react";
-import type { LabRun, LabScenario } from "@/lib/api/contract";
+import type { LabRun, LabScenario } from "@/lib/contract";
 import { isRunOn, startLabRun } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { CopyButton } from "../../ui/copy-button";

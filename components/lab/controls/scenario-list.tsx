@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import { useId } from "react";
-import type { LabScenario } from "@/lib/api/contract";
+import type { LabScenario } from "@/lib/contract";
 import { SelectField } from "../../ui/field";
 import { useIsNarrow } from "../../ui/use-media";
 import { scenarioQuery, useChoice } from "./use-choice";

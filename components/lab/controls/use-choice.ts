@@ -1,5 +1,5 @@
 import { createSerializer, parseAsInteger, parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import { LAB_CROWD, LAB_SCENARIOS, type LabCrowd, type LabRunSummary, type LabScenario } from "@/lib/api/contract";
+import { LAB_CROWD, LAB_SCENARIOS, type LabCrowd, type LabRunSummary, type LabScenario } from "@/lib/contract";
 
 const DEFAULT_SEED = 1;
 

@@ -1,6 +1,6 @@
 import { Database, User } from "lucide-react";
 import type { CSSProperties, ReactNode } from "react";
-import { labClientName } from "@/lib/api/contract";
+import { labClientName } from "@/lib/contract";
 import { clientColour } from "../client-colour";
 import { linkWords } from "../scene/scene-links";
 import styles from "./diagram.module.css";

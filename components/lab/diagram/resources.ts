@@ -1,4 +1,4 @@
-import { type LabClaim, type LabEvent, labClientName } from "@/lib/api/contract";
+import { type LabClaim, type LabEvent, labClientName } from "@/lib/contract";
 import type { DiagramResource } from "./model";
 
 type Write = Extract<LabEvent, { readonly kind: "write" }>;

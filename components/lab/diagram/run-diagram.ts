@@ -1,4 +1,4 @@
-import { type LabEvent, type LabRun, labClientName } from "@/lib/api/contract";
+import { type LabEvent, type LabRun, labClientName } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { formatCountdown } from "@/lib/web";
 import { type Scene, sceneOf } from "../scene/scene";

@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { findTokenOwners } from "../token-owner";
 import { lanesOf, type Stretch } from "./lanes";
 import { timelineOf } from "./timeline";

@@ -1,4 +1,4 @@
-import type { LabEvent, LabRun } from "@/lib/api/contract";
+import type { LabEvent, LabRun } from "@/lib/contract";
 import { findTokenOwners, type TokenOwners } from "../token-owner";
 import { nodeLane, type Present, presentTokens } from "./node-lane";
 

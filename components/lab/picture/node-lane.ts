@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import type { Stretch } from "./lanes";
 
 type NodeEvent = Extract<LabEvent, { readonly kind: "node" }>;

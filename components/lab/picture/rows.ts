@@ -1,4 +1,4 @@
-import { labClientName } from "@/lib/api/contract";
+import { labClientName } from "@/lib/contract";
 import type { Lanes, Stretch } from "./lanes";
 import type { Present } from "./node-lane";
 

@@ -1,6 +1,6 @@
 import { scaleLinear } from "@visx/scale";
 import { Fragment, type ReactNode } from "react";
-import { labClientName } from "@/lib/api/contract";
+import { labClientName } from "@/lib/contract";
 import { clientColour } from "../client-colour";
 import type { Lanes, Overlapping, Stretch } from "./lanes";
 import { NODE_ROW, NodeMarks } from "./node-marks";

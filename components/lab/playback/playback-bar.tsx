@@ -1,5 +1,5 @@
 import { Pause, Play, SkipBack, SkipForward, StepBack, StepForward } from "lucide-react";
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { Button } from "../../ui/button";
 import { seconds } from "../lab-words";
 import { movedTo, type Playhead } from "./playhead";

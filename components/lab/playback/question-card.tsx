@@ -1,4 +1,4 @@
-import type { LabQuestion, LabRun } from "@/lib/api/contract";
+import type { LabQuestion, LabRun } from "@/lib/contract";
 import { Button } from "../../ui/button";
 import { useChoice } from "../controls/use-choice";
 

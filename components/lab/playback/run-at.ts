@@ -1,4 +1,4 @@
-import { type LabEvent, type LabQuestion, type LabRun, matchesCue } from "@/lib/api/contract";
+import { type LabEvent, type LabQuestion, type LabRun, matchesCue } from "@/lib/contract";
 import { isRunOn } from "@/lib/web";
 
 /** Distance to an event, to stop just before it. */

@@ -1,5 +1,5 @@
 import { useMemo, useState } from "react";
-import type { LabQuestion, LabRun, LabScenario } from "@/lib/api/contract";
+import type { LabQuestion, LabRun, LabScenario } from "@/lib/contract";
 import { isRunOn } from "@/lib/web";
 import { useChoice } from "../controls/use-choice";
 import type { Predictions } from "./question-card";

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { isRunOn, type LabSeen } from "@/lib/web";
 import { useReducedMotion } from "../../ui/use-media";
 import { advanced, type Playhead, type Reach, shownMs } from "./playhead";

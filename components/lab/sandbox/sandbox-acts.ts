@@ -1,4 +1,4 @@
-import type { LabCommandBody } from "@/lib/api/contract";
+import type { LabCommandBody } from "@/lib/contract";
 import type { SceneClient } from "../scene/scene-clients";
 import type { SceneNode } from "../scene/scene-nodes";
 

@@ -1,5 +1,5 @@
 import { memo, useState } from "react";
-import { type LabCommandBody, type LabRun, labClientName } from "@/lib/api/contract";
+import { type LabCommandBody, type LabRun, labClientName } from "@/lib/contract";
 import { commandLabRun } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { Problem } from "../../ui/states";

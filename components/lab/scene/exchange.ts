@@ -1,4 +1,4 @@
-import type { LabEvent, LabVote } from "@/lib/api/contract";
+import type { LabEvent, LabVote } from "@/lib/contract";
 
 /** How long the replies to a request stay visible, milliseconds of the record. */
 const LINGER_MS = 1500;

@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { QuorumDiagram } from "../diagram/quorum-diagram";
 import { buildRunDiagram } from "../diagram/run-diagram";
 

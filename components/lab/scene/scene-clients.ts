@@ -1,4 +1,4 @@
-import type { LabEvent, LabRun } from "@/lib/api/contract";
+import type { LabEvent, LabRun } from "@/lib/contract";
 import { SEEN_WITHIN_MS } from "../playback/run-at";
 import { type Exchange, exchangeOf } from "./exchange";
 import { linksAt, type SceneLink } from "./scene-links";

@@ -1,4 +1,4 @@
-import type { LabEvent, LabLink } from "@/lib/api/contract";
+import type { LabEvent, LabLink } from "@/lib/contract";
 
 /** Faults of a link, the worst first. */
 export type LinkLook = "cut" | "refused" | "deaf" | "late";

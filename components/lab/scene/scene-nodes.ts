@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { formatDuration } from "@/lib/web";
 import { SEEN_WITHIN_MS } from "../playback/run-at";
 

@@ -1,4 +1,4 @@
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { clientsAt, type SceneClient } from "./scene-clients";
 import { nodesAt, type SceneNode } from "./scene-nodes";
 

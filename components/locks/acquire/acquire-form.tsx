@@ -1,5 +1,5 @@
 import { type FormEvent, useState } from "react";
-import { readableKey, readDuration } from "@/lib/api/contract";
+import { readableKey, readDuration } from "@/lib/contract";
 import { TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
 import { type AcquireBody, type ApiError, formatDuration } from "@/lib/web";
 import { Button } from "../../ui/button";

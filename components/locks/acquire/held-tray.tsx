@@ -2,7 +2,7 @@
 
 import { KeyRound } from "lucide-react";
 import { toast } from "sonner";
-import { readableKey } from "@/lib/api/contract";
+import { readableKey } from "@/lib/contract";
 import { type HeldLock, useHeldLocks } from "@/lib/web";
 import { Link } from "../../ui/link";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";

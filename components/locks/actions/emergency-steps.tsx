@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { EmergencyOffer } from "@/lib/api/contract";
+import type { EmergencyOffer } from "@/lib/contract";
 import { CopyButton } from "../../ui/copy-button";
 
 /** How to force-expire without the database. There is one offer per lock, all with the same prerequisites. */

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { NODE_RESULT_LABELS } from "@/lib/api/contract";
+import { NODE_RESULT_LABELS } from "@/lib/contract";
 import type { BulkReport } from "@/lib/web";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { TimeLeft } from "../../ui/time-left";

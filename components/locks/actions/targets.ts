@@ -1,4 +1,4 @@
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import type { BulkItem } from "@/lib/web";
 import { formatProcess } from "../../clients/client-identity";
 import { getHolderLabel } from "../lock-cells";

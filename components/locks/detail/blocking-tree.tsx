@@ -1,5 +1,5 @@
 import { CornerDownRight } from "lucide-react";
-import type { Blocking } from "@/lib/api/contract";
+import type { Blocking } from "@/lib/contract";
 import { ClientIdentity, LockLink } from "../../clients/client-identity";
 import { StatusBadge } from "../../clients/client-status";
 import { Badge } from "../../ui/badge";

@@ -1,4 +1,4 @@
-import type { Evidence } from "@/lib/api/contract";
+import type { Evidence } from "@/lib/contract";
 
 /** Labels of what is unusual about a lock. */
 export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {

@@ -1,6 +1,6 @@
 import { scaleLinear } from "@visx/scale";
 import { LinePath } from "@visx/shape";
-import type { HoldTrend as Trend } from "@/lib/api/contract";
+import type { HoldTrend as Trend } from "@/lib/contract";
 import { formatDuration, useHoldTimes, useZone } from "@/lib/web";
 import { timeScaleOf } from "../../history/time-axis";
 import { ClockTime } from "../../ui/clock-time";

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { ClientIdentity, IdentityNote, INTENT_LABELS } from "../../clients/client-identity";
 import { STATUS_LOOKS, StatusBadge, StatusSince } from "../../clients/client-status";

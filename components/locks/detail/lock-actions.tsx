@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import type { TakeAwayVerb } from "@/lib/web";
 import { releaseKeptLock, type Timed, useHeldLocks } from "@/lib/web";
 import { Button } from "../../ui/button";

@@ -1,4 +1,4 @@
-import { type LockDetail, labelAdvice } from "@/lib/api/contract";
+import { type LockDetail, labelAdvice } from "@/lib/contract";
 import { TextWithDurations } from "../../ui/time-left";
 
 /** The server's advice, always with its check. */

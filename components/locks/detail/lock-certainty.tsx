@@ -1,4 +1,4 @@
-import { CONFIRMATION_TEXTS, type LockDetail, suggestPattern } from "@/lib/api/contract";
+import { CONFIRMATION_TEXTS, type LockDetail, suggestPattern } from "@/lib/contract";
 import { AddRuleButton, EditRuleButton, MarkButtons } from "../../rules/rule-buttons";
 import { formatHoldTime, RULE_LABELS } from "../../rules/rule-form";
 import { ResourceName } from "../../ui/resource-name";

@@ -1,6 +1,6 @@
 import { CircleCheck, CircleDashed, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Evidence, type LockDetail, readableKey, seenForMs, type Usual } from "@/lib/api/contract";
+import { type Evidence, type LockDetail, readableKey, seenForMs, type Usual } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { Duration, TextWithDurations, TimeSince } from "../../ui/time-left";
 import { Facts } from "./facts";

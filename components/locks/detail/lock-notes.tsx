@@ -1,6 +1,6 @@
 import { StickyNote } from "lucide-react";
 import { useState } from "react";
-import type { LockNote, LockState } from "@/lib/api/contract";
+import type { LockNote, LockState } from "@/lib/contract";
 import { addNote, endNote, useNotes } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { TimeAgo } from "../../ui/clock-time";

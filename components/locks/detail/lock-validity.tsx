@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";

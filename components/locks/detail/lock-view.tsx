@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import { type LockDetail, readableKey } from "@/lib/api/contract";
+import { type LockDetail, readableKey } from "@/lib/contract";
 import { type Timed, useLock } from "@/lib/web";
 import { SilenceButton } from "../../alerts/silence-button";
 import { RunbookLink } from "../../rules/runbook-link";

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import type { LockDetail, WaitingClient } from "@/lib/api/contract";
+import type { LockDetail, WaitingClient } from "@/lib/contract";
 import { ClientIdentity } from "../../clients/client-identity";
 import { StatusBadge } from "../../clients/client-status";
 import { Button } from "../../ui/button";

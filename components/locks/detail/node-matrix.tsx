@@ -1,4 +1,4 @@
-import { type LockDetail, type Reading, readableKey } from "@/lib/api/contract";
+import { type LockDetail, type Reading, readableKey } from "@/lib/contract";
 import { formatRoundTrip, type Timed, useCluster, useForbiddenReason } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { Cell, ColumnHead, Table } from "../../ui/table";

@@ -1,4 +1,4 @@
-import { type ClusterNode, readableKey } from "@/lib/api/contract";
+import { type ClusterNode, readableKey } from "@/lib/contract";
 import { bytesOfKey } from "@/lib/engine/core";
 
 /** Quotes a text for a POSIX shell. */

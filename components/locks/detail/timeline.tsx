@@ -10,7 +10,7 @@ import {
   ShieldBan,
 } from "lucide-react";
 import { useState } from "react";
-import type { LockDetail, LockEvent } from "@/lib/api/contract";
+import type { LockDetail, LockEvent } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { ClockTime } from "../../ui/clock-time";

@@ -1,5 +1,5 @@
 import { type ReactNode, useState } from "react";
-import type { ListFilter } from "@/lib/api/contract";
+import type { ListFilter } from "@/lib/contract";
 import { type LockPage, useLocks, WINDOW_ROWS } from "@/lib/web";
 import { Panel, PanelLink, PanelWaiting } from "../../ui/panel";
 import { useIsNarrow } from "../../ui/use-media";

@@ -2,7 +2,7 @@ import { Download } from "lucide-react";
 import { DropdownMenu } from "radix-ui";
 import { useState } from "react";
 import { toast } from "sonner";
-import type { ListFilter } from "@/lib/api/contract";
+import type { ListFilter } from "@/lib/contract";
 import { asApiError, type ExportFormat, exportLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { download } from "../../ui/download";

@@ -1,6 +1,6 @@
 import { CircleCheck, CircleDashed, Search } from "lucide-react";
 import { useRef } from "react";
-import { PRESETS, type Preset, type Scan } from "@/lib/api/contract";
+import { PRESETS, type Preset, type Scan } from "@/lib/contract";
 import { type LockPage, presetCounts, QUALIFIERS } from "@/lib/web";
 import { badgeLook } from "../../ui/badge";
 import { inputLook } from "../../ui/field";

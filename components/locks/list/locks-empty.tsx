@@ -1,6 +1,6 @@
 import { CircleDashed, LockOpen, SearchX, ServerOff } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Preset, resourceIdOf } from "@/lib/api/contract";
+import { type Preset, resourceIdOf } from "@/lib/contract";
 import { type LockPage, presetCounts, searchHints } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { ButtonLink } from "../../ui/link";

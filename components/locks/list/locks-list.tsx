@@ -1,6 +1,6 @@
 import { Pause, Play } from "lucide-react";
 import { type FocusEvent, type PointerEvent, type ReactNode, useEffect, useRef, useState } from "react";
-import { type ListFilter, listQuery } from "@/lib/api/contract";
+import { type ListFilter, listQuery } from "@/lib/contract";
 import { formatSort, type LockPage, parseSort, presetCounts } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { useIsNarrow } from "../../ui/use-media";

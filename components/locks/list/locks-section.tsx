@@ -1,7 +1,7 @@
 "use client";
 
 import { parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import { listQuery, nameInSearch, PRESETS } from "@/lib/api/contract";
+import { listQuery, nameInSearch, PRESETS } from "@/lib/contract";
 import { formatSort, parseSort, useLocks } from "@/lib/web";
 import { FailedState, LoadingState } from "../../ui/states";
 import { AcquireButton } from "../acquire/acquire-dialog";

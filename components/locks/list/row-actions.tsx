@@ -1,7 +1,7 @@
 import { Ellipsis } from "lucide-react";
 import { DropdownMenu } from "radix-ui";
 import { type FocusEvent, memo, type ReactNode, useRef, useState } from "react";
-import { type LockState, readableKey, suggestPattern } from "@/lib/api/contract";
+import { type LockState, readableKey, suggestPattern } from "@/lib/contract";
 import { MarkButtons } from "../../rules/rule-buttons";
 import { Button } from "../../ui/button";
 import { MENU_ITEM, MenuContent } from "../../ui/menu";

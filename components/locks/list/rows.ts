@@ -1,5 +1,5 @@
 import { type FocusEvent, type RefObject, useMemo, useRef, useState } from "react";
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import { isApplyingOwnRule, type Timed } from "@/lib/web";
 import { isPossibleLock } from "../verdicts";
 import type { SelectAll, Selection } from "./selection";

@@ -1,5 +1,5 @@
 import { useEffect, useRef } from "react";
-import { type LockState, readableKey } from "@/lib/api/contract";
+import { type LockState, readableKey } from "@/lib/contract";
 import { type SelectAll, unselectableBecause } from "./selection";
 
 type RowProps = {

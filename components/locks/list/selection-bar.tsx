@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { BULK_ITEMS_MAX, type LockState } from "@/lib/api/contract";
+import { BULK_ITEMS_MAX, type LockState } from "@/lib/contract";
 import { Button } from "../../ui/button";
 import { useBlockedReason } from "../use-blocked-reason";
 import { useHeaderHeight } from "./drawn-rows";

@@ -1,6 +1,6 @@
 import { useCallback, useRef, useState } from "react";
 import { toast } from "sonner";
-import { BULK_ITEMS_MAX, type ListFilter, type LockState, listQuery } from "@/lib/api/contract";
+import { BULK_ITEMS_MAX, type ListFilter, type LockState, listQuery } from "@/lib/contract";
 import { asApiError, type BulkItem, type LockPage, readFirstLocks } from "@/lib/web";
 
 /** The selected locks, each with the token it had when it was selected. */

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, endpoint, formatDuration, type Input, resourceIdOf } from "@/lib/api/contract";
+import { AppError, endpoint, formatDuration, type Input, resourceIdOf } from "@/lib/contract";
 import { type AcquireOutcome, type Lock, quorumOf } from "@/lib/engine/core";
 import { fingerprintOf, systemClock } from "@/lib/engine/redis";
 import { readTopology } from "@/lib/locks";

@@ -11,7 +11,7 @@ import {
   mayChange,
   momentSchema,
   refusedField,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { isPatternWithin } from "@/lib/locks";
 import type { ActionContext, Caller } from "./context";
 import { resourceSchema } from "./input";

@@ -7,7 +7,7 @@ import {
   endpoint,
   type Input,
   mayChange,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
 import { expireSeenLock, forceExpireAnswerSchema } from "./force-expire";

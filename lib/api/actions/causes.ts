@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
-import { AppError, causeListSchema, causeSchema, endpoint } from "@/lib/api/contract";
+import { AppError, causeListSchema, causeSchema, endpoint } from "@/lib/contract";
 import type { ActionContext } from "./context";
 
 /** Issues are live data, and must not wait for a slow database. */

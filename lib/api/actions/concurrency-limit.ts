@@ -1,4 +1,4 @@
-import { AppError } from "@/lib/api/contract";
+import { AppError } from "@/lib/contract";
 import type { ConsoleServices } from "./context";
 
 type RunLimited = <Result>(console: ConsoleServices, work: () => Promise<Result>) => Promise<Result>;

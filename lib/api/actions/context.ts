@@ -1,8 +1,9 @@
 import type { Alerts } from "@/lib/alerts";
-import type { AuditEntry, Cluster, ClusterSummary, Person } from "@/lib/api/contract";
+import type { AuditEntry, Cluster, ClusterSummary, Person } from "@/lib/contract";
+import type { Notes, Store, StoredRules } from "@/lib/database";
 import type { EmbeddedCluster } from "@/lib/embedded";
 import type { RedlockEngine } from "@/lib/engine/core";
-import type { AuditLog, Notes, Store, StoredRules } from "@/lib/history";
+import type { AuditLog } from "@/lib/history";
 import type { Demonstration, Lab } from "@/lib/lab";
 import type { Discovery, IncidentWatch, Inventory, LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { endpoint } from "@/lib/api/contract";
+import { endpoint } from "@/lib/contract";
 import { describeVote } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { ActionContext } from "./context";

@@ -6,7 +6,7 @@ import {
   lockWord,
   needsShellToken,
   SHELL_TOKEN_COMMAND,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { ActionContext, ConsoleServices } from "./context";
 import type { ChosenLock } from "./seen-expiry";
 

@@ -1,4 +1,4 @@
-import type { CallsOf } from "@/lib/api/contract";
+import type { CallsOf } from "@/lib/contract";
 import { acquire } from "./acquire";
 import { endMute, listAlerts, mute, testWebhook } from "./alerts";
 import { bootstrap } from "./bootstrap";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { endpoint } from "@/lib/api/contract";
+import { endpoint } from "@/lib/contract";
 import { asToken } from "@/lib/engine/core";
 import { fingerprintOf, systemClock } from "@/lib/engine/redis";
 import type { ActionContext } from "./context";

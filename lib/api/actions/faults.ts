@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, clusterSchema, endpoint } from "@/lib/api/contract";
+import { AppError, clusterSchema, endpoint } from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { masterNamed, nodeParamsSchema } from "./input";
 import { recorded } from "./record";

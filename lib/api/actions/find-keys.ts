@@ -1,4 +1,4 @@
-import { endpoint, keySearchQuerySchema, keySearchSchema, mayChange } from "@/lib/api/contract";
+import { endpoint, keySearchQuerySchema, keySearchSchema, mayChange } from "@/lib/contract";
 import { searchKeys } from "@/lib/locks";
 import { createConcurrencyLimit } from "./concurrency-limit";
 import type { ActionContext } from "./context";

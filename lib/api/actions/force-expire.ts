@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, endpoint } from "@/lib/api/contract";
+import { AppError, endpoint } from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
 import { auditClient, notifyHolder } from "./holder";

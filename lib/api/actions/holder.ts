@@ -1,4 +1,4 @@
-import type { HolderClient } from "@/lib/api/contract";
+import type { HolderClient } from "@/lib/contract";
 import type { ActionContext } from "./context";
 import type { SeenLock } from "./seen-lock";
 

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, type Input, refusedField, resourceIdSchema } from "@/lib/api/contract";
+import { AppError, type Input, refusedField, resourceIdSchema } from "@/lib/contract";
 import { canonicalKey, isGuardKey, marginMs, TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { ActionContext } from "./context";

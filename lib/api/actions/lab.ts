@@ -15,7 +15,7 @@ import {
   labScenariosSchema,
   labSchema,
   labViewerQuerySchema,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { recorded } from "./record";
 

@@ -7,7 +7,7 @@ import {
   noteBodySchema,
   noteListSchema,
   resourceIdSchema,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { lockParamsSchema } from "./input";
 

@@ -2,7 +2,7 @@
 
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError } from "@/lib/api/contract";
+import { AppError } from "@/lib/contract";
 import { type Lock, quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { reasonOf } from "./acquire";

@@ -21,8 +21,9 @@ import {
   mayUse,
   momentQuerySchema,
   namePatternOf,
-} from "@/lib/api/contract";
-import { isDatabaseFailure, readHistory, readHolds, readIncidents, readMoment } from "@/lib/history";
+} from "@/lib/contract";
+import { isDatabaseFailure } from "@/lib/database";
+import { readHistory, readHolds, readIncidents, readMoment } from "@/lib/history";
 import type { ActionContext, ConsoleContext } from "./context";
 import { lockParamsSchema } from "./input";
 

@@ -1,4 +1,4 @@
-import { AppError, type AuditEntry } from "@/lib/api/contract";
+import { AppError, type AuditEntry } from "@/lib/contract";
 import type { Spooling } from "@/lib/history";
 import type { ActionContext } from "./context";
 

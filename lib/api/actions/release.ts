@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, endpoint } from "@/lib/api/contract";
+import { AppError, endpoint } from "@/lib/contract";
 import { asToken } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { ActionContext } from "./context";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
-import { endpoint } from "@/lib/api/contract";
+import { endpoint } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";

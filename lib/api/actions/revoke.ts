@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, endpoint } from "@/lib/api/contract";
+import { AppError, endpoint } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { revokedValue } from "@/lib/masters/layouts";

@@ -14,7 +14,7 @@ import {
   ruleListSchema,
   rulePreviewQuerySchema,
   rulePreviewSchema,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { findDataKeys, isPatternWithin, LockRules } from "@/lib/locks";
 import { globMatcher, hasDataWord, hasLockWord } from "@/lib/masters/layouts";
 import { createConcurrencyLimit } from "./concurrency-limit";

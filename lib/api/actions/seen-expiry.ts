@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, type AuditEntry } from "@/lib/api/contract";
+import { AppError, type AuditEntry } from "@/lib/contract";
 import { entriesByLock } from "@/lib/locks";
 import { EXPIRY_TOLERANCE_MS, type Master } from "@/lib/masters";
 import type { ActionContext } from "./context";

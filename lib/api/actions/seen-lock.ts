@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, type HolderClient, type LockDetail, readableKey } from "@/lib/api/contract";
+import { AppError, type HolderClient, type LockDetail, readableKey } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { readTopology } from "@/lib/locks";

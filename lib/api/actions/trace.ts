@@ -7,7 +7,7 @@ import {
   TRACE_MS_MAX,
   type Trace,
   traceSchema,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { KeyReading, Master } from "@/lib/masters";
 import type { ActionContext, ConsoleServices } from "./context";
 import { lockParamsSchema } from "./input";

@@ -1,4 +1,4 @@
-import type { ClientDetail, ClientList } from "@/lib/api/contract";
+import type { ClientDetail, ClientList } from "@/lib/contract";
 import { formatClient, formatHolding } from "../client-text";
 import { type Command, EXIT, type Output } from "../command";
 import { formatName } from "../resource";

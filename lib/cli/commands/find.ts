@@ -1,4 +1,4 @@
-import { followKeySearch, type KeySearchResult } from "@/lib/api/contract";
+import { followKeySearch, type KeySearchResult } from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
 import { formatFoundKeys, labelFoundKeys } from "../similar-keys";
 import { durationOf, plain } from "../text";

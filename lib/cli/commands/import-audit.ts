@@ -9,9 +9,8 @@ export const importAudit: LocalCommand = {
   takes: "FOLDER",
   summary: "Add the entries of a pending-audit folder to the audit log. Safe to repeat.",
   async runLocally({ words: [given = ""], output, signal }) {
-    const { AUDIT_SPOOL_FOLDER, describeDatabase, importAuditFile, listPendingFiles, Store } = await import(
-      "@/lib/history"
-    );
+    const { describeDatabase, Store } = await import("@/lib/database");
+    const { AUDIT_SPOOL_FOLDER, importAuditFile, listPendingFiles } = await import("@/lib/history");
     const { readEnv, storePlaceOf } = await import("@/lib/server");
     if (!existsSync(given) || !statSync(given).isDirectory()) throw new UsageError(`Not a folder: ${plain(given)}`);
     const folder = existsSync(join(given, AUDIT_SPOOL_FOLDER)) ? join(given, AUDIT_SPOOL_FOLDER) : given;

@@ -7,7 +7,7 @@ import {
   type Searched,
   searchedTest,
   seenForMs,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { formatClient } from "../client-text";
 import { type Command, EXIT, type Output, UsageError } from "../command";
 import {

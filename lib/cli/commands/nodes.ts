@@ -1,4 +1,4 @@
-import { assessAvailability, type Cluster, describeShardOutage, describeUnknownRoles } from "@/lib/api/contract";
+import { assessAvailability, type Cluster, describeShardOutage, describeUnknownRoles } from "@/lib/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { plain, table } from "../text";
 

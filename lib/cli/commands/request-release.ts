@@ -1,4 +1,4 @@
-import { resourceIdOf } from "@/lib/api/contract";
+import { resourceIdOf } from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
 import { resourceOf } from "../resource";
 import { durationOf, plain, time } from "../text";

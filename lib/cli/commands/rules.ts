@@ -1,5 +1,5 @@
-import { formatCommand, type Rule, type RuleList, readableKey } from "@/lib/api/contract";
 import { getCliProgram } from "@/lib/config";
+import { formatCommand, type Rule, type RuleList, readableKey } from "@/lib/contract";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import type { Session } from "../session";
 import { findSimilarKeys } from "../similar-keys";

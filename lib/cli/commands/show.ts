@@ -5,7 +5,7 @@ import {
   formatLockStatus,
   labelAdvice,
   readableKey,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import { type CommandDetail, completeDetail, READING_LIMITS, referToConsole } from "../observation";

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import type { StorePlace } from "@/lib/history";
+import type { StorePlace } from "@/lib/database";
 import { type Arguments, EXIT, type LocalCommand, UsageError } from "../command";
 import { plain } from "../text";
 
@@ -12,7 +12,7 @@ export const backup: LocalCommand = {
     const [path = ""] = given.words;
     if (existsSync(path)) throw new UsageError(`${path} already exists. Choose a new file name.`);
     return runCopy(given, async (place, onRows) => {
-      const { createBackup, describeDatabase } = await import("@/lib/history");
+      const { createBackup, describeDatabase } = await import("@/lib/database");
       const entries = await createBackup(place, path, onRows);
       given.output.note(
         `Backed up ${describeDatabase(place)} to ${path}: ${entries} entries in the audit log (two per action), verified.`,
@@ -28,7 +28,7 @@ export const restore: LocalCommand = {
     const [path = ""] = given.words;
     if (!existsSync(path)) throw new UsageError(`File not found: ${path}`);
     return runCopy(given, async (place, onRows) => {
-      const { describeDatabase, restoreBackup } = await import("@/lib/history");
+      const { describeDatabase, restoreBackup } = await import("@/lib/database");
       const { entries, mayBeIncomplete, warnings } = await restoreBackup(path, place, onRows);
       given.output.note(
         `Restored ${path} into ${describeDatabase(place)}: ${entries} entries in its audit log (two per action).`,
@@ -47,7 +47,7 @@ async function runCopy(
   { output, signal }: Arguments,
   copy: (place: StorePlace, onRows: (rows: number) => void) => Promise<void>,
 ): Promise<number> {
-  const { BackupError } = await import("@/lib/history");
+  const { BackupError } = await import("@/lib/database");
   const { readEnv, storePlaceOf } = await import("@/lib/server");
   let copied = 0;
   const progress = setInterval(

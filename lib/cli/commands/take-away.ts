@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
-import { NODE_RESULT_LABELS, resourceIdOf } from "@/lib/api/contract";
+import { NODE_RESULT_LABELS, resourceIdOf } from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { createEmergencyCall, noteEmergencyAudit } from "../emergency";

@@ -1,4 +1,4 @@
-import { resourceIdOf, TRACE_COST, TRACE_MS_DEFAULT } from "@/lib/api/contract";
+import { resourceIdOf, TRACE_COST, TRACE_MS_DEFAULT } from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
 import { resourceOf } from "../resource";
 import { durationOf, plain, table, time } from "../text";

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { formatLockStatus, type LockState, resourceOfId } from "@/lib/api/contract";
+import { formatLockStatus, type LockState, resourceOfId } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { findHistoryTerms, referToConsole } from "../observation";
 import { formatName } from "../resource";

@@ -1,5 +1,5 @@
 import type * as z from "zod";
-import type { AuditEntry, auditQuerySchema } from "@/lib/api/contract";
+import type { AuditEntry, auditQuerySchema } from "@/lib/contract";
 import type { UnreadableLines } from "./entries-in";
 
 /** With a cursor only entries older than the one with this id; none when there is no such entry. */

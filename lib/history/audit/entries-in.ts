@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { type AuditEntry, auditEntrySchema } from "@/lib/api/contract";
+import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
 
 const LINE_END = 0x0a;
 /** Characters that are shown of a line that cannot be parsed. */

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { decodeLockScope } from "@/lib/api/contract";
+import { decodeLockScope } from "@/lib/contract";
 
 /** Actions whose target needs its details to be understood. */
 export const DESCRIBED_ACTIONS: readonly string[] = ["alerts.muted", "alerts.unmuted", "node.healed", "rule.saved"];

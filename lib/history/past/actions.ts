@@ -1,8 +1,7 @@
 import { type ExpressionBuilder, sql } from "kysely";
-import type { HistoryEvent } from "@/lib/api/contract";
-import { type ActionFilter, fitting } from "../store/action-filter";
-import type { Store } from "../store/store";
-import type { Tables } from "../store/tables";
+import type { HistoryEvent } from "@/lib/contract";
+import type { Store, Tables } from "@/lib/database";
+import { type ActionFilter, fitting } from "../audit/action-filter";
 import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
 import { groupedBy } from "./grouped";
 

@@ -1,5 +1,5 @@
-import { consoleOfRun } from "../store/history-rows";
-import type { Tables } from "../store/tables";
+import type { Tables } from "@/lib/database";
+import { consoleOfRun } from "../recording/history-rows";
 import { groupedBy } from "./grouped";
 
 /** A time in which a console was measuring. */

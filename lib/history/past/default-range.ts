@@ -1,4 +1,4 @@
-import type { Store } from "../store/store";
+import type { Store } from "@/lib/database";
 
 const WINDOW_MS = 8 * 60 * 60 * 1000;
 /** With less recent data than this, the console has just started, and what came before matters more. */

@@ -1,5 +1,5 @@
-import type { DoubleHolder } from "@/lib/api/contract";
-import type { Store } from "../store/store";
+import type { DoubleHolder } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import type { Range } from "./timelines";
 
 /** Of each kind of incidents. */

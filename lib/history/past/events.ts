@@ -1,5 +1,5 @@
-import { type DoubleHolder, type History, type HistoryEvent, isPossibleOverlap } from "@/lib/api/contract";
-import type { Store } from "../store/store";
+import { type DoubleHolder, type History, type HistoryEvent, isPossibleOverlap } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import { actionEvents } from "./actions";
 import { gapsIn, nodeFailuresIn, type Outage } from "./outages";
 import type { HistoryAsked } from "./read-history";

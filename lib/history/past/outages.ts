@@ -1,4 +1,4 @@
-import type { History, HistoryEvent } from "@/lib/api/contract";
+import type { History, HistoryEvent } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 
 /** A part of a range, epoch milliseconds. */

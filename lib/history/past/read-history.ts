@@ -1,8 +1,8 @@
 import { sql } from "kysely";
-import type { History, HistoryKind } from "@/lib/api/contract";
-import type { ActionFilter } from "../store/action-filter";
-import { BUCKET_MS } from "../store/measurements";
-import type { Store } from "../store/store";
+import type { History, HistoryKind } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import type { ActionFilter } from "../audit/action-filter";
+import { BUCKET_MS } from "../recording/measurements";
 import { countReleaseRequests, freedIn } from "./actions";
 import { findDefaultStart } from "./default-range";
 import { doubleHoldersIn } from "./double-holders";

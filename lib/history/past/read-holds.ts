@@ -1,5 +1,5 @@
-import type { HoldTrend } from "@/lib/api/contract";
-import type { Store } from "../store/store";
+import type { HoldTrend } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 
 /** The last days are shown, milliseconds. */
 const SHOWN_MS = 7 * 24 * 60 * 60 * 1000;

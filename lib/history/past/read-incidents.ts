@@ -1,5 +1,5 @@
-import type { DoubleHolder, IncidentList } from "@/lib/api/contract";
-import type { Store } from "../store/store";
+import type { DoubleHolder, IncidentList } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import { doubleHoldersIn, eachOnce, INCIDENTS_MAX } from "./double-holders";
 import { outagesIn } from "./outages";
 import { lanesIn } from "./timelines";

@@ -1,6 +1,6 @@
-import type { HistoryMoment, LockState } from "@/lib/api/contract";
-import { BUCKET_MS } from "../store/measurements";
-import type { Store } from "../store/store";
+import type { HistoryMoment, LockState } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import { BUCKET_MS } from "../recording/measurements";
 import { doubleHoldersIn } from "./double-holders";
 import { lanesIn } from "./timelines";
 

@@ -1,5 +1,5 @@
-import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf, OWN_SIGNS } from "@/lib/api/contract";
-import type { Store } from "../store/store";
+import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf, OWN_SIGNS } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import type { Run } from "./combined";
 import { groupedBy } from "./grouped";
 import type { Range, runsIn } from "./timelines";

@@ -1,4 +1,4 @@
-import { type DoubleHolder, formatDuration, isPossibleOverlap, readableKey } from "@/lib/api/contract";
+import { type DoubleHolder, formatDuration, isPossibleOverlap, readableKey } from "@/lib/contract";
 import type { Freed, ReleaseRequests } from "./actions";
 import type { nodeFailuresIn, Outage } from "./outages";
 import type { Stuck } from "./stuck";

@@ -1,7 +1,7 @@
-import type { History } from "@/lib/api/contract";
-import { consoleOfRun } from "../store/history-rows";
-import { BUCKET_MS } from "../store/measurements";
-import type { Store } from "../store/store";
+import type { History } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import { consoleOfRun } from "../recording/history-rows";
+import { BUCKET_MS } from "../recording/measurements";
 import { combined, type Run, type Seen, type Since } from "./combined";
 import { groupedBy } from "./grouped";
 

@@ -2,12 +2,9 @@ import { randomUUID } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
-import { type AuditEntry, auditEntrySchema } from "@/lib/api/contract";
-import { addEntries } from "../store/actions-table";
-import { FIRST_CLUSTER, storedClusterName } from "../store/cluster-name";
-import { errorCode } from "../store/sqlite-file";
-import type { Store } from "../store/store";
-import { isCausedByRow } from "../store/write-failure";
+import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import { addEntries, errorCode, FIRST_CLUSTER, isCausedByRow, storedClusterName } from "@/lib/database";
 import { describeReadError, identifyDatabase, listFiles, type PendingOptions, writeDurably } from "./files";
 
 export const AUDIT_SPOOL_FOLDER = "pending-audit";

@@ -1,7 +1,6 @@
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { OWNER_ONLY, type StorePlace } from "../store/database";
-import { errorCode } from "../store/sqlite-file";
+import { errorCode, OWNER_ONLY, type StorePlace } from "@/lib/database";
 
 /** Where rows wait for the database. Several processes may share the folder. */
 export interface PendingOptions {

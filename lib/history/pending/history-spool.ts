@@ -2,9 +2,9 @@ import { createHash, randomUUID } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
-import { type HistoryRow, historyRowSchema, writeHistoryRows } from "../store/history-rows";
-import { errorCode } from "../store/sqlite-file";
-import type { Store } from "../store/store";
+import type { Store } from "@/lib/database";
+import { errorCode } from "@/lib/database";
+import { type HistoryRow, historyRowSchema, writeHistoryRows } from "../recording/history-rows";
 import { describeReadError, identifyDatabase, listFiles, type PendingOptions, writeDurably } from "./files";
 
 const fileSchema = z.object({ version: z.literal(1), console: z.string(), rows: z.array(historyRowSchema) });

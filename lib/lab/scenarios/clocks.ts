@@ -1,4 +1,4 @@
-import { formatDuration, LAB_NODES_MAX, type LabEvent, type LabVote } from "@/lib/api/contract";
+import { formatDuration, LAB_NODES_MAX, type LabEvent, type LabVote } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { summarizeRefusal } from "../actor";
 import { judge } from "../judge";

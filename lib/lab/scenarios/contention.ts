@@ -1,4 +1,4 @@
-import { LAB_CROWD, LAB_NODES_MAX, type LabCrowd, type LabEvent } from "@/lib/api/contract";
+import { LAB_CROWD, LAB_NODES_MAX, type LabCrowd, type LabEvent } from "@/lib/contract";
 import type { Actor } from "../actor";
 import type { ContestResult } from "../client-contest";
 import type { EventOf } from "../intervals";

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX } from "@/lib/api/contract";
+import { LAB_NODES_MAX } from "@/lib/contract";
 import { BARE_MAJORITY, whenGuarded } from "../questions";
 import { countOf, firstTry, grantTo, hadTwoHolders, triesOf } from "../reading";
 import type { Scenario } from "../scenario";

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX, labClientName } from "@/lib/api/contract";
+import { LAB_NODES_MAX, labClientName } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { EventOf } from "../intervals";
 import { judge } from "../judge";

@@ -1,4 +1,4 @@
-import { labClientName } from "@/lib/api/contract";
+import { labClientName } from "@/lib/contract";
 import { summarizeRefusal } from "../actor";
 import { whenGuarded } from "../questions";
 import { countOf, grantTo, hadTwoHolders, nodesThatWere, of, type Refusal, triesOf, whetherGranted } from "../reading";

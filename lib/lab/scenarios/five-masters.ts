@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX, type LabEvent, labClientName } from "@/lib/api/contract";
+import { LAB_NODES_MAX, type LabEvent, labClientName } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { Actor } from "../actor";
 import { nodesThatWere, triesOf } from "../reading";

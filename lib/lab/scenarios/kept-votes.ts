@@ -1,4 +1,4 @@
-import { formatDuration, LAB_NODES_MAX, type LabEvent } from "@/lib/api/contract";
+import { formatDuration, LAB_NODES_MAX, type LabEvent } from "@/lib/contract";
 import { judge } from "../judge";
 import { BARE_MAJORITY } from "../questions";
 import { countOf, hadTwoHolders, of, whetherGranted } from "../reading";

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX, type LabEvent } from "@/lib/api/contract";
+import { LAB_NODES_MAX, type LabEvent } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { Actor } from "../actor";
 import { countOf, grantTo, hadTwoHolders, of, type Refusal } from "../reading";

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX, type LabEvent } from "@/lib/api/contract";
+import { LAB_NODES_MAX, type LabEvent } from "@/lib/contract";
 import { countOf, grantTo, of, type Refusal, triesOf } from "../reading";
 import type { Scenario } from "../scenario";
 import { DOOR, SECOND_DOOR } from "../stage";

@@ -1,4 +1,4 @@
-import { labClientName } from "@/lib/api/contract";
+import { labClientName } from "@/lib/contract";
 import { summarizeRefusal } from "../actor";
 import type { Stage } from "../stage";
 

@@ -1,4 +1,4 @@
-import { formatDuration, LAB_NODES_MAX } from "@/lib/api/contract";
+import { formatDuration, LAB_NODES_MAX } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { countOf, hadTwoHolders, of } from "../reading";
 import { Sandbox } from "../sandbox";

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX, labClientName } from "@/lib/api/contract";
+import { LAB_NODES_MAX, labClientName } from "@/lib/contract";
 import { grantTo, hadTwoHolders, of } from "../reading";
 import type { Scenario } from "../scenario";
 import { DOOR, SECOND_DOOR, type Stage } from "../stage";

@@ -1,4 +1,4 @@
-import type { LabScenarioId } from "@/lib/api/contract";
+import type { LabScenarioId } from "@/lib/contract";
 import type { Scenario } from "../scenario";
 import { clocks } from "./clocks";
 import { contention } from "./contention";

@@ -1,4 +1,4 @@
-import { formatDuration, LAB_NODES_MAX } from "@/lib/api/contract";
+import { formatDuration, LAB_NODES_MAX } from "@/lib/contract";
 import { DRIFT_FACTOR, driftMs } from "@/lib/engine/core";
 import type { Actor } from "../actor";
 import type { AcquireWishes } from "../client-commands";

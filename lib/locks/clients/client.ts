@@ -1,4 +1,4 @@
-import { type ClientStatus, escapeInvisible, type HolderClient } from "@/lib/api/contract";
+import { type ClientStatus, escapeInvisible, type HolderClient } from "@/lib/contract";
 import type { ClientInfo, ClientRecord, ReportedHold, ReportedWait } from "@/lib/engine/redis";
 
 /** A client whose connections were only reset has subscribed again within this time. */

@@ -1,4 +1,4 @@
-import type { HolderClient, LockHolding, WaitingClient } from "@/lib/api/contract";
+import type { HolderClient, LockHolding, WaitingClient } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
 
 /** The client that holds one lock. */

@@ -5,7 +5,7 @@ import {
   type ClientStatus,
   type ClientSummary,
   resourceIdOf,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { LockRow } from "../list/row";
 import type { Client } from "./client";
 import type { ClientRegistry } from "./registry";

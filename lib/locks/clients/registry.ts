@@ -1,4 +1,4 @@
-import { escapeInvisible, type HolderClient, type LockHolding, type WaitingClient } from "@/lib/api/contract";
+import { escapeInvisible, type HolderClient, type LockHolding, type WaitingClient } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";

@@ -1,4 +1,4 @@
-import { isStuck, type LockDetail, type LockState } from "@/lib/api/contract";
+import { isStuck, type LockDetail, type LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { InventoryOptions } from "../inventory-options";
 import { type AdviceFacts, advise } from "../problems/advice";

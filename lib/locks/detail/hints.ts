@@ -1,4 +1,4 @@
-import { isAssumedHeld, type LockState } from "@/lib/api/contract";
+import { isAssumedHeld, type LockState } from "@/lib/contract";
 import type { Layouts } from "@/lib/masters/layouts";
 
 /** What no other field says of a lock: how its client differs from the rest. */

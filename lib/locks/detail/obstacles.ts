@@ -1,4 +1,4 @@
-import type { LockDetail, LockState, Reading } from "@/lib/api/contract";
+import type { LockDetail, LockState, Reading } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
 

@@ -1,4 +1,4 @@
-import type { HolderClient, LockDetail, LockState, WaitingClient } from "@/lib/api/contract";
+import type { HolderClient, LockDetail, LockState, WaitingClient } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { Master, WaiterAnswer } from "@/lib/masters";
 import type { Layouts, WaiterProbe } from "@/lib/masters/layouts";

@@ -1,4 +1,4 @@
-import type { DiscoveryAnswer } from "@/lib/api/contract";
+import type { DiscoveryAnswer } from "@/lib/contract";
 import { globMatcher } from "@/lib/masters/layouts";
 import { notCountedOf } from "../context";
 import type { InventoryOptions } from "../inventory-options";

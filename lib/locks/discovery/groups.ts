@@ -1,4 +1,4 @@
-import type { DiscoveryAnswer, Rule } from "@/lib/api/contract";
+import type { DiscoveryAnswer, Rule } from "@/lib/contract";
 import {
   classifyValue,
   confirmKey,

@@ -1,4 +1,4 @@
-import type { DiscoveryAnswer } from "@/lib/api/contract";
+import type { DiscoveryAnswer } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import { asSighting, type KeyReading, type Master } from "@/lib/masters";
 import { isBeyondNames, isHelperKey } from "@/lib/masters/layouts";

@@ -1,4 +1,4 @@
-import { type DoubleHolder, INCIDENT_CAUSES, type IncidentCause } from "@/lib/api/contract";
+import { type DoubleHolder, INCIDENT_CAUSES, type IncidentCause } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ForcedAction } from "./forced-actions";
 import type { KeyPast, LostToken } from "./lost-token";

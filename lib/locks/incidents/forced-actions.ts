@@ -1,4 +1,4 @@
-import type { AuditEntry } from "@/lib/api/contract";
+import type { AuditEntry } from "@/lib/contract";
 import { isTakeAway, readTakeAway } from "../timeline/operator-actions";
 
 /** An operator's force-expire or revoke. */

@@ -1,4 +1,4 @@
-import { type DoubleHolder, formatDuration, type IncidentCause, resourceIdOf } from "@/lib/api/contract";
+import { type DoubleHolder, formatDuration, type IncidentCause, resourceIdOf } from "@/lib/contract";
 import { type Fate, leadingCause } from "./fates";
 import type { ForcedAction } from "./forced-actions";
 import type { LostToken, NextHolder } from "./lost-token";

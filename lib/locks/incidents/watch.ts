@@ -1,4 +1,4 @@
-import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/api/contract";
+import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../timeline/recent-map";
 import { type Causes, fatesOf, isUnreleased, leadingCause } from "./fates";

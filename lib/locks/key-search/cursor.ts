@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import * as z from "zod";
-import { keySearchGapSchema, refusedField } from "@/lib/api/contract";
+import { keySearchGapSchema, refusedField } from "@/lib/contract";
 
 const STATE_BYTES_MAX = 256 * 1024;
 const count = z.number().int().nonnegative();

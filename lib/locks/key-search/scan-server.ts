@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { KeySearchGap } from "@/lib/api/contract";
+import type { KeySearchGap } from "@/lib/contract";
 import type { KeyScanner, ServerKeyspace } from "@/lib/masters";
 import { type Position, shortHash } from "./cursor";
 

@@ -7,7 +7,7 @@ import {
   RESULT_LIMIT_GAP,
   rankFoundKeys,
   resourceIdOf,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { bytesOfKey, isGuardKey } from "@/lib/engine/core";
 import { createFailedScanner, type KeyScanner, type Master } from "@/lib/masters";
 import { decodeCursor, encodeCursor, type Position, shortHash } from "./cursor";

@@ -8,7 +8,7 @@ import {
   type Reader,
   searchedTest,
   VERDICTS,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
 import { DueHeap } from "../due-heap";

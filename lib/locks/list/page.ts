@@ -7,7 +7,7 @@ import {
   resourceIdOf,
   type Scan,
   type StreamEvents,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { ViewContext } from "../context";
 import type { LockStore } from "../lock-store";
 import { IDLE_MS_MAX } from "./kept-orders";

@@ -8,7 +8,7 @@ import {
   nodeMeant,
   SEVERITY,
   type Searched,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import type { ClientDirectory } from "../clients/directory";

@@ -1,4 +1,4 @@
-import type { Scan } from "@/lib/api/contract";
+import type { Scan } from "@/lib/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
 import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanStep } from "@/lib/masters";
 import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";

@@ -1,4 +1,4 @@
-import { escapeInvisible } from "@/lib/api/contract";
+import { escapeInvisible } from "@/lib/contract";
 import type { MonotonicMs, NodeId } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
 import { asSighting, type KeyReading } from "@/lib/masters";

@@ -1,4 +1,4 @@
-import type { Scan } from "@/lib/api/contract";
+import type { Scan } from "@/lib/contract";
 import type { Fault } from "@/lib/engine/core";
 import { NAME_LENGTH_MAX } from "@/lib/masters/layouts";
 import { MEMORY_ROOM, POSSIBLE_ROOM } from "./admission";

@@ -1,4 +1,4 @@
-import type { Scan } from "@/lib/api/contract";
+import type { Scan } from "@/lib/contract";
 import type { Clock, MonotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";

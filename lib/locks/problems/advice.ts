@@ -8,7 +8,7 @@ import {
   type LockDetail,
   type LockHolding,
   type LockState,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 
 /** Waiting this long for a lock to expire is quicker and safer than any action. */

@@ -1,4 +1,4 @@
-import { type Blocker, type Blocking, type HolderClient, type LockState, resourceIdOf } from "@/lib/api/contract";
+import { type Blocker, type Blocking, type HolderClient, type LockState, resourceIdOf } from "@/lib/contract";
 import type { ClientDirectory } from "../clients/directory";
 import type { LockRow } from "../list/row";
 import { append } from "./cycles";

@@ -1,4 +1,4 @@
-import { type AuditEntry, BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/api/contract";
+import { type AuditEntry, BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/contract";
 import type { ViewContext } from "../context";
 import type { LockRow } from "../list/row";
 import type { LockStore } from "../lock-store";

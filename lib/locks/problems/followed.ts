@@ -1,4 +1,4 @@
-import type { AuditEntry, Followed } from "@/lib/api/contract";
+import type { AuditEntry, Followed } from "@/lib/contract";
 import type { TimelineEvent } from "../timeline/observation";
 import { entriesByLock, isTakeAway, readTakeAway } from "../timeline/operator-actions";
 

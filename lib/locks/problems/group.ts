@@ -16,7 +16,7 @@ import {
   OWN_SIGNS,
   resourceIdOf,
   VERDICTS,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { LockRow } from "../list/row";
 import { adviseGroup, pickByAdvice } from "./advice";

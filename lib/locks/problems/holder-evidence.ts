@@ -1,4 +1,4 @@
-import type { Evidence, HolderClient } from "@/lib/api/contract";
+import type { Evidence, HolderClient } from "@/lib/contract";
 import type { HolderFacts } from "../clients/directory";
 import type { Findings } from "../timeline/evidence";
 

@@ -1,4 +1,4 @@
-import { type Evidence, formatDuration } from "@/lib/api/contract";
+import { type Evidence, formatDuration } from "@/lib/contract";
 import type { LockRow } from "../list/row";
 import type { ResourceFacts } from "../timeline/history";
 import { isHolderAbsent } from "./holder-evidence";

@@ -1,4 +1,4 @@
-import { type Evidence, formatDuration, type WaitingClient } from "@/lib/api/contract";
+import { type Evidence, formatDuration, type WaitingClient } from "@/lib/contract";
 import type { HolderFacts } from "../clients/directory";
 import type { ViewContext } from "../context";
 import type { LockRow } from "../list/row";

@@ -1,11 +1,4 @@
-import {
-  type Evidence,
-  formatDuration,
-  type LockState,
-  type Reading,
-  readableKey,
-  type Usual,
-} from "@/lib/api/contract";
+import { type Evidence, formatDuration, type LockState, type Reading, readableKey, type Usual } from "@/lib/contract";
 import { quorumOf, type Verdict } from "@/lib/engine/core";
 import type { ResourceFacts } from "./history";
 import type { Renewing, UsualLength } from "./usual-times";

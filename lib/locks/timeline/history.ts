@@ -1,6 +1,5 @@
-import type { AuditEntry, LockEvent } from "@/lib/api/contract";
+import type { AuditEntry, LockEvent } from "@/lib/contract";
 import type { VerdictKind } from "@/lib/engine/core";
-import type { HoldTimes } from "@/lib/history";
 import type { LockRules } from "../rules";
 import { ClientNames } from "./client-names";
 import {
@@ -20,7 +19,7 @@ import { isTakeAway, readTakeAway } from "./operator-actions";
 import { RecentMap } from "./recent-map";
 import { type RenewalTimes, type Unrenewed, UsualIntervals } from "./renewal-times";
 import { MOMENT_MS, ShortOutages } from "./short-outages";
-import { type Hold, type UsualFor, UsualTimes } from "./usual-times";
+import { type Hold, type HoldTimes, type UsualFor, UsualTimes } from "./usual-times";
 
 /** Resources whose timeline is kept; the least recently changed is removed first. */
 const TIMELINES_MAX = 5000;

@@ -1,4 +1,4 @@
-import { formatDuration, LOCK_STATUS_LABELS, type LockEvent, readableKey } from "@/lib/api/contract";
+import { formatDuration, LOCK_STATUS_LABELS, type LockEvent, readableKey } from "@/lib/contract";
 import type { VerdictKind } from "@/lib/engine/core";
 import type { ExpiryRead } from "./renewal-times";
 

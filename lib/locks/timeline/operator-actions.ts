@@ -1,5 +1,5 @@
 import * as z from "zod";
-import type { AuditEntry, Followed } from "@/lib/api/contract";
+import type { AuditEntry, Followed } from "@/lib/contract";
 
 /** What the record says of a lock that was taken from its holder. */
 const detailsSchema = z

@@ -1,4 +1,4 @@
-import { namePatternOf } from "@/lib/api/contract";
+import { namePatternOf } from "@/lib/contract";
 import type { LockRow } from "../list/row";
 import { RecentMap } from "./recent-map";
 

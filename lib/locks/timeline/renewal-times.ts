@@ -1,4 +1,4 @@
-import { namePatternOf } from "@/lib/api/contract";
+import { namePatternOf } from "@/lib/contract";
 import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "./recent-map";
 import { type Quantiles, Sample } from "./sample";

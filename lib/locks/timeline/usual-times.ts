@@ -1,6 +1,5 @@
-import type { Usual } from "@/lib/api/contract";
-import { namePatternOf } from "@/lib/api/contract";
-import type { HoldTimes } from "@/lib/history";
+import type { Usual } from "@/lib/contract";
+import { namePatternOf } from "@/lib/contract";
 import type { LockRules } from "../rules";
 import { RecentMap } from "./recent-map";
 import { type Quantiles, Sample } from "./sample";
@@ -24,6 +23,11 @@ const LENGTHS_MAX = 100;
 const RULE_SHARE = 0.8;
 /** Of a lock from before the console's start only the remaining time is known. Its full time is taken to be this many times as long. */
 const FOUND_FACTOR = 10;
+
+/** Receives the duration of each ended hold. */
+export interface HoldTimes {
+  note(pattern: string, heldMs: number): void;
+}
 
 /** A hold that has ended. */
 export interface Hold {

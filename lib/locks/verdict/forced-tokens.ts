@@ -1,5 +1,5 @@
 import * as z from "zod";
-import type { AuditEntry, LockState } from "@/lib/api/contract";
+import type { AuditEntry, LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
 import type { NodeKeyState } from "../mirror/key-state";

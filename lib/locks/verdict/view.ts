@@ -1,4 +1,4 @@
-import { type LockState, type Reading, resourceIdOf } from "@/lib/api/contract";
+import { type LockState, type Reading, resourceIdOf } from "@/lib/contract";
 import { type NodeReading, type Verdict, verdictOf } from "@/lib/engine/core";
 import { findResemblance, REVOKED_LAYOUT_ID, type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
 import type { ViewContext } from "../context";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AuditEntry, StreamEventName, StreamEvents } from "@/lib/api/contract";
+import type { AuditEntry, StreamEventName, StreamEvents } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
 import type { ClusterRuntime } from "../cluster";
 

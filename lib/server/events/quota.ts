@@ -1,4 +1,4 @@
-import { AppError } from "@/lib/api/contract";
+import { AppError } from "@/lib/contract";
 
 /** Each stream may have unread bytes in memory. */
 const STREAMS_MAX = 500;

@@ -1,4 +1,4 @@
-import { clusterFor, type LockState, maySeeEveryKey, maySeeLock, type Reader, resourceOfId } from "@/lib/api/contract";
+import { clusterFor, type LockState, maySeeEveryKey, maySeeLock, type Reader, resourceOfId } from "@/lib/contract";
 import type { StreamEvent } from "./hub";
 
 /**

@@ -1,4 +1,4 @@
-import { dependsOnTime, type EventsQuery, endpoint, eventsQuerySchema, labViewerQuerySchema } from "@/lib/api/contract";
+import { dependsOnTime, type EventsQuery, endpoint, eventsQuerySchema, labViewerQuerySchema } from "@/lib/contract";
 import { clientOf } from "../http/client";
 import type { HttpContext } from "../http/session";
 import type { StreamEvent } from "./hub";

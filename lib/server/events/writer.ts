@@ -1,4 +1,4 @@
-import { STREAM_PING_MS } from "@/lib/api/contract";
+import { STREAM_PING_MS } from "@/lib/contract";
 import { log } from "../telemetry/log";
 import type { StreamSlot } from "./quota";
 

@@ -1,6 +1,6 @@
 import { ENDPOINTS } from "@/lib/api/actions";
-import { AppError, type Endpoint, mayUse, openApiDocument, type Person, refusedField } from "@/lib/api/contract";
 import { checkPermission, createCaller, runEndpoint } from "@/lib/api/run-endpoint";
+import { AppError, type Endpoint, mayUse, openApiDocument, type Person, refusedField } from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
 import type { ConsoleRuntime } from "../console";
 import { STREAMS } from "../events/stream";

@@ -1,5 +1,5 @@
-import { AppError, type Endpoint, type Person } from "@/lib/api/contract";
 import { ANONYMOUS } from "@/lib/api/run-endpoint";
+import { AppError, type Endpoint, type Person } from "@/lib/contract";
 import { getConsole } from "../instance";
 import { logAccess } from "../telemetry/access-log";
 import { clientOf } from "./client";

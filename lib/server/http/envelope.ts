@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { AppError, type ErrorCode } from "@/lib/api/contract";
+import { AppError, type ErrorCode } from "@/lib/contract";
 
 export const REQUEST_ID_HEADER = "x-request-id";
 

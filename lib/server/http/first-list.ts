@@ -1,5 +1,5 @@
-import { type ListFilter, type LockList, listQuery, locksQuerySchema, PRESETS } from "@/lib/api/contract";
 import type { LocalCall } from "@/lib/api/run-endpoint";
+import { type ListFilter, type LockList, listQuery, locksQuerySchema, PRESETS } from "@/lib/contract";
 
 /** Rows that are sent with a page: more than one screen shows. */
 const ROWS = 60;

@@ -1,4 +1,4 @@
-import { AppError, mayUse, refusedField, type Scan } from "@/lib/api/contract";
+import { AppError, mayUse, refusedField, type Scan } from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
 import { getCluster, getConsole } from "../instance";
 import { logForbidden } from "../telemetry/access-log";

@@ -1,5 +1,5 @@
-import { AppError, refusedField } from "@/lib/api/contract";
 import { WHOLE } from "@/lib/api/run-endpoint";
+import { AppError, refusedField } from "@/lib/contract";
 
 /** Longest body, unless an endpoint takes longer ones, bytes. */
 const BODY_BYTES_MAX = 64 * 1024;

@@ -1,8 +1,8 @@
 import type { Metadata } from "next";
 import { headers } from "next/headers";
 import { notFound, redirect } from "next/navigation";
-import { type ClusterSummary, type LoginWays, mayUse, type Person } from "@/lib/api/contract";
 import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
+import { type ClusterSummary, type LoginWays, mayUse, type Person } from "@/lib/contract";
 import { getConsole } from "../instance";
 
 /** Set by lib/server/http/requests.ts. */

@@ -11,7 +11,7 @@ import {
   meSchema,
   neededRole,
   type Person,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
 import type { ConsoleRuntime } from "../console";
 import { logAccess } from "../telemetry/access-log";

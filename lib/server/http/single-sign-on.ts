@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { cookieIn, type LoginFailure, type Provider, SESSION_COOKIE, setCookie } from "@/lib/access";
-import { ownPath } from "@/lib/api/contract";
+import { ownPath } from "@/lib/contract";
 import type { ConsoleRuntime } from "../console";
 import { getConsole } from "../instance";
 import { logAccess } from "../telemetry/access-log";

@@ -1,4 +1,4 @@
-import type { AppError, Person } from "@/lib/api/contract";
+import type { AppError, Person } from "@/lib/contract";
 import { clientOf } from "../http/client";
 import { log } from "./log";
 

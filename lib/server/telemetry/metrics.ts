@@ -6,7 +6,7 @@ import {
   clusterSchema,
   nodeSchema,
   VERDICTS,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
 import type { ClusterRuntime } from "../cluster";
 import { expositionOf, type Family, type Series } from "./exposition";

@@ -1,4 +1,4 @@
-import { type AuditEntry, INCIDENT_CAUSES, isPossibleOverlap } from "@/lib/api/contract";
+import { type AuditEntry, INCIDENT_CAUSES, isPossibleOverlap } from "@/lib/contract";
 import type { EngineEvent } from "@/lib/engine/core";
 import type { IncidentWatch } from "@/lib/locks";
 import type { Series } from "./exposition";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { auditListSchema, meSchema } from "@/lib/api/contract";
+import { auditListSchema, meSchema } from "@/lib/contract";
 import { metrics } from "@/lib/server";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { cookieOf, cookieOfToken, loginConsole, PASSWORD, TOKEN } from "../../support/console/login-console";

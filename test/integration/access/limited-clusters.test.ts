@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { clusterSchema } from "@/lib/api/contract";
+import { clusterSchema } from "@/lib/contract";
 import { metrics, readEnv } from "@/lib/server";
 import { redirectToCluster } from "@/lib/server/http/cluster-pages";
 import { callApi, dataOf, errorOf } from "../../support/console/api";

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { SESSION_COOKIE } from "@/lib/access";
-import { loginWaysSchema, meSchema } from "@/lib/api/contract";
-import { Sessions, Store } from "@/lib/history";
+import { loginWaysSchema, meSchema } from "@/lib/contract";
+import { Sessions, Store } from "@/lib/database";
 import { readiness, singleSignOn } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { loginConsole, PASSWORD, TOKEN } from "../../support/console/login-console";

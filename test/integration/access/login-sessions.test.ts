@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Access, type AccessSettings, SESSION_COOKIE } from "@/lib/access";
-import { Sessions, Store, type StorePlace } from "@/lib/history";
+import { Sessions, Store, type StorePlace } from "@/lib/database";
 import { quickHash } from "../../support/fakes/quick-hash";
 import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { afterAll, expect, test } from "vitest";
 import { Access, type AccessSettings, SESSION_COOKIE } from "@/lib/access";
-import { Sessions, Store } from "@/lib/history";
+import { Sessions, Store } from "@/lib/database";
 import { DAY_MS, filePlace, NOW, OWNER } from "../../support/servers/both-stores";
 
 const TOKEN = "token of the wall";

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { lockDetailSchema, lockListSchema } from "@/lib/api/contract";
+import { lockDetailSchema, lockListSchema } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Alerts, type Facts } from "@/lib/alerts";
-import { Store } from "@/lib/history";
+import { Store } from "@/lib/database";
 import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 import { startWebhookReceiver, WEBHOOK_SECRET, type WebhookReceiver } from "../../support/servers/webhook-receiver";
 import { until } from "../../support/until";

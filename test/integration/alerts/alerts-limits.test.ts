@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { Alerts, type Facts } from "@/lib/alerts";
-import { Store } from "@/lib/history";
+import { Store } from "@/lib/database";
 import { causeOf, clusterOf } from "../../support/fakes/view-fixtures";
 import { startWebhookReceiver, type WebhookReceiver } from "../../support/servers/webhook-receiver";
 import { until } from "../../support/until";

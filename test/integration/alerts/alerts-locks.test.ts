@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { formatAdvice } from "@/lib/api/contract";
+import { formatAdvice } from "@/lib/contract";
 import { apiConsole, PATIENT_MS, TOKEN } from "../../support/console/api-console";
 import { startWebhookReceiver, type WebhookReceiver } from "../../support/servers/webhook-receiver";
 import { until } from "../../support/until";

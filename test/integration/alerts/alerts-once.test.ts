@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import type { StorePlace } from "@/lib/history";
+import type { StorePlace } from "@/lib/database";
 import { bundle } from "@/lib/setup/bundle.mjs";
 import { makeBundleFolder } from "../../support/run-bundled.mjs";
 import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";

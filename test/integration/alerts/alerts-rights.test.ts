@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { alertListSchema, auditListSchema, historySchema } from "@/lib/api/contract";
+import { alertListSchema, auditListSchema, historySchema } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { cookieOf, loginConsole } from "../../support/console/login-console";
 

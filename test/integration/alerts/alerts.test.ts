@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { alertListSchema } from "@/lib/api/contract";
+import { alertListSchema } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
 import { startWebhookReceiver, WEBHOOK_SECRET, type WebhookReceiver } from "../../support/servers/webhook-receiver";

@@ -1,6 +1,6 @@
 import type { Redis } from "ioredis";
 import { expect, test } from "vitest";
-import { type DiscoveryAnswer, discoverySchema } from "@/lib/api/contract";
+import { type DiscoveryAnswer, discoverySchema } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, TOKEN } from "../../support/console/api-console";
 import { until } from "../../support/until";

@@ -1,7 +1,7 @@
 import { Redis } from "ioredis";
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { type Cluster, clusterSchema, lockSchema, type StreamEvents, scanSchema } from "@/lib/api/contract";
+import { type Cluster, clusterSchema, lockSchema, type StreamEvents, scanSchema } from "@/lib/contract";
 import { getConsole } from "@/lib/server";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";

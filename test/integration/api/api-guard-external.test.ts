@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "vitest";
 import { acquireAnswerSchema, bootstrapAnswerSchema } from "@/lib/api/actions";
-import { clusterSchema, lockDetailSchema } from "@/lib/api/contract";
+import { clusterSchema, lockDetailSchema } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { startRedisServers } from "../../support/servers/redis-server";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { acquireAnswerSchema, bootstrapAnswerSchema, drainAnswerSchema } from "@/lib/api/actions";
-import { auditListSchema, clusterSchema, lockDetailSchema, resourceIdOf } from "@/lib/api/contract";
+import { auditListSchema, clusterSchema, lockDetailSchema, resourceIdOf } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { until } from "../../support/until";

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { beforeAll, describe, expect, test } from "vitest";
-import { type LabRun, labRunSchema, labSchema } from "@/lib/api/contract";
+import { type LabRun, labRunSchema, labSchema } from "@/lib/contract";
 import { getConsole } from "@/lib/server";
 import { bundleLabClient } from "../../../lib/setup/bundle.mjs";
 import { callApi, dataOf, errorOf } from "../../support/console/api";

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
-import { clusterSchema } from "@/lib/api/contract";
+import { clusterSchema } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { startRedisServers } from "../../support/servers/redis-server";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { extendAnswerSchema, releaseAnswerSchema } from "@/lib/api/actions";
-import { auditListSchema, lockListSchema } from "@/lib/api/contract";
+import { auditListSchema, lockListSchema } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT, NODE_TIMEOUT_MS } from "../../support/console/api-console";
 import { until } from "../../support/until";

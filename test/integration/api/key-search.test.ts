@@ -6,7 +6,7 @@ import {
   type KeySearchResult,
   keySearchSchema,
   lockDetailSchema,
-} from "@/lib/api/contract";
+} from "@/lib/contract";
 import { searchKeys } from "@/lib/locks";
 import { createMasters } from "@/lib/masters";
 import { callApi, dataOf } from "../../support/console/api";

@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { ROLES } from "@/lib/api/contract";
+import { ROLES } from "@/lib/contract";
 import { getConsole, openApi } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { cookieOf, loginConsole } from "../../support/console/login-console";

@@ -1,7 +1,8 @@
 import { rename, stat } from "node:fs/promises";
 import { expect, test } from "vitest";
-import type { AuditEntry } from "@/lib/api/contract";
-import { ActionRecord, Store, type StorePlace } from "@/lib/history";
+import type { AuditEntry } from "@/lib/contract";
+import { Store, type StorePlace } from "@/lib/database";
+import { ActionRecord } from "@/lib/history";
 import { describeStores, filePlace, OWNER, testPostgres } from "../../support/servers/both-stores";
 
 async function recordAt(place: StorePlace): Promise<ActionRecord> {

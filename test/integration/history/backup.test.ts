@@ -14,22 +14,11 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { expect, test } from "vitest";
-import type { DoubleHolder, Rule } from "@/lib/api/contract";
-import {
-  ActionRecord,
-  createBackup,
-  HoldTimes,
-  Measurements,
-  Notes,
-  readHolds,
-  restoreBackup,
-  Sessions,
-  Store,
-  StoredRules,
-  type StorePlace,
-} from "@/lib/history";
-import { withConnection } from "@/lib/history/store/database";
-import { readSchemaVersion } from "@/lib/history/store/migrator";
+import type { DoubleHolder, Rule } from "@/lib/contract";
+import { createBackup, Notes, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
+import { withConnection } from "@/lib/database/database";
+import { readSchemaVersion } from "@/lib/database/migrator";
+import { ActionRecord, HoldTimes, Measurements, readHolds } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 import { postgresPrograms } from "../../support/servers/postgres";

@@ -2,8 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { History } from "@/lib/api/contract";
-import { readHistory, Store } from "@/lib/history";
+import type { History } from "@/lib/contract";
+import { Store } from "@/lib/database";
+import { readHistory } from "@/lib/history";
 
 const NOW = Date.UTC(2026, 0, 10);
 const MINUTE = 60_000;

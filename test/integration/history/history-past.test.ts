@@ -1,14 +1,6 @@
 import { expect, test } from "vitest";
-import {
-  ActionRecord,
-  HoldTimes,
-  Measurements,
-  readHistory,
-  readHolds,
-  readMoment,
-  Store,
-  trimHistory,
-} from "@/lib/history";
+import { Store } from "@/lib/database";
+import { ActionRecord, HoldTimes, Measurements, readHistory, readHolds, readMoment, trimHistory } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
-import { ActionRecord, Measurements, Notes, Store, trimHistory, trimStore } from "@/lib/history";
+import { Notes, Store } from "@/lib/database";
+import { ActionRecord, Measurements, trimHistory, trimStore } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 

@@ -2,8 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { AuditEntry } from "@/lib/api/contract";
-import { ActionRecord, followActions, Store, type StorePlace } from "@/lib/history";
+import type { AuditEntry } from "@/lib/contract";
+import { Store, type StorePlace } from "@/lib/database";
+import { ActionRecord, followActions } from "@/lib/history";
 import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";
 import { until } from "../../support/until";
 

@@ -2,7 +2,7 @@
 
 import { randomUUID } from "node:crypto";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { locksQuerySchema, type Rule } from "@/lib/api/contract";
+import { locksQuerySchema, type Rule } from "@/lib/contract";
 import { type Inventory, type InventoryOptions, LockRules } from "@/lib/locks";
 import { createMasters, type Master } from "@/lib/masters";
 import { inventoryOver } from "../../support/locks/inventory-over";

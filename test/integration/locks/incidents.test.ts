@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import { incidentListSchema } from "@/lib/api/contract";
+import { incidentListSchema } from "@/lib/contract";
 import { buildServerShim } from "@/lib/embedded";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { getCluster } from "@/lib/server";

@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
-import { type LockState, locksQuerySchema, type Rule } from "@/lib/api/contract";
+import { type LockState, locksQuerySchema, type Rule } from "@/lib/contract";
 import { type Inventory, type InventoryOptions, LockRules } from "@/lib/locks";
 import type { MasterNode } from "@/lib/masters";
 import { KNOWN_LAYOUTS, layoutsWith } from "@/lib/masters/layouts";

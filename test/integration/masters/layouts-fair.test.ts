@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from "vitest";
-import { incidentListSchema } from "@/lib/api/contract";
+import { incidentListSchema } from "@/lib/contract";
 import { fingerprintOf, Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";

@@ -4,7 +4,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { auditListSchema, historySchema } from "@/lib/api/contract";
+import { auditListSchema, historySchema } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 

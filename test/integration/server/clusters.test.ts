@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { type AuditList, auditListSchema, clusterListSchema, clusterSchema, lockListSchema } from "@/lib/api/contract";
+import { type AuditList, auditListSchema, clusterListSchema, clusterSchema, lockListSchema } from "@/lib/contract";
 import { getConsole, readEnv } from "@/lib/server";
 import { openConsole } from "@/lib/server/console";
 import { metricsOf } from "@/lib/server/telemetry/metrics";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { resourceIdOf } from "@/lib/api/contract";
 import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
+import { resourceIdOf } from "@/lib/contract";
 import { firstList, getCluster, getConsole } from "@/lib/server";
 import { apiConsole } from "../../support/console/api-console";
 

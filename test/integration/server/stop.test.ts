@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { AcquireAnswer } from "@/lib/api/actions";
-import type { ErrorBody } from "@/lib/api/contract";
+import type { ErrorBody } from "@/lib/contract";
 import { getConsole } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";

@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
-import { resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/api/contract";
+import { resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, TOKEN } from "../../support/console/api-console";

@@ -1,5 +1,5 @@
 import { hostname } from "node:os";
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import { errorOf } from "../console/api";
 import type { ApiConsole } from "../console/api-console";
 import { hasEntered, isInside, type Job } from "./workers";

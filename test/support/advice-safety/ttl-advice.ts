@@ -1,4 +1,4 @@
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import type { Adviser } from "./operator";
 
 /**

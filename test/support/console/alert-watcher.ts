@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { Alerts, type Facts } from "@/lib/alerts";
-import { Store } from "@/lib/history";
+import { Store } from "@/lib/database";
 
 const [place = "", url = "", state = ""] = process.argv.slice(2);
 

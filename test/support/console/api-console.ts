@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, beforeEach } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
-import { type AuditEntry, clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/api/contract";
+import { type AuditEntry, clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { getCluster, getConsole } from "@/lib/server";
 import { startRedisServers, type TestServer } from "../servers/redis-server";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { errorBodySchema } from "@/lib/api/contract";
+import { errorBodySchema } from "@/lib/contract";
 import { api } from "@/lib/server";
 
 const ORIGIN = "http://127.0.0.1:3000";

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Cluster, LockDetail } from "@/lib/api/contract";
+import type { Cluster, LockDetail } from "@/lib/contract";
 import { freePort } from "../servers/redis-server";
 import { until } from "../until";
 

@@ -7,7 +7,7 @@ import {
   releaseAnswerSchema,
   revokeAnswerSchema,
 } from "@/lib/api/actions";
-import { clusterSchema, lockDetailSchema, lockListSchema } from "@/lib/api/contract";
+import { clusterSchema, lockDetailSchema, lockListSchema } from "@/lib/contract";
 import { Link } from "@/lib/embedded";
 import { startRedisServers, type TestServers } from "../servers/redis-server";
 import { until } from "../until";

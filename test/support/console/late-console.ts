@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll } from "vitest";
-import type { DoubleHolder } from "@/lib/api/contract";
+import type { DoubleHolder } from "@/lib/contract";
 import { buildServerShim } from "@/lib/embedded";
 import { getCluster } from "@/lib/server";
 import { until } from "../until";

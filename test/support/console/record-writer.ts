@@ -1,6 +1,7 @@
 // A program that records one action after the other until it is killed. It prints the id of each entry once it is written.
 
-import { ActionRecord, Store } from "@/lib/history";
+import { Store } from "@/lib/database";
+import { ActionRecord } from "@/lib/history";
 
 const [path = "", first = "0"] = process.argv.slice(2);
 const store = await Store.open({ kind: "file", path }, { cluster: "main", console: "writer" });

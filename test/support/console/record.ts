@@ -1,6 +1,7 @@
 import { join } from "node:path";
-import type { AuditEntry } from "@/lib/api/contract";
-import { ActionRecord, Store } from "@/lib/history";
+import type { AuditEntry } from "@/lib/contract";
+import { Store } from "@/lib/database";
+import { ActionRecord } from "@/lib/history";
 
 /** Every action that is recorded in a console's data folder, newest first. */
 export async function recordIn(dataDir: string): Promise<readonly AuditEntry[]> {

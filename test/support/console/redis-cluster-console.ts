@@ -1,6 +1,6 @@
 import { afterAll } from "vitest";
 import { z } from "zod";
-import { clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/api/contract";
+import { clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
 import { startRedisCluster, type TestCluster } from "../servers/redis-cluster";
 import { callApi, dataOf } from "./api";
 import { FINGERPRINT, PATIENT_MS, startConsoleForFile } from "./api-console";

@@ -1,4 +1,4 @@
-import type { LabStreamEvents, StreamEvents } from "@/lib/api/contract";
+import type { LabStreamEvents, StreamEvents } from "@/lib/contract";
 
 /** Of both streams. */
 type Events = StreamEvents & LabStreamEvents;

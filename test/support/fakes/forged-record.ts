@@ -1,4 +1,4 @@
-import type { LabEvent, LabRun, LabVote } from "@/lib/api/contract";
+import type { LabEvent, LabRun, LabVote } from "@/lib/contract";
 import type { Scenario } from "@/lib/lab";
 
 /** A record as it would be had one thing not happened, or happened otherwise. */

@@ -1,6 +1,7 @@
 import type { Insertable } from "kysely";
-import { BUCKET_MS, type Measurement, type Measurements, type Store } from "@/lib/history";
-import type { Tables } from "@/lib/history/store/tables";
+import type { Store } from "@/lib/database";
+import type { Tables } from "@/lib/database/tables";
+import { BUCKET_MS, type Measurement, type Measurements } from "@/lib/history";
 
 // Measurements and actions as a console would have written them, without waiting for the time to pass.
 

@@ -1,4 +1,4 @@
-import type { Person } from "@/lib/api/contract";
+import type { Person } from "@/lib/contract";
 
 /** Stands for the login of a console that has none. */
 export const openAccess = {

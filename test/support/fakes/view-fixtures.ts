@@ -10,8 +10,8 @@ import type {
   PageNow,
   Reading,
   Scan,
-} from "@/lib/api/contract";
-import { isProblem, isStuck, resourceIdOf } from "@/lib/api/contract";
+} from "@/lib/contract";
+import { isProblem, isStuck, resourceIdOf } from "@/lib/contract";
 import { streamQuery } from "@/lib/web/stream-query";
 import { type LockPage, pageOfList } from "@/lib/web/use-locks";
 

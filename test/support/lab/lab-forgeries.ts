@@ -1,4 +1,4 @@
-import type { LabEvent, LabScenarioId } from "@/lib/api/contract";
+import type { LabEvent, LabScenarioId } from "@/lib/contract";
 import { changed, type Forgeries, type Forgery, grantedBeside, voted, without } from "../fakes/forged-record";
 
 // For every claim of every scenario what would make it false. Where a verdict once passed without its claim, that way past it is here.

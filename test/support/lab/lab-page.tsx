@@ -3,7 +3,7 @@ import { NuqsTestingAdapter, type OnUrlUpdateFunction } from "nuqs/adapters/test
 import { vi } from "vitest";
 import { LabSection } from "@/components/lab/lab-section";
 import { wordsOf } from "@/components/lab/lab-words";
-import { type Lab, type LabEvent, type LabRun, labRunSchema, labSchema } from "@/lib/api/contract";
+import { type Lab, type LabEvent, type LabRun, labRunSchema, labSchema } from "@/lib/contract";
 import { show, stubApi } from "../browser/browser-rig";
 import { FakeEventSource } from "../fakes/fake-event-source";
 

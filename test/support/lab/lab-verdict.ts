@@ -1,4 +1,4 @@
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 
 /** The claims that failed in the run, and why it reached no result; empty when all of them hold. */
 export function troublesOf({ state, problem, checks }: LabRun): readonly string[] {

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll } from "vitest";
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { Lab, type LabOptions, Run, type Scenario } from "@/lib/lab";
 import { bundleLabClient } from "../../../lib/setup/bundle.mjs";
 

@@ -1,4 +1,4 @@
-import type { LockList, LockState, StreamEvents } from "@/lib/api/contract";
+import type { LockList, LockState, StreamEvents } from "@/lib/contract";
 import { sleep } from "../../bench/support/bench";
 import type { RunningConsole } from "../console/console";
 

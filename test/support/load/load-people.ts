@@ -1,4 +1,4 @@
-import type { AuditEntry, AuditList } from "@/lib/api/contract";
+import type { AuditEntry, AuditList } from "@/lib/contract";
 import { sleep } from "../../bench/support/bench";
 import type { RunningConsole } from "../console/console";
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Redis } from "ioredis";
-import { type LockState, locksQuerySchema } from "@/lib/api/contract";
+import { type LockState, locksQuerySchema } from "@/lib/contract";
 import type { Inventory, InventoryOptions, LockDifference } from "@/lib/locks";
 import { createMasters, type MasterNode } from "@/lib/masters";
 import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Cluster, type LockList, locksQuerySchema } from "@/lib/api/contract";
 import { readEnvironment } from "@/lib/config";
+import { type Cluster, type LockList, locksQuerySchema } from "@/lib/contract";
 import type { Runtime } from "@/lib/server/console";
 import { openAsAdmin } from "../console/admin-context";
 import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";

@@ -2,8 +2,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe } from "vitest";
-import type { AuditEntry, LockState } from "@/lib/api/contract";
-import type { Measurement, StorePlace } from "@/lib/history";
+import type { AuditEntry, LockState } from "@/lib/contract";
+import type { StorePlace } from "@/lib/database";
+import type { Measurement } from "@/lib/history";
 import { postgresPrograms, startPostgres, type TestPostgres } from "./postgres";
 
 // For tests of the store on a file of SQLite and on a PostgreSQL server.

@@ -4,7 +4,7 @@ import { recheckAlerts } from "@/lib/alerts/list";
 import { maintenanceIn } from "@/lib/alerts/node-rules";
 import { sightOf } from "@/lib/alerts/problems";
 import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
-import type { Cause, Cluster, ClusterNode, LockState } from "@/lib/api/contract";
+import type { Cause, Cluster, ClusterNode, LockState } from "@/lib/contract";
 import {
   causeOf,
   clusterNode,

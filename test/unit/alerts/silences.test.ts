@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { progress } from "@/lib/alerts/progress";
 import { describeScope, isAlertSilenced } from "@/lib/alerts/silences";
 import type { Mute, Problem, StoredAlert } from "@/lib/alerts/state";
-import { encodeLockScope, matchSilencedLocks } from "@/lib/api/contract";
+import { encodeLockScope, matchSilencedLocks } from "@/lib/contract";
 
 function silence(scope: Parameters<typeof encodeLockScope>[0]): Mute {
   return { id: "s", at: 0, until: 1, person: "ann", reason: null, node: null, cause: encodeLockScope(scope) };

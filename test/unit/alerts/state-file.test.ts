@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { StateRow } from "@/lib/alerts/state-row";
-import { Store } from "@/lib/history";
+import { Store } from "@/lib/database";
 
 // Stored format: later versions must read these samples unchanged.
 const PROBLEM = '"cause":"no_quorum","title":"No quorum","text":"1 of 3","nextStep":"Check","page":"/nodes","since":10';

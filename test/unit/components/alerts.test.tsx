@@ -2,7 +2,7 @@ import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it } from "vitest";
 import { AlertsSection } from "@/components/alerts/alerts-section";
-import { ALERT_CAUSES, type AlertList } from "@/lib/api/contract";
+import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf } from "../../support/fakes/view-fixtures";
 

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { ActionDialog } from "@/components/locks/actions/action-dialog";
 import { confirmationFor } from "@/components/locks/actions/outcomes";
 import { LocksSection } from "@/components/locks/list/locks-section";
-import type { LockList, LockState } from "@/lib/api/contract";
+import type { LockList, LockState } from "@/lib/contract";
 import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockDetail, lockList, lockView, NODE_IDS } from "../../support/fakes/view-fixtures";
 

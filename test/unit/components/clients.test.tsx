@@ -1,7 +1,7 @@
 import { fireEvent, screen } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { ClientsSection } from "@/components/clients/clients-section";
-import type { ClientSummary } from "@/lib/api/contract";
+import type { ClientSummary } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf } from "../../support/fakes/view-fixtures";
 

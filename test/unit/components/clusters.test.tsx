@@ -2,7 +2,7 @@ import { screen } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { ClustersProvider } from "@/components/clusters/clusters-context";
 import { ClustersSection } from "@/components/clusters/clusters-section";
-import type { Cause, Cluster } from "@/lib/api/contract";
+import type { Cause, Cluster } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { causeList, causeOf, clusterNode, clusterOf } from "../../support/fakes/view-fixtures";
 

@@ -6,7 +6,7 @@ import { HeaderFrame } from "@/components/layout/header-frame";
 import { closeOverlay } from "@/components/layout/overlay";
 import { OverlayKeys, Overlays } from "@/components/layout/overlays";
 import { PaletteButton } from "@/components/layout/palette-button";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { navigation } from "../../support/fakes/next-navigation";
 import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";

@@ -2,7 +2,7 @@ import { screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it, vi } from "vitest";
 import { DiscoverySection } from "@/components/discovery/discovery-section";
-import type { DiscoveryAnswer } from "@/lib/api/contract";
+import type { DiscoveryAnswer } from "@/lib/contract";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf } from "../../support/fakes/view-fixtures";
 

@@ -2,7 +2,7 @@ import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { ExportMenu } from "@/components/locks/list/export-menu";
-import type { LockList, LockState } from "@/lib/api/contract";
+import type { LockList, LockState } from "@/lib/contract";
 import { clearBrowser, show } from "../../support/browser/browser-rig";
 import { HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
 

@@ -3,7 +3,7 @@ import userEvent from "@testing-library/user-event";
 import { NuqsTestingAdapter, type OnUrlUpdateFunction } from "nuqs/adapters/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { NodesSection } from "@/components/nodes/nodes-section";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 

@@ -2,7 +2,7 @@ import { screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { HistorySection } from "@/components/history/history-section";
-import type { AuditEntry, History, HistoryEvent } from "@/lib/api/contract";
+import type { AuditEntry, History, HistoryEvent } from "@/lib/contract";
 import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, incidentOf } from "../../support/fakes/view-fixtures";
 

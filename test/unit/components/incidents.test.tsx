@@ -4,7 +4,7 @@ import { LockEvidence } from "@/components/locks/detail/lock-evidence";
 import { LockValidity } from "@/components/locks/detail/lock-validity";
 import { NodeMatrix } from "@/components/locks/detail/node-matrix";
 import { IncidentsPanel } from "@/components/overview/incidents-panel";
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import { keys } from "@/lib/web/keys";
 import { applyEvent } from "@/lib/web/live-provider";
 import { timed } from "@/lib/web/ticker";

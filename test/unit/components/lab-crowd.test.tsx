@@ -2,7 +2,7 @@ import { screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { logLines } from "@/components/lab/log-lines";
-import type { LabEvent, LabRun } from "@/lib/api/contract";
+import type { LabEvent, LabRun } from "@/lib/contract";
 import { clearBrowser } from "../../support/browser/browser-rig";
 import { openLab, PLAYING, RUN } from "../../support/lab/lab-page";
 

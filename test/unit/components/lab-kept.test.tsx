@@ -1,7 +1,7 @@
 import { act, screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import type { LabRun, LabRunSummary } from "@/lib/api/contract";
+import type { LabRun, LabRunSummary } from "@/lib/contract";
 import { clearBrowser } from "../../support/browser/browser-rig";
 import { LAB, openLab, RUN } from "../../support/lab/lab-page";
 

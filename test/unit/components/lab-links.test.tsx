@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { lanesOf } from "@/components/lab/picture/lanes";
 import { sceneOf } from "@/components/lab/scene/scene";
 import { linksAt, linkWords } from "@/components/lab/scene/scene-links";
-import type { LabEvent, LabFault, LabFaultEvent, LabLink, LabRun } from "@/lib/api/contract";
+import type { LabEvent, LabFault, LabFaultEvent, LabLink, LabRun } from "@/lib/contract";
 import { clearBrowser } from "../../support/browser/browser-rig";
 import { openLab, RUN } from "../../support/lab/lab-page";
 

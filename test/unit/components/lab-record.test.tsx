@@ -9,7 +9,7 @@ import { axisOf, timelineOf } from "@/components/lab/picture/timeline";
 import { advanced, movedTo, type Playhead, shownMs } from "@/components/lab/playback/playhead";
 import { gateOf, runAt, stopsOf } from "@/components/lab/playback/run-at";
 import { sceneOf } from "@/components/lab/scene/scene";
-import type { LabEvent, LabRun } from "@/lib/api/contract";
+import type { LabEvent, LabRun } from "@/lib/contract";
 import { LAB, RUN } from "../../support/lab/lab-page";
 
 afterEach(cleanup);

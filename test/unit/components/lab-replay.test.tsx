@@ -1,7 +1,7 @@
 import { act, fireEvent, screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { clearBrowser } from "../../support/browser/browser-rig";
 import { inWords, linesOf, openLab, PLAYING, RUN } from "../../support/lab/lab-page";
 

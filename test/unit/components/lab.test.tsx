@@ -3,7 +3,7 @@ import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { wordsOf } from "@/components/lab/lab-words";
 import { lanesOf } from "@/components/lab/picture/lanes";
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { clearBrowser } from "../../support/browser/browser-rig";
 import { inWords, LAB, linesOf, openLab, PLAYING, RUN } from "../../support/lab/lab-page";
 

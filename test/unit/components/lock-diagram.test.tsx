@@ -4,7 +4,7 @@ import { QuorumDiagram } from "@/components/lab/diagram/quorum-diagram";
 import { buildRunDiagram } from "@/components/lab/diagram/run-diagram";
 import { buildFreePlayDiagram } from "@/components/stage/free-play-diagram";
 import { RESOURCE, useFreeClient } from "@/components/stage/use-free-client";
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { clearBrowser, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 import { RUN } from "../../support/lab/lab-page";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { formatLockStatus } from "@/lib/api/contract";
+import { formatLockStatus } from "@/lib/contract";
 
 type Facts = Parameters<typeof formatLockStatus>[0];
 

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { LockValidity } from "@/components/locks/detail/lock-validity";
-import type { LockDetail } from "@/lib/api/contract";
+import type { LockDetail } from "@/lib/contract";
 import { clearBrowser, show } from "../../support/browser/browser-rig";
 import { lockDetail, lockView, type ReadingSpec } from "../../support/fakes/view-fixtures";
 

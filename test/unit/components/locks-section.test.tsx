@@ -2,7 +2,7 @@ import { act, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { LocksSection } from "@/components/locks/list/locks-section";
-import { type LockList, listQuery } from "@/lib/api/contract";
+import { type LockList, listQuery } from "@/lib/contract";
 import { keys } from "@/lib/web/keys";
 import { applyEvent } from "@/lib/web/live-provider";
 import { type Answer, clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";

@@ -3,7 +3,7 @@ import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { NodesSection } from "@/components/nodes/nodes-section";
 import { NodePanel } from "@/components/overview/node-panel";
-import type { Cluster, LockState } from "@/lib/api/contract";
+import type { Cluster, LockState } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeOf,

@@ -5,7 +5,7 @@ import { LockSection } from "@/components/locks/detail/lock-section";
 import { LockView } from "@/components/locks/detail/lock-view";
 import { FollowedList, followedWords } from "@/components/overview/followed-list";
 import { OverviewSection } from "@/components/overview/overview-section";
-import type { Advice, Cause, Cluster, Followed, LockDetail } from "@/lib/api/contract";
+import type { Advice, Cause, Cluster, Followed, LockDetail } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeList,

@@ -1,7 +1,7 @@
 import { act, fireEvent, render, screen } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { usePinnedRow } from "@/components/locks/list/rows";
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { clearBrowser } from "../../support/browser/browser-rig";
 import { HELD_SPECS, lockView } from "../../support/fakes/view-fixtures";

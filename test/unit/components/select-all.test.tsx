@@ -2,7 +2,7 @@ import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { LocksSection } from "@/components/locks/list/locks-section";
-import type { LockList } from "@/lib/api/contract";
+import type { LockList } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
 

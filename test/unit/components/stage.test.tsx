@@ -3,7 +3,7 @@ import { afterEach, expect, it, vi } from "vitest";
 import { FreePlay } from "@/components/stage/free-play";
 import { Play } from "@/components/stage/play";
 import { Wallboard } from "@/components/stage/wallboard";
-import type { LabRun } from "@/lib/api/contract";
+import type { LabRun } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { FakeEventSource } from "../../support/fakes/fake-event-source";
 import { causeList, causeOf, clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";

@@ -1,7 +1,7 @@
 import { screen } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
 import { DatabaseBanner, UnreadBanner } from "@/components/layout/banners";
-import type { Cluster } from "@/lib/api/contract";
+import type { Cluster } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { navigation } from "../../support/fakes/next-navigation";
 import { clusterOf } from "../../support/fakes/view-fixtures";

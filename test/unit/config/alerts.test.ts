@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { ALERT_CAUSES } from "@/lib/api/contract";
 import { maskedLines, readEnvironment } from "@/lib/config";
+import { ALERT_CAUSES } from "@/lib/contract";
 
 const SECRET = "T0K3N";
 const URL_WITH_SECRET = `https://hooks.slack.com/services/${SECRET}?sig=${SECRET}`;

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { HoldTimes, readHolds, Store } from "@/lib/history";
+import { Store } from "@/lib/database";
+import { HoldTimes, readHolds } from "@/lib/history";
 
 const folder = mkdtempSync(join(tmpdir(), "redlock-hold-times-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -2,8 +2,9 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type AuditEntry, auditEntrySchema } from "@/lib/api/contract";
-import { ActionRecord, Store } from "@/lib/history";
+import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
+import { Store } from "@/lib/database";
+import { ActionRecord } from "@/lib/history";
 
 let folder: string;
 let path: string;

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { afterAll, expect, test } from "vitest";
-import { ActionRecord, openDatabase, readHistory, Store } from "@/lib/history";
+import { openDatabase, Store } from "@/lib/database";
+import { ActionRecord, readHistory } from "@/lib/history";
 
 const folder = mkdtempSync(join(tmpdir(), "redlock-old-store-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { AuditSpool, HistorySpool, Measurements, Store } from "@/lib/history";
+import { Store } from "@/lib/database";
+import { AuditSpool, HistorySpool, Measurements } from "@/lib/history";
 import { measurement, NOW, OWNER } from "../../support/servers/both-stores";
 
 // Stored formats: later versions must read these samples unchanged.

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { diagnosePostgres } from "@/lib/history/store/postgres-errors";
+import { diagnosePostgres } from "@/lib/database/postgres-errors";
 
 test.each([
   ["try again later", "PgBouncer cannot connect to PostgreSQL", false],

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import type { DoubleHolder, History } from "@/lib/api/contract";
-import { ActionRecord, Measurements, readHistory, Store } from "@/lib/history";
+import type { DoubleHolder, History } from "@/lib/contract";
+import { Store } from "@/lib/database";
+import { ActionRecord, Measurements, readHistory } from "@/lib/history";
 import { nodeFailuresIn, outagesIn } from "@/lib/history/past/outages";
 import { summaryOf } from "@/lib/history/past/summary";
 import { writeMeasurement } from "../../support/fakes/made-history";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { LabEvent } from "@/lib/api/contract";
+import type { LabEvent } from "@/lib/contract";
 import { judge } from "@/lib/lab/judge";
 
 /** A grant of the lock for ten seconds. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Advice, type Evidence, isStuck } from "@/lib/api/contract";
+import { type Advice, type Evidence, isStuck } from "@/lib/contract";
 import { type AdviceFacts, advise, adviseGroup } from "@/lib/locks/problems/advice";
 import { HELD_SPECS, lockView, type ReadingSpec } from "../../support/fakes/view-fixtures";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { AppError, LOCK_SORTS, type LocksQuery, locksQuerySchema } from "@/lib/api/contract";
+import { AppError, LOCK_SORTS, type LocksQuery, locksQuerySchema } from "@/lib/contract";
 import { pageOf } from "@/lib/locks/list/page";
 import { runs } from "../../support/soak";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { AuditEntry, LockEvent } from "@/lib/api/contract";
+import type { AuditEntry, LockEvent } from "@/lib/contract";
 import { FollowedActions } from "@/lib/locks/problems/followed";
 import type { TimelineEvent } from "@/lib/locks/timeline/observation";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { causeFacts, causeTitle, getCauseLook } from "@/components/overview/cause-words";
-import type { Cluster, ClusterNode, Evidence } from "@/lib/api/contract";
+import type { Cluster, ClusterNode, Evidence } from "@/lib/contract";
 import { listIssues, type ProblemLock } from "@/lib/locks/problems/group";
 import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
 

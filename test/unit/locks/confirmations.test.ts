@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Rule } from "@/lib/api/contract";
+import type { Rule } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import type { ViewContext } from "@/lib/locks/context";
 import type { LockStoreOptions } from "@/lib/locks/inventory-options";

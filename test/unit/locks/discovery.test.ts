@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { discoverySchema } from "@/lib/api/contract";
+import { discoverySchema } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
 import { Discovery } from "@/lib/locks";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isProblem, type LockState } from "@/lib/api/contract";
+import { isProblem, type LockState } from "@/lib/contract";
 import { asFingerprint } from "@/lib/engine/core";
 import { type Examined, evidenceOf, heldForMs } from "@/lib/locks/timeline/evidence";
 import type { ResourceFacts } from "@/lib/locks/timeline/history";

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import type { AuditEntry } from "@/lib/api/contract";
-import { namePatternOf } from "@/lib/api/contract";
+import type { AuditEntry } from "@/lib/contract";
+import { namePatternOf } from "@/lib/contract";
 import { History } from "@/lib/locks/timeline/history";
 import type { Observation } from "@/lib/locks/timeline/observation";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { sightOf } from "@/lib/alerts/problems";
 import { progress } from "@/lib/alerts/progress";
 import type { StoredAlert } from "@/lib/alerts/state";
-import { type ClientStatus, causeSchema, type HolderClient, type LockHolding } from "@/lib/api/contract";
+import { type ClientStatus, causeSchema, type HolderClient, type LockHolding } from "@/lib/contract";
 import type { ClientDirectory } from "@/lib/locks/clients/directory";
 import { advise } from "@/lib/locks/problems/advice";
 import { buildBlockingTree } from "@/lib/locks/problems/blocking";

@@ -1,4 +1,4 @@
-import { type AuditEntry, type DoubleHolder, incidentListSchema } from "@/lib/api/contract";
+import { type AuditEntry, type DoubleHolder, incidentListSchema } from "@/lib/contract";
 import { IncidentWatch, type NodeFacts } from "@/lib/locks";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";

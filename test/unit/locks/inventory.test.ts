@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { locksQuerySchema } from "@/lib/api/contract";
+import { locksQuerySchema } from "@/lib/contract";
 import type { Inventory, InventoryOptions } from "@/lib/locks";
 import { type FakeMaster, fakeMasters } from "../../support/fakes/fake-master";
 import { inventoryOver } from "../../support/locks/inventory-over";

@@ -1,7 +1,7 @@
 // How often locks are judged, and that nobody waits for it without an end: counted, since times say little on a busy machine.
 
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { locksQuerySchema } from "@/lib/api/contract";
+import { locksQuerySchema } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import { systemClock } from "@/lib/engine/redis";
 import type { Inventory } from "@/lib/locks";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { isProblem, locksQuerySchema, SEVERITY } from "@/lib/api/contract";
+import { isProblem, locksQuerySchema, SEVERITY } from "@/lib/contract";
 import { pageOf } from "@/lib/locks/list/page";
 import { runs } from "../../support/soak";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";

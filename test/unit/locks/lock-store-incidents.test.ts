@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import type { DoubleHolder } from "@/lib/api/contract";
+import type { DoubleHolder } from "@/lib/contract";
 import { IncidentWatch, type NodeFacts } from "@/lib/locks";
 import { LockStore } from "@/lib/locks/lock-store";
 import { contextAt, statesAt } from "./lock-store-rig";

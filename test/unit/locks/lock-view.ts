@@ -1,4 +1,4 @@
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import { type ReadingSpec, lockView as viewOf } from "../../support/fakes/view-fixtures";
 
 const NOTHING = {

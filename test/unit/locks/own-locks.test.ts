@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { locksQuerySchema } from "@/lib/api/contract";
+import { locksQuerySchema } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { pageOf } from "@/lib/locks/list/page";

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { AppError, locksQuerySchema } from "@/lib/api/contract";
+import { AppError, locksQuerySchema } from "@/lib/contract";
 import { pageOf } from "@/lib/locks/list/page";
 import type { LockStore } from "@/lib/locks/lock-store";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";

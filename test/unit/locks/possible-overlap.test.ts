@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Facts } from "@/lib/alerts/facts";
 import { twoHolders } from "@/lib/alerts/holder-rule";
 import type { Problem } from "@/lib/alerts/state";
-import { type DoubleHolder, isPossibleOverlap } from "@/lib/api/contract";
+import { type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import { eachOnce } from "@/lib/history/past/double-holders";
 import { HELD, IncidentRig, type Step, twice } from "./incident-rig";
 

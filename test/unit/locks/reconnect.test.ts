@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { locksQuerySchema } from "@/lib/api/contract";
+import { locksQuerySchema } from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
 import { ToldMaster } from "../../support/fakes/told-master";
 import { inventoryOver } from "../../support/locks/inventory-over";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Rule, suggestPattern } from "@/lib/api/contract";
+import { type Rule, suggestPattern } from "@/lib/contract";
 import { isPatternWithin, LockRules } from "@/lib/locks";
 import { assessStall } from "@/lib/locks/problems/queues";
 import { evidenceOf } from "@/lib/locks/timeline/evidence";

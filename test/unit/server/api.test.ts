@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import * as z from "zod";
-import { AppError, endpoint } from "@/lib/api/contract";
+import { AppError, endpoint } from "@/lib/contract";
 import { apiOf, liveness, metrics, type RouteHandler, readiness } from "@/lib/server";
 import { errorOf } from "../../support/console/api";
 import { openAccess } from "../../support/fakes/open-access";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import * as z from "zod";
-import { endpoint } from "@/lib/api/contract";
+import { endpoint } from "@/lib/contract";
 import { api, apiOf, openApi, type Runtime } from "@/lib/server";
 import { errorOf } from "../../support/console/api";
 import { openAccess } from "../../support/fakes/open-access";

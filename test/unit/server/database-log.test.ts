@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { AppError } from "@/lib/api/contract";
 import { readEnvironment } from "@/lib/config";
-import { WriteFailure } from "@/lib/history/store/write-failure";
+import { AppError } from "@/lib/contract";
+import { WriteFailure } from "@/lib/database/write-failure";
 import { configureLog, log } from "@/lib/server/telemetry/log";
 
 const failure = WriteFailure.of({ kind: "file", path: "/data/db" }, new Error("disk I/O error"));

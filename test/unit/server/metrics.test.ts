@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { AuditEntry } from "@/lib/api/contract";
+import type { AuditEntry } from "@/lib/contract";
 import { expositionOf, type Series } from "@/lib/server/telemetry/exposition";
 import { Tally } from "@/lib/server/telemetry/tally";
 

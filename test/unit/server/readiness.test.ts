@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Scan } from "@/lib/api/contract";
+import type { Scan } from "@/lib/contract";
 import { readiness } from "@/lib/server";
 import { errorOf } from "../../support/console/api";
 

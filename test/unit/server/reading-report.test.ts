@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Scan } from "@/lib/api/contract";
+import type { Scan } from "@/lib/contract";
 import { readingReportOf } from "@/lib/server/cluster-view";
 import { fakeMasters } from "../../support/fakes/fake-master";
 import { scanOf } from "../../support/fakes/view-fixtures";

@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import type { AuditEntry, History } from "@/lib/api/contract";
+import type { AuditEntry, History } from "@/lib/contract";
 import { exportHistory } from "@/lib/web";
 import { clearBrowser, stubApi } from "../../support/browser/browser-rig";
 

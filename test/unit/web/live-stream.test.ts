@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { StreamEvents } from "@/lib/api/contract";
+import type { StreamEvents } from "@/lib/contract";
 import { type ConnectionState, LiveStream, SILENCE_MS_MAX } from "@/lib/web/live-stream";
 import { FakeEventSource } from "../../support/fakes/fake-event-source";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { LockState } from "@/lib/api/contract";
+import type { LockState } from "@/lib/contract";
 import { ageOf } from "@/lib/web";
 import { mergeDifference, pageOfSnapshot } from "@/lib/web/use-locks";
 import { clusterOf, HELD_SPECS, lockView, pageNowOf, scanOf } from "../../support/fakes/view-fixtures";

@@ -1,6 +1,6 @@
 import { waitFor } from "@testing-library/react";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { Alert } from "@/lib/api/contract";
+import type { Alert } from "@/lib/contract";
 import { followAlerts } from "@/lib/web";
 import { clearBrowser, stubApi } from "../../support/browser/browser-rig";
 

@@ -1,5 +1,5 @@
 import { type ActionContext, Holdings } from "@/lib/api/actions";
-import type { AuditEntry } from "@/lib/api/contract";
+import type { AuditEntry } from "@/lib/contract";
 import { type LockNode, RedlockEngine } from "@/lib/engine/core";
 import { systemClock, systemRandom } from "@/lib/engine/redis";
 import type { AuditLog } from "@/lib/history";

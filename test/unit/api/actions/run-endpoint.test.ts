@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import * as z from "zod";
-import { endpoint, type Person } from "@/lib/api/contract";
 import { ANONYMOUS, createCaller, createLocalCall, runEndpoint } from "@/lib/api/run-endpoint";
+import { endpoint, type Person } from "@/lib/contract";
 import { fakeMasters } from "../../../support/fakes/fake-master";
 import { contextOver } from "./context-over";
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type ActionContext, bulkForceExpire, bulkRevoke, forceExpire, revoke, setFault } from "@/lib/api/actions";
-import type { AuditEntry } from "@/lib/api/contract";
+import type { AuditEntry } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { AuditLog } from "@/lib/history";
 import type { Inventory } from "@/lib/locks";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ownPath } from "@/lib/api/contract";
+import { ownPath } from "@/lib/contract";
 
 test.each([
   ["/locks?q=orders#x", "/locks?q=orders"],

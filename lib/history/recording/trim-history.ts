@@ -1,4 +1,4 @@
-import type { Store } from "./store";
+import type { Store } from "@/lib/database";
 
 /** Deletes old incidents, hold times and runs, with what those runs measured. @param before epoch milliseconds @throws WriteFailure */
 export async function trimHistory(store: Store, before: number): Promise<void> {

@@ -1,4 +1,4 @@
-// lib/api/contract: the HTTP API: schemas of input and answers, error codes, events, resource ids. Also imported by the browser, so nothing here needs Node.
+// lib/contract: the HTTP API: schemas of input and answers, error codes, events, resource ids. Also imported by the browser, so nothing here needs Node.
 
 export * from "./action-results";
 export * from "./advice";

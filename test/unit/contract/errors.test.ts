@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { AppError } from "@/lib/api/contract";
+import { AppError } from "@/lib/contract";
 
 describe("AppError", () => {
   it("is recognised when another copy of the module made it, as in a production build", async () => {
     // With a query it is another module to Vite.
-    const other: typeof import("@/lib/api/contract") = await import(`${"@/lib/api/contract/errors"}?copy`);
+    const other: typeof import("@/lib/contract") = await import(`${"@/lib/contract/errors"}?copy`);
     const error = new other.AppError("lock_changed", "changed hands");
     expect(error).not.toBeInstanceOf(AppError);
     expect(AppError.is(error)).toBe(true);

@@ -1,6 +1,6 @@
-import type { AuditEntry } from "@/lib/api/contract";
-import { entryOf } from "./actions-table";
-import type { Store } from "./store";
+import type { AuditEntry } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import { entryOf } from "@/lib/database";
 
 /** Pause between two readings, milliseconds. */
 const PAUSE_MS = 1000;

@@ -1,4 +1,4 @@
-import type { Person } from "@/lib/api/contract";
+import type { Person } from "@/lib/contract";
 import type { Store } from "./store";
 import type { Tables } from "./tables";
 

@@ -1,4 +1,4 @@
-import type { LockNote } from "@/lib/api/contract";
+import type { LockNote } from "@/lib/contract";
 import type { StoreDatabase } from "./database";
 import type { Store } from "./store";
 

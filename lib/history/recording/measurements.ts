@@ -1,6 +1,6 @@
-import type { DoubleHolder, LockState } from "@/lib/api/contract";
+import type { DoubleHolder, LockState } from "@/lib/contract";
+import type { Store } from "@/lib/database";
 import { type HistoryRow, writeHistoryRows } from "./history-rows";
-import type { Store } from "./store";
 
 /** The cluster and its locks at one time. */
 export interface Measurement {

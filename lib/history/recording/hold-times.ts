@@ -1,5 +1,5 @@
-import { addRows } from "./add-rows";
-import type { Store } from "./store";
+import type { Store } from "@/lib/database";
+import { addRows } from "@/lib/database";
 
 /** Length of a bucket, milliseconds. */
 export const HOLDS_BUCKET_MS = 10 * 60 * 1000;

@@ -1,5 +1,5 @@
 import type { Selectable, Transaction } from "kysely";
-import type { AuditEntry } from "@/lib/api/contract";
+import type { AuditEntry } from "@/lib/contract";
 import { addRows, ROWS_PER_STATEMENT } from "./add-rows";
 import type { StoreOwner } from "./store";
 import type { NewAction, Tables } from "./tables";

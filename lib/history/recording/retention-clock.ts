@@ -1,4 +1,4 @@
-import type { Store } from "./store";
+import type { Store } from "@/lib/database";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { sql } from "kysely";
-import { RULES_MAX, type Rule, ruleSchema } from "@/lib/api/contract";
+import { RULES_MAX, type Rule, ruleSchema } from "@/lib/contract";
 import type { StoreDatabase } from "./database";
 import type { Store } from "./store";
 

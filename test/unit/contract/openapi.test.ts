@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { openApi } from "@/lib/server";
-import { requestsTable } from "../../../support/console/requests-table";
-import { withMarkedText } from "../../../support/marked-text.mjs";
+import { requestsTable } from "../../support/console/requests-table";
+import { withMarkedText } from "../../support/marked-text.mjs";
 
 interface Operation {
   readonly parameters: { name: string; in: string; required: boolean; description?: string }[];
@@ -12,7 +12,7 @@ interface Operation {
 }
 
 const document = openApi() as { paths: Record<string, Record<string, Operation>> };
-const PAGE = fileURLToPath(new URL("../../../../docs/api.md", import.meta.url));
+const PAGE = fileURLToPath(new URL("../../../docs/api.md", import.meta.url));
 
 describe("the OpenAPI document", () => {
   it("names the fields of a body and the parameters of a path", () => {

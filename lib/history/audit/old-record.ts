@@ -1,8 +1,8 @@
 import { type FileHandle, open } from "node:fs/promises";
 import * as z from "zod";
-import { added, entriesIn, unreadableSchema } from "../audit/entries-in";
-import { addEntries } from "./actions-table";
-import type { Store } from "./store";
+import type { Store } from "@/lib/database";
+import { addEntries } from "@/lib/database";
+import { added, entriesIn, unreadableSchema } from "./entries-in";
 
 /** Bytes that are read and written together. */
 const CHUNK_BYTES = 1024 * 1024;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { isProblem, type LockState, nodeMeant, searchedTest, seenForMs } from "@/lib/api/contract";
-import { lockView } from "../../locks/lock-view";
+import { isProblem, type LockState, nodeMeant, searchedTest, seenForMs } from "@/lib/contract";
+import { lockView } from "../locks/lock-view";
 
 const lock = lockView("orders:42", {
   verdict: "at_risk",

@@ -1,9 +1,7 @@
 import type { Transaction } from "kysely";
 import * as z from "zod";
-import { addRows } from "./add-rows";
-import type { Store, StoreOwner } from "./store";
-import type { Tables } from "./tables";
-import { isCausedByRow } from "./write-failure";
+import type { Store, StoreOwner, Tables } from "@/lib/database";
+import { addRows, isCausedByRow } from "@/lib/database";
 
 const ROWS_PER_TRANSACTION = 1000;
 const [number, text] = [z.number(), z.string()];

@@ -1,5 +1,5 @@
 import { sql } from "kysely";
-import type { Store } from "./store";
+import type { Store } from "@/lib/database";
 
 /** What bounds the store. */
 export interface StoreLimits {

@@ -1,6 +1,6 @@
 import { type Expression, type ExpressionBuilder, type SqlBool, sql } from "kysely";
-import type { AuditFilter } from "../audit/audit-log";
-import type { Tables } from "./tables";
+import type { Tables } from "@/lib/database";
+import type { AuditFilter } from "./audit-log";
 
 /** Chooses entries of the record. */
 export type ActionFilter = Omit<AuditFilter, "cursor" | "limit">;

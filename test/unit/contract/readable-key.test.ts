@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readableKey } from "@/lib/api/contract";
+import { readableKey } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 
 test.each([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { lockParamsSchema, nodeParamsSchema, resourceSchema } from "@/lib/api/actions/input";
-import { resourceIdOf, resourceOfId } from "@/lib/api/contract";
+import { resourceIdOf, resourceOfId } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 
 const NAMES = ["orders:42", "a/b", "100%", "a%2Fb", "~tilde", ".", "..", "ü", "🔒", "x y", "?#&", "\u0000", "{tag}"];

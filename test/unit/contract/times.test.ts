@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { auditQuerySchema, formatDuration, momentSchema, readDuration, readMoment } from "@/lib/api/contract";
+import { auditQuerySchema, formatDuration, momentSchema, readDuration, readMoment } from "@/lib/contract";
 
 const AT = Date.UTC(2026, 0, 31, 8, 0, 0);
 

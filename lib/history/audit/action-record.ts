@@ -1,14 +1,12 @@
 import type { Transaction } from "kysely";
-import type { AuditEntry } from "@/lib/api/contract";
-import type { AuditFilter, AuditLog, Spooling } from "../audit/audit-log";
-import type { UnreadableLines } from "../audit/entries-in";
+import type { AuditEntry } from "@/lib/contract";
+import type { Store, Tables } from "@/lib/database";
+import { addEntries, entryOf, isCausedByRow } from "@/lib/database";
 import type { AuditSpool, SpoolCluster } from "../pending/audit-spool";
 import { fitting } from "./action-filter";
-import { addEntries, entryOf } from "./actions-table";
+import type { AuditFilter, AuditLog, Spooling } from "./audit-log";
+import type { UnreadableLines } from "./entries-in";
 import { takeOverFile, unreadableIn } from "./old-record";
-import type { Store } from "./store";
-import type { Tables } from "./tables";
-import { isCausedByRow } from "./write-failure";
 
 /** A completed action waits this long for the database before its entry goes to the data folder. */
 const SLOW_WRITE_MS = 1000;

@@ -1,0 +1,15 @@
+// lib/database: the console's SQLite or PostgreSQL database: connections, tables, migrations and backups, with the small tables that need no module of their own.
+
+export { addEntries, entryOf } from "./actions-table";
+export { addRows } from "./add-rows";
+export { isDatabaseFailure, isTransient } from "./availability";
+export { BackupError, createBackup, describeDatabase, restoreBackup } from "./backup";
+export { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
+export { OWNER_ONLY, openDatabase, type StorePlace } from "./database";
+export { Notes } from "./notes";
+export { StoredRules } from "./rules";
+export { type Session, Sessions } from "./sessions";
+export { errorCode } from "./sqlite-file";
+export { Store, type StoreOwner } from "./store";
+export type { Tables } from "./tables";
+export { isCausedByRow } from "./write-failure";
