@@ -1,5 +1,5 @@
 import { ArrowRight, Boxes, Cpu, Plus, ScanSearch, Search, Server } from "lucide-react";
-import { isProblem, readableKey, resourceIdOf } from "@/lib/contract";
+import { readableKey, resourceIdOf } from "@/lib/contract";
 import { belowProxy, useClients, useCluster, useForbiddenReason, useLocksNamed, withCluster } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { searchClients } from "../clients/client-list";
@@ -83,7 +83,7 @@ type Go = (href: string) => () => void;
 
 function useLockEntries(query: string, go: Go): readonly PaletteEntry[] {
   return bestByName(useLocksNamed(query), query)
-    .filter((lock) => query !== "" || isProblem(lock))
+    .filter((lock) => query !== "" || lock.severity !== null)
     .slice(0, LOCKS_MAX)
     .map((lock) => {
       const { id, resource } = lock;

@@ -1,5 +1,5 @@
 import { memo, type ReactNode } from "react";
-import { getLockStatus, getSecondaryVerdict, type LockState, readableKey, seenForMs } from "@/lib/contract";
+import { getSecondaryVerdict, type LockState, readableKey, seenForMs } from "@/lib/contract";
 import { belowProxy, type Timed } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { usePath } from "../ui/link";
@@ -43,10 +43,10 @@ function listExtraEvidence(lock: LockState): LockState["evidence"] {
 /** What the status leaves out, in one line. */
 export function formatStatusDetails(lock: LockState): string {
   return [
-    isPossibleLock(lock) && getLockStatus(lock) !== "possible" ? "possible lock" : null,
+    isPossibleLock(lock) && lock.status !== "possible" ? "possible lock" : null,
     getSecondaryVerdict(lock),
-    lock.noExpiry && getLockStatus(lock) !== "no_expiry" ? "no TTL" : null,
-    lock.revoked && getLockStatus(lock) !== "revoked" ? "revoked" : null,
+    lock.noExpiry && lock.status !== "no_expiry" ? "no TTL" : null,
+    lock.revoked && lock.status !== "revoked" ? "revoked" : null,
     ...listExtraEvidence(lock).map(({ kind }) => EVIDENCE_WORDS[kind]),
   ]
     .filter((detail) => detail !== null)

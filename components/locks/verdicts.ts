@@ -11,7 +11,7 @@ import {
   Split,
   TriangleAlert,
 } from "lucide-react";
-import { getLockStatus, LOCK_STATUS_LABELS, type LockState, type LockStatusKind } from "@/lib/contract";
+import { LOCK_STATUS_LABELS, type LockState, type LockStatusKind } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { Tone } from "../ui/badge";
 
@@ -78,6 +78,12 @@ export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = 
     "failure",
     "Overdue, possibly deadlocked, or its holder does not respond. The holder may still be working.",
   ),
+  blocking: defineLook(
+    "blocking",
+    Hourglass,
+    "warning",
+    "Other clients have been waiting for it. The holder may just be slow.",
+  ),
   no_expiry: defineLook("no_expiry", Endless, "failure", "The key has no TTL and never expires."),
   expiry: defineLook("expiry", Hourglass, "warning", "The TTL is unusually long, above the maximum, or inconsistent."),
   revoked: defineLook("revoked", Ban, "warning", "Revoked by an operator. It blocks other clients until it expires."),
@@ -101,7 +107,7 @@ export function isPossibleLock({ certainty, verdict }: LockState): boolean {
 }
 
 export function getLockLook(lock: LockState): VerdictLook {
-  return LOCK_STATUS_LOOKS[getLockStatus(lock)];
+  return LOCK_STATUS_LOOKS[lock.status];
 }
 
 /** The verdicts that one node can produce. */
@@ -119,7 +125,7 @@ export function silentNodes({ nodes }: Pick<LockState, "nodes">): readonly strin
 
 /** @param isSingleNode also true for one server that is listed with its replicas */
 export function meaningOf(lock: LockState, isSingleNode: boolean): string {
-  const status = getLockStatus(lock);
+  const status = lock.status;
   if (status === lock.verdict) return explainVerdict(lock, isSingleNode);
   const { meaning } = LOCK_STATUS_LOOKS[status];
   if (status === "possible")

@@ -3,7 +3,6 @@ import {
   type Cause,
   describeClient,
   formatAdvice,
-  isStuck,
   type LockState,
   matchSilencedLocks,
   namePatternOf,
@@ -194,7 +193,7 @@ function isOver(lock: AlertLock, { id, cause, told }: StoredAlert, facts: Facts,
   if (cause === "stuck" && state !== undefined) {
     // The lock moved to another issue, or its holder's status was lost: "resolved" would be a false all-clear.
     const wasSent = Object.values(told).some(({ since }) => since !== null);
-    if (wasSent && isStuck(state) && !id.startsWith("deadlock-")) return false;
+    if (wasSent && state.status === "stuck" && !id.startsWith("deadlock-")) return false;
     if (/^(client|deadlock)-/.test(id) && state.holder?.client?.status !== "responsive") return false;
   }
   // The holder may be renewing the lock again. A process that has just started does not know how often that is usual.

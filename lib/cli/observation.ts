@@ -5,7 +5,6 @@ import {
   EVIDENCE_KINDS,
   type Evidence,
   formatDuration,
-  isStuck,
   type LockDetail,
   type LockState,
   readDuration,
@@ -122,7 +121,7 @@ export async function completeDetail(
   const isDisputed = found.verdict !== lock.verdict;
   return {
     ...lock,
-    stuck: isStuck(lock),
+    stuck: lock.status === "stuck",
     mayNotBeLock: lock.mayNotBeLock && lock.certainty === "possible",
     advice: lock.forceExpireUnfinished ? reading.advice : isDisputed ? null : await confirmAdvice(lock, stored),
     hints: isDisputed ? [...lock.hints, `A console last reported the verdict ${found.verdict}.`] : lock.hints,
@@ -142,9 +141,7 @@ export async function findConsoleCheck(
 }
 
 async function confirmAdvice(lock: LockDetail, stored: Advice | null): Promise<Advice | null> {
-  const { advise } = await import("@/lib/server");
-  // A reason to wait that holds even for a renewed lock, such as a release request, is newer than the stored advice.
-  const own = advise({ ...lock, lastRenewedAt: lock.readAt });
+  const own = lock.advice;
   if (own.action === "wait") return own;
   if ((stored?.action === "request_release" || stored?.action === "revoke") && stored.action !== own.action)
     return null;

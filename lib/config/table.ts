@@ -53,6 +53,10 @@ export const CLUSTER_SETTINGS = {
     help: "timeout of a vote, for all nodes; 50 to 1000 ms unless set",
     defaultText: "adapts to each node's round-trip time",
   }),
+  idleCheckMs: setting("REDLOCK_IDLE_CHECK_MS", schema.duration(1000, 3_600_000), 10_000, {
+    value: "MS",
+    help: "time between two checks of a node while no page is open and no lock is held",
+  }),
   maxTtlMs: setting("REDLOCK_MAX_TTL_MS", schema.duration(10, schema.DAY_MS), 60_000, {
     value: "MS",
     help: "longest TTL in use, and the length of a quarantine; once set, longer TTLs are refused",

@@ -4,7 +4,9 @@ import { blockingSchema } from "./blocking";
 import { CERTAINTIES, certaintyCountFields, confirmationSchema } from "./certainty";
 import { holderClientSchema, holdingSchema, waitingClientSchema } from "./clients";
 import { nodeScanSchema } from "./cluster-answer";
+import { severitySchema, waitingSchema } from "./impact";
 import { VERDICTS } from "./inputs";
+import { LOCK_STATUSES } from "./lock-status";
 import { evidenceSchema, lockEventSchema, usualSchema } from "./past";
 import { ruleSchema } from "./rules";
 
@@ -42,6 +44,13 @@ const layoutSchema = z.strictObject({
   locksOn: z.enum(["one_server", "majority", "either"]).optional(),
 });
 
+const actionSchema = z.strictObject({ allowed: z.boolean(), reason: z.string().nullable() });
+const actionsSchema = z.strictObject({
+  force_expire: actionSchema,
+  revoke: actionSchema,
+  request_release: actionSchema,
+});
+
 export const lockSchema = z.strictObject({
   id: z.string(),
   resource: z.string(),
@@ -54,6 +63,14 @@ export const lockSchema = z.strictObject({
   /** What makes a possible lock look like one; left out if it has neither. */
   resemblance: z.enum(["token", "lock_word"]).optional(),
   verdict: z.enum(VERDICTS),
+  /** Its worst condition, otherwise its verdict. */
+  status: z.enum(LOCK_STATUSES),
+  /** Of its issue; null without one. */
+  severity: severitySchema.nullable(),
+  /** Null where waiters are unknown. */
+  waiting: waitingSchema.nullable(),
+  /** What can be done to this lock. Roles are checked separately. */
+  actions: actionsSchema,
   holder: z
     .strictObject({
       fingerprint: z.string(),
@@ -77,7 +94,7 @@ export const lockSchema = z.strictObject({
   usualHoldMs: z.strictObject({ p50: z.number(), p99: z.number() }).nullable(),
   /** The value was set by an operator's revoke: it has no holder and only keeps other clients out. */
   revoked: z.boolean(),
-  /** What is unusual about it; see `isStuck`. */
+  /** What is unusual about it. */
   evidence: z.array(evidenceSchema),
   nodes: z.array(readingSchema),
 });
@@ -121,7 +138,7 @@ export const lockDetailSchema = lockSchema.extend({
   holding: holdingSchema.nullable().optional(),
   /** What the console cannot find out about holder and waiters, and how to grant it. */
   identityNote: z.string().nullable().optional(),
-  /** See `isStuck`. */
+  /** Whether `status` is `stuck`. */
   stuck: z.boolean(),
   /** When the console last saw the current token renewed; null if it never did. */
   lastRenewedAt: epochMs.nullable(),
@@ -225,6 +242,7 @@ export const errorBodySchema = z.strictObject({
 
 export type Reading = z.infer<typeof readingSchema>;
 export type LockState = z.infer<typeof lockSchema>;
+export type LockActions = z.infer<typeof actionsSchema>;
 export type LockDetail = z.infer<typeof lockDetailSchema>;
 export type LockList = z.infer<typeof lockListSchema>;
 export type Scan = z.infer<typeof scanSchema>;

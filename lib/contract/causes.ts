@@ -2,6 +2,7 @@ import * as z from "zod";
 import { adviceSchema } from "./advice";
 import { certaintyCountFields } from "./certainty";
 import { holderClientSchema } from "./clients";
+import { severitySchema, waitingSchema } from "./impact";
 import { VERDICTS } from "./inputs";
 import { EVIDENCE_KINDS } from "./past";
 
@@ -15,9 +16,9 @@ export const CAUSE_KINDS = [
   "split",
   /** Stuck locks whose holders wait for each other: a possible deadlock. */
   "deadlock",
-  /** The stuck locks of one disconnected or unresponsive client. */
+  /** The stuck locks of one disconnected or unresponsive client; as a warning, of all such clients of one name. */
   "client",
-  /** Other stuck locks; see `isStuck`. */
+  /** Other stuck locks, and those that block others. */
   "stuck",
   "no_expiry",
   /** Too few nodes answer to know the holder, for a reason other than a node's failure. */
@@ -42,6 +43,11 @@ export const causeSchema = z.strictObject({
   /** The same as long as the cause lasts. */
   id: z.string(),
   kind: z.enum(CAUSE_KINDS),
+  severity: severitySchema,
+  /** When this console first observed it. */
+  since: epochMs,
+  /** Of all its locks together; null where waiters are unknown. */
+  waiting: waitingSchema.nullable(),
   /** Number of locks. */
   locks: z.number().int().nonnegative(),
   /** The same by verdict. */
@@ -54,6 +60,8 @@ export const causeSchema = z.strictObject({
   holder: z.string().nullable(),
   /** The one holder, where it is an identified client. */
   client: holderClientSchema.optional(),
+  /** For a `client` issue with several processes of one name. */
+  service: z.strictObject({ name: z.string(), processes: z.number().int().positive() }).optional(),
   /** Advice for its locks, or for the first item of a deadlock; null for a cause that is about nodes. */
   advice: adviceSchema.nullable(),
   /** What is unusual about the locks, each on at least one of them. */
@@ -122,5 +130,6 @@ export const causeListSchema = z.strictObject({
 });
 
 export type Cause = z.infer<typeof causeSchema>;
+export type IssueKind = Cause["kind"];
 export type Followed = z.infer<typeof followedSchema>;
 export type CauseList = z.infer<typeof causeListSchema>;

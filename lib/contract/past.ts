@@ -26,7 +26,7 @@ export const lockEventSchema = z.strictObject({
   fingerprint: z.string().nullable(),
 });
 
-/** What can be unusual about a lock. `isStuck` says which kinds make it stuck. */
+/** What can be unusual about a lock. */
 export const EVIDENCE_KINDS = [
   /** Held much longer than is usual for the name. */
   "held_long",

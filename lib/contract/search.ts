@@ -3,22 +3,19 @@ import { readDuration } from "./duration";
 import type { VERDICTS } from "./inputs";
 import type { Evidence } from "./past";
 import { type SearchWord, searchWords, spelledValues } from "./search-words";
-import { isStuck } from "./stuck";
 
 /** What a search reads of a lock; `At` is what the lock needs to compute its times. */
 export interface Searched<At> {
   readonly resource: string;
   readonly verdict: LockState["verdict"];
+  readonly status: LockState["status"];
+  readonly severity: LockState["severity"];
   readonly certainty: LockState["certainty"];
   readonly holder: LockState["holder"];
   readonly layout: Pick<NonNullable<LockState["layout"]>, "id" | "label"> | null;
   readonly noExpiry: boolean;
-  /** Until others can acquire it, milliseconds; null = never by itself. */
-  readonly freeFromMs: number | null;
   readonly revoked: boolean;
   readonly evidence: readonly Pick<Evidence, "kind">[];
-  /** One for each configured node. */
-  readonly nodes: { readonly length: number };
   /** @param name of the node, in any letter case if only one node matches */
   hasKeyOn(name: string): boolean;
   /** Longest remaining time on any node that answers, milliseconds; infinite without an expiry. */
@@ -26,9 +23,6 @@ export interface Searched<At> {
   /** Time since it was first seen, milliseconds. */
   seenForMs(at: At): number;
 }
-
-/** What `isAbnormal` reads of a lock. */
-type Suspect = Pick<Searched<unknown>, "verdict" | "noExpiry" | "evidence" | "freeFromMs" | "nodes">;
 
 type Test = <At>(lock: Searched<At>, at: At) => boolean;
 
@@ -59,21 +53,6 @@ export function searchedTest(text: string): Test {
 /** Whether time alone can change which locks fit the search. */
 export function dependsOnTime(text: string): boolean {
   return /(?:^|\s)(?:ttl|age)[<>]/i.test(text);
-}
-
-/** Whether a lock needs attention. Used by overview, filter, counts and metrics. */
-export function isProblem(lock: Suspect & Pick<LockState, "certainty">): boolean {
-  return lock.certainty !== "possible" && isAbnormal(lock);
-}
-
-/**
- * Whether a key's state would be a problem for a lock. A leftover that blocks no client and expires is none. Neither is *at risk* with a single
- * node, where every lock is at risk.
- */
-export function isAbnormal({ verdict, noExpiry, evidence, freeFromMs, nodes }: Suspect): boolean {
-  if (verdict === "leftover" && freeFromMs === 0 && !noExpiry) return false;
-  const isSound = verdict === "held" || verdict === "free" || (verdict === "at_risk" && nodes.length === 1);
-  return noExpiry || evidence.length > 0 || !isSound;
 }
 
 /** How long the lock had been known when it was read, milliseconds, by the server's clock alone. */
@@ -114,8 +93,8 @@ function wordTest({ text: word, qualifier, value, isQuoted }: SearchWord): Test 
     }
     case "is:":
       if (/^(?:confirmed|possible)$/i.test(value)) return (lock) => lock.certainty === value.toLowerCase();
-      if (value.toLowerCase() === "stuck") return isStuck;
-      return value.toLowerCase() === "problem" ? isProblem : nameTest(word);
+      if (value.toLowerCase() === "stuck") return (lock) => lock.status === "stuck";
+      return value.toLowerCase() === "problem" ? (lock) => lock.severity !== null : nameTest(word);
     case "ttl<":
       return limitMs === null ? nameTest(word) : (lock, at) => lock.remainingMs(at) < limitMs;
     case "ttl>":

@@ -9,6 +9,8 @@ export interface ViewContext {
   /** Monotonic and wall time of the view. */
   readonly now: MonotonicMs;
   readonly readAt: number;
+  /** Wall clock minus monotonic clock, without the jitter of reading them one after the other. */
+  readonly epochOffsetMs?: number;
   readonly votingNodes: number;
   /** The node whose key alone decides a verdict, see `Topology`. Never a replica that has lost its primary. */
   readonly singleServer?: string | null;
@@ -27,6 +29,19 @@ export interface ViewContext {
   /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: (fingerprint: string) => string | null;
   readonly clients?: ClientDirectory;
+}
+
+/** All times are monotonic until they leave lib/locks, so that a step of the wall clock changes no decision. */
+export function toEpoch(at: number, context: Pick<ViewContext, "now" | "readAt" | "epochOffsetMs">): number {
+  return Math.max(0, Math.round(at + (context.epochOffsetMs ?? context.readAt - context.now)));
+}
+
+/** The nodes that decide who holds a lock: all of them, or one server without its replicas. */
+export function selectDeciding<Node extends { readonly node: string }>(
+  nodes: readonly Node[],
+  { singleServer }: Pick<ViewContext, "singleServer">,
+): readonly Node[] {
+  return singleServer ? nodes.filter(({ node }) => node === singleServer) : nodes;
 }
 
 /** What a node is that is no independent master. */

@@ -27,19 +27,27 @@ export class DueHeap<Entry extends Due> {
     if (this.#heap.length > 2 * left + SWEPT_MIN) this.#sweep();
   }
 
-  /** Takes out entries whose time has come by `now`, at most `max`; replaced ones are dropped. */
-  take(now: number, max = Number.POSITIVE_INFINITY): readonly Entry[] {
+  /** When the first current entry is due; infinite without one. */
+  get nextAt(): number {
+    while (this.#heap[0]?.isCurrent === false) this.#removeFirst();
+    return this.#heap[0]?.nextChangeAt ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Takes out entries whose time has come by `now`; replaced ones are dropped. */
+  take(now: number): readonly Entry[] {
     const taken: Entry[] = [];
     for (let first = this.#heap[0]; first !== undefined && first.nextChangeAt <= now; first = this.#heap[0]) {
-      if (taken.length >= max) break;
-      const last = this.#heap.pop();
-      if (last !== undefined && last !== first) {
-        this.#heap[0] = last;
-        this.#sink(0);
-      }
+      this.#removeFirst();
       if (first.isCurrent) taken.push(first);
     }
     return taken;
+  }
+
+  #removeFirst(): void {
+    const last = this.#heap.pop();
+    if (last === undefined || this.#heap.length === 0) return;
+    this.#heap[0] = last;
+    this.#sink(0);
   }
 
   /** Removes replaced entries: each renewal of a lock leaves one. */

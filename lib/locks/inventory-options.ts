@@ -36,6 +36,8 @@ export interface InventoryOptions extends LockStoreOptions {
   readonly layouts: Layouts;
   /** Between two scans for missed changes, milliseconds; 30 s by default. */
   readonly verifyEveryMs?: number;
+  /** See `Pace`. */
+  readonly idleCheckMs?: number;
   /** For a one-shot command: reads wait until the status of their clients is decided. */
   readonly waitsForStatus?: boolean;
   /** See `KeyTable`. */

@@ -146,6 +146,8 @@ export interface Master extends LockNode {
   status(): MasterStatus;
   /** Reads the state of the node and updates `status()`. */
   probe(): Promise<MasterStatus>;
+  /** Slows down the routine probes; null restores them. */
+  setProbeInterval?(intervalMs: number | null): void;
   /** Calls back when the state or condition changes, or whether the node votes. @returns unsubscribes */
   onChange(listener: () => void): () => void;
   read(resources: readonly string[]): Promise<ReadAnswer>;

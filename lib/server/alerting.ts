@@ -78,7 +78,7 @@ function shiftIncident(incident: DoubleHolder, stepMs: number): DoubleHolder {
 async function factsOf({ cluster, inventory, rules }: AlertingParts): Promise<Omit<Facts, "incidents">> {
   const now = Date.now();
   const clusterNow = cluster();
-  const issues = (await inventory.causes(clusterNow, false)).all();
+  const issues = (await inventory.causes(clusterNow, false)).all().filter(({ severity }) => severity === "critical");
   return {
     ...{ now, cluster: clusterNow, issues },
     areCausesWhole: inventory.scan().unjudged === undefined,

@@ -3,7 +3,6 @@
 import "server-only";
 
 export { getCliProgram } from "@/lib/config";
-export { advise } from "@/lib/locks";
 export { openSingleCluster, type Runtime } from "./console";
 export { BootError, type Config, readEnv } from "./env";
 export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler } from "./http/api";

@@ -39,6 +39,7 @@ export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
     },
     maxTtlMs: config.refusesLongerTtl ? config.maxTtlMs : null,
     incidents: parts.incidents,
+    idleCheckMs: config.idleCheckMs,
     waitsForStatus: parts.waitsForStatus,
     holdTimes: parts.holdTimes,
     rules: parts.rules,

@@ -2,7 +2,7 @@ import * as z from "zod";
 import { AppError, type HolderClient, type LockDetail, readableKey } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
-import { readTopology } from "@/lib/locks";
+import { boundValidityMs, readTopology } from "@/lib/locks";
 import { asSighting, type ChangeAnswer, type KeyReading, type Master } from "@/lib/masters";
 import {
   compareAndDelete,
@@ -253,8 +253,7 @@ export function oldHolderMayActForMs({ cluster: { inventory } }: ActionContext, 
     if (node.reading.kind !== "unknown") return elsewhereMs;
     return inventory.lastKnownRemaining(node.master.id, lock.resource) ?? Number.POSITIVE_INFINITY;
   });
-  const qth = times.sort((a, b) => b - a)[quorum - 1] ?? 0;
-  const mayActMs = Math.max(qth, promisedMs ?? 0);
+  const mayActMs = Math.max(boundValidityMs(times, quorum), promisedMs ?? 0);
   return Number.isFinite(mayActMs) ? Math.round(mayActMs) : null;
 }
 

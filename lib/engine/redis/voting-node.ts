@@ -104,7 +104,8 @@ export class VotingNode implements LockNode {
   /** Reaches every shard, where the node stands for a whole Redis Cluster. */
   protected sendToCluster: Send | null = null;
   readonly #cleanUp: CleanUp;
-  readonly #probing: NodeJS.Timeout | null;
+  readonly #probeEveryMs: number;
+  #probing: NodeJS.Timeout | null = null;
   readonly #address: string;
   readonly #sentinels: Sentinels | undefined;
   readonly #hasLazyReads: boolean;
@@ -191,8 +192,20 @@ export class VotingNode implements LockNode {
     });
     losses.onFlush = () => this.presences.restore();
     this.#watch(this.#hasLazyReads);
-    this.#probing = probeEveryMs > 0 ? setInterval(() => void this.health.probe(true), probeEveryMs) : null;
-    this.#probing?.unref();
+    this.#probeEveryMs = probeEveryMs;
+    if (probeEveryMs > 0) this.#probeEvery(probeEveryMs);
+  }
+
+  /** Probes less often; or with null, at once and then as configured. */
+  setProbeInterval(intervalMs: number | null): void {
+    if (this.#probing === null) return;
+    clearInterval(this.#probing);
+    this.#probeEvery(Math.max(intervalMs ?? 0, this.#probeEveryMs));
+    if (intervalMs === null) void this.health.probe(true);
+  }
+
+  #probeEvery(intervalMs: number): void {
+    this.#probing = setInterval(() => void this.health.probe(true), intervalMs).unref();
   }
 
   get sentinelName(): string | null {
@@ -285,6 +298,7 @@ export class VotingNode implements LockNode {
   /** Waits for replies still due, no longer than the time limit of a vote, then closes the connections. */
   async close(): Promise<void> {
     if (this.#probing !== null) clearInterval(this.#probing);
+    this.#probing = null;
     this.direct.flush();
     const withdrawn = this.presences.close();
     if (this.aside?.isBusy) await withinLimit(withdrawn, WITHDRAW_TIMEOUT_MS);

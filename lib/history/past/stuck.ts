@@ -1,4 +1,4 @@
-import { type Evidence, type HistoryEvent, isStuckEvidence, namePatternOf, OWN_SIGNS } from "@/lib/contract";
+import { type Evidence, type HistoryEvent, namePatternOf, OWN_SIGNS } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import type { Run } from "./combined";
 import { groupedBy } from "./grouped";
@@ -52,7 +52,8 @@ export async function stuckIn(
   const isConsequence = ({ from }: Hold) =>
     outages.some(({ at, until }) => from >= at && from <= (until ?? range.to) + AFTER_OUTAGE_MS);
   const holds = rows.toReversed().map((row): Hold => ({ ...row, evidence: JSON.parse(row.evidence) }));
-  const wasStuck = (hold: Hold): boolean => isStuckEvidence(hold.evidence) && !isConsequence(hold);
+  const wasStuck = (hold: Hold): boolean =>
+    hold.evidence.some((kind) => !OWN_SIGNS.includes(kind)) && !isConsequence(hold);
   const unusualTtls = holds.filter((hold) => !wasStuck(hold) && hold.evidence.some((sign) => OWN_SIGNS.includes(sign)));
   // Each console updates a problem with each of its measurements.
   const lastAt = Math.min(...runs.filter(({ until }) => until >= range.to).map((run) => run.lastAt));

@@ -1,4 +1,5 @@
 import { type ClientStatus, escapeInvisible, type HolderClient } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
 import type { ClientInfo, ClientRecord, ReportedHold, ReportedWait } from "@/lib/engine/redis";
 
 /** A client whose connections were only reset has subscribed again within this time. */
@@ -6,6 +7,8 @@ const DISCONNECTED_AFTER_MS = 750;
 const UNRESPONSIVE_AFTER_MS = 2000;
 /** Time alone is not enough: a pause of the whole machine stops console and client together. */
 const UNRESPONSIVE_AFTER_REQUESTS = 3;
+
+const STEP_MS_MIN = 2000;
 
 const CHECKING = "The console is still checking this client.";
 
@@ -15,11 +18,15 @@ export interface Presence {
   readonly runId: string | null;
   /** Null when the node cannot tell. */
   readonly isSubscribed: boolean | null;
+  /** The console cannot reach the node at all. */
+  readonly isDown?: boolean;
+  /** The server has not restarted for at least this long, by its uptime or the console's connection. */
+  readonly upForMs?: number;
   /** A request was delivered, and a reply would have arrived. */
   readonly wasAsked: boolean;
 }
 
-/** With the Unix time in milliseconds at which it was reported. */
+/** With the monotonic time at which it was reported. */
 export type Hold = ReportedHold & { readonly reportedAt: number };
 
 /** One process, and the rules for its status. Times are monotonic milliseconds unless noted. */
@@ -33,6 +40,8 @@ export class Client {
   expiresAt = 0;
   /** Replaced when the status changes, and shared by all of its locks. */
   view: HolderClient;
+  /** When the status was first observed; null before the first check. */
+  statusAt: number | null = null;
   statusReason: string | null = CHECKING;
   /** By fingerprint. */
   holds = new Map<string, Hold>();
@@ -72,7 +81,7 @@ export class Client {
     this.absentSince = null;
     this.#unanswered = null;
     this.#disconnectedSince = null;
-    this.#setStatus("responsive");
+    this.#setStatus(now, "responsive");
   }
 
   /** @param from, until the nodes were asked between these times */
@@ -86,35 +95,44 @@ export class Client {
     this.absentSince = null;
     this.#disconnectedSince = null;
     if (!wasAsked) {
-      this.#setStatus("unknown", "The client is connected, but the console cannot exchange messages with it.");
+      this.#setStatus(until, "unknown", "The client is connected, but the console cannot exchange messages with it.");
       return;
     }
     this.#unanswered ??= { since: from, count: 0 };
     this.#unanswered.count += 1;
     const { since, count } = this.#unanswered;
-    if (count >= UNRESPONSIVE_AFTER_REQUESTS && until - since >= UNRESPONSIVE_AFTER_MS) this.#setStatus("unresponsive");
-    else if (this.view.status === "disconnected") this.#setStatus("unknown", CHECKING);
+    if (count >= UNRESPONSIVE_AFTER_REQUESTS && until - since >= UNRESPONSIVE_AFTER_MS)
+      this.#setStatus(until, "unresponsive");
+    else if (this.view.status === "disconnected") this.#setStatus(until, "unknown", CHECKING);
   }
 
   #noteAbsence(nodes: readonly Presence[], from: number, until: number): void {
     this.absentSince ??= until;
-    const doubt = this.#findDoubt(nodes);
+    const doubt = this.#findDoubt(nodes, until);
     if (doubt !== null) {
       this.#disconnectedSince = null;
-      this.#setStatus("unknown", doubt);
+      this.#setStatus(until, "unknown", doubt);
       return;
     }
     this.#disconnectedSince ??= until;
-    if (this.isClosed || from - this.#disconnectedSince >= DISCONNECTED_AFTER_MS) this.#setStatus("disconnected");
+    if (this.isClosed || from - this.#disconnectedSince >= DISCONNECTED_AFTER_MS)
+      this.#setStatus(until, "disconnected");
   }
 
   /** Why a missing subscription does not show that the client is disconnected. */
-  #findDoubt(nodes: readonly Presence[]): string | null {
-    const unread = nodes.filter(({ isSubscribed }) => isSubscribed === null).map(({ node }) => node);
-    if (unread.length > 0) return `Status unknown: the client may still be connected to ${unread.join(", ")}.`;
+  #findDoubt(nodes: readonly Presence[], now: number): string | null {
+    const unread = nodes.filter(({ isSubscribed }) => isSubscribed === null);
+    // A client that has left a quorum of the nodes cannot renew, whatever the others show.
+    if (unread.some(({ isDown }) => !isDown) || nodes.length - unread.length < quorumOf(nodes.length))
+      return `Status unknown: the client may still be connected to ${unread.map(({ node }) => node).join(", ")}.`;
     if (this.isRenewedWhileAbsent) return "The client has no subscription, but one of its locks was renewed since.";
-    const subscribed = nodes.filter(({ node }) => this.records.get(node)?.subscription === "subscribed");
-    if (subscribed.some(({ node, runId }) => runId !== null && runId === this.records.get(node)?.runId)) return null;
+    const subscribed = nodes.filter(
+      ({ node, isSubscribed }) => isSubscribed === false && this.records.get(node)?.subscription === "subscribed",
+    );
+    const lastKnownMsAgo = Math.min(now - this.reportedAt, this.#wallClock() - this.info.startedAt);
+    const isSameServer = ({ node, runId, upForMs = 0 }: Presence): boolean =>
+      runId === this.records.get(node)?.runId && (runId !== null || upForMs > lastKnownMsAgo);
+    if (subscribed.some(isSameServer)) return null;
     if (subscribed.length > 0) return "The server may have restarted or failed over since the client subscribed.";
     const outcomes = [...this.records.values()].map(({ subscription }) => subscription);
     if (outcomes.includes("denied")) {
@@ -125,12 +143,21 @@ export class Client {
     return "No subscription of the client is recorded.";
   }
 
-  #setStatus(status: ClientStatus, reason: string | null = null): void {
+  #setStatus(now: number, status: ClientStatus, reason: string | null = null): void {
     this.statusReason = reason;
     if (status === "disconnected" || status === "unknown") {
       this.waits = [];
       this.omittedWaits = 0;
     }
-    if (status !== this.view.status) this.view = { ...this.view, status, statusSince: Math.round(this.#wallClock()) };
+    if (status === this.view.status) return;
+    this.statusAt = now;
+    this.view = { ...this.view, status, statusSince: Math.round(this.#wallClock()) };
+  }
+
+  /** Moves `statusSince` with a step of the wall clock. */
+  followWallClock(now: number): void {
+    if (this.statusAt === null) return;
+    const statusSince = Math.round(this.#wallClock() - (now - this.statusAt));
+    if (Math.abs(statusSince - this.view.statusSince) > STEP_MS_MIN) this.view = { ...this.view, statusSince };
   }
 }

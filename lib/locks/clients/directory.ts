@@ -5,6 +5,10 @@ import type { NodeKeyState } from "../mirror/key-state";
 export interface HolderFacts {
   readonly client: HolderClient;
   readonly holding: LockHolding;
+  /** Durations on the monotonic clock, milliseconds. The last two are null unless the holder has reported them. */
+  readonly statusForMs: number;
+  readonly heldMs: number | null;
+  readonly releaseRequestedMsAgo: number | null;
 }
 
 /** What is known about clients. Every method answers from memory. */

@@ -58,10 +58,11 @@ export class ClientRegistry implements ClientDirectory {
   #baselines = new Map<string, { readonly fingerprint: string | null; readonly states: readonly NodeKeyState[] }>();
   /** Recent lookups of single locks, shared by all pages that show them. */
   readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
+  /** Since when the connection to each node is unbroken. */
+  readonly #connectedAt = new Map<string, number>();
   #polls = 0;
   #nextPrefixPoll = 0;
   #polling: Promise<void> | null = null;
-  #cancelPoll: (() => void) | null = null;
   #isStopped = false;
 
   constructor(setup: RegistrySetup) {
@@ -69,21 +70,16 @@ export class ClientRegistry implements ClientDirectory {
     this.#nodes = setup.masters.filter((master): master is ClientNode => master.clients !== undefined);
     this.records = new ClientRecords(this.#nodes, setup.wallClock);
     this.#messenger = new Messenger(this.#nodes, setup.clock, (...report) => this.#noteReport(...report));
+    for (const node of this.#nodes) node.onChange(() => this.#noteConnection(node));
   }
 
-  /** Polls until `stop`. Resolves after the first poll. */
-  async start(): Promise<void> {
-    if (this.#nodes.length === 0 || this.#isStopped) return;
-    const { clock } = this.#setup;
-    const nextAt = clock.now() + POLL_EVERY_MS;
-    await this.poll();
-    if (this.#isStopped) return;
-    this.#cancelPoll = clock.schedule(Math.max(PAUSE_MS_MIN, nextAt - clock.now()), () => void this.start());
+  #noteConnection(node: ClientNode): void {
+    if (node.status().state === "down") this.#connectedAt.delete(node.id);
+    else if (!this.#connectedAt.has(node.id)) this.#connectedAt.set(node.id, this.#setup.clock.now());
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#cancelPoll?.();
     this.#messenger.stopListening();
   }
 
@@ -95,17 +91,21 @@ export class ClientRegistry implements ClientDirectory {
     const client = this.#find(fingerprint, states);
     if (client === undefined || fingerprint === null) return null;
     const hold = client.holds.get(fingerprint);
-    const toTime = (msAgo: number | null = null): number | null =>
-      hold === undefined || msAgo === null ? null : Math.max(0, hold.reportedAt - msAgo);
+    const now = this.#setup.clock.now();
+    const age = (msAgo: number | null = null): number | null =>
+      hold === undefined || msAgo === null ? null : now - hold.reportedAt + msAgo;
+    const toTime = (msAgo: number | null): number | null =>
+      msAgo === null ? null : Math.max(0, Math.round(this.#setup.wallClock() - msAgo));
+    const [heldMs, releaseRequestedMsAgo] = [age(hold?.heldMs), age(hold?.releaseRequestedMsAgo)];
     const tag = findTag(fingerprint, states);
     const holding: LockHolding = {
       label: hold?.label ?? null,
-      acquiredAt: toTime(hold?.heldMs),
+      acquiredAt: toTime(heldMs),
       intent: hold?.intent ?? (tag?.clientId === client.info.id ? tag.intent : null),
       canRequestRelease: hold?.canRequestRelease === true && client.view.status === "responsive",
-      releaseRequestedAt: toTime(hold?.releaseRequestedMsAgo),
+      releaseRequestedAt: toTime(releaseRequestedMsAgo),
     };
-    return { client: client.view, holding };
+    return { client: client.view, holding, statusForMs: now - (client.statusAt ?? now), heldMs, releaseRequestedMsAgo };
   }
 
   listWaiters(resource: string): readonly WaitingClient[] {
@@ -150,8 +150,8 @@ export class ClientRegistry implements ClientDirectory {
   async identify(resource: string, fingerprint: string, states: readonly NodeKeyState[]): Promise<void> {
     const now = this.#setup.clock.now();
     const known = this.#find(fingerprint, states);
-    const reportedAt = known?.holds.get(fingerprint)?.reportedAt ?? 0;
-    if (this.#setup.wallClock() - reportedAt < 2 * POLL_EVERY_MS) return;
+    const reportedAt = known?.holds.get(fingerprint)?.reportedAt ?? Number.NEGATIVE_INFINITY;
+    if (now - reportedAt < 2 * POLL_EVERY_MS) return;
     const recent = this.#lookups.get(fingerprint + resource);
     if (recent !== undefined && now - recent.at < POLL_EVERY_MS) return recent.done;
     const done = this.records.lookUp(resource, fingerprint, findTag(fingerprint, states)?.clientId).then(async () => {
@@ -183,6 +183,7 @@ export class ClientRegistry implements ClientDirectory {
   }
 
   poll(): Promise<void> {
+    if (this.#nodes.length === 0 || this.#isStopped) return Promise.resolve();
     this.#polling ??= this.#poll().finally(() => {
       this.#polls += 1;
       this.#polling = null;
@@ -195,6 +196,8 @@ export class ClientRegistry implements ClientDirectory {
     const startedAt = this.#setup.clock.now();
     const isThorough = this.#polls % SLOW_POLLS === 0;
     if (isThorough) this.#pruneOwners();
+    for (const node of this.#nodes) this.#noteConnection(node);
+    for (const client of records.clients.values()) client.followWallClock(startedAt);
     // Through its async context, a lookup's promise keeps the whole HTTP request that started it.
     for (const [key, { at }] of this.#lookups) if (startedAt - at >= POLL_EVERY_MS) this.#lookups.delete(key);
     await records.readIndexes(this.#polls === 0 ? this.#nodes : rotate(this.#nodes, this.#polls, 1));
@@ -305,7 +308,8 @@ export class ClientRegistry implements ClientDirectory {
         const isSubscribed = subscribed?.has(id) || (isCounted ? false : null);
         // In a Cluster, the member on which the client subscribed must be among those counted.
         const runId = status.memberRunIds?.find((one) => one === client.records.get(node)?.runId) ?? status.runId;
-        return { node, runId, isSubscribed, wasAsked: asked.has(id) };
+        const upForMs = Math.max(status.uptimeMs ?? 0, until - (this.#connectedAt.get(node) ?? until));
+        return { node, runId, isSubscribed, isDown: status.state === "down", upForMs, wasAsked: asked.has(id) };
       });
       client.noteSilence(presence, from, until);
       if (client.absentSince === null || client.hasLocks) continue;
@@ -321,8 +325,8 @@ export class ClientRegistry implements ClientDirectory {
       ? this.records.add(report.client, keyspace.keyPrefix)
       : this.records.clients.get(report.client.id);
     if (!client) return;
-    client.noteReport(this.#setup.clock.now());
-    const reportedAt = Math.round(this.#setup.wallClock());
+    const reportedAt = this.#setup.clock.now();
+    client.noteReport(reportedAt);
     if (!isPartial && report.holdCount <= report.holds.length) client.holds.clear();
     for (const hold of report.holds) {
       if (hold.database === database)
@@ -358,9 +362,7 @@ export class ClientRegistry implements ClientDirectory {
   }
 
   #publish(): void {
-    for (const { asRead } of this.#setup.rows.values()) {
-      if (!asRead.hasSameClients(this)) this.#setup.onChange(asRead.resource);
-    }
+    for (const row of this.#setup.rows.values()) if (!row.hasSameClients(this)) this.#setup.onChange(row.resource);
   }
 
   #find(fingerprint: string | null, states: readonly NodeKeyState[]): Client | undefined {

@@ -1,9 +1,12 @@
-import { isStuck, type LockDetail, type LockState } from "@/lib/contract";
+import type { LockDetail, LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { boundValidityMs } from "../assess/actions";
+import { advise } from "../assess/advice";
+import { findHoldLimitMs } from "../assess/limits";
+import { selectDeciding, toEpoch, type ViewContext } from "../context";
 import type { InventoryOptions } from "../inventory-options";
-import { type AdviceFacts, advise } from "../problems/advice";
-import type { History } from "../timeline/history";
-import { toLockEvent } from "../timeline/observation";
+import { type AssessedLock, toLockState } from "../lock-state";
+import { type TimelineEvent, toLockEvent } from "../timeline/observation";
 import { readTopology } from "../topology";
 import { hintsOf } from "./hints";
 import { nextChanceOf, obstaclesOf } from "./obstacles";
@@ -11,37 +14,52 @@ import { waitersOf } from "./waiters";
 
 /** A lock with everything its own page shows. Reads its waiters from the nodes. */
 export async function detailOf(
-  lock: AdviceFacts,
-  history: History,
+  assessed: AssessedLock,
+  timeline: readonly TimelineEvent[],
+  context: ViewContext,
   { masters, layouts, ownedByConsole }: Pick<InventoryOptions, "masters" | "layouts" | "ownedByConsole">,
 ): Promise<LockDetail> {
-  const { usual, length } = history.factsOf(lock.resource);
-  const { statuses, singleServer } = readTopology(masters);
-  const isCounted = ({ node }: { readonly node: string }): boolean => singleServer === null || node === singleServer;
-  const obstacles = obstaclesOf(lock, (node) => statuses.get(node));
-  const counted = { ...lock, nodes: lock.nodes.filter(isCounted) };
-  const n = singleServer === null ? masters.length : 1;
+  const { facts, assessment } = assessed;
+  const { usual, length, lastRenewedAt } = facts.hold;
+  const lock = toLockState(assessed, context);
+  const topology = readTopology(masters);
+  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node));
+  const deciding = { ...lock, nodes: [...selectDeciding(lock.nodes, topology)] };
   return {
     ...lock,
-    advice: advise(lock),
-    stuck: isStuck(lock),
-    hasBaseline: lock.usualHoldMs !== null || Boolean(lock.rule?.expectedHoldMs),
-    oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(counted) : undefined,
-    hints: hintsOf(counted, layouts),
+    rule: facts.rule,
+    rulesUnavailable: facts.areRulesLoaded ? undefined : true,
+    holding: facts.holder?.holding ?? null,
+    lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),
+    mayNotBeLock: lock.certainty === "possible" && lock.nodes.some(({ type }) => type !== null),
+    forceExpireUnfinished: facts.isForceExpireUnfinished || undefined,
+    advice: advise(facts, assessment),
+    stuck: lock.status === "stuck",
+    hasBaseline: findHoldLimitMs(facts.hold) !== null,
+    oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(deciding) : undefined,
+    hints: hintsOf(deciding, layouts),
     obstacles,
-    nextChance: nextChanceOf(obstacles.filter(isCounted)),
-    quorum: quorumOf(n),
-    n,
-    timeline: history.timelineOf(lock.resource).map(toLockEvent),
+    nextChance: nextChanceOf([...selectDeciding(obstacles, topology)]),
+    quorum: quorumOf(deciding.nodes.length),
+    n: deciding.nodes.length,
+    timeline: timeline.map((event) => ({ ...toLockEvent(event), at: toEpoch(event.at, context) })),
     usual: { ...usual, expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) } },
     waiters: await waitersOf(lock, { masters, layouts }),
     ownedByConsole: ownedByConsole(lock.resource),
   };
 }
 
-/** A revoke keeps each key's TTL, so the old holder's validity ends no later than the last key. Null = no end known. */
-function boundOldHolderMs({ nodes, noExpiry }: LockState): number | null {
-  const silent = nodes.filter(({ reading }) => reading === "unknown");
-  if (noExpiry || silent.length >= quorumOf(nodes.length) || silent.some(({ isEnough }) => isEnough)) return null;
-  return Math.max(...nodes.map(({ remainingMs }) => remainingMs ?? 0));
+/** A revoke keeps each key's TTL. A node without a key may have just lost it, so it counts like the latest one. Null = no end known. */
+function boundOldHolderMs({ nodes }: LockState): number | null {
+  const endless = Number.POSITIVE_INFINITY;
+  const keysMs = nodes.map(({ reading, type, remainingMs }) =>
+    reading === "unknown" ? undefined : type === null ? null : (remainingMs ?? endless),
+  );
+  const latestMs = Math.max(0, ...keysMs.map((ms) => ms ?? 0));
+  const quorum = nodes.some(({ isEnough }) => isEnough) ? 1 : quorumOf(nodes.length);
+  const boundMs = boundValidityMs(
+    keysMs.map((ms) => (ms === undefined ? endless : (ms ?? latestMs))),
+    quorum,
+  );
+  return Number.isFinite(boundMs) ? boundMs : null;
 }

@@ -3,7 +3,7 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import type { Master, WaiterAnswer } from "@/lib/masters";
 import type { Layouts, WaiterProbe } from "@/lib/masters/layouts";
 import type { LockRow } from "../list/row";
-import type { QueueReader } from "../problems/queues";
+import type { QueueReader } from "../waits/queues";
 
 type Waiters = LockDetail["waiters"];
 type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;

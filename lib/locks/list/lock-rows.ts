@@ -6,10 +6,10 @@ import {
   maySeeLock,
   type PageNow,
   type Reader,
+  SEVERITY,
   searchedTest,
   VERDICTS,
 } from "@/lib/contract";
-import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
 import { DueHeap } from "../due-heap";
 import { KeptOrders } from "./kept-orders";
@@ -17,12 +17,6 @@ import type { LockRow, Moment } from "./row";
 
 /** Lists that are kept up to date; the least recently used is removed first. Each costs one pointer for each lock in it. */
 const LISTS_MAX = 24;
-/**
- * When time or a node changes very many rows at once, only this many are updated in one turn, which takes about ten milliseconds. The next ones
- * follow after `UPDATE_EVERY_MS`, or when they are judged.
- */
-const UPDATES_MAX = 1000;
-const UPDATE_EVERY_MS = 50;
 
 /** What a list is filtered and sorted by. */
 export interface Listing extends Pick<LocksQuery, "q" | "verdict" | "certainty" | "layout" | "node" | "sort"> {
@@ -36,9 +30,6 @@ type Counters = Pick<
   "counts" | "confirmedCounts" | "confirmed" | "possible" | "noExpiry" | "possibleNoExpiry" | "problems"
 >;
 
-/** Makes a row again from its stored reading. `isBrief`: only its verdict may have changed. */
-type Renew = (row: LockRow, context: ViewContext, isBrief: boolean) => LockRow;
-
 /**
  * Every listed lock as a row, and the lists that were requested lately, sorted. A change replaces one row, and a list is updated when it is next
  * requested: a page of a hundred thousand locks is not filtered and sorted again while little changes.
@@ -46,7 +37,6 @@ type Renew = (row: LockRow, context: ViewContext, isBrief: boolean) => LockRow;
 export class LockRows {
   /** Of lists that are read page by page. */
   readonly keptOrders = new KeptOrders();
-  readonly #renew: Renew;
   readonly #rows = new Map<string, LockRow>();
   readonly #due = new DueHeap<LockRow>();
   readonly #lists = new Map<string, SortedRows>();
@@ -56,16 +46,6 @@ export class LockRows {
   readonly #noExpiry = { confirmed: 0, possible: 0 };
   #problems = 0;
   #changes = 0;
-  #canConfirm = true;
-  #nodes = 1;
-  /** Rows to be updated because the number of voting nodes changed. */
-  #outdated: Iterator<LockRow> | null = null;
-  #updatesLeft = UPDATES_MAX;
-  #updatedAt = Number.NEGATIVE_INFINITY;
-
-  constructor(renew: Renew) {
-    this.#renew = renew;
-  }
 
   /** Each lock as it was last read. */
   get all(): ReadonlyMap<string, LockRow> {
@@ -74,7 +54,6 @@ export class LockRows {
 
   /** Puts the row of a reading in the place of the one its resource has. @param isChanged in a way that is sent to pages */
   put(row: LockRow, isChanged: boolean): void {
-    this.#nodes = row.states.length;
     if (isChanged) this.#changes += 1;
     this.#put(row, isChanged ? this.#changes : (this.#rows.get(row.resource)?.version ?? this.#changes));
   }
@@ -86,14 +65,22 @@ export class LockRows {
     this.#dropWornOutLists();
   }
 
-  /** One lock as of `context`. */
-  get(resource: string, context: ViewContext): LockRow | undefined {
-    this.#update(context);
-    return this.#rows.get(resource);
+  /** Up to `max` confirmed locks that were first seen before a time. */
+  findConfirmed(seenBefore: number, max: number): readonly LockRow[] {
+    const found: LockRow[] = [];
+    if (this.#byCertainty.confirmed === 0) return found;
+    for (const row of this.#rows.values()) {
+      if (row.confirmedBy !== null && (row.firstSeenAt ?? seenBefore) < seenBefore && found.push(row) === max) break;
+    }
+    return found;
   }
 
-  counters(context: ViewContext, reader?: Reader): Counters {
-    this.#update(context);
+  /** The rows that time alone has changed. Each is returned once. */
+  takeDue(now: number): readonly LockRow[] {
+    return this.#due.take(now);
+  }
+
+  counters(reader?: Reader): Counters {
     const counters = {
       counts: { ...this.#counts },
       confirmedCounts: { ...this.#confirmedCounts },
@@ -121,7 +108,6 @@ export class LockRows {
 
   /** Locks that fit, in order, as of `context`. */
   list(listing: Listing, context: ViewContext): readonly LockRow[] {
-    this.#update(context);
     const order = orderOf(listing.sort);
     if (isWhole(listing) && this.#listHidden(listing.reader).length === 0) return this.#whole(order).rows;
     const fits = filterOf(listing);
@@ -135,7 +121,6 @@ export class LockRows {
 
   /** Finds the row of a resource where it fits, as of `context`. */
   finder(listing: Listing, context: ViewContext): (resource: string) => LockRow | undefined {
-    this.#update(context);
     const fits = filterOf(listing);
     return (resource) => {
       const row = this.#rows.get(resource);
@@ -186,36 +171,13 @@ export class LockRows {
     for (const list of this.#lists.values()) list.noteGone(row);
   }
 
-  #count({ verdict, certainty, noExpiry, isProblem }: LockRow, change: 1 | -1): void {
+  #count({ verdict, certainty, noExpiry, severity }: LockRow, change: 1 | -1): void {
     this.#counts[verdict] += change;
     if (certainty === "confirmed") this.#confirmedCounts[verdict] += change;
     if (verdict === "free") return;
     this.#byCertainty[certainty] += change;
     if (noExpiry) this.#noExpiry[certainty] += change;
-    if (isProblem) this.#problems += change;
-  }
-
-  /** Updates rows that time has changed. So a list is exact when it is requested, unless very many rows have changed. */
-  #update(context: ViewContext): void {
-    if (context.now - this.#updatedAt >= UPDATE_EVERY_MS) {
-      this.#updatedAt = context.now;
-      this.#updatesLeft = UPDATES_MAX;
-    }
-    const due = this.#due.take(context.now, this.#updatesLeft);
-    this.#updatesLeft -= due.length;
-    for (const row of due) this.#put(this.#renew(row, context, false), row.version);
-    // The only other thing a verdict rests on: whether enough nodes vote to confirm an extension of what is held.
-    const canConfirm = context.votingNodes >= quorumOf(this.#nodes);
-    if (canConfirm !== this.#canConfirm) this.#outdated = [...this.#rows.values()].values();
-    this.#canConfirm = canConfirm;
-    while (this.#outdated !== null && this.#updatesLeft > 0) {
-      const { value: row, done } = this.#outdated.next();
-      if (done === true) this.#outdated = null;
-      else if (row.isCurrent && (row.verdict === "held" || row.verdict === "at_risk")) {
-        this.#updatesLeft -= 1;
-        this.#put(this.#renew(row, context, true), row.version);
-      }
-    }
+    if (severity !== null) this.#problems += change;
   }
 }
 
@@ -256,17 +218,21 @@ const LAST = 1e14;
 const rankCertainty = ({ confirmedBy, noExpiry }: LockRow): number =>
   confirmedBy === null ? (noExpiry ? 2 : 4) * LAST : 0;
 
+const rankSeverity = ({ severity }: LockRow): number => (severity === "critical" ? 0 : severity === "warning" ? 1 : 2);
+/** Below every monotonic time. */
+const rankIssue = (row: LockRow): number => SEVERITY.length * (rankSeverity(row) - 2) + SEVERITY.indexOf(row.verdict);
+
 const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
   // Within a verdict, locks with issues come first, so that a stuck lock is not buried among held ones.
-  verdict: (row) => rankCertainty(row) + 2 * row.severity + (row.isProblem ? 0 : 1),
+  verdict: (row) => rankCertainty(row) + 3 * SEVERITY.indexOf(row.verdict) + rankSeverity(row),
   resource: ({ resource }) => resource,
   holder: ({ fingerprint, recognition, client }) =>
     fingerprint === null ? "" : (client?.name ?? recognition?.holderLabel ?? fingerprint),
   remaining: ({ endAt }) => endAt,
   since: ({ firstSeenAt }) => firstSeenAt ?? 0,
   client: ({ recognition }) => recognition?.label ?? "",
-  // Problems by severity, then the others by the time at which they were seen first, which is far above every severity.
-  attention: (row) => rankCertainty(row) + (row.isProblem ? row.severity : (row.firstSeenAt ?? LAST)),
+  // Locks with issues, worst first, then the others by the time at which they were seen first.
+  attention: (row) => rankCertainty(row) + (row.severity === null ? (row.firstSeenAt ?? LAST) : rankIssue(row)),
 };
 
 /** @param sort checked by the schema of the query */

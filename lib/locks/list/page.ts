@@ -38,7 +38,7 @@ export function pageOf(store: LockStore, query: LocksQuery & Listing, context: V
   return {
     locks: page.map((row) => store.published(row.resource, context)),
     total: rows.length,
-    ...store.rows.counters(context, query.reader),
+    ...store.rows.counters(query.reader),
     nextCursor,
   };
 }
@@ -160,19 +160,19 @@ export class PageFeed {
     const context = this.#source.context();
     const rows = this.#store.rows.list(this.#view, context);
     const shown = rows.slice(offset, offset + limit);
-    const watched = watch.flatMap((resource) => this.#find(resource, context) ?? []);
+    const watched = watch.flatMap((resource) => this.#find(resource) ?? []);
     const { changed, removed } = this.#changesIn([...shown, ...watched], context);
     const ids = shown.map(({ resource }) => resourceIdOf(resource));
-    const page = { offset, ids, total: rows.length, ...this.#store.rows.counters(context, reader) };
+    const page = { offset, ids, total: rows.length, ...this.#store.rows.counters(reader) };
     const scan = this.#source.scan();
     this.#sentPage = JSON.stringify(page);
     this.#sentScan = JSON.stringify(scan);
     return { readAt: context.readAt, changed, removed, scan, page };
   }
 
-  #find(resource: string, context: ViewContext): LockRow | undefined {
+  #find(resource: string): LockRow | undefined {
     const { reader } = this.#view;
-    const row = this.#store.rows.get(resource, context);
+    const row = this.#store.rows.all.get(resource);
     return row === undefined || reader === undefined || maySeeLock(reader, row) ? row : undefined;
   }
 
@@ -184,7 +184,7 @@ export class PageFeed {
       this.#sent.delete(row.resource);
     }
     for (const [resource, version] of this.#sent) {
-      const row = this.#find(resource, context);
+      const row = this.#find(resource);
       if (row === undefined) {
         removed.push(resourceIdOf(resource));
         this.#sent.delete(resource);

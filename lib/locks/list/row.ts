@@ -3,79 +3,73 @@ import {
   type Confirmation,
   type Evidence,
   type HolderClient,
-  isProblem,
   type LockState,
   nodeMeant,
-  SEVERITY,
   type Searched,
+  type Waiting,
 } from "@/lib/contract";
-import type { Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
+import { listEvidenceKinds } from "../assess/assess";
+import type { Assessment, LockFacts } from "../assess/facts";
+import { summarizeExpectation } from "../assess/limits";
 import type { ClientDirectory } from "../clients/directory";
 import type { Proof } from "../confirmations";
 import { membershipOf, type ViewContext } from "../context";
 import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
-import { withoutFigures } from "../mirror/scan-reasons";
-import type { ResourceFacts } from "../timeline/history";
 import type { Claim } from "../verdict/claims";
 import type { Period } from "../verdict/compare";
-import { readingAt } from "../verdict/view";
+import { nextHoldersEnd, readingAt } from "../verdict/view";
 
-/** The time of a list: monotonic and wall clock, milliseconds. */
-export type Moment = Pick<ViewContext, "now" | "readAt">;
+/** The time of a list, monotonic milliseconds. */
+export type Moment = Pick<ViewContext, "now">;
 
-/** What a row is made of. */
-export interface RowSource
-  extends Pick<
-    LockRow,
-    "resource" | "states" | "recognition" | "evidence" | "moreAt" | "claims" | "promised" | "uneven"
-  > {
+interface RowSource extends Pick<LockRow, "states" | "assessment" | "claims" | "promised" | "uneven"> {
   readonly proof: Proof;
-  readonly verdict: Verdict;
-  readonly facts: Pick<ResourceFacts, "firstSeenAt" | "renewals">;
+  readonly facts: LockFacts;
 }
 
 /**
  * One listed lock: what lists filter and sort it by, and what its next reading is compared with. Its `LockState` is made only when it is on a page.
  *
- * It is valid until `nextChangeAt`, when a key expires or there is more evidence; then another row takes its place. What lists sort by never
- * changes in a row, so a sorted list finds an old one by its sort key. One object for each lock, since there may be a hundred thousand.
+ * What lists sort by never changes in a row, so a sorted list finds an old one by its sort key. One object for each lock, since there may be a
+ * hundred thousand.
  */
 export class LockRow implements Searched<Moment>, Proof {
   readonly resource: string;
   readonly states: readonly NodeKeyState[];
   readonly recognition: Recognition | null;
   readonly verdict: LockState["verdict"];
+  readonly assessment: Assessment;
   readonly confirmedBy: Confirmation | null;
   readonly observedBy: Confirmation | null;
-  readonly severity: number;
   readonly fingerprint: string | null;
   readonly client: HolderClient | null;
   readonly votes: number;
   readonly noExpiry: boolean;
   readonly freeFromMs: number | null;
+  /** Monotonic milliseconds, as all times here. */
   readonly firstSeenAt: number | null;
   readonly renewals: number;
-  readonly evidence: readonly Pick<Evidence, "kind">[];
+  readonly waiting: Waiting | null;
+  /** See `summarizeExpectation`. */
+  readonly expectation: number;
   readonly claims: readonly Claim[];
   /** See `promisedBy`. */
   readonly promised: readonly NodeKeyState[];
   /** When the expiries of its token were read to lie apart; null when they do not. */
   readonly uneven: Period | null;
-  /** When time alone will add to the evidence, monotonic milliseconds. Brought forward when usual durations have changed. */
-  moreAt: number;
   /** Grows with every change that is sent to pages. */
   version = 0;
   /** False as soon as another row has taken its place. */
   isCurrent = true;
-  /** End of the last key on any node, monotonic milliseconds: unlike the remaining time it is the same on the next page. */
+  /** Something other than its keys has changed, such as a rule or its waiters. */
+  isOutdated = false;
+  /** End of the last key on any node: unlike the remaining time it is the same on the next page. */
   readonly endAt: number;
+  /** When time alone changes its assessment, other than by the expiry of a key. */
   readonly nextChangeAt: number;
-  readonly isProblem: boolean;
-  /** When it was made, monotonic milliseconds. */
+  /** When it was made. */
   readonly at: number;
-  /** The row of the last reading, itself unless only time has passed since. */
-  readonly asRead: LockRow;
   /** `endAt` on the nodes that are reachable. */
   readonly #heardEndAt: number;
   readonly #activity: number;
@@ -83,54 +77,56 @@ export class LockRow implements Searched<Moment>, Proof {
   /** Whose the token is, as far as this process knows itself. */
   readonly #owner: string | null;
 
-  /** @param asRead left out for the row of a reading */
-  constructor(source: RowSource, context: ViewContext, asRead?: LockRow) {
-    const { states, verdict, moreAt } = source;
-    const { now } = context;
-    this.resource = source.resource;
+  constructor({ states, assessment, claims, promised, uneven, proof, facts }: RowSource, context: ViewContext) {
+    const { verdict, hold } = facts;
+    this.resource = facts.resource;
     this.states = states;
-    this.recognition = source.recognition;
+    this.recognition = facts.layout;
     this.verdict = verdict.kind;
-    this.confirmedBy = source.proof.confirmedBy;
-    this.observedBy = source.proof.observedBy;
-    this.severity = SEVERITY.indexOf(verdict.kind);
+    this.assessment = assessment;
+    this.confirmedBy = proof.confirmedBy;
+    this.observedBy = proof.observedBy;
     this.fingerprint = verdict.fingerprint;
-    this.client = context.clients?.findClient(verdict.fingerprint, states) ?? null;
+    this.client = facts.holder?.client ?? null;
     this.#activity = context.clients?.summarizeActivity(this.resource, this.fingerprint, this.client) ?? 0;
     this.votes = verdict.votes;
     this.noExpiry = verdict.noExpiry;
     this.freeFromMs = verdict.freeFromMs;
-    this.firstSeenAt = source.facts.firstSeenAt;
-    this.renewals = source.facts.renewals;
-    this.evidence = source.evidence;
-    this.claims = source.claims;
-    this.promised = source.promised;
-    this.uneven = source.uneven;
-    this.moreAt = moreAt;
-    this.asRead = asRead ?? this;
-    this.at = now;
+    this.firstSeenAt = hold.firstSeenAt;
+    this.renewals = hold.renewals;
+    this.waiting = facts.waiting;
+    this.expectation = summarizeExpectation(hold);
+    this.claims = claims;
+    this.promised = promised;
+    this.uneven = uneven;
+    this.at = context.now;
     this.#membership = membershipOf(states, context);
     this.#owner = ownerIn(context, verdict.fingerprint);
-    let [endAt, heardEndAt, nextChangeAt] = [0, 0, moreAt];
+    let [endAt, heardEndAt] = [0, 0];
     for (const { key, silent } of states) {
       if (key === null) continue;
-      const end = earliestEnd(key);
-      endAt = Math.max(endAt, end);
-      if (silent === null) heardEndAt = Math.max(heardEndAt, end);
-      if (end > now) nextChangeAt = Math.min(nextChangeAt, end);
+      endAt = Math.max(endAt, earliestEnd(key));
+      if (silent === null) heardEndAt = Math.max(heardEndAt, earliestEnd(key));
     }
     this.endAt = Number.isFinite(endAt) ? Math.round(endAt) : Number.MAX_SAFE_INTEGER;
     this.#heardEndAt = heardEndAt;
-    this.nextChangeAt = nextChangeAt;
-    this.isProblem = isProblem(this);
+    this.nextChangeAt = Math.min(assessment.reassessAt, nextHoldersEnd(states, context.now));
+  }
+
+  get status(): LockState["status"] {
+    return this.assessment.status;
+  }
+
+  get severity(): LockState["severity"] {
+    return this.assessment.issue?.severity ?? null;
+  }
+
+  get evidence(): readonly Pick<Evidence, "kind">[] {
+    return listEvidenceKinds(this.assessment, this.votes).map((kind) => ({ kind }));
   }
 
   get certainty(): Certainty {
     return this.confirmedBy === null ? "possible" : "confirmed";
-  }
-
-  get nodes(): readonly NodeKeyState[] {
-    return this.states;
   }
 
   get layout(): Recognition | null {
@@ -170,8 +166,8 @@ export class LockRow implements Searched<Moment>, Proof {
     return Math.max(0, this.#heardEndAt - now);
   }
 
-  seenForMs({ readAt }: Moment): number {
-    return this.firstSeenAt === null ? 0 : Math.max(0, readAt - this.firstSeenAt);
+  seenForMs({ now }: Moment): number {
+    return this.firstSeenAt === null ? 0 : Math.max(0, now - this.firstSeenAt);
   }
 
   /** Whether its holder and waiters are still as in this row. */
@@ -198,7 +194,9 @@ export class LockRow implements Searched<Moment>, Proof {
       this.recognition?.holderLabel === other.recognition?.holderLabel &&
       this.renewals === other.renewals &&
       this.firstSeenAt === other.firstSeenAt &&
-      kindsOf(this) === kindsOf(other) &&
+      this.waiting?.count === other.waiting?.count &&
+      this.waiting?.longestMs === other.waiting?.longestMs &&
+      isAssessedAlike(this.assessment, other.assessment) &&
       // Without the first bit, which only the verdict rests on.
       Math.floor(this.#membership / 2) === Math.floor(other.#membership / 2) &&
       this.states.length === other.states.length &&
@@ -211,6 +209,7 @@ export class LockRow implements Searched<Moment>, Proof {
    * state changes, all locks are judged again, and most of them end here after a few comparisons.
    */
   isUntouched(states: readonly NodeKeyState[], context: ViewContext): boolean {
+    if (this.isOutdated || this.nextChangeAt <= context.now) return false;
     if (this.states.length !== states.length || this.#membership !== membershipOf(states, context)) return false;
     if (this.#owner !== ownerIn(context, this.fingerprint)) return false;
     if (context.clients !== undefined && !this.hasSameClients(context.clients)) return false;
@@ -224,9 +223,10 @@ export class LockRow implements Searched<Moment>, Proof {
   }
 }
 
-/** Kinds of evidence, one after another. */
-export function kindsOf({ evidence }: Pick<LockRow, "evidence">): string {
-  return evidence.length === 0 ? "" : evidence.map(({ kind }) => kind).join();
+function isAssessedAlike(one: Assessment, other: Assessment): boolean {
+  const encode = ({ status, issue, conditions }: Assessment): string =>
+    `${status} ${issue?.severity} ${conditions.map(({ kind, explainedBy }) => `${kind} ${explainedBy}`)}`;
+  return one === other || encode(one) === encode(other);
 }
 
 function ownerIn({ ownerOf }: ViewContext, fingerprint: string | null): string | null {
@@ -236,9 +236,7 @@ function ownerIn({ ownerOf }: ViewContext, fingerprint: string | null): string |
 function isReadAlike(one: NodeKeyState, oneAt: number, other: NodeKeyState | undefined, otherAt: number): boolean {
   if (other === undefined) return false;
   const [first, second] = [readingAt(one, oneAt), readingAt(other, otherAt)];
-  if (first.kind === "unknown" || second.kind === "unknown") {
-    return withoutFigures(one.silent) === withoutFigures(other.silent);
-  }
-  if (first.kind === "free" || second.kind === "free") return first.kind === second.kind;
+  if ([first.kind, second.kind].some((kind) => kind === "free" || kind === "unknown"))
+    return first.kind === second.kind;
   return one.key?.type === other.key?.type && one.key?.fingerprint === other.key?.fingerprint;
 }

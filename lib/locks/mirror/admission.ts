@@ -29,13 +29,16 @@ export const MEMORY_ROOM: Readonly<Record<Rank, number>> = {
   unreadable: 0.5,
 };
 
-interface AdmissionSetup {
+interface AdmissionSetup extends AdmissionHints {
   readonly table: KeyTable;
   readonly patterns: Patterns;
   readonly layouts: Layouts;
   readonly masters: readonly Master[];
   /** Every key that matches the patterns is listed, whatever its value. */
   readonly listsEverything: boolean;
+}
+
+export interface AdmissionHints {
   /** How a resource is listed now; undefined when it is not. */
   findCertainty?(resource: string): "confirmed" | "possible" | undefined;
   /** Whether a client record of the engine names this token. */

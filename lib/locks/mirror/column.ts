@@ -34,7 +34,7 @@ const NOT_READ = "not read yet";
 /** How far a node has been read. */
 export type ColumnScan = Pick<Scan["nodes"][number], "state" | "reason" | "problem">;
 
-/** Told when what is known of a node changes: see `Publisher`. */
+/** Told when what is known of a node changes: see `Monitor`. */
 export interface ColumnListener {
   /** A key that is not mirrored was found or has changed. */
   keySkipped?(key: string): void;
@@ -42,8 +42,6 @@ export interface ColumnListener {
   keyChanged(resource: string): void;
   /** The node became unreachable or reachable. */
   reachabilityChanged(): void;
-  /** How far the node was read, or whether it is tracked, changed. */
-  scanChanged(): void;
 }
 
 export interface ColumnSetup {
@@ -78,10 +76,7 @@ export class NodeColumn {
     this.master = setup.master;
     this.#setup = setup;
     this.#leftOut = setup.table.leftOut[setup.nodeIndex] as LeftOut;
-    this.#shards = new UnreadShards(setup.master, setup.clock, () => {
-      setup.listener.reachabilityChanged();
-      setup.listener.scanChanged();
-    });
+    this.#shards = new UnreadShards(setup.master, setup.clock, () => setup.listener.reachabilityChanged());
   }
 
   /** The keys that a scan reads. During the first one, most locks were already read because another node's scan found them. */

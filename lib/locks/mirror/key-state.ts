@@ -2,7 +2,14 @@ import { escapeInvisible } from "@/lib/contract";
 import type { MonotonicMs, NodeId } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
 import { asSighting, type KeyReading } from "@/lib/masters";
-import { type Bytes, classifyValue, type Layouts, type Recognition, type ValueKind } from "@/lib/masters/layouts";
+import {
+  type Bytes,
+  classifyValue,
+  type Identity,
+  type Layouts,
+  type Recognition,
+  type ValueKind,
+} from "@/lib/masters/layouts";
 
 /** A jump of the remaining time counts as one from this size on, milliseconds: below it is rounding and network. */
 export const JUMP_MS = 50;
@@ -195,10 +202,16 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const identity = layouts.identify(key);
   const owner = identity?.owner ?? value;
   const fingerprint = owner === null ? null : fingerprintOfBytes(owner);
-  const recognition = identity === null ? null : sharedRecognition(escapeHolder(identity.recognition));
+  const recognition = identity === null ? null : sharedRecognition(escapeHolder(addRefusals(identity)));
   const valueKind = classifyValue(value, recognition?.id);
   const clientTag = value === null ? null : parseToken(value);
   return { type, fingerprint, recognition, clientTag, valueKind, mark, isForbidden };
+}
+
+function addRefusals({ recognition, isRevocable, release }: Identity): Recognition {
+  if (isRevocable) return recognition;
+  const outcome = release();
+  return { ...recognition, isRevocable, refusal: outcome.kind === "refused" ? outcome.reason : undefined };
 }
 
 /** The holder's name is part of the value, which any client can write. */
@@ -223,6 +236,8 @@ const RECOGNITION_FIELDS = Object.keys({
   locksOn: 0,
   heldUntil: 0,
   mayRepeat: 0,
+  isRevocable: 0,
+  refusal: 0,
 } satisfies Record<keyof Recognition, 0>) as readonly (keyof Recognition)[];
 
 /** By the id of the layout, the last one. */

@@ -202,17 +202,16 @@ export class KeyTable {
     if (isExample) forbidden.example = resource;
   }
 
-  /** Rows in which a key may have expired by now. Each is returned once; pass it to `expire`. */
-  due(now: number): readonly Row[] {
-    const due = this.#due.take(now).map(({ row }) => row);
-    for (const row of due) this.#setDue(row, null);
-    return due;
+  /** When the next key may expire. */
+  get nextExpiryAt(): number {
+    return this.#due.nextAt;
   }
 
-  /** Removes expired keys, also those of unreachable nodes: Redis removes them, too. @returns their resources */
-  expire(due: readonly Row[], now: number): readonly string[] {
+  /** Removes the keys that expired by then, also those of unreachable nodes: Redis removes them, too. @returns their resources */
+  expire(now: number): readonly string[] {
     const changed: string[] = [];
-    for (const row of due) {
+    for (const { row } of this.#due.take(now)) {
+      this.#setDue(row, null);
       const over = row.seen.flatMap((seen, node) => (seen !== null && earliestEnd(seen) <= now ? [node] : []));
       for (const node of over) this.remove(row, node);
       for (const seen of row.seen) if (seen !== null) this.#noteEnd(row, earliestEnd(seen));

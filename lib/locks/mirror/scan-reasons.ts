@@ -109,8 +109,3 @@ export function reasonOf(fault: Fault): string {
       return fault satisfies never;
   }
 }
-
-/** Why a node is silent, whatever its numbers: they count the time. */
-export function withoutFigures(reason: string | null): string | null {
-  return reason === null ? null : reason.replace(/\d+/g, "");
-}

@@ -2,6 +2,7 @@ import type { Scan } from "@/lib/contract";
 import type { Clock, MonotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";
+import type { Pace } from "../pace";
 import { AverageRate, ChangeQueue, type ChangeQueueSetup } from "./changes";
 import { type ColumnSetup, NodeColumn } from "./column";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
@@ -15,9 +16,11 @@ const READING: Budget = { restFactor: 0.5, ignoresIdle: true };
 const VERIFYING: Budget = { restFactor: 19, ignoresIdle: false };
 /** The first such scan comes so many times sooner. */
 const FIRST_VERIFY_SOONER = 6;
-/** Polling interval while a page is open or requests come, and otherwise, milliseconds. */
-const POLL_WATCHED_MS = 500;
-const POLL_IDLE_MS = 5000;
+/** While the console is idle, such scans and new attempts at tracking are this many of its checks apart. */
+const IDLE_CHECKS_PER_VERIFICATION = 60;
+const IDLE_CHECKS_PER_RETRY = 6;
+/** Work that is due within this time is done in the current turn of the loop. */
+const EARLY_MS = 100;
 /** A scan is followed by a pause of at least so many times its duration. */
 const PAUSE_FACTOR = 4;
 /** After a failed scan, milliseconds. */
@@ -30,8 +33,7 @@ export interface WatchSetup extends ColumnSetup, ElsewhereSetup {
   readonly isShared: boolean;
   /** Between two scans for missed changes, milliseconds. */
   readonly verifyEveryMs: number;
-  /** A page is open, or requests come: poll often. */
-  isActive(): boolean;
+  readonly pace: Pace;
 }
 
 /** Keeps the keys of one node current, by tracking or by polling. A node that hangs delays no other. */
@@ -49,12 +51,13 @@ export class NodeWatch {
   /** A complete scan that began after tracking was enabled has ended. */
   #isRead = false;
   #verifications = 0;
+  #proofAt = Number.NEGATIVE_INFINITY;
   #wake: () => void = () => undefined;
   #waiting: (() => void)[] = [];
   #isStopped = false;
 
   constructor(setup: WatchSetup) {
-    const { clock, listener } = setup;
+    const { clock } = setup;
     this.#setup = setup;
     this.column = new NodeColumn(setup);
     this.#elsewhere = new Elsewhere(setup);
@@ -63,11 +66,11 @@ export class NodeWatch {
       ...setup,
       column: this.column,
       waitingMax: setup.table.capacity,
+      isStored: (resource) => setup.table.find(resource) !== undefined,
       onStale: (why, when) => this.#noteStale(why, when),
       onChange: () => {
-        listener.scanChanged();
         this.wake();
-        // Do not wait for the next beat.
+        // Do not wait for the next turn.
         if (this.isFollowing) void this.#prove();
       },
     });
@@ -103,14 +106,9 @@ export class NodeWatch {
     return this.#follower.provedAt ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** Keys that changed on the node and are not read yet. */
-  get unread(): number {
-    return this.column.isSilent ? 0 : this.#follower.unread;
-  }
-
-  /** Whether a key changed and is not read yet. */
-  isReading(resource: string): boolean {
-    return !this.column.isSilent && this.#follower.isReading(resource);
+  /** See `ChangeQueue`. */
+  get overdue(): number {
+    return this.column.isSilent ? 0 : this.#follower.queue.overdue;
   }
 
   /** Reads and follows until `stop`. */
@@ -124,7 +122,14 @@ export class NodeWatch {
       if (end === "void") continue;
       for (const resolve of this.#waiting.splice(0)) resolve();
       await this.#pause(this.#delayAfter(end, this.#setup.clock.now() - startedAt));
+      while (this.#mayPutOffScan(startedAt)) await this.#pause(this.#setup.verifyEveryMs);
     }
+  }
+
+  #mayPutOffScan(lastScanAt: number): boolean {
+    const { clock, pace } = this.#setup;
+    if (this.#isStopped || !pace.isIdle || !this.isFollowing || this.#stale !== "no") return false;
+    return clock.now() - lastScanAt < IDLE_CHECKS_PER_VERIFICATION * pace.idleCheckMs;
   }
 
   stop(): void {
@@ -143,10 +148,15 @@ export class NodeWatch {
     this.#wake();
   }
 
-  /** Checks the tracking connection while nothing changes. */
-  async beat(): Promise<void> {
-    await this.#follower.beat();
-    this.#confirm();
+  /** Reads the reported changes, and from time to time proves that there were no others. */
+  async readChanges(needsProof: boolean): Promise<void> {
+    const { clock, pace } = this.#setup;
+    const now = clock.now();
+    this.#follower.checkForSwap();
+    if (needsProof || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
+      this.#proofAt = now;
+      await this.#prove();
+    } else await (pace.isIdle ? this.#follower.queue.readLasting() : this.#follower.queue.readAll());
   }
 
   async #prove(): Promise<void> {
@@ -155,7 +165,7 @@ export class NodeWatch {
   }
 
   /** Reads every key that changed before the call. @returns false when the node is not tracked or too slow */
-  async catchUp(): Promise<boolean> {
+  async #catchUp(): Promise<boolean> {
     const calledAt = this.#setup.clock.now();
     // The proof under way may have begun before the call; the next one cannot.
     for (let proofs = 0; proofs < 2 && this.isFollowing; proofs += 1) {
@@ -168,7 +178,7 @@ export class NodeWatch {
   /** Resolves when every key is known as it was at the time of the call; on a polled node up to `maxAgeMs` before. */
   async freshen(maxAgeMs: number): Promise<void> {
     const calledAt = this.#setup.clock.now();
-    if (this.#isRead && (await this.catchUp())) {
+    if (this.#isRead && (await this.#catchUp())) {
       this.#confirm();
       return;
     }
@@ -196,7 +206,6 @@ export class NodeWatch {
     if (end === "failed" && !this.#isRead) this.#stale = "now";
     if (end !== "ended") return end;
     await checking;
-    this.#setup.listener.scanChanged();
     if (this.#stale !== "no") this.column.markStale(this.#staleWhy);
     if (isVerification) {
       this.#verifications += 1;
@@ -212,7 +221,7 @@ export class NodeWatch {
       const { verifyEveryMs } = this.#setup;
       return this.#verifications === 0 ? verifyEveryMs / FIRST_VERIFY_SOONER : verifyEveryMs;
     }
-    const pollMs = this.#setup.isActive() ? POLL_WATCHED_MS : POLL_IDLE_MS;
+    const pollMs = this.#setup.pace.intervalMs("poll");
     return end === "ended" ? Math.max(pollMs, PAUSE_FACTOR * tookMs) : pollMs;
   }
 
@@ -223,7 +232,6 @@ export class NodeWatch {
     this.#isRead = false;
     this.#staleWhy = `rescanning: ${why}`;
     this.column.markStale(this.#staleWhy);
-    this.#setup.listener.scanChanged();
     this.#wake();
   }
 
@@ -258,10 +266,9 @@ const TRY_AGAIN_MS = 5 * 60_000;
 const PROOF_WITHIN_MS = 1000;
 /** Replies that arrived before a time limit are processed within this time after it, milliseconds. */
 const GRACE_MS = 5;
-/** SWAPDB is not reported, so it is checked at every so many beats. */
-const BEATS_PER_SWAP_CHECK = 2;
 
-interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax"> {
+interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax" | "isStored"> {
+  readonly pace: Pace;
   readonly clock: Clock;
   readonly column: NodeColumn;
   readonly patterns: Patterns;
@@ -276,7 +283,7 @@ interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax"> {
 /** Follows the changes on one node by client-side caching (`CLIENT TRACKING`), and gives the reason where that is not possible. */
 export class Follower {
   readonly #setup: FollowerSetup;
-  readonly #queue: ChangeQueue;
+  readonly queue: ChangeQueue;
   readonly #master: Master;
   #feed: ChangeFeed | null = null;
   #isArmed = false;
@@ -287,7 +294,7 @@ export class Follower {
   /** When the last proof that succeeded began. */
   #provedAt: MonotonicMs | null = null;
   #proving: Promise<boolean> | null = null;
-  #beats = 0;
+  #swapCheckAt = Number.NEGATIVE_INFINITY;
   #cancelRetry: () => void = () => undefined;
   #rate = new AverageRate(0);
   #toldAt = Number.NEGATIVE_INFINITY;
@@ -299,7 +306,7 @@ export class Follower {
   constructor(setup: FollowerSetup) {
     this.#setup = setup;
     this.#master = setup.column.master;
-    this.#queue = new ChangeQueue({
+    this.queue = new ChangeQueue({
       ...setup,
       read: (resources) => setup.column.read(resources),
       onOverflow: () => setup.onStale("keys changed faster than they could be read", "again"),
@@ -313,16 +320,6 @@ export class Follower {
 
   get isFollowing(): boolean {
     return this.#reason === null;
-  }
-
-  /** Keys that changed and are not read yet. */
-  get unread(): number {
-    return this.#queue.size;
-  }
-
-  /** Whether a key changed and is not read yet. */
-  isReading(resource: string): boolean {
-    return this.#queue.has(resource);
   }
 
   open(): void {
@@ -340,7 +337,7 @@ export class Follower {
   stop(): void {
     this.#isStopped = true;
     this.#cancelRetry();
-    this.#queue.stop();
+    this.queue.clear();
     void this.#feed?.close();
   }
 
@@ -361,17 +358,24 @@ export class Follower {
     return this.#provedAt;
   }
 
-  /** Notices a tracking connection that no longer answers, and SWAPDB: neither is reported. */
-  async beat(): Promise<void> {
-    if (!this.#isArmed) return;
-    this.#beats += 1;
-    const checking = this.#beats % BEATS_PER_SWAP_CHECK === 0 ? this.#checkForSwap() : null;
-    await Promise.all([this.prove(), checking]);
+  /** SWAPDB is not reported. */
+  checkForSwap(): void {
+    const { clock, pace } = this.#setup;
+    if (!this.#isArmed || clock.now() - this.#swapCheckAt < pace.intervalMs("status") - EARLY_MS) return;
+    // One at a time, also on a node that hangs.
+    const startedAt = clock.now();
+    this.#swapCheckAt = Number.POSITIVE_INFINITY;
+    void this.#master.swaps().then((swaps) => {
+      this.#swapCheckAt = startedAt;
+      if (swaps === null) return;
+      if (this.#swaps !== null && swaps !== this.#swaps) this.#setup.onStale("databases were swapped", "now");
+      this.#swaps = swaps;
+    });
   }
 
   /** Keys that a scan found changed: each must have been reported, or be reported at once. */
   noteMissedChanges(resources: readonly string[]): void {
-    for (const resource of resources) if (!this.#queue.has(resource)) this.#missed.add(resource);
+    for (const resource of resources) if (!this.queue.has(resource)) this.#missed.add(resource);
   }
 
   /** Ends a scan that looked for missed changes. */
@@ -391,7 +395,7 @@ export class Follower {
   #armed(): void {
     this.#isArmed = true;
     this.#swaps = null;
-    this.#queue.clear();
+    this.queue.clear();
     this.#rate = new AverageRate(this.#setup.clock.now());
     this.#setReason(null);
     this.#setup.onStale("the tracking connection is new", "now");
@@ -410,12 +414,12 @@ export class Follower {
       if (this.#setup.patterns.keeps(resource, false)) kept.push(resource);
       else this.#setup.column.noteSkipped(resource);
     }
-    this.#queue.add(kept);
+    this.queue.add(kept);
   }
 
   #lost(reason: string, isRefused: boolean): void {
     this.#isArmed = false;
-    this.#queue.clear();
+    this.queue.clear();
     if (isRefused) {
       this.#setReason(refusalSentence(reason));
       this.#openIn(retryAfterMs(reason));
@@ -426,7 +430,7 @@ export class Follower {
   #giveUp(reason: string): void {
     this.#epoch += 1;
     this.#isArmed = false;
-    this.#queue.clear();
+    this.queue.clear();
     void this.#feed?.close();
     this.#setReason(reason);
     this.#openIn(TRY_AGAIN_MS);
@@ -434,7 +438,9 @@ export class Follower {
 
   #openIn(delayMs: number): void {
     this.#cancelRetry();
-    this.#cancelRetry = this.#setup.clock.schedule(delayMs, () => this.open());
+    const { clock, pace } = this.#setup;
+    const idleMs = pace.isIdle ? IDLE_CHECKS_PER_RETRY * pace.idleCheckMs : 0;
+    this.#cancelRetry = clock.schedule(Math.max(delayMs, idleMs), () => this.open());
   }
 
   #count(changes: number): void {
@@ -464,16 +470,9 @@ export class Follower {
     const isCurrent = await fence;
     if (!isCurrent || feed !== this.#feed || !this.#isArmed) return false;
     this.#setReason(null);
-    if (!(await this.#queue.caughtUp())) return false;
+    if (!(await this.queue.readAll())) return false;
     this.#provedAt = startedAt;
     return true;
-  }
-
-  async #checkForSwap(): Promise<void> {
-    const swaps = await this.#master.swaps();
-    if (swaps === null) return;
-    if (this.#swaps !== null && swaps !== this.#swaps) this.#setup.onStale("databases were swapped", "now");
-    this.#swaps = swaps;
   }
 
   #setReason(reason: string | null): void {

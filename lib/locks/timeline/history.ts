@@ -27,12 +27,12 @@ const EVENTS_MAX = 50;
 /** An action is recorded after its effect was read. An event that is older than this has another cause, milliseconds. */
 const RECORD_LATE_MS = 5000;
 
-/** What is known of a lock's past. */
+/** What is known of a lock's past. Times here and in timelines are monotonic milliseconds. */
 export interface ResourceFacts extends UsualFor {
-  /** Epoch ms at which the present token was seen first. */
+  /** When the present token was seen first. */
   readonly firstSeenAt: number | null;
   readonly renewals: number;
-  /** Epoch ms at which the present token was last seen renewed on a quorum; null if it never was. */
+  /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
   /** Largest remaining time seen of the present token, milliseconds. */
   readonly fullMs: number | null;

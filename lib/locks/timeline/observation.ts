@@ -1,4 +1,4 @@
-import { formatDuration, LOCK_STATUS_LABELS, type LockEvent, readableKey } from "@/lib/contract";
+import { formatDuration, LOCK_STATUS_LABELS, type LockEvent } from "@/lib/contract";
 import type { VerdictKind } from "@/lib/engine/core";
 import type { ExpiryRead } from "./renewal-times";
 
@@ -31,7 +31,7 @@ export interface TimelineEvent extends LockEvent {
 }
 
 export function toLockEvent({ at, kind, text, fingerprint, clientName }: TimelineEvent): LockEvent {
-  return { at, kind, text: clientName ? `${text} Client: ${readableKey(clientName)}.` : text, fingerprint };
+  return { at, kind, text: clientName ? `${text} Client: ${clientName}.` : text, fingerprint };
 }
 
 export function isHeld(verdict: VerdictKind): boolean {

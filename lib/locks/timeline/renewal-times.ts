@@ -37,7 +37,7 @@ export interface ExpiryRead {
 
 /** The last renewal of a token, and the intervals before it. */
 export interface RenewalTimes extends ExpiryRead {
-  /** Epoch milliseconds of the reading that showed it. */
+  /** Time of the reading that showed it. */
   readonly shownAt: number;
   readonly intervalsMs: readonly number[];
 }

@@ -1,6 +1,7 @@
 import * as z from "zod";
-import type { AuditEntry, LockState } from "@/lib/contract";
+import type { AuditEntry } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import type { LockFacts } from "../assess/facts";
 import type { ViewContext } from "../context";
 import type { NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../timeline/recent-map";
@@ -18,6 +19,7 @@ const detailsSchema = z.object({
   nodes: z.array(z.object({ node: z.string(), result: z.string() })),
 });
 
+/** With monotonic times. */
 type ForcedToken = z.infer<typeof detailsSchema> & { readonly at: number };
 
 /** Unique tokens that operators have force-expired, according to the audit log. Their keys can return with a node. */
@@ -25,28 +27,21 @@ export class ForcedTokens {
   /** Newest first. */
   readonly #tokens = new RecentMap<readonly ForcedToken[]>(RESOURCES_MAX);
 
-  /** @returns whether the entry is such a force-expire */
-  note({ action, phase, target, at, details }: AuditEntry): boolean {
+  /** @param epochOffsetMs see `ViewContext` @returns whether the entry is such a force-expire */
+  note({ action, phase, target, at, details }: AuditEntry, epochOffsetMs: number): boolean {
     if (action !== "lock.force_expired" || phase !== "outcome") return false;
     const token = detailsSchema.safeParse(details).data;
     if (!token?.nodes.some(({ result }) => result === "deleted")) return false;
-    const tokens = [{ ...token, at }, ...(this.#tokens.get(target) ?? [])].sort((a, b) => b.at - a.at);
+    const tokenExpiresAt = token.tokenExpiresAt === null ? null : token.tokenExpiresAt - epochOffsetMs;
+    const tokens = [{ ...token, tokenExpiresAt, at: at - epochOffsetMs }, ...(this.#tokens.get(target) ?? [])].sort(
+      (a, b) => b.at - a.at,
+    );
     this.#tokens.set(target, tokens.slice(0, TOKENS_PER_RESOURCE_MAX));
     return true;
   }
 
   has(resource: string, fingerprint: string): boolean {
     return this.#tokens.get(resource)?.some((token) => token.fingerprint === fingerprint) === true;
-  }
-
-  /** The locks that still show a force-expired token. The cost does not depend on the number of listed locks. */
-  listRemaining<Lock extends { readonly fingerprint: string | null }>(locks: ReadonlyMap<string, Lock>): Lock[] {
-    const remaining: Lock[] = [];
-    for (const [resource, tokens] of this.#tokens.entries()) {
-      const lock = locks.get(resource);
-      if (lock && tokens.some(({ fingerprint }) => fingerprint === lock.fingerprint)) remaining.push(lock);
-    }
-    return remaining;
   }
 
   /** A claim for each present token that was on several masters, counting those from which it was deleted. */
@@ -67,14 +62,20 @@ export class ForcedTokens {
   }
 
   /** Whether every key of the lock is one that a force-expire was meant to delete, and was not renewed or written again since. */
-  isUnfinished({ resource, holder, nodes, readAt, verdict }: LockState, lastRenewedAt: number | null): boolean {
-    const token = this.#tokens.get(resource)?.find(({ fingerprint }) => fingerprint === holder?.fingerprint);
-    if (token === undefined || (lastRenewedAt ?? 0) > token.at) return false;
+  isUnfinished({
+    resource,
+    verdict,
+    nodes,
+    now,
+    hold,
+  }: Pick<LockFacts, "resource" | "verdict" | "nodes" | "now" | "hold">): boolean {
+    const token = this.#tokens.get(resource)?.find(({ fingerprint }) => fingerprint === verdict.fingerprint);
+    if (token === undefined || (hold.lastRenewedAt ?? token.at) > token.at) return false;
     const expiresAt = token.tokenExpiresAt ?? Number.POSITIVE_INFINITY;
-    const isHeld = verdict === "held" || verdict === "at_risk";
-    return nodes.every(({ node, reading, fingerprint, remainingMs }) => {
+    const isHeld = verdict.kind === "held" || verdict.kind === "at_risk";
+    return nodes().every(({ node, reading, fingerprint, remainingMs }) => {
       if (reading !== "token") return true;
-      const endsAt = readAt + (remainingMs ?? Number.POSITIVE_INFINITY);
+      const endsAt = now + (remainingMs ?? Number.POSITIVE_INFINITY);
       if (fingerprint !== token.fingerprint || endsAt > expiresAt + EXPIRY_TOLERANCE_MS) return false;
       const result = token.nodes.find((each) => each.node === node)?.result;
       // A node that restarts from an older snapshot restores a deleted key with its expiry.

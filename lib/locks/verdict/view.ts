@@ -1,12 +1,9 @@
-import { type LockState, type Reading, resourceIdOf } from "@/lib/contract";
+import type { LockState, Reading } from "@/lib/contract";
 import { type NodeReading, type Verdict, verdictOf } from "@/lib/engine/core";
-import { findResemblance, REVOKED_LAYOUT_ID, type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
+import { type Recognition, recogniseByAgreement } from "@/lib/masters/layouts";
 import type { ViewContext } from "../context";
 import { earliestEnd, HIDDEN_TYPE, type KeyState, LEFT_OUT, type NodeKeyState } from "../mirror/key-state";
-import { evidenceOf, type Findings, heldForMs, isUneven } from "../timeline/evidence";
-import type { ResourceFacts } from "../timeline/history";
 import { isEnough, type Known, needsMajority } from "./claims";
-import { type Period, spreadOf, unevenPeriod } from "./compare";
 
 /** A key as `verdictOf` takes it, at `now`. @param isEnough whether its key, if it has one, holds the lock by itself */
 export function readingAt({ key, silent }: NodeKeyState, now: number, isEnough = false): NodeReading {
@@ -126,54 +123,7 @@ export function judgedAt(states: readonly NodeKeyState[], context: ViewContext, 
   return { verdict, known, recognition: recognitionOf(states, verdict.fingerprint, context) };
 }
 
-/** One lock as the API answers it. @param states as `unifyFingerprints` returned them */
-export function lockStateOf(
-  resource: string,
-  states: readonly NodeKeyState[],
-  { facts, evidence, confirmedBy }: { readonly facts: ResourceFacts } & Pick<LockState, "evidence" | "confirmedBy">,
-  context: ViewContext,
-  { verdict, known, recognition }: Judged,
-): LockState {
-  return {
-    id: resourceIdOf(resource),
-    resource,
-    readAt: context.readAt,
-    layout: recognition === null ? null : layoutOf(recognition, verdict, known),
-    certainty: confirmedBy === null ? "possible" : "confirmed",
-    confirmedBy,
-    resemblance:
-      confirmedBy === null
-        ? findResemblance(
-            resource,
-            states.map(({ key }) => key),
-          )
-        : undefined,
-    verdict: verdict.kind,
-    holder:
-      verdict.fingerprint === null
-        ? null
-        : {
-            fingerprint: verdict.fingerprint,
-            label: recognition?.holderLabel ?? null,
-            shortLabel: recognition?.holderProcess,
-            client: context.clients?.findClient(verdict.fingerprint, states) ?? null,
-          },
-    votes: verdict.votes,
-    margin: verdict.margin,
-    heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
-    freeFromMs: rounded(verdict.freeFromMs),
-    noExpiry: verdict.noExpiry,
-    firstSeenAt: facts.firstSeenAt,
-    renewals: facts.renewals,
-    fullMs: rounded(facts.fullMs),
-    usualHoldMs: (facts.usual.resource ?? facts.usual.pattern)?.holdMs ?? null,
-    revoked: recognition?.id === REVOKED_LAYOUT_ID,
-    evidence,
-    nodes: states.map((state) => readingView(state, context, known)),
-  };
-}
-
-function layoutOf(
+export function layoutOf(
   { id, label, confidence, locksOn: byForm }: Recognition,
   { fingerprint }: Verdict,
   { claims }: Known,
@@ -223,39 +173,8 @@ function rounded(ms: number | null): number | null {
   return ms === null ? null : Math.round(ms);
 }
 
-/**
- * The evidence for a lock's being stuck.
- *
- * @param unevenBefore when the expiries of its token lay apart by the reading before @param maxTtlMs the operator's limit; null without one
- */
-export function assess(
-  states: readonly NodeKeyState[],
-  facts: ResourceFacts,
-  context: ViewContext,
-  judged: Judged,
-  { unevenBefore = null, maxTtlMs }: { readonly unevenBefore?: Period | null; readonly maxTtlMs: number | null },
-): Findings & { readonly uneven: Period | null } {
-  const { verdict, recognition, known } = judged;
-  const { fingerprint } = verdict;
-  const spreadMs = spreadOf(states, fingerprint, context.now);
-  const uneven = isUneven(spreadMs, facts.fullMs) ? unevenPeriod(states, fingerprint, context, unevenBefore) : null;
-  const isRevoked = recognition?.id === REVOKED_LAYOUT_ID;
-  const { evidence, moreInMs } = evidenceOf({
-    verdict,
-    facts,
-    readAt: context.readAt,
-    heldMs: heldForMs({ verdict: verdict.kind, revoked: isRevoked }, facts, context.readAt),
-    maxTtlMs,
-    spreadMs,
-    unevenForMs: uneven === null ? 0 : uneven.until - uneven.since,
-    unreadMs: unreadFor(states, context),
-    nodes: () => states.map((state) => readingView(state, context, known)),
-  });
-  return { evidence, moreInMs, uneven };
-}
-
 /** For how long the changes of some reachable node have not been read, milliseconds. */
-function unreadFor(states: readonly NodeKeyState[], { now, readUntil }: ViewContext): number {
+export function unreadFor(states: readonly NodeKeyState[], { now, readUntil }: ViewContext): number {
   if (readUntil === undefined) return 0;
   let until: number = now;
   for (const { node, key, silent } of states) {

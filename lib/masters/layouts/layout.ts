@@ -45,6 +45,10 @@ export interface Recognition {
   readonly heldUntil?: number;
   /** Different clients may write the same value, such as `1`, so equal values on several masters do not prove that one client wrote them. */
   readonly mayRepeat?: boolean;
+  /** As in `Identity`. Only the console's mirror sets this and `refusal`, and only where it is false. */
+  readonly isRevocable?: boolean;
+  /** Why the lock must not be released from outside. */
+  readonly refusal?: string;
 }
 
 /** A recognised key, including what must not be shown. */

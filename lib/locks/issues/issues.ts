@@ -1,8 +1,9 @@
 import { type AuditEntry, BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/contract";
-import type { ViewContext } from "../context";
+import { advise } from "../assess/advice";
+import { toEpoch, type ViewContext } from "../context";
 import type { LockRow } from "../list/row";
+import { countWaiting } from "../lock-state";
 import type { LockStore } from "../lock-store";
-import { type AdviceFacts, advise, shouldFinishForceExpire } from "./advice";
 import { FollowedActions } from "./followed";
 import { type Issue, listIssues } from "./group";
 
@@ -22,6 +23,7 @@ export type CausesNow = ReturnType<Causes["at"]>;
 export class Causes {
   readonly #store: LockStore;
   readonly #followed = new FollowedActions();
+  readonly #began = new Map<string, number>();
   #last: (FirstCauses & { readonly at: number }) | null = null;
 
   constructor(store: LockStore) {
@@ -32,28 +34,36 @@ export class Causes {
     this.#followed.note(entry);
   }
 
-  at(cluster: Cluster, context: ViewContext, readFacts: (resource: string) => AdviceFacts) {
+  at(cluster: Cluster, context: ViewContext) {
     const { readAt, now } = context;
-    const locks = this.#store.rows.list(PROBLEMS, context);
-    const forced = this.#store.forced.listRemaining(this.#store.rows.all);
+    const store = this.#store;
+    const locks = store.rows.list(PROBLEMS, context);
     // Callers may wait for the database before they group, and a lock that has ended by then has no facts.
-    const isListed = ({ isCurrent, resource }: LockRow): boolean => isCurrent || this.#store.rows.all.has(resource);
+    const isListed = ({ isCurrent, resource }: LockRow): boolean => isCurrent || store.rows.all.has(resource);
     const group = (): Issue[] =>
       listIssues(locks.filter(isListed), cluster, {
         now,
-        adviseLock: (resource) => advise(readFacts(resource)),
-        waits: this.#store.waits,
-        unfinished: new Set(
-          forced.filter(isListed).filter(({ resource }) => shouldFinishForceExpire(readFacts(resource))),
-        ),
+        began: this.#began,
+        toEpoch: (at) => toEpoch(at, context),
+        adviseLock(resource) {
+          const { facts, assessment } = store.inspect(resource, context);
+          return advise(facts, assessment);
+        },
+        countWaiting: ({ resource, waiting, fingerprint, states, client }) =>
+          countWaiting(
+            { resource, waiting, holder: client && (context.clients?.findHolder(fingerprint, states) ?? null) },
+            context,
+          ),
       });
     return {
       /** Every issue, most urgent first. */
       all: group,
       list: (): CauseList => {
-        const { causes, total } = this.#grouped(locks.length + forced.length, now, group);
-        const followed = this.#followed.list(readAt, (resource) => this.#store.history.timelineOf(resource));
-        const { confirmed, possible } = this.#store.rows.counters(context);
+        const { causes, total } = this.#grouped(locks.length, now, group);
+        const followed = this.#followed.list(readAt, (resource) =>
+          store.history.timelineOf(resource).map((event) => ({ ...event, at: toEpoch(event.at, context) })),
+        );
+        const { confirmed, possible } = store.rows.counters();
         return { readAt, causes, total, confirmed, possible, followed };
       },
       /** One cause, with as many of its locks as one action takes; null when it is over. */

@@ -1,15 +1,6 @@
-import { type Evidence, formatDuration } from "@/lib/contract";
+import type { Waiting } from "@/lib/contract";
 import type { LockRow } from "../list/row";
-import type { ResourceFacts } from "../timeline/history";
-import { isHolderAbsent } from "./holder-evidence";
 
-/** How long clients must wait behind one holder when no baseline says what is normal. */
-const STALLED_MS = 30_000;
-/** The same for an identified holder, which would have declared itself a leader. */
-const STALLED_WHEN_IDENTIFIED_MS = 20_000;
-/** The same once the hold is known to be unusually long, or the holder is absent. */
-const STALLED_WHEN_HELD_LONG_MS = 2000;
-const POLL_EVERY_MS = 1000;
 /** A lock without known waiters is checked at most this often, and not before it is this old or has an issue. */
 const DISCOVER_EVERY_MS = 5000;
 /** Locks per rotation and poll. This bounds the load on Redis however many locks there are. */
@@ -20,38 +11,6 @@ interface Queue extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
   readonly waiters: number;
   readonly since: number;
   readonly checkedAt: number;
-}
-
-/** How many wait behind the current holder, and the longest such wait. */
-export interface Stall {
-  readonly waiters: number;
-  readonly stalledMs: number;
-}
-
-/**
- * Evidence that clients have waited for too long.
- *
- * @param stalls from sources that may count the same waiters
- * @param others the lock's other evidence
- */
-export function assessStall(
-  stalls: readonly Stall[],
-  { usual, expected }: ResourceFacts,
-  others: readonly Evidence[],
-  isIdentified: boolean,
-): Evidence | null {
-  if (stalls.length === 0) return null;
-  const kinds = others.map(({ kind }) => kind);
-  const usesBaseline = (expected ?? usual.resource ?? usual.pattern) !== null && !kinds.includes("long_expiry");
-  const isOverdue = isHolderAbsent(others) || (usesBaseline && kinds.includes("held_long"));
-  if (usesBaseline && !isOverdue) return null;
-  const defaultMs = isIdentified ? STALLED_WHEN_IDENTIFIED_MS : STALLED_MS;
-  const limitMs = isOverdue ? STALLED_WHEN_HELD_LONG_MS : defaultMs;
-  const stalledMs = Math.max(...stalls.map((stall) => stall.stalledMs));
-  if (stalledMs < limitMs) return null;
-  const waiters = Math.max(...stalls.map((stall) => stall.waiters));
-  const text = `The queue has not moved for longer than the ${formatDuration(limitMs)} threshold: ${waiters} waiting.`;
-  return { kind: "queue_stalled", text, numbers: { waiters, stalledMs, limitMs } };
 }
 
 export interface QueueReader {
@@ -66,33 +25,36 @@ export class QueueWatch {
   readonly #rows: ReadonlyMap<string, LockRow>;
   readonly #queues = new Map<string, Queue>();
   // Separate rotations, so that many idle locks do not delay the checks of those that matter.
-  readonly #known = new Rotation(POLL_EVERY_MS);
+  readonly #known = new Rotation(0);
   readonly #likely = new Rotation(DISCOVER_EVERY_MS);
   readonly #others = new Rotation(DISCOVER_EVERY_MS);
-  #nextPollAt = Number.NEGATIVE_INFINITY;
+  #isPolling = false;
 
   constructor(rows: ReadonlyMap<string, LockRow>) {
     this.#rows = rows;
   }
 
-  /** Checks the next locks, unless a poll is running or the last one was too recent. */
-  async poll(reader: QueueReader, now: number, readAt: number): Promise<void> {
-    if (now < this.#nextPollAt) return;
-    this.#nextPollAt = Number.POSITIVE_INFINITY;
+  /** Checks the next locks, unless a poll is running. @returns those that have or had waiters */
+  async poll(reader: QueueReader, now: number): Promise<readonly string[]> {
+    if (this.#isPolling) return [];
+    this.#isPolling = true;
     try {
-      await Promise.all(this.#choose(reader, now, readAt).map((row) => this.#check(row, reader, now)));
+      const rows = this.#choose(reader, now);
+      const hadQueue = rows.map(({ resource }) => this.#queues.has(resource));
+      await Promise.all(rows.map((row) => this.#check(row, reader, now)));
+      return rows.flatMap(({ resource }, index) => (hadQueue[index] || this.#queues.has(resource) ? resource : []));
     } finally {
-      this.#nextPollAt = now + POLL_EVERY_MS;
+      this.#isPolling = false;
     }
   }
 
-  measureStall(resource: string, hold: Pick<LockRow, "fingerprint" | "firstSeenAt">): Stall | null {
+  measure(resource: string, hold: Pick<LockRow, "fingerprint" | "firstSeenAt">): Waiting | null {
     const queue = this.#queues.get(resource);
     if (queue === undefined || !isSameHold(queue, hold)) return null;
-    return { waiters: queue.waiters, stalledMs: Math.round(queue.checkedAt - queue.since) };
+    return { count: queue.waiters, longestMs: Math.round(queue.checkedAt - queue.since) };
   }
 
-  #choose(reader: QueueReader, now: number, readAt: number): LockRow[] {
+  #choose(reader: QueueReader, now: number): LockRow[] {
     for (const [resource, queue] of this.#queues) {
       const row = this.#rows.get(resource);
       if (row === undefined || !isSameHold(queue, row)) this.#queues.delete(resource);
@@ -100,7 +62,7 @@ export class QueueWatch {
     const isLikely = (row: LockRow): boolean => row.renewals > 0 || row.evidence.length > 0;
     const isCandidate = (row: LockRow): boolean =>
       (row.verdict === "held" || row.verdict === "at_risk") &&
-      (row.evidence.length > 0 || readAt - (row.firstSeenAt ?? readAt) >= DISCOVER_EVERY_MS) &&
+      (row.evidence.length > 0 || now - (row.firstSeenAt ?? now) >= DISCOVER_EVERY_MS) &&
       !this.#queues.has(row.resource) &&
       reader.hasQueue(row);
     return [
@@ -118,9 +80,6 @@ export class QueueWatch {
     if (waiters === null) return;
     if (waiters === 0) this.#queues.delete(resource);
     else this.#queues.set(resource, { fingerprint, firstSeenAt, waiters, since: before?.since ?? now, checkedAt: now });
-    const current = this.#rows.get(resource);
-    // No key of the lock changed, so nothing else would have it judged again.
-    if (before !== undefined && current !== undefined) current.asRead.moreAt = now;
   }
 }
 

@@ -2,7 +2,7 @@ import { type Blocker, type Blocking, type HolderClient, type LockState, resourc
 import type { ClientDirectory } from "../clients/directory";
 import type { LockRow } from "../list/row";
 import { append } from "./cycles";
-import { isStillWaiting } from "./waits";
+import { isStillWaiting } from "./wait-graph";
 
 const LOCKS_MAX = 100;
 

@@ -1,0 +1,39 @@
+import type { LockActions } from "@/lib/contract";
+import type { LockFacts } from "./facts";
+
+const ALLOWED = { allowed: true, reason: null } as const;
+
+/** What can be done to the lock, whoever asks. */
+export function listActions(facts: LockFacts): LockActions {
+  const hasToken = facts.nodes().some(({ reading }) => reading === "token");
+  const refusal = hasToken ? (facts.layout?.refusal ?? null) : "No reachable node has a token.";
+  return {
+    force_expire: allowUnless(refusal),
+    revoke: allowUnless(refusal ?? explainNoRevoke(facts)),
+    request_release: allowUnless(explainNoRequest(facts)),
+  };
+}
+
+function allowUnless(reason: string | null): LockActions["revoke"] {
+  return reason === null ? ALLOWED : { allowed: false, reason };
+}
+
+function explainNoRevoke({ isRevoked, layout }: LockFacts): string | null {
+  if (isRevoked) return "The lock is already revoked.";
+  return layout?.isRevocable === false ? "Its key has no replaceable token, so it can only be force-expired." : null;
+}
+
+function explainNoRequest({ holder }: LockFacts): string | null {
+  if (holder === null) return "Only a holder that uses this engine can be asked.";
+  if (holder.client.status !== "responsive") return "The holder does not respond.";
+  return holder.holding.canRequestRelease ? null : "The holder does not use the lock's abort signal.";
+}
+
+/**
+ * How long a holder may still rely on its lock, at most: until fewer than a quorum of its keys are left.
+ *
+ * @param remainingMs per node; infinite where the key has no TTL or is unknown
+ */
+export function boundValidityMs(remainingMs: readonly number[], quorum: number): number {
+  return remainingMs.toSorted((a, b) => b - a)[quorum - 1] ?? 0;
+}

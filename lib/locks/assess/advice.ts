@@ -1,0 +1,113 @@
+// Advice has three steps: what comes before any condition, the escalation against a holder that blocks others, and the worst condition's own advice.
+// Following advice that has no `check` never changes a key.
+
+import type { Advice } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { listActions } from "./actions";
+import { findRow } from "./assess";
+import { type Assessment, type Condition, has, isHeld, isSilent, type LockFacts, measureTimeLeft } from "./facts";
+import { findHoldLimitMs } from "./limits";
+import {
+  describeNextSteps,
+  EXPIRES_SOON_MS,
+  investigate,
+  nameHolder,
+  none,
+  type SafeAdvice,
+  wait,
+  workStopped,
+} from "./phrases";
+
+/** How long a holder gets to clean up before a release request counts as ignored. */
+const CLEANUP_MS = 10_000;
+
+export function advise(facts: LockFacts, { conditions, issue }: Assessment): Advice {
+  const active = conditions.filter(({ explainedBy }) => explainedBy === null);
+  const worst = active.find(({ kind, severity }) => severity !== null && kind !== "force_expire_unfinished");
+  const adviseOn = (condition: Pick<Condition, "kind">): SafeAdvice => findRow(condition).advice(facts, conditions);
+  if (issue?.isForceExpireUnfinished) return adviseOn({ kind: "force_expire_unfinished" });
+  if (isUndecided(facts))
+    return wait(
+      facts.nodeCount === 1
+        ? "The server cannot be read, so the holder is unknown. Restore the connection first."
+        : "Too few nodes are available to tell who holds the lock. Restore the nodes first.",
+    );
+  if (facts.verdict.kind === "free") return none("The lock is free.");
+  if (facts.isRevoked && !facts.verdict.noExpiry)
+    return wait("The lock was revoked. The old holder may consider it valid until it expires.");
+  if (facts.rule?.kind === "not_locks") return none("A rule marks this key as not a lock.");
+  if (worst === undefined) return has(active, "leftover") ? adviseOn({ kind: "leftover" }) : adviseWithoutIssue(facts);
+  if (expiresSoon(facts) && !isRenewing(facts, conditions))
+    return wait("The lock is about to expire, and no recent renewal was seen.");
+  if (facts.certainty === "possible")
+    return investigate("This key may not be a lock. Find out which application writes it.");
+  if (!facts.areRulesLoaded)
+    return investigate(
+      `Rules are not loaded, and one may allow this hold or mark the key as not a lock. Check whether ${nameHolder(facts)} is making progress.`,
+    );
+  return escalate(facts, conditions) ?? adviseOn(worst);
+}
+
+/** Against a running holder that blocks others: first ask, then revoke. */
+function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvice | null {
+  if (!has(conditions, "queue_stalled", "deadlock") || facts.verdict.noExpiry) return null;
+  const isDeadlock = has(conditions, "deadlock");
+  const actions = listActions(facts);
+  const askedMsAgo = facts.holder?.client.status === "responsive" ? facts.holder.releaseRequestedMsAgo : null;
+  if (askedMsAgo === null && actions.request_release.allowed) {
+    const reason = isDeadlock
+      ? `Possible deadlock. Releasing one lock breaks a cycle: ask ${nameHolder(facts)} to stop its work and release.`
+      : "The holder responds, but has kept other clients waiting for a long time. Unless this is a slow job that should finish, ask it to stop and release.";
+    return { action: "request_release", reason, check: null };
+  }
+  if (askedMsAgo !== null && askedMsAgo < CLEANUP_MS)
+    return wait("A release was requested. Give the holder time to clean up.");
+  // A revoke only ends renewals: a lock that nobody renews is not free any sooner.
+  if (!actions.revoke.allowed || !isRenewing(facts, conditions)) return null;
+  const revoke = (reason: string): SafeAdvice => ({ action: "revoke", reason, check: workStopped(nameHolder(facts)) });
+  if (askedMsAgo !== null) return revoke("The holder keeps renewing after a release request while other clients wait.");
+  if (isDeadlock)
+    return revoke("Possible deadlock, and the holder cannot be asked to release. Ending one lock breaks a cycle.");
+  return has(conditions, "held_long")
+    ? revoke("The lock has been renewed for unusually long while other clients wait.")
+    : null;
+}
+
+function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
+  const { holder } = facts;
+  if (holder?.holding.intent === "expire") return none("The lock is left to expire on purpose.");
+  if (isSilent(facts) && expiresSoon(facts))
+    return wait("The holder cannot be reached. The lock expires soon unless it is renewed.");
+  const isUnverified =
+    holder?.client.status === "unknown" && facts.nodes().some(({ reading }) => reading === "unknown");
+  if (isSilent(facts) || (isUnverified && !expiresSoon(facts)))
+    return investigate(
+      `The holder cannot be reached, possibly only for a moment. Check whether ${nameHolder(facts)} is still running.`,
+    );
+  if (holder?.holding.intent === "leader")
+    return none("The holder is a leader: it is expected to keep the lock while others wait.");
+  if (!facts.areRulesLoaded) return none("Rules are not loaded, so the expected hold time is unknown.");
+  if (findHoldLimitMs(facts.hold) !== null) return none("No sign of a stuck lock was observed.");
+  const steps =
+    facts.certainty === "possible" || holder?.client.status === "responsive"
+      ? ""
+      : ` If clients are blocked, check whether ${nameHolder(facts)} is running. ${describeNextSteps(facts)}`;
+  return none(`No baseline yet: too few holds were observed to tell whether this one is unusually long.${steps}`);
+}
+
+function isUndecided(facts: LockFacts): boolean {
+  // A single-server lock only needs its own node.
+  if (isHeld(facts)) return false;
+  const responding = facts.nodes().filter(({ reading }) => reading !== "unknown").length;
+  return responding < (facts.verdict.kind === "possibly_held" ? facts.nodeCount : quorumOf(facts.nodeCount));
+}
+
+function expiresSoon(facts: LockFacts): boolean {
+  return !facts.verdict.noExpiry && measureTimeLeft(facts) <= EXPIRES_SOON_MS;
+}
+
+/** Renewed before, and not overdue. Only the next renewal would prove that the holder is alive. */
+function isRenewing(facts: LockFacts, conditions: readonly Condition[]): boolean {
+  const hasStopped = conditions.some(({ kind }) => ["stopped_renewing", "split", "leftover"].includes(kind));
+  return facts.hold.renewals > 0 && !isSilent(facts) && !hasStopped;
+}

@@ -1,0 +1,132 @@
+import { EVIDENCE_KINDS, type Evidence, type IssueKind, type LockStatusKind, namePatternOf } from "@/lib/contract";
+import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
+import { type Assessment, type Condition, type Explanation, has, type LockFacts, type LockIssue } from "./facts";
+import { hasLongTtl } from "./limits";
+
+const NEVER = Number.POSITIVE_INFINITY;
+const NO_CONDITIONS: readonly Condition[] = [];
+/** Shared, since nearly all of a hundred thousand locks get it. */
+const HEALTHY: Assessment = { status: "held", conditions: NO_CONDITIONS, issue: null, reassessAt: NEVER };
+
+const ROWS = new Map(CONDITIONS.map((row) => [row.kind, row]));
+
+export function findRow({ kind }: Pick<Condition, "kind">): ConditionRow {
+  return ROWS.get(kind) as ConditionRow;
+}
+
+/** The only place that decides a lock's status, severity and issue. */
+export function assess(facts: LockFacts): Assessment {
+  if (facts.verdict.kind === "free") return { ...HEALTHY, status: "free" };
+  const { conditions, reassessAt } = findConditions(facts);
+  const active = conditions.filter(({ explainedBy }) => explainedBy === null);
+  const status = chooseStatus(facts, active);
+  if (conditions.length === 0 && status === "held" && reassessAt === NEVER) return HEALTHY;
+  const issue = facts.certainty === "confirmed" ? identifyIssue(facts, active) : null;
+  return { status, conditions: conditions.length === 0 ? NO_CONDITIONS : conditions, issue, reassessAt };
+}
+
+function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reassessAt"> {
+  const found: Pick<Condition, "kind" | "explainedBy">[] = [];
+  let dueInMs = NEVER;
+  for (const row of CONDITIONS) {
+    const result = row.detect(facts, found);
+    if (result === false) continue;
+    if (result !== true && result > 0) dueInMs = Math.min(dueInMs, result);
+    else
+      found.push({ kind: row.kind, explainedBy: row.explainedBy?.find((why) => explains(why, facts, found)) ?? null });
+  }
+  const conditions = found.map((condition): Condition => {
+    const { rating } = findRow(condition);
+    const since = facts.previous?.conditions.find(({ kind }) => kind === condition.kind)?.since ?? facts.now;
+    return { ...condition, ...(typeof rating === "function" ? rating(facts, found) : rating), since };
+  });
+  return { conditions, reassessAt: facts.now + dueInMs };
+}
+
+/** An intent explains a condition only while the lock behaves as declared. */
+function explains(
+  why: Explanation,
+  facts: LockFacts,
+  found: readonly Pick<Condition, "kind" | "explainedBy">[],
+): boolean {
+  const { verdict, holder, hold } = facts;
+  switch (why) {
+    case "outage":
+      return verdict.kind === "possibly_held" || (verdict.kind === "at_risk" && facts.lacksQuorum);
+    case "leader":
+      return holder?.holding.intent === "leader" && !has(found, ...ABANDONED);
+    case "expire": {
+      // A single extension may just set the final expiry.
+      const hasStopped = hold.unrenewed !== null && hold.unrenewed.forMs >= hold.unrenewed.limitMs;
+      const keepsRenewing = holder?.client.status === "responsive" && hold.renewals > 1 && !hasStopped;
+      return holder?.holding.intent === "expire" && !keepsRenewing;
+    }
+    case "long_ttl":
+      return hasLongTtl(hold);
+    default:
+      return why satisfies never;
+  }
+}
+
+function chooseStatus({ certainty, verdict, isRevoked }: LockFacts, active: readonly Condition[]): LockStatusKind {
+  if (certainty === "possible") return verdict.kind === "possibly_held" ? "possibly_held" : "possible";
+  return active.find(({ status }) => status !== null)?.status ?? (isRevoked ? "revoked" : "held");
+}
+
+function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssue | null {
+  const raised = active.filter(({ severity }) => severity !== null);
+  const [worst] = raised;
+  if (worst === undefined) return null;
+  const isForceExpireUnfinished = worst.kind === "force_expire_unfinished";
+  const severity = raised.some((condition) => condition.severity === "critical") ? "critical" : "warning";
+  // An unfinished force-expire keeps the kind under which its lock alerts.
+  const alerting = raised.find(({ status }) => status === "no_expiry" || status === "stuck")?.status;
+  const row = findRow(worst);
+  const kind = isForceExpireUnfinished && (alerting === "no_expiry" || alerting === "stuck") ? alerting : row.issue;
+  return {
+    kind,
+    severity,
+    groupKey: (isForceExpireUnfinished ? "unfinished " : "") + findGroupKey(kind, severity === "critical", facts),
+    since: Math.min(...raised.map(({ since }) => since)),
+    followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
+    isForceExpireUnfinished,
+  };
+}
+
+function findGroupKey(
+  kind: IssueKind,
+  isCritical: boolean,
+  { resource, holder, layout, deadlock, verdict }: LockFacts,
+): string {
+  if (kind === "deadlock") return `deadlock\0${deadlock?.key}`;
+  // A deployment ends many processes of one service, and is one warning.
+  if (kind === "client") return isCritical ? `client\0${holder?.client.id}` : `service\0${holder?.client.name}`;
+  const process =
+    verdict.fingerprint === null
+      ? null
+      : layout?.holderProcess === undefined
+        ? layout?.holderLabel
+        : layout.holderProcess;
+  return `${kind}\0${namePatternOf(resource) ?? resource}\0${holder?.client.id ?? process ?? ""}`;
+}
+
+/** The conditions that a declared intent does not explain. */
+function listShownConditions({ conditions }: Assessment): readonly Condition[] {
+  return conditions.filter(({ explainedBy }) => explainedBy !== "leader" && explainedBy !== "expire");
+}
+
+/** The kinds that `describeEvidence` returns, without making the sentences. */
+export function listEvidenceKinds(assessment: Assessment, votes: number): Evidence["kind"][] {
+  const kinds = listShownConditions(assessment).map(({ kind }) =>
+    votes > 0 && (kind === "split" || kind === "leftover") ? "minority" : kind,
+  );
+  return kinds.length === 0 ? [] : EVIDENCE_KINDS.filter((kind) => kinds.includes(kind));
+}
+
+/** The conditions as sentences with their numbers. */
+export function describeEvidence(facts: LockFacts, assessment: Assessment): Evidence[] {
+  if (assessment.conditions.length === 0) return [];
+  return listShownConditions(assessment)
+    .flatMap((condition) => findRow(condition).evidence?.(facts, assessment.conditions) ?? [])
+    .sort((a, b) => EVIDENCE_KINDS.indexOf(a.kind) - EVIDENCE_KINDS.indexOf(b.kind));
+}

@@ -1,0 +1,399 @@
+// The table of conditions. Everything that the console says about a lock follows from the rows that apply to it.
+
+import { type Evidence, formatDuration, type IssueKind, readableKey } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { type Condition, type Explanation, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "./facts";
+import { findBaseline, findFirstRenewalLimitMs, findHoldLimitMs, hasLongTtl, UNEVEN_MS } from "./limits";
+import {
+  adviseOnNodes,
+  describeNextSteps,
+  forceExpire,
+  hasLastingKey,
+  IF_EXITED,
+  investigate,
+  nameHolder,
+  none,
+  type SafeAdvice,
+  workStopped,
+} from "./phrases";
+
+/** A reconnect or a short pause must not raise an issue. */
+const ABSENT_MS = 3000;
+/** A running client reconnects well within this time. */
+const GONE_MS = 10_000;
+/** Waiting behind one holder is a warning after this time, or after the second if the holder is already overdue or absent. */
+const BLOCKING_MS = 20_000;
+const BLOCKING_WHEN_OVERDUE_MS = 2000;
+/** Without any expectation of the hold's length, it is stuck after blocking for this time. */
+const BLOCKING_STUCK_MS = 5 * 60_000;
+/** A TTL that is never renewed announces the hold's length, up to this. */
+const ANNOUNCED_MS_MAX = 60 * 60_000;
+/** A lock that nobody renews clears before anyone could act on an alert if it expires within this time. */
+const CLEARS_SOON_MS = 30_000;
+/** An abandoned lock with more time left is critical even without known waiters. */
+const CLEARS_LATE_MS = 10 * 60_000;
+/** An extension reaches one node after another, so expiries must differ for this long. */
+const UNEVEN_LASTS_MS = 1000;
+/** How soon to look again while unread changes could disprove a condition. */
+const UNPROVEN_MS = 250;
+
+/** The conditions that the rows above have found. */
+export type Found = readonly Pick<Condition, "kind" | "explainedBy">[];
+
+export interface ConditionRow {
+  readonly kind: string;
+  /** Whether it applies; or in how many milliseconds it will if nothing changes, with 0 or less for now. */
+  detect(facts: LockFacts, found: Found): boolean | number;
+  readonly explainedBy?: readonly Explanation[];
+  readonly rating: Rating | ((facts: LockFacts, found: Found) => Rating);
+  readonly issue: IssueKind;
+  /** A node failure can cause it. */
+  readonly followsNodes?: true;
+  evidence?(facts: LockFacts, found: Found): Evidence | null;
+  /** Without times or counts, so that it also fits a group of locks and stays true in a notification. */
+  advice(facts: LockFacts, found: Found): SafeAdvice;
+}
+
+const HOLDER_ABSENT = ["holder_disconnected", "holder_unresponsive"];
+export const ABANDONED: readonly string[] = [...HOLDER_ABSENT, "stopped_renewing"];
+
+/** Worst first. */
+export const CONDITIONS: readonly ConditionRow[] = [
+  {
+    kind: "force_expire_unfinished",
+    detect: (facts) => facts.isForceExpireUnfinished && facts.areRulesLoaded && hasLastingKey(facts),
+    rating: { status: null, severity: "warning" },
+    issue: "leftover",
+    advice: (facts) =>
+      forceExpire(
+        "An operator already force-expired this token, but some nodes still have it and cannot grant the lock. Force-expire it again to delete the remaining keys.",
+        workStopped(nameHolder(facts)),
+      ),
+  },
+  {
+    kind: "no_expiry",
+    detect: ({ verdict }) => verdict.noExpiry,
+    rating: { status: "no_expiry", severity: "critical" },
+    issue: "no_expiry",
+    evidence({ nodes, nodeCount }) {
+      const endless = nodes().flatMap(({ node, type, remainingMs }) =>
+        type !== null && remainingMs === null ? node : [],
+      );
+      const text = `No TTL on ${endless.join(", ")}: the key never expires.`;
+      return { kind: "no_expiry", text, numbers: { nodes: endless.length, of: nodeCount } };
+    },
+    advice: (facts) =>
+      facts.isRevoked
+        ? forceExpire(
+            "The lock was revoked and has no TTL, so it blocks every client until it is force-expired.",
+            workStopped("the old holder"),
+          )
+        : (adviseOnMinority(facts) ??
+          investigate(
+            "The key has no TTL, which says nothing about its holder. Find out which application wrote it and whether it is still in use.",
+          )),
+  },
+  {
+    kind: "split",
+    detect: ({ verdict }) => verdict.kind === "split" && verdict.freeFromMs !== 0,
+    rating: { status: "split", severity: "warning" },
+    issue: "split",
+    evidence: describeMinority,
+    advice: (facts) => adviseOnMinority(facts) ?? adviseOnNodes(facts),
+  },
+  {
+    kind: "leftover",
+    detect: ({ verdict }, found) => (verdict.kind === "leftover" || verdict.kind === "split") && !has(found, "split"),
+    rating: ({ verdict }) => ({ status: "leftover", severity: verdict.freeFromMs === 0 ? null : "warning" }),
+    issue: "leftover",
+    followsNodes: true,
+    evidence: describeMinority,
+    advice(facts) {
+      if (facts.verdict.freeFromMs !== 0) return adviseOnMinority(facts) ?? adviseOnNodes(facts);
+      return none(
+        hasLastingKey(facts)
+          ? "The remaining keys block no client now. Until they expire, their nodes cannot grant this lock, so it tolerates fewer node failures."
+          : "The remaining keys block no client and will expire.",
+      );
+    },
+  },
+  {
+    kind: "holder_disconnected",
+    detect: (facts) => detectAbsence(facts, "disconnected"),
+    explainedBy: ["outage", "expire"],
+    rating: rateStuck,
+    issue: "client",
+    evidence: ({ holder }) => ({
+      kind: "holder_disconnected",
+      text: "The holder is disconnected. It may have exited, or be partitioned and still working.",
+      numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
+    }),
+    advice: (facts, found) =>
+      has(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
+        ? forceExpire(
+            "The holder is disconnected and other clients wait. A partitioned process may still be working.",
+            `Has ${nameHolder(facts)} exited, and is the lock meant to end with it (not handed over or left to expire)?`,
+          )
+        : investigate(
+            `The holder is disconnected, which does not prove that it has stopped. Check whether ${nameHolder(facts)} is still running. ${IF_EXITED}`,
+          ),
+  },
+  {
+    kind: "holder_unresponsive",
+    detect: (facts) => detectAbsence(facts, "unresponsive"),
+    explainedBy: ["outage", "expire"],
+    rating: rateStuck,
+    issue: "client",
+    evidence: ({ holder }) => ({
+      kind: "holder_unresponsive",
+      text: "The holder is connected but does not respond. It may be paused, busy or partitioned.",
+      numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
+    }),
+    advice: (facts) =>
+      investigate(
+        `The holder does not respond and may resume at any time. Check whether ${nameHolder(facts)} is paused, busy or partitioned, then resume or stop it.`,
+      ),
+  },
+  {
+    kind: "deadlock",
+    detect: ({ deadlock }) => deadlock !== null,
+    explainedBy: ["outage"],
+    rating: { status: "stuck", severity: "critical" },
+    issue: "deadlock",
+    evidence: ({ deadlock }) =>
+      deadlock && {
+        kind: "deadlock",
+        text: `Possible deadlock: ${deadlock.clients} clients have waited for each other's locks for longer than the ${formatDuration(deadlock.limitMs)} threshold. Unrelated tasks in these processes would look the same.`,
+        numbers: { clients: deadlock.clients, limitMs: deadlock.limitMs },
+      },
+    advice: (facts) =>
+      investigate(
+        `Possible deadlock that a release request cannot end. If ${nameHolder(facts)} makes no progress, stop it. Its lock then expires or can be force-expired.`,
+      ),
+  },
+  {
+    kind: "stopped_renewing",
+    detect({ now, heldMs, hold: { unrenewed } }) {
+      if (heldMs === null || unrenewed === null) return false;
+      return (
+        unrenewed.forMs >= unrenewed.limitMs || Math.max(UNPROVEN_MS, unrenewed.limitMs - (now - unrenewed.shownAt))
+      );
+    },
+    explainedBy: ["outage", "expire"],
+    rating: rateStuck,
+    issue: "stuck",
+    evidence({ hold: { unrenewed, renewals } }) {
+      if (unrenewed === null) return null;
+      const { name, everyMs, limitMs, forMs } = unrenewed;
+      const reference = name === null ? "Previous interval" : `Usual interval of ${readableKey(name)}`;
+      const text = `Not renewed for over ${formatDuration(limitMs)}. ${reference}: up to ${formatDuration(everyMs)}.`;
+      return { kind: "stopped_renewing", text, numbers: { forMs, limitMs, everyMs, renewals } };
+    },
+    advice: (facts) =>
+      investigate(
+        `Renewals have stopped. The holder may have exited, or be paused or partitioned and still working. ${describeNextSteps(facts)}`,
+      ),
+  },
+  {
+    kind: "held_long",
+    detect: (facts) => detectHeldFor(facts, findHoldLimitMs(facts.hold)),
+    explainedBy: ["outage", "leader", "expire", "long_ttl"],
+    rating: rateStuck,
+    issue: "stuck",
+    evidence({ hold, heldMs }): Evidence | null {
+      const held = { heldMs: Math.round(heldMs ?? 0) };
+      if (hold.expected !== undefined) {
+        const { holdMs, pattern } = hold.expected;
+        const text = `Held longer than the expected hold time of ${formatDuration(holdMs)}, set by the rule ${readableKey(pattern)}.`;
+        return { kind: "held_long", text, numbers: { ...held, expectedHoldMs: holdMs } };
+      }
+      const baseline = findBaseline(hold);
+      if (baseline === null) return null;
+      const { name, holds, holdMs } = baseline;
+      const text = `Held over ${formatDuration(findHoldLimitMs(hold) ?? 0)}, p99 ${formatDuration(holdMs.p99)} (${holds} holds of ${readableKey(name)}).`;
+      return { kind: "held_long", text, numbers: { ...held, usualP99Ms: holdMs.p99, usualP50Ms: holdMs.p50, holds } };
+    },
+    advice: adviseOnSlowHolder,
+  },
+  {
+    kind: "never_renewed",
+    detect: (facts) => detectHeldFor(facts, findFirstRenewalLimitMs(facts.hold)),
+    explainedBy: ["outage", "leader", "expire", "long_ttl"],
+    rating: rateStuck,
+    issue: "stuck",
+    evidence({ hold, heldMs }) {
+      const { renewing, renewals, fullMs } = hold;
+      const limitMs = findFirstRenewalLimitMs(hold);
+      if (renewing === null || fullMs === null || limitMs === null) return null;
+      const { holds, name, atPercent } = renewing;
+      const text = `Not renewed for over ${formatDuration(limitMs)} (${Math.round((100 * limitMs) / fullMs)}% of TTL). First renewal p99: ${atPercent.p99}% of TTL (${holds} holds of ${readableKey(name)}).`;
+      const numbers = {
+        heldMs: Math.round(heldMs ?? 0),
+        fullMs,
+        renewals,
+        renewedHolds: holds,
+        usualAtPercentP99: atPercent.p99,
+      };
+      return { kind: "never_renewed", text, numbers };
+    },
+    advice: adviseOnSlowHolder,
+  },
+  {
+    kind: "queue_stalled",
+    detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
+    explainedBy: ["outage", "leader", "expire"],
+    rating(facts, found) {
+      if (has(found, ...ABANDONED, "held_long", "never_renewed")) return rateStuck(facts, found);
+      const isAnnounced = facts.hold.renewals === 0 && (facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
+      const isStuck = !isAnnounced && (facts.waiting?.longestMs ?? 0) >= BLOCKING_STUCK_MS;
+      return isStuck ? { status: "stuck", severity: "critical" } : { status: "blocking", severity: "warning" };
+    },
+    issue: "stuck",
+    evidence(facts, found) {
+      const { count = 0, longestMs = 0 } = facts.waiting ?? {};
+      const text = `${count} waiting for ${formatDuration(longestMs)} behind this holder.`;
+      const numbers = { waiters: count, stalledMs: longestMs, limitMs: findWaitLimitMs(facts, found) };
+      return { kind: "queue_stalled", text, numbers };
+    },
+    advice: (facts) =>
+      adviseOnUnidentified(facts) ??
+      investigate(
+        `Clients are waiting and the queue is not moving. Check whether ${nameHolder(facts)} is making progress. ${describeNextSteps(facts)}`,
+      ),
+  },
+  {
+    kind: "long_expiry",
+    detect: ({ heldMs, hold }) => heldMs !== null && hasLongTtl(hold),
+    explainedBy: ["leader", "expire"],
+    rating: { status: "expiry", severity: "warning" },
+    issue: "expiry",
+    evidence({ hold: { fullMs, length } }) {
+      if (fullMs === null || length === null) return null;
+      const text = `Unusually long TTL: ${formatDuration(fullMs)}. Typical TTL of ${readableKey(length.name)}: ${formatDuration(length.ms)}.`;
+      return { kind: "long_expiry", text, numbers: { fullMs, usualMs: length.ms, locks: length.locks } };
+    },
+    advice: () =>
+      investigate(
+        "The TTL is unusually long, which says nothing about the holder. Check whether a long job or a time slot needs it.",
+      ),
+  },
+  {
+    kind: "above_max_ttl",
+    detect: ({ maxTtlMs, hold: { fullMs } }) => maxTtlMs !== null && fullMs !== null && fullMs > maxTtlMs,
+    rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
+    issue: "expiry",
+    evidence({ maxTtlMs, hold: { fullMs } }) {
+      if (fullMs === null || maxTtlMs === null) return null;
+      const text = `TTL ${formatDuration(fullMs)} exceeds REDLOCK_MAX_TTL_MS (${formatDuration(maxTtlMs)}): the restart quarantine does not cover it.`;
+      return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
+    },
+    advice: () => investigate("The TTL exceeds REDLOCK_MAX_TTL_MS. Lower the client's TTL or raise the setting."),
+  },
+  {
+    kind: "possibly_held",
+    detect: ({ verdict }) => verdict.kind === "possibly_held",
+    rating: { status: "possibly_held", severity: "warning" },
+    issue: "unclear",
+    followsNodes: true,
+    advice: (facts) => adviseOnNodes(facts),
+  },
+  {
+    kind: "at_risk",
+    detect: ({ verdict }) => verdict.kind === "at_risk",
+    rating: ({ nodeCount }) => ({ status: "at_risk", severity: nodeCount === 1 ? null : "warning" }),
+    issue: "at_risk",
+    followsNodes: true,
+    advice: (facts, found) => adviseOnNodes(facts, has(found, "uneven_expiry")),
+  },
+  {
+    kind: "uneven_expiry",
+    detect: ({ unevenForMs }) =>
+      unevenForMs !== null && (unevenForMs >= UNEVEN_LASTS_MS || Math.max(UNPROVEN_MS, UNEVEN_LASTS_MS - unevenForMs)),
+    rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
+    issue: "expiry",
+    followsNodes: true,
+    evidence({ nodes, verdict, spreadMs }) {
+      const ends = nodes().flatMap(({ node, fingerprint, remainingMs }) =>
+        fingerprint === verdict.fingerprint && remainingMs !== null ? { node, remainingMs } : [],
+      );
+      const longestMs = Math.max(0, ...ends.map(({ remainingMs }) => remainingMs));
+      const reached = ends.filter(({ remainingMs }) => longestMs - remainingMs <= UNEVEN_MS).map(({ node }) => node);
+      const text = `TTLs differ by ${formatDuration(spreadMs)}. Longest on ${reached.join(", ")} (${reached.length} of ${ends.length} nodes).`;
+      const numbers = {
+        spreadMs,
+        longestMs,
+        shortestMs: longestMs - spreadMs,
+        reached: reached.length,
+        of: ends.length,
+      };
+      return { kind: "uneven_expiry", text, numbers };
+    },
+    advice: (facts) => adviseOnNodes(facts, true),
+  },
+];
+
+function detectAbsence(facts: LockFacts, status: "disconnected" | "unresponsive"): false | number {
+  return isHeld(facts) && facts.holder?.client.status === status && ABSENT_MS - facts.holder.statusForMs;
+}
+
+/** The limit counts as passed only when no unread change can be an earlier release. */
+function detectHeldFor({ heldMs, unreadMs }: LockFacts, limitMs: number | null): boolean | number {
+  if (heldMs === null || limitMs === null) return false;
+  return heldMs - unreadMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - heldMs);
+}
+
+/** Within a known hold time, waiting is normal however long it takes. */
+function findWaitLimitMs({ hold }: LockFacts, found: Found): number {
+  if (has(found, ...HOLDER_ABSENT, "held_long")) return BLOCKING_WHEN_OVERDUE_MS;
+  const isCovered = findHoldLimitMs(hold) !== null && !hasLongTtl(hold) && !has(found, ...ABANDONED);
+  return isCovered ? Number.POSITIVE_INFINITY : BLOCKING_MS;
+}
+
+/** A stuck lock is critical unless it clears by itself before it does much harm. It then stays critical, so that its alert lasts as long as it does. */
+function rateStuck(facts: LockFacts, found: Found): Rating {
+  const { previous, waiting, hold } = facts;
+  const isAbandoned = has(found, ...ABANDONED);
+  const patienceMs = isAbandoned && !waiting?.count ? CLEARS_LATE_MS : CLEARS_SOON_MS;
+  const clears = (isAbandoned || hold.renewals === 0) && measureTimeLeft(facts) <= patienceMs;
+  const wasCritical = previous?.status === "stuck" && previous.issue?.severity === "critical";
+  return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
+}
+
+function describeMinority({ verdict: { kind, votes }, nodes, nodeCount }: LockFacts): Evidence | null {
+  if (votes === 0) return null;
+  const quorum = quorumOf(nodeCount);
+  const isFree = nodes().filter(({ reading }) => reading === "free").length >= quorum;
+  const tokens = `${kind === "split" ? "No token on more than" : "Token on"} ${votes} of ${nodeCount} nodes`;
+  const text = `${tokens}, ${quorum} needed: not held, ${isFree ? "can be acquired" : "but blocks other clients"}.`;
+  return { kind: "minority", text, numbers: { votes, quorum, of: nodeCount } };
+}
+
+/** Only where every node was read and none of the keys can hold the lock by itself. */
+function adviseOnMinority({ verdict, layout, nodes }: LockFacts): SafeAdvice | null {
+  const blocks = (verdict.kind === "split" || verdict.kind === "leftover") && verdict.freeFromMs !== 0;
+  const isCertain = nodes().every(
+    ({ reading, isEnough, quarantined, notCounted }) =>
+      (reading === "token" || reading === "free") && isEnough !== true && !quarantined && notCounted === undefined,
+  );
+  if (!blocks || verdict.votes === 0 || layout?.locksOn === "one_server" || !isCertain) return null;
+  return forceExpire(
+    "No token has a quorum, but the keys block other clients.",
+    "Has every client stopped relying on these keys? If a node lost data, one may still be working.",
+  );
+}
+
+function adviseOnUnidentified({ holder, hold }: LockFacts): SafeAdvice | null {
+  if (holder !== null || hold.renewals === 0) return null;
+  return investigate(
+    "An unidentified holder keeps renewing the lock, and may be a leader. Run Trace (admin role) to find its connection, then check whether that process is making progress.",
+  );
+}
+
+function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
+  return (
+    adviseOnUnidentified(facts) ??
+    investigate(
+      `The lock was expected to be released or renewed sooner, but this may be a slow job. Check whether the holder is making progress. ${describeNextSteps(facts)}`,
+    )
+  );
+}

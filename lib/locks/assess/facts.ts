@@ -1,0 +1,99 @@
+import type { Certainty, IssueKind, LockStatusKind, Reading, Rule, Severity, Waiting } from "@/lib/contract";
+import type { Verdict } from "@/lib/engine/core";
+import type { Recognition } from "@/lib/masters/layouts";
+import type { HolderFacts } from "../clients/directory";
+import type { ResourceFacts } from "../timeline/history";
+import type { Deadlock } from "../waits/wait-graph";
+
+/** Everything that is known about one lock at one moment. Times are monotonic milliseconds. */
+export interface LockFacts {
+  readonly resource: string;
+  readonly now: number;
+  readonly verdict: Verdict;
+  readonly certainty: Certainty;
+  readonly layout: Recognition | null;
+  readonly isRevoked: boolean;
+  readonly nodeCount: number;
+  /** Costly, and only needed for texts and advice. */
+  nodes(): readonly Reading[];
+  /** Too few nodes vote for any client to renew a lock. */
+  readonly lacksQuorum: boolean;
+  /** The current hold, and what is usual for its name. */
+  readonly hold: ResourceFacts;
+  /** Null unless the lock is or may be held by a client. */
+  readonly heldMs: number | null;
+  /** Age of the oldest change on a reachable node that may be unread. It could be a renewal or a release. */
+  readonly unreadMs: number;
+  /** Difference between the earliest and the latest expiry of the holder's token. */
+  readonly spreadMs: number;
+  /** How long that difference is known to have been unusually large; null if it is not. */
+  readonly unevenForMs: number | null;
+  readonly maxTtlMs: number | null;
+  readonly holder: HolderFacts | null;
+  /** Clients that were seen to wait behind this holder. */
+  readonly waiting: Waiting | null;
+  readonly deadlock: Deadlock | null;
+  /** Every key is one that a force-expire was meant to delete. */
+  readonly isForceExpireUnfinished: boolean;
+  readonly rule: Rule | null;
+  readonly areRulesLoaded: boolean;
+  /** The last assessment of the same hold. */
+  readonly previous: Assessment | null;
+}
+
+/** What makes a condition expected, so that it raises no issue. */
+export type Explanation = "outage" | "leader" | "expire" | "long_ttl";
+
+/** What a condition means for its lock. Without a severity it raises no issue. */
+export interface Rating {
+  readonly status: LockStatusKind | null;
+  readonly severity: Severity | null;
+}
+
+export interface Condition extends Rating {
+  readonly kind: string;
+  readonly since: number;
+  readonly explainedBy: Explanation | null;
+}
+
+export interface Assessment {
+  readonly status: LockStatusKind;
+  /** In the order of the table, worst first. */
+  readonly conditions: readonly Condition[];
+  /** Null for a healthy lock and for a possible one. */
+  readonly issue: LockIssue | null;
+  /** When time alone will add a condition; infinite if never. */
+  readonly reassessAt: number;
+}
+
+export interface LockIssue {
+  readonly kind: IssueKind;
+  readonly severity: Severity;
+  /** The same for all locks with one cause. Alerts are stored under its hash. */
+  readonly groupKey: string;
+  readonly since: number;
+  /** If a node has failed, the lock belongs to that node's issue instead. */
+  readonly followsNodes: boolean;
+  readonly isForceExpireUnfinished: boolean;
+}
+
+/** Whether a condition applies and nothing explains it. */
+export function has(
+  conditions: readonly Pick<Condition, "kind" | "explainedBy">[],
+  ...kinds: readonly string[]
+): boolean {
+  return conditions.some(({ kind, explainedBy }) => explainedBy === null && kinds.includes(kind));
+}
+
+export function isHeld({ verdict: { kind } }: Pick<LockFacts, "verdict">): boolean {
+  return kind === "held" || kind === "at_risk";
+}
+
+/** Time until others can acquire the lock; infinite if never, or unknown. */
+export function measureTimeLeft({ verdict }: Pick<LockFacts, "verdict">): number {
+  return verdict.freeFromMs ?? Number.POSITIVE_INFINITY;
+}
+
+export function isSilent({ holder }: Pick<LockFacts, "holder">): boolean {
+  return holder?.client.status === "disconnected" || holder?.client.status === "unresponsive";
+}

@@ -1,0 +1,60 @@
+// The building blocks of advice.
+
+import { type Advice, describeClient } from "@/lib/contract";
+import type { LockFacts } from "./facts";
+
+/** Waiting this long for a key to expire is quicker and safer than any action. */
+export const EXPIRES_SOON_MS = 10_000;
+
+/** A destructive action cannot be advised without a check. */
+export type SafeAdvice = Advice &
+  ({ readonly action: Exclude<Advice["action"], "revoke" | "force_expire"> } | { readonly check: string });
+
+export const none = (reason: string): SafeAdvice => ({ action: "none", reason, check: null });
+export const wait = (reason: string): SafeAdvice => ({ action: "wait", reason, check: null });
+export const investigate = (reason: string): SafeAdvice => ({ action: "investigate", reason, check: null });
+export const forceExpire = (reason: string, check: string): SafeAdvice => ({ action: "force_expire", reason, check });
+
+export const IF_EXITED =
+  "If it has exited and the lock is not meant to outlive it, force-expire the lock or wait for its TTL.";
+
+export function workStopped(holder: string): string {
+  return `Has the work of ${holder} stopped, or are its writes protected by a fencing token?`;
+}
+
+export function nameHolder({ holder }: LockFacts): string {
+  return holder === null ? "the holder" : describeClient(holder.client);
+}
+
+/** How to check on a holder, and what follows from the answer. */
+export function describeNextSteps({ holder, hold }: LockFacts): string {
+  if (holder?.client.status === "responsive") return "Its process is running, so look at its logs.";
+  if (holder !== null) return `Look at the logs of its process. ${IF_EXITED}`;
+  const trace = hold.renewals > 0 ? "with a Trace (admin role) that spans a renewal, or " : "";
+  return `Find its process ${trace}by searching your application's logs for the lock name or its job. ${IF_EXITED}`;
+}
+
+export function hasLastingKey({ nodes }: LockFacts): boolean {
+  return nodes().some(
+    ({ type, remainingMs }) => type !== null && (remainingMs === null || remainingMs > EXPIRES_SOON_MS),
+  );
+}
+
+/** For a condition of the nodes, not of the holder. */
+export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvice {
+  const nodes = facts.nodes();
+  const read = nodes.filter(({ reading }) => reading !== "unknown");
+  const differ = areTtlsUneven || new Set(read.map(({ fingerprint, type }) => fingerprint ?? type)).size > 1;
+  if (read.length < nodes.length)
+    return investigate(
+      `Some nodes did not respond or could not be read. Restore them first.${differ ? " The other nodes do not all report the same key and TTL." : ""}`,
+    );
+  // A single server counts unless it is a replica without a link to its primary.
+  if (nodes.length === 1 && nodes[0]?.notCounted !== undefined)
+    return investigate(
+      "The server is a replica with no link to its primary, so its keys may be out of date. Restore replication, or connect to the primary.",
+    );
+  if (!differ && nodes.some(({ notCounted, quarantined }) => notCounted !== undefined || quarantined))
+    return investigate("The nodes agree, but not all of their votes count. Check the condition of each node.");
+  return investigate("The nodes do not all report the same key and TTL. Check them and the client's connections.");
+}

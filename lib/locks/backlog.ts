@@ -1,0 +1,58 @@
+/** The resources that wait to be assessed: single ones, and all of them after a change of the nodes or the rules. */
+export class Backlog {
+  readonly #listAll: () => Iterable<string>;
+  readonly #countAll: () => number;
+  readonly #changed = new Set<string>();
+  /** Iterated, not copied: copying a hundred thousand names would take a tenth of a second. */
+  #round: Iterator<string> | null = null;
+  #roundDone = 0;
+  /** The round under way is finished first, or its last resources might never be reached. */
+  #isRoundWanted = false;
+
+  constructor(listAll: () => Iterable<string>, countAll: () => number) {
+    this.#listAll = listAll;
+    this.#countAll = countAll;
+  }
+
+  /** An estimate while a round is under way. */
+  get size(): number {
+    const wanted = this.#isRoundWanted ? this.#countAll() : 0;
+    return this.#changed.size + (this.#round === null ? wanted : Math.max(1, this.#countAll() - this.#roundDone));
+  }
+
+  add(resource: string): void {
+    this.#changed.add(resource);
+  }
+
+  addAll(): void {
+    this.#isRoundWanted = true;
+  }
+
+  /** The resource was assessed. */
+  drop(resource: string): void {
+    this.#changed.delete(resource);
+  }
+
+  /** Takes up to `max` resources, the changed ones first. */
+  take(max: number): { readonly changed: readonly string[]; readonly others: readonly string[] } {
+    const changed: string[] = [];
+    for (const resource of this.#changed) {
+      if (changed.length === max) break;
+      changed.push(resource);
+      this.#changed.delete(resource);
+    }
+    if (this.#round === null && this.#isRoundWanted) {
+      this.#isRoundWanted = false;
+      this.#round = this.#listAll()[Symbol.iterator]();
+      this.#roundDone = 0;
+    }
+    const others: string[] = [];
+    while (this.#round !== null && changed.length + others.length < max) {
+      const { value, done } = this.#round.next();
+      if (done === true) this.#round = null;
+      else others.push(value);
+    }
+    this.#roundDone += others.length;
+    return { changed, others };
+  }
+}

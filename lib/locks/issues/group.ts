@@ -1,0 +1,239 @@
+import {
+  type Advice,
+  BULK_ITEMS_MAX,
+  CAUSE_KINDS,
+  type Cause,
+  type Cluster,
+  describeClient,
+  EVIDENCE_KINDS,
+  namePatternOf,
+  resourceIdOf,
+  VERDICTS,
+  type Waiting,
+} from "@/lib/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
+import type { LockIssue } from "../assess/facts";
+import { investigate } from "../assess/phrases";
+import type { LockRow } from "../list/row";
+import { listNodeIssues, type NodeIssue } from "./node-issues";
+
+/** The locks of one cause. */
+interface Group
+  extends Omit<NodeIssue, "severity">,
+    Pick<Cause, "severity" | "forceExpireUnfinished" | "locksListedSeparately"> {
+  /** Of the locks' names; null where the cause is about nodes or processes. */
+  readonly pattern: string | null;
+  readonly locks: LockRow[];
+  /** Monotonic milliseconds. */
+  since: number;
+  /** When the last of the locks becomes free; infinite = never, or not known. */
+  freeAt: number;
+}
+
+/** An issue without its advice and texts, which are too costly to compute for thousands. */
+export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
+  readonly locks: readonly { readonly resource: string }[];
+  /** @param itemsMax number of locks to name */
+  describe(itemsMax: number): Cause;
+}
+
+export interface Grouping {
+  /** Monotonic milliseconds. */
+  readonly now: number;
+  /** When each issue of the last grouping began, by its key. Updated in place. */
+  readonly began: Map<string, number>;
+  toEpoch(at: number): number;
+  adviseLock(resource: string): Advice;
+  countWaiting(lock: LockRow): Waiting | null;
+}
+
+/** Kinds whose advice is that of one lock, which is listed first: the one whose action comes first here. */
+const LEADING_ACTIONS: Partial<Record<Cause["kind"], readonly Advice["action"][]>> = {
+  // One lock is enough, so the least disruptive step wins.
+  deadlock: ["wait", "request_release", "revoke"],
+  // The check is about the process, so it also covers the locks that nobody waits for.
+  client: ["force_expire", "investigate"],
+};
+const NAMES_MAX = 3;
+const EACH_LOCK = investigate("Advice may differ between these locks. Open each lock to see its advice.");
+
+/** Groups the assessed locks by their cause, most urgent first. A lock whose only conditions follow from a node's failure belongs to that node's issue. */
+export function listIssues(locks: Iterable<LockRow>, cluster: Cluster, grouping: Grouping): Issue[] {
+  const { now, began } = grouping;
+  const troubled = listNodeIssues(cluster).map(
+    (issue): Group => ({ ...issue, pattern: null, locks: [], since: now, freeAt: 0 }),
+  );
+  const groups = new Map(troubled.map((group) => [group.key, group]));
+  const byNode = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
+  for (const lock of locks) {
+    const { issue } = lock.assessment;
+    if (issue === null) continue;
+    const failure = findNodeFailure(lock, byNode);
+    const group = (issue.followsNodes ? failure : undefined) ?? groups.get(issue.groupKey) ?? createGroup(lock, issue);
+    groups.set(group.key, group);
+    group.locks.push(lock);
+    group.freeAt = Math.max(group.freeAt, lock.at + (lock.freeFromMs ?? Number.POSITIVE_INFINITY));
+    if (group === failure) continue;
+    if (failure !== undefined) failure.locksListedSeparately = (failure.locksListedSeparately ?? 0) + 1;
+    if (issue.severity === "critical") group.severity = "critical";
+    group.since = Math.min(group.since, issue.since);
+  }
+  for (const group of groups.values()) group.since = Math.min(group.since, began.get(group.key) ?? now);
+  began.clear();
+  for (const { key, since } of groups.values()) began.set(key, since);
+  return [...groups.values()].sort(byUrgency).map((group) => ({
+    id: idOf(group),
+    kind: group.kind,
+    severity: group.severity,
+    locks: group.locks,
+    describe: (itemsMax) => describeGroup(group, itemsMax, grouping),
+  }));
+}
+
+function createGroup(
+  { resource }: LockRow,
+  { kind, severity, groupKey, since, isForceExpireUnfinished }: LockIssue,
+): Group {
+  const pattern = kind in LEADING_ACTIONS ? null : (namePatternOf(resource) ?? resource);
+  const forceExpireUnfinished = isForceExpireUnfinished || undefined;
+  return {
+    key: groupKey,
+    kind,
+    severity,
+    since,
+    pattern,
+    forceExpireUnfinished,
+    nodes: [],
+    trouble: null,
+    locks: [],
+    freeAt: 0,
+  };
+}
+
+function findNodeFailure({ states }: LockRow, byNode: ReadonlyMap<string, Group>): Group | undefined {
+  if (byNode.size === 0) return undefined;
+  const silent = states.find(({ node, silent }) => silent !== null && byNode.has(node));
+  // A node that answers but may not vote, such as a quarantined one.
+  const barred = states.find(({ node }) => !["slow", "faulty"].includes(byNode.get(node)?.trouble ?? "slow"));
+  return byNode.get((silent ?? barred)?.node ?? "");
+}
+
+function idOf({ kind, key }: Group): string {
+  return `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`;
+}
+
+function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Cause {
+  const { kind, pattern, trouble, locks, freeAt } = group;
+  const { now, adviseLock } = grouping;
+  const clients = new Map(trouble === null ? locks.map(({ client }) => [client?.id, client]) : []);
+  const [firstClient] = clients.values();
+  const client = (clients.size === 1 && firstClient) || undefined;
+  const service =
+    kind === "client" && firstClient && !client ? { name: firstClient.name, processes: clients.size } : undefined;
+  // A check names one process, so it cannot cover a service.
+  const order = service ? undefined : LEADING_ACTIONS[kind];
+  const leading = order && pickByAdvice(locks, order, adviseLock);
+  const first = (leading ? [leading, ...locks.filter((lock) => lock !== leading)] : locks).slice(0, itemsMax);
+  const counts = Object.fromEntries(VERDICTS.map((verdict) => [verdict, 0])) as Cause["counts"];
+  for (const { verdict } of locks) counts[verdict] += 1;
+  const evidence = new Set(locks.flatMap((lock) => lock.evidence.map((each) => each.kind)));
+  const names = pattern === null ? listNames(locks) : locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
+  return {
+    id: idOf(group),
+    kind,
+    severity: group.severity,
+    since: grouping.toEpoch(group.since),
+    waiting: sumWaiting(locks.map(grouping.countWaiting)),
+    locks: locks.length,
+    locksListedSeparately: group.locksListedSeparately,
+    counts,
+    names: trouble === null ? names : null,
+    holder: client ? describeClient(client) : pattern === null ? null : (locks[0]?.holderProcess ?? null),
+    client,
+    service,
+    nodes: group.nodes,
+    trouble,
+    troubles: group.troubles,
+    unconfirmed: group.unconfirmed,
+    shardOutage: group.shardOutage,
+    forceExpireUnfinished: group.forceExpireUnfinished,
+    search:
+      kind === "client"
+        ? `is:stuck process:${client?.id ?? quote(service?.name ?? "")}`
+        : describeSearch(group, counts),
+    advice: service
+      ? adviseOnService(locks, adviseLock)
+      : trouble === null
+        ? adviseGroup(leading ? [leading] : locks, adviseLock)
+        : null,
+    evidence: EVIDENCE_KINDS.filter((each) => evidence.has(each)),
+    freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
+    items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
+  };
+}
+
+function sumWaiting(all: readonly (Waiting | null)[]): Waiting | null {
+  const known = all.filter((waiting) => waiting !== null);
+  const count = known.reduce((sum, waiting) => sum + waiting.count, 0);
+  // Nobody waits only if that is known of every lock.
+  if (count === 0 && (known.length < all.length || all.length === 0)) return null;
+  return { count, longestMs: known.reduce((longestMs, waiting) => Math.max(longestMs, waiting.longestMs), 0) };
+}
+
+/** Anything but `investigate` must hold for every lock, since operators act on the whole group. */
+function adviseGroup(locks: readonly LockRow[], adviseLock: Grouping["adviseLock"]): Advice | null {
+  if (locks[0] === undefined) return null;
+  const advice = adviseLock(locks[0].resource);
+  if (advice.action === "investigate") return advice;
+  if (locks.length > BULK_ITEMS_MAX) return EACH_LOCK;
+  const isSame = ({ reason, check }: Advice): boolean => reason === advice.reason && check === advice.check;
+  return locks.slice(1).every(({ resource }) => isSame(adviseLock(resource))) ? advice : EACH_LOCK;
+}
+
+function adviseOnService(locks: readonly LockRow[], adviseLock: Grouping["adviseLock"]): Advice {
+  const advice = adviseGroup(locks, adviseLock);
+  if (advice?.action === "wait") return advice;
+  return investigate(
+    "Several processes of one service cannot be reached, as after a deployment. Their locks expire by themselves. If no deployment or restart explains it, check whether the processes are still running.",
+  );
+}
+
+/** The lock whose advice comes first in `order`, among as many as one action takes. */
+function pickByAdvice(
+  locks: readonly LockRow[],
+  order: readonly Advice["action"][],
+  adviseLock: Grouping["adviseLock"],
+): LockRow | undefined {
+  const actions = locks.slice(0, BULK_ITEMS_MAX).map(({ resource }) => adviseLock(resource).action);
+  const best = order.find((action) => actions.includes(action));
+  return locks[best === undefined ? 0 : actions.indexOf(best)];
+}
+
+/** "a, b", or with many locks their patterns: "orders:*, report, …". */
+function listNames(locks: readonly LockRow[]): string {
+  const shorten = (resource: string): string => (locks.length > NAMES_MAX ? namePatternOf(resource) : null) ?? resource;
+  const names = [...new Set(locks.map(({ resource }) => shorten(resource)))].sort();
+  return (names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names).join(", ");
+}
+
+function describeSearch({ kind, pattern }: Group, counts: Cause["counts"]): string {
+  if (kind === "deadlock") return "evidence:deadlock";
+  if (pattern === null) return "is:problem";
+  const name = quote(pattern.replace(/\*$/, ""));
+  const verdicts = `verdict:${VERDICTS.filter((verdict) => counts[verdict] > 0).join()}`;
+  const flag = { split: verdicts, leftover: verdicts, no_expiry: "no-expiry" }[kind as string];
+  return `${flag ?? "is:problem"}${name === '""' ? "" : ` ${name}`}`;
+}
+
+/** A quote cannot be searched for, so a name with one is found by the part before it. */
+function quote(name: string): string {
+  return `"${name.split('"')[0]}"`;
+}
+
+/** Critical issues first. Of two of the same kind, the one that lasts longer by itself comes first. */
+function byUrgency(a: Group, b: Group): number {
+  if (a.severity !== b.severity) return a.severity === "critical" ? -1 : 1;
+  const kinds = CAUSE_KINDS.indexOf(a.kind) - CAUSE_KINDS.indexOf(b.kind);
+  if (kinds !== 0 || a.freeAt !== b.freeAt) return kinds || (a.freeAt > b.freeAt ? -1 : 1);
+  return b.locks.length - a.locks.length || (a.key < b.key ? -1 : 1);
+}

@@ -1,0 +1,64 @@
+import {
+  assessAvailability,
+  type Cause,
+  type Cluster,
+  type ClusterNode,
+  describeShardOutage,
+  describeUnknownRoles,
+  NODE_TROUBLES,
+} from "@/lib/contract";
+
+type Trouble = NonNullable<Cause["trouble"]>;
+
+export interface NodeIssue
+  extends Pick<Cause, "kind" | "severity" | "nodes" | "trouble" | "troubles" | "unconfirmed" | "shardOutage"> {
+  readonly key: string;
+}
+
+/** The states that a failed node passes through until it votes again. */
+const FAILURE_STAGES: readonly Trouble[] = ["down", "loading", "quarantined"];
+
+/**
+ * Failed nodes are one cause, which keeps its ID while they recover. Without a quorum it includes every unavailable or drained node.
+ * Other nodes share a cause when their problem is the same.
+ */
+export function listNodeIssues(cluster: Cluster): readonly NodeIssue[] {
+  const { canLose } = assessAvailability(cluster);
+  const hasQuorum = canLose >= 0;
+  const blocksQuorum = (node: ClusterNode): boolean => !hasQuorum && !node.voting && !node.openToOthers && !node.isCopy;
+  const byKey = new Map<string, ClusterNode[]>();
+  for (const node of cluster.nodes) {
+    const trouble = troubleOf(node);
+    if (trouble === null) continue;
+    const isPartOfOutage = blocksQuorum(node) || (trouble === "drained" && cluster.canLose < 0);
+    const key = `nodes ${FAILURE_STAGES.includes(trouble) || isPartOfOutage ? "down" : trouble}`;
+    byKey.set(key, [...(byKey.get(key) ?? []), node]);
+  }
+  return [...byKey].map(([key, members]) => {
+    const troubles = NODE_TROUBLES.map((trouble) => ({
+      trouble,
+      nodes: members.filter((node) => troubleOf(node) === trouble).map(({ id }) => id),
+    })).filter(({ nodes }) => nodes.length > 0);
+    const isOutage = members.some(blocksQuorum);
+    return {
+      key,
+      severity: isOutage || (canLose === 0 && members.some(({ voting }) => !voting)) ? "critical" : "warning",
+      kind: isOutage ? "no_quorum" : "nodes",
+      nodes: members.map(({ id }) => id),
+      trouble: troubles[0]?.trouble ?? null,
+      troubles: troubles.length > 1 ? troubles : undefined,
+      unconfirmed: isOutage && describeUnknownRoles(cluster) !== undefined ? true : undefined,
+      shardOutage: members.length === 1 ? describeShardOutage(members[0]) : undefined,
+    };
+  });
+}
+
+function troubleOf({ state, condition, voting, process, faults, openToOthers, isCopy }: ClusterNode): Trouble | null {
+  if (state === "down" || (process !== null && process.state !== "running")) return "down";
+  if (state === "loading") return "loading";
+  if (condition === "quarantined" || condition === "drained") return condition;
+  if ((openToOthers || isCopy) && faults.length === 0) return null;
+  if (!voting) return "not_voting";
+  if (state === "slow") return "slow";
+  return faults.length > 0 ? "faulty" : null;
+}

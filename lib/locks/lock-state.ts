@@ -1,0 +1,82 @@
+import { type LockState, resourceIdOf, type Waiting } from "@/lib/contract";
+import { findResemblance } from "@/lib/masters/layouts";
+import { listActions } from "./assess/actions";
+import { describeEvidence } from "./assess/assess";
+import type { Assessment, LockFacts } from "./assess/facts";
+import { findBaseline } from "./assess/limits";
+import { toEpoch, type ViewContext } from "./context";
+import type { NodeKeyState } from "./mirror/key-state";
+import type { Known } from "./verdict/claims";
+import { layoutOf } from "./verdict/view";
+
+/** One reading of a lock, with what follows from it. */
+export interface AssessedLock {
+  readonly states: readonly NodeKeyState[];
+  readonly known: Known;
+  readonly confirmedBy: LockState["confirmedBy"];
+  readonly facts: LockFacts;
+  readonly assessment: Assessment;
+}
+
+/** The lock as the API returns it. Decides nothing. */
+export function toLockState(
+  { states, known, confirmedBy, facts, assessment }: AssessedLock,
+  context: ViewContext,
+): LockState {
+  const { resource, verdict, layout, hold } = facts;
+  const { fingerprint } = verdict;
+  const keys = states.map(({ key }) => key);
+  return {
+    id: resourceIdOf(resource),
+    resource,
+    readAt: context.readAt,
+    layout: layout === null ? null : layoutOf(layout, verdict, known),
+    certainty: facts.certainty,
+    confirmedBy,
+    resemblance: confirmedBy === null ? findResemblance(resource, keys) : undefined,
+    verdict: verdict.kind,
+    status: assessment.status,
+    severity: assessment.issue?.severity ?? null,
+    waiting: countWaiting(facts, context),
+    actions: listActions(facts),
+    holder:
+      fingerprint === null
+        ? null
+        : {
+            fingerprint,
+            label: layout?.holderLabel ?? null,
+            shortLabel: layout?.holderProcess,
+            client: facts.holder?.client ?? null,
+          },
+    votes: verdict.votes,
+    margin: verdict.margin,
+    heldForAtLeastMs: round(verdict.heldForAtLeastMs),
+    freeFromMs: round(verdict.freeFromMs),
+    noExpiry: verdict.noExpiry,
+    firstSeenAt: hold.firstSeenAt === null ? null : toEpoch(hold.firstSeenAt, context),
+    renewals: hold.renewals,
+    fullMs: round(hold.fullMs),
+    usualHoldMs: findBaseline(hold)?.holdMs ?? null,
+    revoked: facts.isRevoked,
+    evidence: describeEvidence(facts, assessment),
+    nodes: [...facts.nodes()],
+  };
+}
+
+/** Includes waiters that have only just been reported, and those of a lock without a holder. */
+export function countWaiting(
+  { resource, waiting, holder }: Pick<LockFacts, "resource" | "waiting" | "holder">,
+  { clients }: ViewContext,
+): Waiting | null {
+  if (waiting !== null) return waiting;
+  const reported = clients?.listWaiters(resource) ?? [];
+  if (reported.length === 0 && holder?.client.status !== "responsive") return null;
+  return {
+    count: reported.length,
+    longestMs: Math.min(reported[0]?.waitingMs ?? 0, holder?.heldMs ?? Number.POSITIVE_INFINITY),
+  };
+}
+
+function round(ms: number | null): number | null {
+  return ms === null ? null : Math.round(ms);
+}

@@ -1,0 +1,135 @@
+import type { InventoryOptions } from "../inventory-options";
+import type { Pace } from "../pace";
+import { waitAtMost } from "../timing";
+import { Admission, type AdmissionHints } from "./admission";
+import type { ColumnListener, NodeColumn } from "./column";
+import type { NodeKeyState } from "./key-state";
+import { KeyTable } from "./key-table";
+import { Patterns } from "./patterns";
+import { NodeWatch } from "./watch";
+
+/** A turn of the loop waits this long for a slow node. Its changes then belong to a later turn. */
+const COLLECT_MS_MAX = 150;
+/** How long a request waits for a fresher reading. */
+const FRESHEN_MS_MAX = 250;
+/** A request waits for a new scan of a polled node when the last one is older. */
+const FRESH_MS = 300;
+/** When the first scan takes longer, locks are shown as they are found. */
+const FIRST_SCAN_MS = 1500;
+/** After the first node, the others have this long before locks are assessed without them. */
+const OTHERS_MS = 500;
+/** Between two scans for missed changes. */
+const VERIFY_EVERY_MS = 30_000;
+
+interface MirrorSetup extends InventoryOptions, AdmissionHints {
+  readonly pace: Pace;
+  readonly listener: ColumnListener;
+  /** Whether any lock was listed since the start. */
+  hasListed(): boolean;
+}
+
+/** A local copy of the keys of all nodes. It reads and stores, and decides nothing about a lock. */
+export class Mirror {
+  readonly table: KeyTable;
+  readonly patterns: Patterns;
+  readonly admission: Admission;
+  readonly watches: readonly NodeWatch[];
+  readonly columns: readonly NodeColumn[];
+  readonly #setup: MirrorSetup;
+  #isStopped = false;
+
+  constructor(setup: MirrorSetup) {
+    const { masters, isShared = false, verifyEveryMs = VERIFY_EVERY_MS } = setup;
+    this.#setup = setup;
+    this.table = new KeyTable(masters.length, setup.rowsMax, setup.memoryBytes);
+    this.patterns = new Patterns(setup.patterns, setup.rules);
+    const parts = { ...setup, table: this.table, patterns: this.patterns, isShared, verifyEveryMs };
+    this.admission = new Admission(parts);
+    this.watches = masters.map(
+      (master, nodeIndex) => new NodeWatch({ ...parts, admission: this.admission, master, nodeIndex }),
+    );
+    this.columns = this.watches.map(({ column }) => column);
+  }
+
+  /** Resolves when each node was read, or when it is time to show the locks found so far. */
+  async start(): Promise<void> {
+    const { clock } = this.#setup;
+    const firstReadings = this.watches.map((watch) => watch.nextReading());
+    for (const watch of this.watches) void watch.run();
+    let isAnyRead = false;
+    const first = Promise.race(firstReadings).then(() => {
+      isAnyRead = true;
+    });
+    do await waitAtMost(clock, FIRST_SCAN_MS, first);
+    while (!isAnyRead && !this.#isStopped && !this.columns.some(({ hasScanBegun }) => hasScanBegun));
+    await waitAtMost(clock, OTHERS_MS, Promise.all(firstReadings));
+    for (const column of this.columns) column.showEarly();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const watch of this.watches) watch.stop();
+  }
+
+  /** Reads the keys that were reported as changed. */
+  collect(): Promise<void> {
+    const needsProof = this.table.nextExpiryAt <= this.#setup.clock.now();
+    const reads = this.watches.map((watch) => {
+      const read = watch.readChanges(needsProof);
+      return watch.isFollowing && !watch.column.isSilent ? read : null;
+    });
+    return waitAtMost(this.#setup.clock, COLLECT_MS_MAX, Promise.all(reads));
+  }
+
+  /** Waits a moment until every node is known as it is now, or nearly so where it is polled. */
+  freshen(): Promise<void> {
+    return waitAtMost(
+      this.#setup.clock,
+      FRESHEN_MS_MAX,
+      Promise.all(this.watches.map((watch) => watch.freshen(FRESH_MS))),
+    );
+  }
+
+  /** Removes expired keys, as far as no unread change can be their renewal. @returns their resources */
+  expire(): readonly string[] {
+    const tracked = this.watches.filter(({ isCurrent, column }) => isCurrent && !column.isSilent);
+    return this.table.expire(
+      Math.min(this.#setup.clock.now(), ...tracked.map(({ changesReadUntil }) => changesReadUntil)),
+    );
+  }
+
+  /** Reads what an assessment of these resources lacks: `changed` on the polled nodes, and new names on the nodes that may have skipped them. */
+  async complete(changed: readonly string[], others: readonly string[] = []): Promise<void> {
+    const polled = this.watches.filter(({ isCurrent, column }) => !isCurrent && !column.isSilent);
+    if (changed.length > 0 && polled.length > 0) await Promise.all(polled.map(({ column }) => column.read(changed)));
+    await this.#readSkipped([...changed, ...others]);
+  }
+
+  needsReading(resource: string): boolean {
+    return this.columns.some((column) => column.needsReading(resource));
+  }
+
+  /** Reads resources on the nodes that answer. @returns false if one of those failed without becoming unreachable */
+  async reread(resources: readonly string[]): Promise<boolean> {
+    const answering = this.columns.filter(({ isSilent }) => !isSilent);
+    const answers = await Promise.all(answering.map((column) => column.read(resources)));
+    await this.#readSkipped(resources);
+    return answering.every(({ isSilent }, index) => isSilent || answers[index]?.kind === "readings");
+  }
+
+  /** Reads resources on every node, whether they are mirrored or not. @returns each resource node by node */
+  async readNow(resources: readonly string[]): Promise<ReadonlyMap<string, readonly NodeKeyState[]>> {
+    const answers = await Promise.all(this.columns.map((column) => column.readNow(resources)));
+    await this.#readSkipped(resources);
+    return new Map(resources.map((resource) => [resource, answers.flatMap((answer) => answer.get(resource) ?? [])]));
+  }
+
+  async #readSkipped(resources: readonly string[]): Promise<void> {
+    await Promise.all(
+      this.columns.map((column) => {
+        const skipped = resources.filter((resource) => column.needsReading(resource));
+        return skipped.length === 0 ? null : column.read(skipped);
+      }),
+    );
+  }
+}

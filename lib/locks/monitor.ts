@@ -1,0 +1,293 @@
+import type { Scan } from "@/lib/contract";
+import { Backlog } from "./backlog";
+import { ClientRegistry } from "./clients/registry";
+import { contextOf, membershipOf, type ViewContext } from "./context";
+import { createQueueReader } from "./detail/waiters";
+import type { InventoryOptions } from "./inventory-options";
+import type { LockRow } from "./list/row";
+import { LockStore } from "./lock-store";
+import { Mirror } from "./mirror/mirror";
+import type { NodeWatch } from "./mirror/watch";
+import { IDLE_CHECK_MS, Pace } from "./pace";
+import { Publisher } from "./publisher";
+import { ServerChanges } from "./timeline/server-changes";
+import { coalesce, sleep, waitAtMost } from "./timing";
+import type { QueueReader } from "./waits/queues";
+
+const TURN_MS = 250;
+/** This many locks are assessed at a time, in a few milliseconds. Requests are answered in between. */
+const SLICE = 250;
+/** With more locks than this waiting to be read or assessed, the list says that it is behind. */
+const BEHIND = 1000;
+/** A lock that stays listed for this time keeps the console active. */
+const LASTING_MS = 400;
+/** How long a request waits for the clients, so that a slow node does not delay it. */
+export const CLIENTS_MS_MAX = 300;
+/** A smaller difference between two readings of both clocks is not a step of the wall clock. */
+const CLOCK_STEP_MS = 50;
+
+/** The one loop of a cluster: it reads what has changed, updates and assesses those locks, and publishes the difference. */
+export class Monitor {
+  readonly mirror: Mirror;
+  readonly store: LockStore;
+  readonly clients: ClientRegistry;
+  readonly publisher: Publisher;
+  readonly pace: Pace;
+  readonly #options: InventoryOptions;
+  readonly #backlog: Backlog;
+  readonly #queueReader: QueueReader;
+  readonly #serverChanges = new ServerChanges();
+  readonly #unsubscribes: (() => void)[] = [];
+  #state: "starting" | "open" | "stopped" = "starting";
+  #cancelTurn = (): void => undefined;
+  #statusAt = Number.NEGATIVE_INFINITY;
+  #statusRead: Promise<unknown> = Promise.resolve();
+  #nodeStates = "";
+  #epochOffsetMs = Number.NEGATIVE_INFINITY;
+  #hasListed = false;
+
+  constructor(options: InventoryOptions) {
+    const { masters, clock } = options;
+    this.#options = options;
+    this.store = new LockStore(options);
+    this.#queueReader = createQueueReader(masters, options.layouts);
+    this.pace = new Pace(clock, options.idleCheckMs ?? IDLE_CHECK_MS, () => this.#applyPace());
+    const rows = this.store.rows.all;
+    const add = (resource: string): void => this.#backlog.add(resource);
+    this.mirror = new Mirror({
+      ...options,
+      pace: this.pace,
+      listener: {
+        keyChanged: add,
+        keySkipped: (key) => this.clients.records.noteKey(key),
+        reachabilityChanged: () => this.#backlog.addAll(),
+      },
+      hasListed: () => this.#hasListed || rows.size > 0,
+      findCertainty: (resource) => rows.get(resource)?.certainty,
+      isClientToken: (fingerprint) => this.clients.records.owners.has(fingerprint),
+      isClient: (clientId) => this.clients.records.clients.has(clientId),
+    });
+    const { mirror, store } = this;
+    this.#backlog = new Backlog(
+      function* () {
+        yield* mirror.table.resources();
+        for (const resource of rows.keys()) if (mirror.table.find(resource) === undefined) yield resource;
+      },
+      () => Math.max(mirror.table.size, rows.size),
+    );
+    this.clients = new ClientRegistry({
+      ...options,
+      rows,
+      isVisible: (resource) => mirror.patterns.keeps(resource, false),
+      readLocks: (resources) => mirror.readNow(resources),
+      onChange: (resource) => this.reassess(resource),
+    });
+    this.publisher = new Publisher({
+      clock,
+      mirror,
+      store,
+      context: () => this.context(),
+      scan: () => this.scan(),
+      postpone: add,
+    });
+    if (options.rules !== undefined) this.#unsubscribes.push(options.rules.onChange(() => this.#applyRules()));
+  }
+
+  async #turn(): Promise<void> {
+    await this.mirror.collect();
+    await this.#assessBacklog();
+    if (!this.isOpen) return;
+    void this.publisher.resolveDoubts();
+    await this.#adjustPace();
+    this.#pollStatus();
+  }
+
+  readonly #assessBacklog = coalesce(async (): Promise<void> => {
+    if (!this.isOpen) return;
+    const { clock } = this.#options;
+    const startedAt = clock.now();
+    this.#addDue();
+    for (;;) {
+      const { changed, others } = this.#backlog.take(SLICE);
+      await this.mirror.complete(changed, others);
+      for (const resource of changed) this.#backlog.drop(resource);
+      this.publisher.publish([...changed, ...others]);
+      this.#hasListed ||= this.store.rows.all.size > 0;
+      if (changed.length + others.length < SLICE || clock.now() - startedAt >= TURN_MS || !this.isOpen) return;
+      await sleep(clock, 0);
+    }
+  });
+
+  /** Adds the locks that time or the states of the nodes have changed. */
+  #addDue(): void {
+    const { columns } = this.mirror;
+    const context = this.context();
+    const { incidents } = this.#options;
+    const membership = membershipOf(
+      columns.map(({ master }) => ({ node: master.id })),
+      context,
+    );
+    const nodeStates = `${membership} ${columns.map(({ isSilent, scan }) => isSilent && scan.problem)}`;
+    if (nodeStates !== this.#nodeStates) this.#backlog.addAll();
+    this.#nodeStates = nodeStates;
+    if (this.#backlog.size === 0) this.#serverChanges.forgetScanned(columns);
+    incidents?.tick(context.now, context.readAt);
+    for (const resource of [...this.mirror.expire(), ...(incidents?.wanted() ?? [])]) this.#backlog.add(resource);
+    for (const resource of this.store.takeDue(context.now)) this.#backlog.add(resource);
+  }
+
+  /** Reads the clients and the queues, without holding up the loop. */
+  #pollStatus(): void {
+    const now = this.#options.clock.now();
+    if (now - this.#statusAt < this.pace.intervalMs("status") - TURN_MS / 2) return;
+    this.#statusAt = now;
+    this.#statusRead = this.clients.poll().then(() => this.updateWaits());
+    void this.store.queues.poll(this.#queueReader, now).then((resources) => {
+      for (const resource of resources) this.reassess(resource);
+    });
+  }
+
+  /** The console is active while a page is open, a node is in trouble, or a confirmed lock is held for more than a moment. */
+  async #adjustPace(): Promise<void> {
+    const { mirror, publisher, pace } = this;
+    const isTroubled = mirror.columns.some(({ isSilent, master }) => {
+      const { state, condition } = master.status();
+      return isSilent || state !== "up" || condition === "quarantined";
+    });
+    if (isTroubled || publisher.hasListeners) return pace.noteActivity();
+    const seenBefore = this.#options.clock.now() - LASTING_MS;
+    const findLasting = (max: number): readonly LockRow[] => this.store.rows.findConfirmed(seenBefore, max);
+    const unverified = pace.isIdle ? findLasting(SLICE).map(({ resource }) => resource) : [];
+    // A polled node has not reported their release.
+    if (unverified.length > 0) await this.refresh(unverified, false);
+    if (findLasting(1).length > 0) pace.noteActivity();
+    else pace.update();
+  }
+
+  #applyPace(): void {
+    if (this.#state === "stopped") return;
+    for (const watch of this.mirror.watches) {
+      watch.column.master.setProbeInterval?.(this.pace.isIdle ? this.pace.intervalMs("status") : null);
+      if (!this.pace.isIdle && !watch.isFollowing) watch.wake();
+    }
+  }
+
+  #applyRules(): void {
+    for (const row of this.store.rows.all.values()) row.isOutdated = true;
+    for (const watch of this.mirror.watches) watch.applyRules();
+    this.#backlog.addAll();
+  }
+
+  #noteStatus(watch: NodeWatch): void {
+    const { state, faults } = watch.column.master.status();
+    if (state === "down") watch.column.noteDown({ problem: "unreachable", reason: faults[0] ?? "the node is down" });
+    else if (!watch.isFollowing) watch.wake();
+    this.#serverChanges.observe(this.mirror.columns, this.#options.clock.now());
+  }
+
+  #scheduleTurn(delayMs: number): void {
+    const { clock } = this.#options;
+    if (this.#state === "stopped") return;
+    this.#cancelTurn = clock.schedule(delayMs, () => {
+      const startedAt = clock.now();
+      void this.#turn().finally(() => this.#scheduleTurn(Math.max(0, startedAt + TURN_MS - clock.now())));
+    });
+  }
+
+  /** Resolves when the first scans have ended, or when it is time to show the locks found so far. */
+  async start(): Promise<void> {
+    for (const watch of this.mirror.watches)
+      this.#unsubscribes.push(watch.column.master.onChange(() => this.#noteStatus(watch)));
+    this.#scheduleTurn(TURN_MS);
+    await this.mirror.start();
+    await this.#nameNewClients();
+    if (this.#state === "starting") this.#state = "open";
+  }
+
+  stop(): void {
+    this.#state = "stopped";
+    this.#cancelTurn();
+    this.clients.stop();
+    this.mirror.stop();
+    this.publisher.stop();
+    for (const unsubscribe of this.#unsubscribes.splice(0)) unsubscribe();
+  }
+
+  /** Nothing is assessed before the nodes have had time to answer. */
+  get isOpen(): boolean {
+    return this.#state === "open";
+  }
+
+  /** A turn out of order, for a request: afterwards the list is as the nodes were at the call. */
+  async catchUp(): Promise<void> {
+    await this.mirror.freshen();
+    await this.#nameNewClients();
+    await this.settle();
+  }
+
+  /** Assesses what has been read. */
+  async settle(): Promise<void> {
+    await this.#assessBacklog();
+    await this.publisher.resolveDoubts();
+  }
+
+  /** Polls the clients, unless that was done within the current interval. */
+  async catchUpOnClients(): Promise<void> {
+    this.#pollStatus();
+    await waitAtMost(this.#options.clock, CLIENTS_MS_MAX, this.#statusRead);
+  }
+
+  /** Reads locks and publishes them at once. @param isCertain without a second reading, because the console itself has just acted */
+  async refresh(resources: readonly string[], isCertain: boolean): Promise<void> {
+    await this.mirror.reread(resources);
+    this.publisher.publish(resources, () => isCertain);
+  }
+
+  /** Something other than its keys has changed for a lock. */
+  reassess(resource: string): void {
+    const row = this.store.rows.all.get(resource);
+    if (row !== undefined) row.isOutdated = true;
+    this.#backlog.add(resource);
+  }
+
+  updateWaits(): void {
+    for (const resource of this.store.waits.update(this.context())) this.reassess(resource);
+  }
+
+  /** How complete the list is. */
+  scan(): Scan {
+    const { watches } = this.mirror;
+    const nodes = watches.map(({ scan }) => scan);
+    const complete = nodes.filter(({ state }) => state === "complete").length;
+    const { unjudged } = this;
+    return { complete, n: nodes.length, nodes, ...(unjudged > 0 ? { unjudged } : {}) };
+  }
+
+  /** How many locks wait to be read or assessed; 0 when they are few. */
+  get unjudged(): number {
+    const waiting = Math.max(this.#backlog.size, ...this.mirror.watches.map(({ overdue }) => overdue));
+    return waiting > BEHIND ? waiting : 0;
+  }
+
+  /** The current time and node states, which every assessment depends on. */
+  context(): ViewContext {
+    const { masters, clock, wallClock, ownerOf } = this.#options;
+    const { columns } = this.mirror;
+    const [now, wallNow] = [clock.now(), wallClock()];
+    if (Math.abs(wallNow - now - this.#epochOffsetMs) > CLOCK_STEP_MS) this.#epochOffsetMs = wallNow - now;
+    this.#serverChanges.observe(columns, now);
+    const asOf = new Map<string, number | null>(columns.map((column) => [column.master.id, column.asOf]));
+    return {
+      ...contextOf(masters, { now, readAt: Math.round(wallNow) }),
+      epochOffsetMs: this.#epochOffsetMs,
+      ownerOf,
+      readUntil: (node) => asOf.get(node) ?? Number.NEGATIVE_INFINITY,
+      serverChangedAt: this.#serverChanges.changedAt,
+      clients: this.clients,
+    };
+  }
+
+  async #nameNewClients(): Promise<void> {
+    if (this.clients.records.hasUnread) await waitAtMost(this.#options.clock, CLIENTS_MS_MAX, this.clients.catchUp());
+  }
+}
