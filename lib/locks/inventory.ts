@@ -230,7 +230,7 @@ export class Inventory {
   }
 
   /** Shows only that the name is taken, and until when. A store without a past judges it, so that no earlier reading shows either. */
-  #conceal(resource: string, states: readonly NodeKeyState[]): Promise<LockDetail> {
+  async #conceal(resource: string, states: readonly NodeKeyState[]): Promise<LockDetail> {
     const store = new LockStore({
       isShared: this.#options.isShared,
       listsEverything: false,
@@ -239,11 +239,13 @@ export class Inventory {
     });
     const lock = store.viewOf(resource, states.map(withoutContent), this.#publisher.context());
     const mayNotBeLock = states.some(({ key }) => key !== null);
-    return detailOf(
+    const detail = await detailOf(
       { ...lock, rule: null, holding: null, lastRenewedAt: null, mayNotBeLock },
       store.history,
       this.#options,
     );
+    const reason = "This key is not a lock that you have permission to inspect. Ask an operator to open it.";
+    return mayNotBeLock ? { ...detail, advice: { action: "investigate", reason, check: null } } : detail;
   }
 
   /** Reads locks by name from every node, whether they are listed or not. */

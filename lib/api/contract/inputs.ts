@@ -81,7 +81,10 @@ export const eventsQuerySchema = z.strictObject({
 
 /** A time as text or as a number, which is how the API returns it, as milliseconds since 1970. */
 export const momentSchema = z
-  .union([z.string().max(64), z.number()], { error: "must be a time such as 2026-01-31T08:00:00Z, or Unix time" })
+  .union([z.string().max(64), z.number()], {
+    error: ({ input }) =>
+      input === undefined ? "required" : "must be a time such as 2026-01-31T08:00:00Z, or Unix time",
+  })
   .transform((time, context) => {
     const read = readMoment(String(time));
     if ("at" in read) return read.at;

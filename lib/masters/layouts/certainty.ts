@@ -43,7 +43,7 @@ const UNIQUE_PARTS: readonly RegExp[] = [
 ];
 
 const DATA_WORD =
-  /sess|[cx]srf|token|nonce|secret|passw|credential|verif|auth|login|cache|etag|(?<![a-z\d])(?:sid|otp|jwt|reset|api[-_]?keys?)(?![a-z\d])/gi;
+  /sess|[cx]srf|token|nonce|secret|passw|credential|verif|magic.?link|invit|auth|login|cache|etag|(?<![a-z\d])(?:sid|otp|jwt|reset|api[-_]?keys?)(?![a-z\d])/gi;
 
 /** JSON, markup, PHP's serialization, a path, a URL, an email address, prose or binary data. These often contain a random ID. */
 const DOCUMENT = /^[{[</]|^[aObid]:\d+[:;]|\|[a-zO]:\d|:\/\/|@[\w.-]+\.[a-z]{2,}$|[^ -~]| \S+ /;
