@@ -1,0 +1,278 @@
+import { nodeId } from "@/lib/engine/core";
+import type { MasterStatus } from "@/lib/engine/redis";
+import type { VirtualClock } from "@/lib/engine/testing";
+import type {
+  ChangeFeed,
+  ChangeListener,
+  ClientAccess,
+  KeyReading,
+  Master,
+  ReadAnswer,
+  ScanAnswer,
+  ScanStep,
+  WaiterAnswer,
+} from "@/lib/masters";
+import { globMatcher, type WaiterSource } from "@/lib/masters/layouts";
+import { SimulatedClientAccess } from "./simulated-client-access";
+
+const DOWN = { kind: "unreachable", reason: "connection refused" } as const;
+const FIRST_UPTIME_MS = 86_400_000;
+
+/** A string, or a sorted set with its lowest score first. */
+type Value = string | ReadonlyMap<string, number>;
+
+interface Key {
+  readonly value: Value;
+  /** Monotonic milliseconds; infinite without a TTL. */
+  readonly expiresAt: number;
+  readonly cancelExpiry: (() => void) | null;
+}
+
+interface Feed {
+  readonly prefixes: readonly string[];
+  readonly listener: ChangeListener;
+}
+
+interface MasterSetup {
+  readonly clock: VirtualClock;
+  readonly hasRunId: boolean;
+  /** The node's clock minus the console's, milliseconds. */
+  readonly clockOffsetMs: () => number;
+  readonly onDelete: (key: string) => void;
+}
+
+/** A Redis server and the console's connection to it, on virtual time. It replies at once. */
+export class SimulatedMaster implements Master {
+  readonly id;
+  readonly address;
+  readonly database = 0;
+  readonly limits = { voteMs: 50, readMs: 1000, actionMs: 3000 };
+  readonly channels = new SimulatedClientAccess(this);
+  /** The class has private fields, so no other class has its type. */
+  readonly clients = this.channels as Pick<ClientAccess, keyof ClientAccess> as ClientAccess;
+  isUp = true;
+  isWritable = true;
+  readonly #setup: MasterSetup;
+  readonly #keys = new Map<string, Key>();
+  readonly #feeds = new Set<Feed>();
+  readonly #listeners = new Set<() => void>();
+  #starts = 1;
+  #startedAt = -FIRST_UPTIME_MS;
+  #stoppedAt = 0;
+  #commands = 0;
+  #probeEveryMs = 1000;
+  #probesCountedUntil = 0;
+
+  constructor(name: string, setup: MasterSetup) {
+    this.id = nodeId(name);
+    this.address = `${name}.test:6379`;
+    this.#setup = setup;
+  }
+
+  get runId(): string | null {
+    return this.#setup.hasRunId ? `run-${this.#starts}-of-${this.id}` : null;
+  }
+
+  /** Commands that the console has sent, including the probes that a master sends by itself. A script counts as one. */
+  get commands(): number {
+    return this.#commands + Math.floor((this.#now - this.#probesCountedUntil) / this.#probeEveryMs);
+  }
+
+  /** Counts commands of the console. @returns whether they reach the server */
+  receive(count = 1): boolean {
+    if (this.isUp) this.#commands += count;
+    return this.isUp;
+  }
+
+  getString(key: string): string | null {
+    const value = this.#keys.get(key)?.value;
+    return typeof value === "string" ? value : null;
+  }
+
+  getSortedSet(key: string): ReadonlyMap<string, number> {
+    const value = this.#keys.get(key)?.value;
+    return typeof value === "object" ? value : new Map();
+  }
+
+  /** Infinite without a TTL, 0 without a key. */
+  remainingMs(key: string): number {
+    return (this.#keys.get(key)?.expiresAt ?? this.#now) - this.#now;
+  }
+
+  set(key: string, value: Value, ttlMs: number): void {
+    this.#keys.get(key)?.cancelExpiry?.();
+    const cancelExpiry = Number.isFinite(ttlMs) ? this.#setup.clock.schedule(ttlMs, () => this.#remove(key)) : null;
+    this.#keys.set(key, { value, expiresAt: this.#now + ttlMs, cancelExpiry });
+    this.#notify(key);
+  }
+
+  delete(key: string): void {
+    if (this.#remove(key)) this.#notify(key);
+  }
+
+  stop(): void {
+    if (!this.isUp) return;
+    this.isUp = false;
+    this.#stoppedAt = this.#now;
+    this.channels.dropSubscriptions();
+    for (const { listener } of this.#feeds) listener.lost(DOWN.reason, false);
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Starts a stopped server, as a new process. */
+  start({ isEmpty }: { readonly isEmpty: boolean }): void {
+    if (this.isUp) return;
+    if (isEmpty) for (const key of [...this.#keys.keys()]) this.delete(key);
+    this.isUp = true;
+    this.#starts += 1;
+    this.#startedAt = this.#now;
+    for (const listener of this.#listeners) listener();
+    for (const feed of this.#feeds) this.#arm(feed);
+  }
+
+  /** As after a failed write to disk: keys can still be read. */
+  refuseWrites(): void {
+    this.isWritable = false;
+    for (const listener of this.#listeners) listener();
+  }
+
+  status(): MasterStatus {
+    const { isUp } = this;
+    return {
+      state: isUp ? "up" : "down",
+      condition: isUp ? "admitted" : "unreachable",
+      isVoting: isUp,
+      quarantinedForMs: 0,
+      quarantineReason: null,
+      isUndrainable: false,
+      role: "master",
+      version: "7.0.15",
+      runId: this.runId,
+      uptimeMs: (isUp ? this.#now : this.#stoppedAt) - this.#startedAt,
+      roundTripMs: 0,
+      clockOffsetMs: this.#setup.clockOffsetMs(),
+      persistence: "aof always",
+      evictionPolicy: "noeviction",
+      keys: this.#keys.size,
+      flushes: 0,
+      refusesGrants: this.isWritable ? null : "the disk is full",
+      refusesWrites: !this.isWritable,
+      lastAnswerMsAgo: isUp ? 0 : this.#now - this.#stoppedAt,
+      faults: isUp ? [] : [DOWN.reason],
+    };
+  }
+
+  async probe(): Promise<MasterStatus> {
+    this.receive();
+    return this.status();
+  }
+
+  setProbeInterval(everyMs: number): void {
+    if (everyMs === this.#probeEveryMs) return;
+    this.#commands = this.commands;
+    this.#probesCountedUntil = this.#now;
+    this.#probeEveryMs = everyMs;
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  async read(resources: readonly string[]): Promise<ReadAnswer> {
+    if (resources.length > 0 && !this.receive()) return DOWN;
+    return { kind: "readings", readings: resources.map((resource) => this.#read(resource)), roundTripMs: 0 };
+  }
+
+  async scan({ match, prefixes = [], isKnown }: ScanStep): Promise<ScanAnswer> {
+    if (!this.receive()) return DOWN;
+    const matches = globMatcher(match);
+    const names = [...this.#keys.keys()].filter((key) => matches(key) && hasPrefix(key, prefixes) && !isKnown?.(key));
+    const answer = await this.read(names);
+    return answer.kind === "readings" ? { kind: "page", cursor: "0", readings: answer.readings } : answer;
+  }
+
+  follow(prefixes: readonly string[], listener: ChangeListener): ChangeFeed {
+    const feed = { prefixes, listener };
+    this.#feeds.add(feed);
+    this.#arm(feed);
+    return { fence: async () => this.receive(), close: async () => void this.#feeds.delete(feed) };
+  }
+
+  async swaps(): Promise<number | null> {
+    return this.receive() ? 0 : null;
+  }
+
+  async keyspace(): Promise<ReadonlyMap<number, number> | null> {
+    return this.receive() ? new Map(this.#keys.size === 0 ? [] : [[0, this.#keys.size]]) : null;
+  }
+
+  async waiters(source: WaiterSource): Promise<WaiterAnswer> {
+    if (!this.receive("key" in source ? 2 : 1)) return DOWN;
+    if (!("key" in source)) return { kind: "waiters", count: 0, entries: null, scores: null };
+    const queue = this.getSortedSet(source.key);
+    const entries = [...queue.keys()].map((entry) => Buffer.from(entry));
+    return { kind: "waiters", count: queue.size, entries, scores: [...queue.values()] };
+  }
+
+  async close(): Promise<void> {}
+
+  acquire = rejectWrite;
+  extend = rejectWrite;
+  heal = rejectWrite;
+  release = rejectWrite;
+  raiseFence = rejectWrite;
+  readFence = rejectWrite;
+  restoreFence = rejectWrite;
+  releaseLock = rejectWrite;
+  carryOut = rejectWrite;
+  compareAndSwap = rejectWrite;
+  grantNextWaiter = rejectWrite;
+  handOn = rejectWrite;
+  bootstrap = rejectWrite;
+  drain = rejectWrite;
+  undrain = rejectWrite;
+
+  get #now(): number {
+    return this.#setup.clock.now();
+  }
+
+  /** An expiry is not reported: a server with many keys may take minutes to notice it. */
+  #remove(key: string): boolean {
+    this.#keys.get(key)?.cancelExpiry?.();
+    if (!this.#keys.delete(key)) return false;
+    this.#setup.onDelete(key);
+    return true;
+  }
+
+  #read(resource: string): KeyReading {
+    const key = this.#keys.get(resource);
+    if (key === undefined) return { resource, type: "none", value: null, elements: null, remainingMs: null };
+    const { value, expiresAt } = key;
+    const remainingMs = Number.isFinite(expiresAt) ? Math.round(expiresAt - this.#now) : null;
+    if (typeof value === "string") return { resource, type: "string", value, elements: null, remainingMs };
+    const words = [...value].slice(0, 16).flat().map(String);
+    return { resource, type: "zset", value: null, elements: { size: value.size, words }, remainingMs };
+  }
+
+  #arm(feed: Feed): void {
+    queueMicrotask(() => {
+      if (!this.#feeds.has(feed)) return;
+      if (this.receive()) feed.listener.armed();
+      else feed.listener.lost(DOWN.reason, false);
+    });
+  }
+
+  #notify(key: string): void {
+    if (!this.isUp) return;
+    for (const { prefixes, listener } of this.#feeds) if (hasPrefix(key, prefixes)) listener.changed([key]);
+  }
+}
+
+function hasPrefix(key: string, prefixes: readonly string[]): boolean {
+  return prefixes.length === 0 || prefixes.some((prefix) => key.startsWith(prefix));
+}
+
+function rejectWrite(): never {
+  throw new Error("An inventory must only read.");
+}

@@ -1,0 +1,212 @@
+import type { AuditEntry, Rule } from "@/lib/api/contract";
+import { clientChannel, fingerprintOf, parseToken } from "@/lib/engine/redis";
+import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
+import { Inventory, LockRules } from "@/lib/locks";
+import { KNOWN_LAYOUTS, revokedValue } from "@/lib/masters/layouts";
+import { SimulatedMaster } from "./simulated-master";
+import { type Library, Worker, type WorkerOptions } from "./worker";
+
+const EPOCH_MS = Date.UTC(2030, 0, 1);
+/** A console that starts before the story has this long to read the empty nodes, seconds. */
+export const LEAD_TIME = 2;
+
+/** Times are seconds. */
+export interface Settings {
+  readonly maxTtl?: number;
+  /** Expected hold times by pattern. */
+  readonly rules?: Readonly<Record<string, number>>;
+  /** False for servers such as Dragonfly and Kvrocks. */
+  readonly hasRunId?: boolean;
+}
+
+interface SimulationSetup extends Settings {
+  readonly nodeCount: number;
+  readonly library: Library;
+  readonly seed?: number;
+}
+
+/**
+ * Nodes `a`, `b`, …, workers, an operator and the real inventory on one virtual clock. Times are seconds from the start of the story.
+ * Several nodes are named by their letters, as in `"de"`.
+ */
+export class Simulation {
+  // A tick that a microtask has queued runs after all promise reactions, however long their chain is.
+  readonly clock = new VirtualClock((next) => queueMicrotask(() => process.nextTick(next)));
+  readonly masters: readonly SimulatedMaster[];
+  readonly #setup: SimulationSetup;
+  readonly #random: SeededRandom;
+  readonly #workers: Worker[] = [];
+  readonly #forceExpires: AuditEntry[] = [];
+  #inventory: Inventory | null = null;
+  #wallClockStepMs = 0;
+
+  constructor(setup: SimulationSetup) {
+    this.#setup = setup;
+    this.#random = new SeededRandom(setup.seed ?? 1);
+    const node = {
+      clock: this.clock,
+      hasRunId: setup.hasRunId ?? true,
+      clockOffsetMs: () => -this.#wallClockStepMs,
+      onDelete: (key: string) => this.#wakeWaiters(key),
+    };
+    this.masters = [..."abcdefg".slice(0, setup.nodeCount)].map((name) => new SimulatedMaster(name, node));
+  }
+
+  get now(): number {
+    return this.clock.now() / 1000 - LEAD_TIME;
+  }
+
+  advanceTo(time: number): Promise<void> {
+    return this.clock.advance(Math.max(0, Math.round(1000 * (time - this.now))));
+  }
+
+  /** Starts the inventory as a console does on servers that it shares with applications. */
+  async startConsole(): Promise<Inventory> {
+    const { maxTtl, rules = {} } = this.#setup;
+    const inventory = new Inventory({
+      masters: this.masters,
+      clock: this.clock,
+      wallClock: () => this.#wallClock(),
+      patterns: ["*"],
+      layouts: KNOWN_LAYOUTS,
+      listsEverything: false,
+      isShared: true,
+      rules: new LockRules(Object.entries(rules).map(([pattern, hold]) => createRule(pattern, hold))),
+      incidents: null,
+      maxTtlMs: maxTtl === undefined ? null : 1000 * maxTtl,
+      ownedByConsole: () => null,
+    });
+    this.#inventory = inventory;
+    for (const entry of this.#forceExpires) inventory.noteForceExpire(entry);
+    await this.clock.until(inventory.start());
+    return inventory;
+  }
+
+  readonly at = (time: number, event: () => void): void => {
+    this.clock.schedule(Math.round(1000 * (time - this.now)), event);
+  };
+
+  readonly worker = (name: string, options: WorkerOptions & { readonly library?: Library } = {}): Worker => {
+    const { library = this.#setup.library, pid = 1000 + this.#workers.length } = options;
+    const world = {
+      clock: this.clock,
+      masters: this.masters,
+      trueTime: () => EPOCH_MS + this.clock.now(),
+      randomHex: (digits: number) => this.#randomHex(digits),
+    };
+    const worker = new Worker(name, library, { ...options, pid }, world);
+    this.#workers.push(worker);
+    return worker;
+  };
+
+  readonly stopNodes = (nodes: string): void => {
+    for (const master of this.masters) if (nodes.includes(master.id)) master.stop();
+  };
+
+  /** They return with their data, unless `isEmpty`. */
+  readonly startNodes = (nodes: string, { isEmpty = false } = {}): void => {
+    for (const master of this.masters.filter(({ id, isUp }) => !isUp && nodes.includes(id))) {
+      master.start({ isEmpty });
+      for (const worker of this.#workers) worker.reconnect(master);
+    }
+  };
+
+  readonly refuseWrites = (nodes: string): void => {
+    for (const master of this.masters) if (nodes.includes(master.id)) master.refuseWrites();
+  };
+
+  /** Steps only the console's wall clock. */
+  readonly stepWallClock = (seconds: number): void => {
+    this.#wallClockStepMs += 1000 * seconds;
+  };
+
+  readonly requestRelease = (resource: string): void => {
+    const token = this.#findToken(resource);
+    if (token !== null) this.#notifyHolder(token, "release");
+  };
+
+  readonly forceExpire = (resource: string): void => {
+    const token = this.#findToken(resource);
+    if (token === null) return;
+    const ttls = this.#findKeys(resource, token).map((master) => master.remainingMs(resource));
+    const expiresAt = this.#wallClock() + Math.max(...ttls);
+    const nodes = this.#changeKeys(resource, token, "deleted", (master) => master.delete(resource));
+    const outcome = this.masters.every(({ isUp }) => isUp) ? "expired" : "partial";
+    const tokenExpiresAt = Number.isFinite(expiresAt) ? expiresAt : null;
+    this.#record("lock.force_expired", resource, outcome, { fingerprint: fingerprintOf(token), nodes, tokenExpiresAt });
+  };
+
+  readonly revoke = (resource: string): void => {
+    const token = this.#findToken(resource);
+    if (token === null) return;
+    const value = revokedValue(this.#randomHex(40));
+    const replace = (master: SimulatedMaster) => master.set(resource, value, master.remainingMs(resource));
+    const nodes = this.#changeKeys(resource, token, "revoked", replace);
+    const details = { fingerprint: fingerprintOf(token), replacement: fingerprintOf(value), nodes };
+    this.#record("lock.revoked", resource, "revoked", details);
+  };
+
+  /** How long the longest current wait for a lock has lasted, milliseconds. */
+  longestWaitMs(resource: string): number {
+    const now = this.clock.now();
+    return Math.max(0, ...this.#workers.map((worker) => now - (worker.waitingSince(resource) ?? now)));
+  }
+
+  #wallClock(): number {
+    return EPOCH_MS + this.clock.now() + this.#wallClockStepMs;
+  }
+
+  #randomHex(digits: number): string {
+    return Array.from({ length: digits }, () => Math.floor(16 * this.#random.fraction()).toString(16)).join("");
+  }
+
+  /** The longest wait goes first. */
+  #wakeWaiters(resource: string): void {
+    const waiters = this.#workers.filter((worker) => worker.waitingSince(resource) !== undefined);
+    if (waiters.length === 0) return;
+    waiters.sort((a, b) => (a.waitingSince(resource) ?? 0) - (b.waitingSince(resource) ?? 0));
+    this.clock.schedule(2, () => {
+      for (const waiter of waiters) waiter.retry(resource);
+    });
+  }
+
+  #findKeys(resource: string, token: string): readonly SimulatedMaster[] {
+    return this.masters.filter((master) => master.isUp && master.getString(resource) === token);
+  }
+
+  /** The token that most reachable nodes have. */
+  #findToken(resource: string): string | null {
+    const tokens = this.masters.flatMap((master) => (master.isUp ? (master.getString(resource) ?? []) : []));
+    return tokens.sort((a, b) => this.#findKeys(resource, b).length - this.#findKeys(resource, a).length)[0] ?? null;
+  }
+
+  #changeKeys(resource: string, token: string, done: string, change: (master: SimulatedMaster) => void) {
+    const changed = this.#findKeys(resource, token);
+    for (const master of changed) change(master);
+    this.#notifyHolder(token, "verify");
+    return this.masters.map((master) => ({
+      node: master.id,
+      result: changed.includes(master) ? done : master.isUp ? "gone" : "unreachable",
+    }));
+  }
+
+  #notifyHolder(token: string, kind: "release" | "verify"): void {
+    const channel = clientChannel(parseToken(token)?.clientId ?? "");
+    const message = JSON.stringify({ kind, id: this.#randomHex(8), fingerprint: fingerprintOf(token) });
+    for (const master of this.masters) master.channels.deliver(channel, message);
+  }
+
+  #record(action: string, target: string, outcome: string, details: unknown): void {
+    const id = this.#randomHex(16);
+    const author = { id, correlationId: id, actor: "operator", reason: "simulated", phase: "outcome" } as const;
+    const entry = { ...author, at: this.#wallClock(), action, target, outcome, details };
+    if (action === "lock.force_expired") this.#forceExpires.push(entry);
+    const inventory = this.#inventory;
+    void inventory?.refresh([target]).then(() => inventory.noteAction(entry));
+  }
+}
+
+function createRule(pattern: string, hold: number): Rule {
+  const rule = { id: pattern, pattern, kind: "locks", runbookUrl: null, author: "admin", time: EPOCH_MS } as const;
+  return { ...rule, expectedHoldMs: 1000 * hold };
+}

@@ -1,0 +1,325 @@
+import { quorumOf } from "@/lib/engine/core";
+import {
+  type ClientInfo,
+  type ClientRecord,
+  type ClientReply,
+  type ClientRequest,
+  clientChannel,
+  fingerprintOf,
+  INDEX_KEY,
+  PROTOCOL_VERSION,
+  parseRequest,
+  ROLL_CALL_CHANNEL,
+  recordKey,
+  replyChannel,
+  tokenPrefix,
+} from "@/lib/engine/redis";
+import { PausableClock } from "@/lib/engine/testing";
+import type { SimulatedMaster } from "./simulated-master";
+
+/** The engine's margin between the TTL of a lock and that of its client's record. */
+const RECORD_MARGIN_MS = 300_000;
+/** A process has run for this long when it appears in a story, so its end is no crash loop. */
+const AGE_MS = 3_600_000;
+
+/** The unidentified library works like redlock4j's fair lock: random tokens, and waiters in a sorted set beside the key. */
+export type Library = "engine" | "unidentified";
+
+/** Times are seconds. */
+export interface LockOptions {
+  /** Infinite for a key without a TTL. */
+  readonly ttl: number;
+  readonly renewEvery?: number;
+  /** Without it, the worker never releases by itself. */
+  readonly releaseAfter?: number;
+  /** Waits for the lock again after each release. */
+  readonly repeats?: boolean;
+  readonly intent?: "leader" | "expire";
+  /** Without it, the holder cannot be asked. */
+  readonly onReleaseRequest?: "release" | "ignore";
+}
+
+export interface WorkerOptions {
+  readonly pid?: number;
+  /** Seconds from the start of a node to the worker's new subscription. */
+  readonly reconnectAfter?: number;
+}
+
+export interface Surroundings {
+  readonly clock: ConstructorParameters<typeof PausableClock>[0];
+  readonly masters: readonly SimulatedMaster[];
+  /** Unix time in milliseconds, on every clock but the console's. */
+  trueTime(): number;
+  randomHex(digits: number): string;
+}
+
+interface Call {
+  readonly resource: string;
+  readonly token: string;
+  readonly options: LockOptions;
+  /** The start of the wait or of the hold, monotonic milliseconds. */
+  readonly since: number;
+  releaseRequestedAt?: number;
+}
+
+/** An application process that takes locks. */
+export class Worker {
+  readonly info: ClientInfo;
+  readonly #isIdentified: boolean;
+  readonly #reconnectMs: number;
+  readonly #world: Surroundings;
+  readonly #clock: PausableClock;
+  readonly #holds = new Map<string, Call>();
+  readonly #waits = new Map<string, Call>();
+  readonly #subscribers = new Map<SimulatedMaster, (message: string) => void>();
+  #cutOffFrom = "";
+  #state: "running" | "paused" | "ended" = "running";
+  #recordExpiresAt = 0;
+
+  constructor(name: string, library: Library, options: WorkerOptions & { readonly pid: number }, world: Surroundings) {
+    const [id, startedAt] = [world.randomHex(12), world.trueTime() - AGE_MS];
+    this.info = { id, name, host: "app.test", pid: options.pid, startedAt, version: PROTOCOL_VERSION };
+    this.#isIdentified = library === "engine";
+    this.#reconnectMs = 1000 * (options.reconnectAfter ?? 0.2);
+    this.#world = world;
+    this.#clock = new PausableClock(world.clock);
+  }
+
+  /** @throws Error if the lock is not available, since the world would not be what it claims */
+  acquire(resource: string, options: LockOptions): this {
+    if (!this.#tryAcquire(this.#createCall(resource, options))) throw new Error(`${resource} is not available.`);
+    return this;
+  }
+
+  /** Acquires the lock as soon as it is available. */
+  wait(resource: string, options: LockOptions = { ttl: 30, releaseAfter: 1 }): this {
+    if (this.#state !== "running" || this.#waits.has(resource)) return this;
+    const call = this.#createCall(resource, options);
+    this.#waits.set(resource, call);
+    this.#setQueued(call, true);
+    this.#clock.schedule(5, () => this.retry(resource));
+    return this;
+  }
+
+  /** Leaves the keys of a failed acquire on the nodes with these letters. */
+  leaveKeys(resource: string, nodes: string, options: LockOptions): this {
+    const { token } = this.#createCall(resource, options);
+    for (const master of this.#writable) {
+      const isWritten = nodes.includes(master.id) && master.getString(resource) === null;
+      if (isWritten) master.set(resource, token, 1000 * options.ttl);
+    }
+    return this;
+  }
+
+  release(resource: string): void {
+    const hold = this.#holds.get(resource);
+    if (hold === undefined) return;
+    this.#holds.delete(resource);
+    for (const master of this.#findKeys(hold)) master.delete(resource);
+    if (hold.options.repeats) this.wait(resource, hold.options);
+  }
+
+  kill(): void {
+    for (const call of this.#waits.values()) this.#setQueued(call, false);
+    for (const master of this.#world.masters) this.#unsubscribe(master);
+    this.#waits.clear();
+    this.#holds.clear();
+    this.#state = "ended";
+  }
+
+  /** Closes its connections on purpose, without releasing. */
+  exit(): void {
+    for (const master of this.#writable) this.#writeRecord(master, this.#world.trueTime());
+    this.kill();
+  }
+
+  pause(): void {
+    if (this.#state !== "running") return;
+    this.#state = "paused";
+    this.#clock.pause();
+  }
+
+  resume(): void {
+    if (this.#state !== "paused") return;
+    this.#state = "running";
+    this.#clock.resume();
+    for (const resource of this.#waits.keys()) this.retry(resource);
+  }
+
+  /** Loses its connections to the nodes with these letters. */
+  cutOff(nodes: string): void {
+    this.#cutOffFrom = nodes;
+    for (const master of this.#world.masters) if (nodes.includes(master.id)) this.#unsubscribe(master);
+  }
+
+  /** Monotonic milliseconds; undefined unless it waits for the lock. */
+  waitingSince(resource: string): number | undefined {
+    return this.#waits.get(resource)?.since;
+  }
+
+  retry(resource: string): void {
+    const call = this.#waits.get(resource);
+    if (call === undefined || !this.#tryAcquire(call)) return;
+    this.#waits.delete(resource);
+    this.#setQueued(call, false);
+  }
+
+  reconnect(master: SimulatedMaster): void {
+    this.#unsubscribe(master);
+    this.#clock.schedule(this.#reconnectMs, () => {
+      if (this.#writable.includes(master)) this.#announce(master);
+      for (const call of this.#waits.values()) this.#setQueued(call, true);
+      for (const resource of this.#waits.keys()) this.retry(resource);
+    });
+  }
+
+  get #now(): number {
+    return this.#clock.now();
+  }
+
+  get #writable(): readonly SimulatedMaster[] {
+    if (this.#state === "ended") return [];
+    return this.#world.masters.filter(
+      ({ id, isUp, isWritable }) => isUp && isWritable && !this.#cutOffFrom.includes(id),
+    );
+  }
+
+  #isQuorum(masters: readonly SimulatedMaster[]): boolean {
+    return masters.length >= quorumOf(this.#world.masters.length);
+  }
+
+  #findKeys({ resource, token }: Call): readonly SimulatedMaster[] {
+    return this.#writable.filter((master) => master.getString(resource) === token);
+  }
+
+  #createCall(resource: string, options: LockOptions): Call {
+    this.#cover(options);
+    const prefix = this.#isIdentified ? tokenPrefix(this.info.id, options.intent) : "";
+    return { resource, options, token: prefix + this.#world.randomHex(40 - prefix.length), since: this.#now };
+  }
+
+  #tryAcquire(call: Call): boolean {
+    const { resource, token, options } = call;
+    const free = this.#writable.filter((master) => master.getString(resource) === null);
+    if (this.#state !== "running" || !this.#isQuorum(free)) return false;
+    for (const master of free) master.set(resource, token, 1000 * options.ttl);
+    const hold = { ...call, since: this.#now };
+    this.#holds.set(resource, hold);
+    this.#schedule(hold, options.renewEvery, () => this.#renew(hold));
+    this.#schedule(hold, options.releaseAfter, () => this.release(resource));
+    if (options.renewEvery === undefined) this.#schedule(hold, options.ttl, () => this.#holds.delete(resource));
+    return true;
+  }
+
+  /** A renewal without a quorum still extends the keys that it reaches, and is the last one. */
+  #renew(hold: Call): void {
+    const masters = this.#findKeys(hold);
+    this.#cover(hold.options);
+    for (const master of masters) master.set(hold.resource, hold.token, 1000 * hold.options.ttl);
+    if (this.#isQuorum(masters)) this.#schedule(hold, hold.options.renewEvery, () => this.#renew(hold));
+    else this.#holds.delete(hold.resource);
+  }
+
+  #schedule(hold: Call, seconds: number | undefined, step: () => void): void {
+    if (seconds === undefined || !Number.isFinite(seconds)) return;
+    this.#clock.schedule(1000 * seconds, () => {
+      if (this.#holds.get(hold.resource) === hold) step();
+    });
+  }
+
+  #setQueued({ resource, token, since }: Call, isQueued: boolean): void {
+    if (this.#isIdentified) return;
+    const key = `${resource}:queue`;
+    for (const master of this.#writable) {
+      const queue = new Map(master.getSortedSet(key));
+      if (isQueued) queue.set(token, this.#world.trueTime() - (this.#now - since));
+      else queue.delete(token);
+      if (queue.size === 0) master.delete(key);
+      else master.set(key, queue, Number.POSITIVE_INFINITY);
+    }
+  }
+
+  /** Makes the client's record outlive a lock. */
+  #cover({ ttl }: LockOptions): void {
+    const lockExpiresAt = this.#now + (Number.isFinite(ttl) ? 1000 * ttl : 0);
+    if (!this.#isIdentified || lockExpiresAt + RECORD_MARGIN_MS - 60_000 < this.#recordExpiresAt) return;
+    this.#recordExpiresAt = lockExpiresAt + RECORD_MARGIN_MS;
+    for (const master of this.#writable) this.#announce(master);
+  }
+
+  #announce(master: SimulatedMaster): void {
+    if (!this.#writeRecord(master, null) || this.#subscribers.has(master)) return;
+    const subscriber = (message: string): void => {
+      const request = parseRequest(message);
+      if (request === null || this.#state !== "running") return;
+      const reply = this.#handle(request);
+      if (reply !== null && request.replyTo !== undefined)
+        master.channels.deliver(replyChannel(request.replyTo), JSON.stringify(reply));
+    };
+    this.#subscribers.set(master, subscriber);
+    for (const channel of [ROLL_CALL_CHANNEL, clientChannel(this.info.id)])
+      master.channels.subscribe(channel, subscriber);
+  }
+
+  #unsubscribe(master: SimulatedMaster): void {
+    const subscriber = this.#subscribers.get(master);
+    if (subscriber === undefined) return;
+    this.#subscribers.delete(master);
+    for (const channel of [ROLL_CALL_CHANNEL, clientChannel(this.info.id)])
+      master.channels.unsubscribe(channel, subscriber);
+  }
+
+  /** @returns whether the client has a record */
+  #writeRecord(master: SimulatedMaster, closedAt: number | null): boolean {
+    const ttlMs = this.#recordExpiresAt - this.#now;
+    if (ttlMs <= 0) return false;
+    const record: ClientRecord = { ...this.info, subscription: "subscribed", runId: master.runId, closedAt };
+    master.set(recordKey(this.info.id), JSON.stringify(record), ttlMs);
+    const index = new Map(master.getSortedSet(INDEX_KEY)).set(this.info.id, this.#world.trueTime() + ttlMs);
+    master.set(INDEX_KEY, index, Math.max(ttlMs, master.remainingMs(INDEX_KEY)));
+    return true;
+  }
+
+  #handle(request: ClientRequest): ClientReply | null {
+    const envelope = { id: request.id, client: this.info };
+    if (request.kind === "report") return { kind: "report", ...envelope, ...this.#report(request.resource) };
+    const hold = [...this.#holds.values()].find(({ token }) => fingerprintOf(token) === request.fingerprint);
+    if (request.kind === "release") return { kind: "release", ...envelope, outcome: this.#requestRelease(hold) };
+    if (hold !== undefined && !this.#isQuorum(this.#findKeys(hold))) this.#holds.delete(hold.resource);
+    return null;
+  }
+
+  #requestRelease(hold: Call | undefined): "requested" | "not_listening" | "not_held" {
+    if (hold === undefined) return "not_held";
+    if (hold.options.onReleaseRequest === undefined) return "not_listening";
+    hold.releaseRequestedAt ??= this.#now;
+    if (hold.options.onReleaseRequest === "release") this.#schedule(hold, 1, () => this.release(hold.resource));
+    return "requested";
+  }
+
+  #report(only: string | undefined) {
+    const select = (calls: ReadonlyMap<string, Call>) =>
+      [...calls.values()].filter(({ resource }) => only === undefined || resource === only);
+    const toEntry = ({ resource, options }: Call) => ({
+      database: 0,
+      resources: [resource],
+      label: null,
+      intent: options.intent ?? null,
+    });
+    const msAgo = (time: number): number => Math.round(this.#now - time);
+    const holds = select(this.#holds).map((hold) => ({
+      ...toEntry(hold),
+      fingerprint: fingerprintOf(hold.token),
+      heldMs: msAgo(hold.since),
+      canRequestRelease: hold.options.onReleaseRequest !== undefined,
+      releaseRequestedMsAgo: hold.releaseRequestedAt === undefined ? null : msAgo(hold.releaseRequestedAt),
+    }));
+    const waits = select(this.#waits).map((wait) => ({
+      ...toEntry(wait),
+      waitingMs: msAgo(wait.since),
+      isFair: false,
+    }));
+    const keyspaces = [{ database: 0, keyPrefix: "" }];
+    return { keyspaces, holds, waits, holdCount: holds.length, waitCount: waits.length };
+  }
+}
