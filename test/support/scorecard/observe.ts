@@ -1,0 +1,53 @@
+import type { Cause, LockDetail, LockState } from "@/lib/api/contract";
+import type { Inventory } from "@/lib/locks";
+import { clusterOf } from "@/lib/server/cluster-view";
+import type { Simulation } from "./simulation";
+
+export type Severity = "warning" | "critical";
+type Waiting = { readonly count: number; readonly longestMs: number } | null;
+
+export type Lock = LockState & { readonly status?: string; readonly waiting?: Waiting };
+export type Detail = LockDetail & Lock & { readonly actions?: Partial<Record<string, { readonly allowed: boolean }>> };
+export type Issue = Cause & { readonly severity?: Severity; readonly since?: number; readonly waiting?: Waiting };
+
+/** What the pages show at one moment. */
+export interface Pages {
+  readonly locks: readonly Lock[];
+  readonly details: readonly Detail[];
+  readonly issues: readonly Issue[];
+  /** The names that `is:stuck` and `is:problem` find. */
+  readonly stuck: readonly string[];
+  readonly problems: readonly string[];
+}
+
+export function isAboutNodes({ kind }: Issue): boolean {
+  return kind === "nodes" || kind === "no_quorum";
+}
+
+/** The issues as alerting reads them. This is not a request, so an idle console stays idle. */
+export async function readIssues(simulation: Simulation, inventory: Inventory): Promise<readonly Issue[]> {
+  const causes = await simulation.clock.until(inventory.causes(readCluster(simulation, inventory), false));
+  return causes.list().causes;
+}
+
+/** @param names locks whose detail is read even if they are not listed */
+export function readPages(simulation: Simulation, inventory: Inventory, names: readonly string[]): Promise<Pages> {
+  const list = async (q: string) => (await inventory.list({ q, sort: "resource", limit: 1000 })).locks;
+  const search = async (q: string) => (await list(q)).map(({ resource }) => resource);
+  const read = async (): Promise<Pages> => {
+    const locks = await list("");
+    const [stuck, problems] = [await search("is:stuck"), await search("is:problem")];
+    const issues = (await inventory.causes(readCluster(simulation, inventory))).list().causes;
+    const resources = new Set([...names, ...locks.map(({ resource }) => resource)]);
+    const details = await Promise.all([...resources].map((resource) => inventory.detail(resource)));
+    return { locks, details, issues, stuck, problems };
+  };
+  return simulation.clock.until(read());
+}
+
+function readCluster({ masters }: Simulation, inventory: Inventory) {
+  type Parts = Parameters<typeof clusterOf>[0];
+  const config = { readOnly: false, environment: null } as Parts["config"];
+  const guard = { mode: "off", quarantineMs: 0 } as Parts["guard"];
+  return clusterOf({ config, guard, masters, embedded: null, demonstration: null, scan: inventory.scan() });
+}
