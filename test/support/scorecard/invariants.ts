@@ -1,4 +1,4 @@
-import type { Advice } from "@/lib/api/contract";
+import type { Advice } from "@/lib/contract";
 import { type Detail, type Issue, isAboutNodes, type Lock, type Pages } from "./observe";
 
 /** The kinds of issue to which a lock with this status must belong. */

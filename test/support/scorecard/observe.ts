@@ -1,4 +1,4 @@
-import type { Cause, LockDetail, LockState } from "@/lib/api/contract";
+import type { Cause, LockDetail, LockState } from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
 import { clusterOf } from "@/lib/server/cluster-view";
 import type { Simulation } from "./simulation";

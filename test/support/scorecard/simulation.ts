@@ -1,4 +1,4 @@
-import type { AuditEntry, Rule } from "@/lib/api/contract";
+import type { AuditEntry, Rule } from "@/lib/contract";
 import { clientChannel, fingerprintOf, parseToken } from "@/lib/engine/redis";
 import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
 import { Inventory, LockRules } from "@/lib/locks";

@@ -1,4 +1,4 @@
-import type { Advice, ClientStatus, Evidence, LockStatusKind } from "@/lib/api/contract";
+import type { Advice, ClientStatus, Evidence, LockStatusKind } from "@/lib/contract";
 import type { Issue, Severity } from "./observe";
 import type { Settings, Simulation } from "./simulation";
 

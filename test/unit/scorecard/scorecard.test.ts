@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { EVIDENCE_KINDS } from "@/lib/api/contract";
+import { EVIDENCE_KINDS } from "@/lib/contract";
 import { play } from "@/test/support/scorecard/play";
 import { describeSetup, listSetups } from "@/test/support/scorecard/world";
 import { EVIDENCE_WORLDS, PRESENCE_WORLDS } from "./evidence-worlds";
