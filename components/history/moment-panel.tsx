@@ -1,4 +1,4 @@
-import { type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
+import { type HistoryMoment, type LockStatusKind, namePatternOf, resourceIdOf } from "@/lib/contract";
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS } from "../locks/verdicts";
@@ -88,7 +88,7 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
       {groups.slice(0, GROUPS_MAX).map(([key, group]) => {
         const [lock] = group;
         if (lock === undefined) return null;
-        const status = lock.verdict;
+        const status: LockStatusKind = lock.evidence.includes("no_expiry") ? "no_expiry" : lock.verdict;
         const { word, text, icon: Icon } = LOCK_STATUS_LOOKS[status];
         const signs = lock.evidence
           .filter((sign) => sign !== status)
