@@ -12,6 +12,8 @@ export interface ViewContext {
   /** Wall clock minus monotonic clock, without the jitter of reading them one after the other. */
   readonly epochOffsetMs?: number;
   readonly votingNodes: number;
+  /** Masters refuse writes, so that too few are left for a quorum. */
+  readonly refusesWrites?: boolean;
   /** The node whose key alone decides a verdict, see `Topology`. Never a replica that has lost its primary. */
   readonly singleServer?: string | null;
   isQuarantined(node: string): boolean;
@@ -81,11 +83,16 @@ export function contextOf(
   const { statuses, singleServer } = readTopology(masters);
   const isStale = statuses.get(singleServer ?? "")?.replica?.isLinked === false;
   const notCounted = notCountedOf(statuses);
+  const masterStatuses = [...statuses].flatMap(([node, status]) => (notCounted.has(node) ? [] : status));
+  const writable = masterStatuses.filter((status) => canRenew(status) && !status.refusesWrites).length;
   return {
     now,
     readAt,
+    refusesWrites:
+      masterStatuses.some(({ refusesWrites }) => refusesWrites) &&
+      writable < quorumOf(singleServer ? 1 : masters.length),
     singleServer: isStale ? null : singleServer,
-    votingNodes: [...statuses].filter(([node, status]) => !notCounted.has(node) && canRenew(status)).length,
+    votingNodes: masterStatuses.filter(canRenew).length,
     isQuarantined: (node) => statuses.get(node)?.condition === "quarantined",
     notCounted: (node) => notCounted.get(node)?.why ?? null,
     hasVotesOfOthers: (node) => notCounted.get(node)?.hasVotesOfOthers === true,
@@ -104,7 +111,8 @@ export function membershipOf(nodes: readonly { readonly node: string }[], contex
   const { votingNodes, isQuarantined, notCounted, isClockWrong } = context;
   let bits = votingNodes >= quorumOf(nodes.length) ? 1 : 0;
   if (context.singleServer) bits += 2;
-  let bit = 4;
+  if (context.refusesWrites) bits += 4;
+  let bit = 8;
   for (const { node } of nodes) {
     if (isQuarantined(node)) bits += bit;
     if ((notCounted?.(node) ?? null) !== null) bits += 2 * bit;

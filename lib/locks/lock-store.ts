@@ -2,7 +2,7 @@ import type { AuditEntry, LockState, Reading, Waiting } from "@/lib/contract";
 import { quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { assess } from "./assess/assess";
-import type { LockFacts } from "./assess/facts";
+import { has, type LockFacts } from "./assess/facts";
 import { isUneven, summarizeExpectation } from "./assess/limits";
 import { Confirmations, type Proof } from "./confirmations";
 import { selectDeciding, toEpoch, type ViewContext } from "./context";
@@ -109,8 +109,9 @@ export class LockStore {
 
     const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
     this.history.observe(resource, observe(counted, isExpiryMoved, context));
-    // Each extension gets time to reach all nodes, so an uneven period begins again with it.
-    const { facts, uneven } = this.#gatherFacts(counted, isExpiryMoved ? null : before?.uneven, context);
+    // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
+    const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
+    const { facts, uneven } = this.#gatherFacts(counted, isNewPeriod ? null : before?.uneven, context);
     const { claims } = counted.known;
     const promised = promisedBy(before, states, verdict);
     const row = new LockRow({ states, facts, assessment: assess(facts), proof, claims, promised, uneven }, context);
@@ -225,7 +226,10 @@ export class LockStore {
       isRevoked,
       nodeCount: states.length,
       nodes,
-      lacksQuorum: context.votingNodes < quorumOf(states.length),
+      isInOutage:
+        verdict.kind === "possibly_held" ||
+        context.refusesWrites === true ||
+        (verdict.kind === "at_risk" && context.votingNodes < quorumOf(states.length)),
       hold,
       heldMs: mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - firstSeenAt : null,
       unreadMs: unreadFor(states, context),

@@ -130,6 +130,7 @@ export class Monitor {
     const nodeStates = `${membership} ${columns.map(({ isSilent, scan }) => isSilent && scan.problem)}`;
     if (nodeStates !== this.#nodeStates) this.#backlog.addAll();
     this.#nodeStates = nodeStates;
+    this.#serverChanges.observe(columns, context.now);
     if (this.#backlog.size === 0) this.#serverChanges.forgetScanned(columns);
     incidents?.tick(context.now, context.readAt);
     for (const resource of [...this.mirror.expire(), ...(incidents?.wanted() ?? [])]) this.#backlog.add(resource);
@@ -275,7 +276,6 @@ export class Monitor {
     const { columns } = this.mirror;
     const [now, wallNow] = [clock.now(), wallClock()];
     if (Math.abs(wallNow - now - this.#epochOffsetMs) > CLOCK_STEP_MS) this.#epochOffsetMs = wallNow - now;
-    this.#serverChanges.observe(columns, now);
     const asOf = new Map<string, number | null>(columns.map((column) => [column.master.id, column.asOf]));
     return {
       ...contextOf(masters, { now, readAt: Math.round(wallNow) }),

@@ -49,10 +49,10 @@ function explains(
   facts: LockFacts,
   found: readonly Pick<Condition, "kind" | "explainedBy">[],
 ): boolean {
-  const { verdict, holder, hold } = facts;
+  const { holder, hold } = facts;
   switch (why) {
     case "outage":
-      return verdict.kind === "possibly_held" || (verdict.kind === "at_risk" && facts.lacksQuorum);
+      return facts.isInOutage;
     case "leader":
       return holder?.holding.intent === "leader" && !has(found, ...ABANDONED);
     case "expire": {

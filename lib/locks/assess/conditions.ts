@@ -244,7 +244,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     explainedBy: ["outage", "leader", "expire"],
     rating(facts, found) {
       if (has(found, ...ABANDONED, "held_long", "never_renewed")) return rateStuck(facts, found);
-      const isAnnounced = facts.hold.renewals === 0 && (facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
+      const isAnnounced = facts.hold.renewals === 0 && (facts.holder?.heldMs ?? facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
       const isStuck = !isAnnounced && (facts.waiting?.longestMs ?? 0) >= BLOCKING_STUCK_MS;
       return isStuck ? { status: "stuck", severity: "critical" } : { status: "blocking", severity: "warning" };
     },

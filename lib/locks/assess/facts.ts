@@ -16,8 +16,8 @@ export interface LockFacts {
   readonly nodeCount: number;
   /** Costly, and only needed for texts and advice. */
   nodes(): readonly Reading[];
-  /** Too few nodes vote for any client to renew a lock. */
-  readonly lacksQuorum: boolean;
+  /** Too few nodes work for the holder to renew or release the lock. */
+  readonly isInOutage: boolean;
   /** The current hold, and what is usual for its name. */
   readonly hold: ResourceFacts;
   /** Null unless the lock is or may be held by a client. */

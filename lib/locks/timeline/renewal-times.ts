@@ -1,4 +1,5 @@
 import { namePatternOf } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
 import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "./recent-map";
 import { type Quantiles, Sample } from "./sample";
@@ -31,7 +32,7 @@ export interface ExpiryRead {
   readonly leftMs: number;
   /** When the reply arrived: the renewal that it shows was before. */
   readonly receivedAt: number;
-  /** Every renewal before this time has been read, on all nodes. */
+  /** Every renewal before this time has been read. */
   readonly readUntil: number;
 }
 
@@ -66,8 +67,11 @@ export function expiryOf(
 ): ExpiryRead | null {
   let last: NodeKeyState["key"] = null;
   let allReadUntil = Number.POSITIVE_INFINITY;
-  for (const { node, key } of states) {
-    allReadUntil = Math.min(allReadUntil, Math.max(readUntil(node), key?.sentAt ?? Number.NEGATIVE_INFINITY));
+  // A renewal needs a quorum, so it shows on one node of any other quorum.
+  const hasQuorum = states.filter(({ silent }) => silent === null).length >= quorumOf(states.length);
+  for (const { node, key, silent } of states) {
+    if (silent === null || !hasQuorum)
+      allReadUntil = Math.min(allReadUntil, Math.max(readUntil(node), key?.sentAt ?? Number.NEGATIVE_INFINITY));
     if (key === null || key.fingerprint !== fingerprint) continue;
     if (last === null || earliestEnd(key) > earliestEnd(last)) last = key;
   }

@@ -1,18 +1,14 @@
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { EVIDENCE_KINDS } from "@/lib/contract";
 import { play } from "@/test/support/scorecard/play";
 import { describeSetup, listSetups } from "@/test/support/scorecard/world";
-import { EVIDENCE_WORLDS, PRESENCE_WORLDS } from "./evidence-worlds";
-import { SCORECARD } from "./worlds";
+import { WORLDS } from "./all-worlds";
 
-const WORLDS = [...SCORECARD, ...EVIDENCE_WORLDS, ...PRESENCE_WORLDS];
-
-for (const world of WORLDS) {
-  describe(world.name, () => {
-    for (const setup of listSetups(world)) {
-      test(describeSetup(setup), async () => expect(await play(world, setup)).toEqual([]));
-    }
-  });
+// One set-up of each world. test/soak/scorecard.test.ts plays them all.
+for (const [index, world] of WORLDS.entries()) {
+  const setups = listSetups(world);
+  const setup = setups[(7 * index) % setups.length] as (typeof setups)[number];
+  test(`${world.name}: ${describeSetup(setup)}`, async () => expect(await play(world, setup)).toEqual([]));
 }
 
 test.each(EVIDENCE_KINDS)("the evidence %s has a world with it and one without", (kind) => {

@@ -1,0 +1,4 @@
+import { EVIDENCE_WORLDS, PRESENCE_WORLDS } from "./evidence-worlds";
+import { SCORECARD } from "./worlds";
+
+export const WORLDS = [...SCORECARD, ...EVIDENCE_WORLDS, ...PRESENCE_WORLDS];
