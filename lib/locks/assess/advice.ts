@@ -75,6 +75,8 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
 
 function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
   const { holder } = facts;
+  if (facts.isInOutage)
+    return wait("Too few nodes accept writes for the holder to renew or release the lock. Restore the nodes first.");
   if (holder?.holding.intent === "expire") return none("The lock is left to expire on purpose.");
   if (isSilent(facts) && expiresSoon(facts))
     return wait("The holder cannot be reached. The lock expires soon unless it is renewed.");

@@ -86,7 +86,7 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
   return {
     kind,
     severity,
-    groupKey: (isForceExpireUnfinished ? "unfinished " : "") + findGroupKey(kind, severity === "critical", facts),
+    groupKey: findGroupKey({ kind, severity, isForceExpireUnfinished }, facts),
     since: Math.min(...raised.map(({ since }) => since)),
     followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
     isForceExpireUnfinished,
@@ -94,20 +94,17 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
 }
 
 function findGroupKey(
-  kind: IssueKind,
-  isCritical: boolean,
+  { kind, severity, isForceExpireUnfinished }: Pick<LockIssue, "kind" | "severity" | "isForceExpireUnfinished">,
   { resource, holder, layout, deadlock, verdict }: LockFacts,
 ): string {
   if (kind === "deadlock") return `deadlock\0${deadlock?.key}`;
   // A deployment ends many processes of one service, and is one warning.
-  if (kind === "client") return isCritical ? `client\0${holder?.client.id}` : `service\0${holder?.client.name}`;
-  const process =
-    verdict.fingerprint === null
-      ? null
-      : layout?.holderProcess === undefined
-        ? layout?.holderLabel
-        : layout.holderProcess;
-  return `${kind}\0${namePatternOf(resource) ?? resource}\0${holder?.client.id ?? process ?? ""}`;
+  if (kind === "client")
+    return severity === "critical" ? `client\0${holder?.client.id}` : `service\0${holder?.client.name}`;
+  const { holderLabel, holderProcess = holderLabel } = (verdict.fingerprint === null ? null : layout) ?? {};
+  // A TTL or a missing key is a matter of the code or the nodes, not of one process.
+  const clientId = kind === "stuck" || isForceExpireUnfinished ? holder?.client.id : undefined;
+  return `${isForceExpireUnfinished ? "unfinished " : ""}${kind}\0${namePatternOf(resource) ?? resource}\0${clientId ?? holderProcess ?? ""}`;
 }
 
 /** The conditions that a declared intent does not explain. */
