@@ -1,4 +1,4 @@
-import { EVIDENCE_KINDS, type Evidence, type IssueKind, type LockStatusKind, namePatternOf } from "@/lib/contract";
+import { EVIDENCE_KINDS, type Evidence, type LockStatusKind, namePatternOf } from "@/lib/contract";
 import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
 import { type Assessment, type Condition, type Explanation, has, type LockFacts, type LockIssue } from "./facts";
 import { hasLongTtl } from "./limits";
