@@ -88,6 +88,8 @@ export const nodeSchema = z.strictObject({
         replicas: z.number().int(),
         keys: z.number().nullable(),
         problem: z.string().nullable(),
+        /** It only refuses reads because another shard has failed. */
+        isClusterDown: z.literal(true).optional(),
       }),
     )
     .optional(),

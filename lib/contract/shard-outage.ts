@@ -1,13 +1,17 @@
 interface ShardedNode {
   readonly state: string;
-  readonly shards?: readonly { readonly address: string; readonly problem: string | null }[];
+  readonly shards?: readonly {
+    readonly address: string;
+    readonly problem: string | null;
+    readonly isClusterDown?: true | undefined;
+  }[];
 }
 
 /** A headline that names the failed shards: the node's name may be the address of a healthy member. Undefined unless a shard is unread. */
 export function describeShardOutage(node: ShardedNode | undefined): string | undefined {
   const unread = node?.shards?.filter(({ problem }) => problem !== null) ?? [];
   if (unread.length === 0) return undefined;
-  const failed = unread.filter(({ problem }) => !problem?.includes("CLUSTERDOWN")).map(({ address }) => address);
+  const failed = unread.filter(({ isClusterDown }) => !isClusterDown).map(({ address }) => address);
   const headline = `Redis Cluster is ${node?.state === "down" ? "unavailable" : "partly unavailable"}`;
   if (failed.length === 0) return headline;
   return `${headline}: ${failed.length === 1 ? "shard" : "shards"} ${failed.join(", ")} cannot be read`;

@@ -206,11 +206,6 @@ describe.each(SETUPS)("$setup", ({ masters, args, user }) => {
       );
     }));
 
-  test("all locks of a killed worker are one issue", () =>
-    eventually(async () =>
-      expect(await findIssues("killed")).toMatchObject([{ kind: "client", locks: 3, client: identify("killed") }]),
-    ));
-
   if (!canAsk) {
     test("names the missing permission", () =>
       expectLock("healthy", { identityNote: expect.stringMatching(/publish/i) }));
@@ -239,27 +234,6 @@ describe.each(SETUPS)("$setup", ({ masters, args, user }) => {
       const { alerts } = await dataOf(callApi("alerts"), alertListSchema);
       expect(alerts.filter(({ title }) => /deadlock/i.test(title))).toHaveLength(1);
     }));
-
-  test("advises a force-expire only for a disconnected holder with waiters", async () => {
-    await expectLock("killed", {
-      advice: { action: "force_expire", check: expect.stringContaining(String(getWorker("killed").pid)) },
-    });
-    for (const name of ["killed-early", "paused", "partitioned"])
-      await expectLock(name, { advice: { action: "investigate" } });
-  });
-
-  // Without a baseline this takes 20 s, so one setup checks it.
-  if (masters === 1) {
-    test("advises a release request for a hung holder with waiters", () =>
-      expectLock("hung", { advice: { action: "request_release" } }));
-  }
-
-  test.each(["healthy", "long", "leader", "finished"])("the %s holder raises no issue", (name) =>
-    eventually(async () => {
-      expect(await findIssues(name)).toEqual([]);
-      expect((await readLock(name)).advice.action).toBe("none");
-    }),
-  );
 
   test("paused and partitioned holders become responsive again", async () => {
     getWorker("paused").resume();

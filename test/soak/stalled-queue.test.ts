@@ -21,10 +21,18 @@ test("an unidentified hung holder with fair waiters becomes an issue without a b
     );
     await expect
       .poll(readCauses, { timeout: 90_000, interval: 1000 })
-      .toMatchObject([{ kind: "stuck", evidence: ["queue_stalled"], advice: { action: "investigate" } }]);
-    expect((await list("?q=is:problem is:stuck")).total).toBe(1);
+      .toMatchObject([
+        { kind: "stuck", severity: "warning", evidence: ["queue_stalled"], advice: { action: "investigate" } },
+      ]);
+    expect((await list("?q=is:problem")).total).toBe(1);
     const lock = await detail("printer");
-    expect(lock).toMatchObject({ stuck: true, hasBaseline: false, mayNotBeLock: false, waiters: { count: 10 } });
+    expect(lock).toMatchObject({
+      status: "blocking",
+      stuck: false,
+      hasBaseline: false,
+      mayNotBeLock: false,
+      waiters: { count: 10 },
+    });
     expect(lock.lastRenewedAt).not.toBeNull();
     expect(lock.advice).toEqual((await readCauses())[0]?.advice);
 

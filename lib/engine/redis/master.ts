@@ -30,6 +30,8 @@ export interface ShardStatus {
   readonly keys: number | null;
   /** Why it cannot be read; null when it can. */
   readonly problem: string | null;
+  /** It only refuses reads because another shard has failed. */
+  readonly isClusterDown?: true | undefined;
 }
 
 /** The last known state of a master. Reading it needs no I/O. */

@@ -25,6 +25,7 @@ export function describeCluster(
     replicas: members.reachable.filter(({ info }) => info.primaryId === member.info.id).length,
     keys: statuses.get(member)?.keys ?? null,
     problem: member.problem,
+    isClusterDown: member.isClusterDown || undefined,
   }));
   const refusals = members.readable.flatMap((member) => {
     const refusal = statuses.get(member)?.refusesGrants ?? null;
