@@ -138,8 +138,8 @@ export class LockStore {
         this.#reviewed = this.rows.all.values();
         break;
       }
-      const hold = this.history.factsOf(row.resource);
-      if (row.expectation === summarizeExpectation(hold)) continue;
+      const isPlacedAnew = this.#options.isShared === true && this.#placements.isOutdated(row.resource, row);
+      if (!isPlacedAnew && row.expectation === summarizeExpectation(this.history.factsOf(row.resource))) continue;
       row.isOutdated = true;
       due.push(row);
     }

@@ -17,8 +17,9 @@ import type { QueueReader } from "./waits/queues";
 const TURN_MS = 250;
 /** This many locks are assessed at a time, in a few milliseconds. Requests are answered in between. */
 const SLICE = 250;
-/** With more locks than this waiting to be read or assessed, the list says that it is behind. */
-const BEHIND = 1000;
+/** The list says that it is behind when more locks than this wait, or when assessing them takes longer than this. */
+const BEHIND_LOCKS = 1000;
+const BEHIND_MS = 100;
 /** A lock that stays listed for this time keeps the console active. */
 const LASTING_MS = 400;
 /** How long a request waits for the clients, so that a slow node does not delay it. */
@@ -45,6 +46,7 @@ export class Monitor {
   #nodeStates = "";
   #epochOffsetMs = Number.NEGATIVE_INFINITY;
   #hasListed = false;
+  #isBehind = false;
 
   constructor(options: InventoryOptions) {
     const { masters, clock } = options;
@@ -113,7 +115,9 @@ export class Monitor {
       for (const resource of changed) this.#backlog.drop(resource);
       this.publisher.publish([...changed, ...others]);
       this.#hasListed ||= this.store.rows.all.size > 0;
-      if (changed.length + others.length < SLICE || clock.now() - startedAt >= TURN_MS || !this.isOpen) return;
+      const [isDone, tookMs] = [changed.length + others.length < SLICE, clock.now() - startedAt];
+      this.#isBehind = !isDone && (this.#isBehind || tookMs >= BEHIND_MS);
+      if (isDone || tookMs >= TURN_MS || !this.isOpen) return;
       await sleep(clock, 0);
     }
   });
@@ -267,7 +271,7 @@ export class Monitor {
   /** How many locks wait to be read or assessed; 0 when they are few. */
   get unjudged(): number {
     const waiting = Math.max(this.#backlog.size, ...this.mirror.watches.map(({ overdue }) => overdue));
-    return waiting > BEHIND ? waiting : 0;
+    return waiting > BEHIND_LOCKS || this.#isBehind ? waiting : 0;
   }
 
   /** The current time and node states, which every assessment depends on. */
