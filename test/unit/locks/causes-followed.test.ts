@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { AuditEntry, LockEvent } from "@/lib/contract";
-import { FollowedActions } from "@/lib/locks/problems/followed";
+import { FollowedActions } from "@/lib/locks/issues/followed";
 import type { TimelineEvent } from "@/lib/locks/timeline/observation";
 
 const AT = 1_800_000_000_000;

@@ -1,36 +1,34 @@
 import { expect, test } from "vitest";
 import { causeFacts, causeTitle, getCauseLook } from "@/components/overview/cause-words";
-import type { Cluster, ClusterNode, Evidence } from "@/lib/contract";
-import { listIssues, type ProblemLock } from "@/lib/locks/problems/group";
+import type { Advice, Cluster, ClusterNode } from "@/lib/contract";
+import { assess } from "@/lib/locks/assess/assess";
+import type { LockFacts } from "@/lib/locks/assess/facts";
+import { investigate } from "@/lib/locks/assess/phrases";
+import { listIssues } from "@/lib/locks/issues/group";
+import { LockRow } from "@/lib/locks/list/row";
 import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
+import { type FactChanges, factsOf, OVERDUE } from "./facts-rig";
+import { contextAt, onAll, statesAt } from "./lock-store-rig";
 
-type Made = Partial<Omit<ProblemLock, "evidence" | "states">> & {
-  readonly signs?: readonly Evidence["kind"][];
-  /** Nodes that do not answer. */
-  readonly silent?: readonly string[];
-};
+const HELD = onAll("t@60000");
+const AT_RISK = "t@60000 t@60000 t@60000 - ?";
+const UNCLEAR = "t@60000 t@60000 ? ? ?";
+const LEFTOVER = "t@60000 t@60000 - - ?";
+const SPLIT = "t@60000 t@60000 u@60000 u@60000 -";
 
-const adviseLock = () => ({ action: "investigate", reason: "Check the holder.", check: null }) as const;
-
-function lock(resource: string, { signs = [], silent = [], ...more }: Made = {}): ProblemLock {
-  return {
-    ...{
-      resource,
-      verdict: "held",
-      noExpiry: false,
-      freeFromMs: 60_000,
-      fingerprint: "8f3a91c2",
-      holderProcess: null,
-      at: 0,
-    },
-    evidence: signs.map((kind) => ({ kind })),
-    states: NODE_IDS.map((node) => ({ node, silent: silent.includes(node) ? "no answer" : null })),
-    ...more,
-  };
+/** @param text as `statesAt` takes it */
+function lock(resource: string, text: string, changes: FactChanges = {}): LockRow {
+  const facts = factsOf(text, { ...changes, resource });
+  const proof = { confirmedBy: "layout", observedBy: null } as const;
+  const source = { states: statesAt(0, text), facts, assessment: assess(facts), proof };
+  return new LockRow({ ...source, claims: [], promised: [], uneven: null }, contextAt(0));
 }
 
-const stuck = (resource: string, more: Made = {}) => lock(resource, { signs: ["never_renewed"], ...more });
-const heldBy = (holderProcess: string | null) => ({ holderProcess });
+const stuck = (resource: string, text = HELD, changes: FactChanges = {}) =>
+  lock(resource, text, { ...OVERDUE, ...changes });
+const heldBy = (holderLabel: string): Pick<LockFacts, "layout"> => ({
+  layout: { id: "x", label: "x", confidence: "probable", locksOn: "majority", holderLabel },
+});
 
 /** A cluster in which these nodes are down. */
 function without(...down: readonly string[]): Cluster {
@@ -39,15 +37,23 @@ function without(...down: readonly string[]): Cluster {
   return clusterOf({ nodes, voting, canLose: voting - 3 });
 }
 
-function grouped(locks: readonly ProblemLock[], cluster = clusterOf(), now = 0) {
-  return listIssues(locks, cluster, { now, adviseLock }).map((issue) => issue.describe(3));
+function grouped(
+  locks: readonly LockRow[],
+  cluster = clusterOf(),
+  now = 0,
+  adviseLock = (_resource: string): Advice => investigate("Check the holder."),
+) {
+  const grouping = { now, began: new Map(), toEpoch: (at: number) => at, adviseLock, countWaiting: () => null };
+  return listIssues(locks, cluster, grouping).map((issue) => issue.describe(3));
 }
-const brief = (locks: readonly ProblemLock[], cluster?: Cluster) =>
+const brief = (locks: readonly LockRow[], cluster?: Cluster) =>
   grouped(locks, cluster).map(({ kind, names, holder, locks: count }) => [kind, names, holder, count]);
 
 test("locks of one pattern, problem and process are one cause, whatever their tokens and times", () => {
-  const shipments = Array.from({ length: 40 }, (_, index) => stuck(`shipment:${index}`, heldBy("worker-07, pid 3")));
-  const others = [stuck("shipment:99", heldBy("worker-08, pid 9")), stuck("order:1")];
+  const shipments = Array.from({ length: 40 }, (_, index) =>
+    stuck(`shipment:${index}`, HELD, heldBy("worker-07, pid 3")),
+  );
+  const others = [stuck("shipment:99", HELD, heldBy("worker-08, pid 9")), stuck("order:1")];
   expect(brief([...shipments, ...others])).toEqual(
     expect.arrayContaining([
       ["stuck", "shipment:*", "worker-07, pid 3", 40],
@@ -59,11 +65,9 @@ test("locks of one pattern, problem and process are one cause, whatever their to
 
 test("what follows from stopped nodes is one cause, with the nodes and every lock of it", () => {
   const silent = ["c", "d", "e"];
-  const unclear = Array.from({ length: 263 }, (_, index) =>
-    lock(`any${index}:x`, { verdict: "possibly_held", silent, freeFromMs: null }),
-  );
+  const unclear = Array.from({ length: 263 }, (_, index) => lock(`any${index}:x`, UNCLEAR));
   // Without a quorum no client can renew a lock, so that is no sign of its own.
-  const causes = grouped([...unclear, stuck("order:1", { verdict: "possibly_held", silent })], without(...silent));
+  const causes = grouped([...unclear, stuck("order:1", UNCLEAR)], without(...silent));
   expect(causes).toHaveLength(1);
   expect(causes[0]).toMatchObject({ kind: "no_quorum", trouble: "down", nodes: silent, locks: 264, freeFromMs: null });
   expect(causes[0]?.items).toHaveLength(3);
@@ -80,7 +84,7 @@ function withNodes(changes: Readonly<Record<string, Partial<ClusterNode>>>): Clu
 }
 
 test("an outage is one cause, whatever makes each node unavailable", () => {
-  const locks = [lock("a:1", { verdict: "possibly_held", silent: ["d", "e"] }), lock("b:1", { verdict: "leftover" })];
+  const locks = [lock("a:1", "t@60000 t@60000 - ? ?"), lock("b:1", UNCLEAR)];
   const causes = grouped(locks, withNodes({ a: DOWN, b: DRAINED, c: QUARANTINED, d: DOWN, e: DOWN }));
   expect(causes).toMatchObject([{ kind: "no_quorum", trouble: "down", nodes: NODE_IDS, locks: 2 }]);
   expect(causes.map(causeTitle)).toEqual(["3 nodes are down, node c is quarantined, node b is drained"]);
@@ -104,7 +108,7 @@ test("missing nodes that may be replicas rank as an outage, labelled as possible
 });
 
 test("a lock that is stuck by itself stays a cause of its own while a node is down", () => {
-  const locks = [lock("a:1", { verdict: "at_risk", silent: ["e"] }), stuck("order:1", { silent: ["e"] })];
+  const locks = [lock("a:1", AT_RISK), stuck("order:1", "t@60000 t@60000 t@60000 t@60000 ?")];
   expect(brief(locks, without("e"))).toEqual([
     ["stuck", "order:1", null, 1],
     ["nodes", null, null, 1],
@@ -116,27 +120,23 @@ test("a node that is down is a cause also without a lock", () => {
   expect(grouped([])).toEqual([]);
 });
 
-test("the most urgent cause is the first one, and of two alike the one that lasts longer", () => {
+test("critical issues come first, then the most urgent kind, and of two alike the one that lasts longer", () => {
   const locks = [
-    lock("risk:1", { verdict: "at_risk" }),
-    lock("half:1", { verdict: "leftover" }),
-    lock("for:ever", { noExpiry: true, freeFromMs: null }),
-    stuck("short:1", { freeFromMs: 1000 }),
-    stuck("long:1", { freeFromMs: 9000 }),
-    lock("two:1", { verdict: "split", fingerprint: null }),
+    lock("risk:1", "t@60000 t@60000 t@60000 - -"),
+    lock("half:1", LEFTOVER),
+    lock("for:ever", onAll("t")),
+    stuck("short:1", onAll("t@40000")),
+    stuck("long:1", onAll("t@90000")),
+    lock("two:1", SPLIT),
   ];
   expect(brief(locks).map(([, names]) => names)).toEqual([
-    "two:1",
     "long:1",
     "short:1",
     "for:ever",
+    "two:1",
     "half:1",
     "risk:1",
   ]);
-});
-
-test("a split that keeps no client out is as harmless as a leftover", () => {
-  expect(brief([lock("two:1", { verdict: "split", freeFromMs: 0 })])[0]?.[0]).toBe("leftover");
 });
 
 test("a cause keeps its id while locks come and go, and its time runs down", () => {
@@ -147,16 +147,20 @@ test("a cause keeps its id while locks come and go, and its time runs down", () 
 });
 
 test("a failed node's issue counts the affected locks that have issues of their own", () => {
-  const unfinished = lock("orders:1", { verdict: "leftover", silent: ["e"] });
-  const readFacts = (locks: readonly ProblemLock[]) => {
-    const grouping = { now: 0, adviseLock, unfinished: new Set([unfinished]) };
-    const causes = listIssues(locks, without("e"), grouping).map((issue) => issue.describe(3));
-    return causes.filter(({ kind }) => kind === "nodes").map(causeFacts);
-  };
+  const unfinished = lock("orders:1", LEFTOVER, { isForceExpireUnfinished: true });
+  const readFacts = (locks: readonly LockRow[]) =>
+    grouped(locks, without("e"))
+      .filter(({ kind }) => kind === "nodes")
+      .map(causeFacts);
   expect(readFacts([unfinished])).toEqual(["1 lock, listed in another issue"]);
-  const others = [
-    lock("report", { noExpiry: true, silent: ["e"] }),
-    lock("mail", { verdict: "at_risk", silent: ["e"] }),
-  ];
-  expect(readFacts(others)).toEqual(["1 lock: at risk; 2 more in other issues"]);
+  const others = [lock("report", "t t t t ?"), lock("mail", AT_RISK)];
+  expect(readFacts([unfinished, ...others])).toEqual(["1 lock: at risk; 2 more in other issues"]);
+});
+
+test("a group gets destructive advice only if each of its locks does", () => {
+  const revoke: Advice = { action: "revoke", reason: "Hung.", check: "Has it stopped?" };
+  const actionFor = (adviseLock: (resource: string) => Advice) =>
+    grouped([stuck("order:1"), stuck("order:2")], clusterOf(), 0, adviseLock)[0]?.advice?.action;
+  expect(actionFor(() => revoke)).toBe("revoke");
+  expect(actionFor((name) => (name === "order:1" ? revoke : investigate("Slow.")))).toBe("investigate");
 });

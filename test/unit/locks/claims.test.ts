@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { LocksOn } from "@/lib/masters/layouts";
-import { contextAt, statesAt } from "./lock-store-rig";
+import { contextAt, statesAt, viewOf } from "./lock-store-rig";
 
 // What earlier readings prove of the client behind a key that is on too few nodes for a majority. Five nodes that others use, too.
 
@@ -22,7 +22,7 @@ function read(text: string, locksOn: LocksOn = "majority", more: Partial<ViewCon
   );
   const context = { ...contextAt(now), ...more };
   store.judge("r", states, context, true);
-  const { verdict, votes, holder } = store.viewOf("r", states, context);
+  const { verdict, votes, holder } = viewOf(store, "r", states, context);
   return `${verdict} ${votes} ${holder?.fingerprint ?? "-"}`;
 }
 
@@ -128,9 +128,9 @@ describe.each(["majority", "either"] as const)("a renewal on a minority, layout 
     read("t@30000 t@30000 t@20000 t@20000 t@20000", locksOn);
     expect(store.history.factsOf("r").renewals).toBe(0);
     read("t@30000 t@30000 t@30000 t@20000 t@20000", locksOn);
-    const { readAt } = contextAt(now);
+    const renewedAt = now;
     read("t@30000 t@30000 t@30000 t@30000 t@30000", locksOn);
-    expect(store.history.factsOf("r")).toMatchObject({ renewals: 1, lastRenewedAt: readAt });
+    expect(store.history.factsOf("r")).toMatchObject({ renewals: 1, lastRenewedAt: renewedAt });
   });
 });
 

@@ -3,15 +3,17 @@ import { Admission } from "@/lib/locks/mirror/admission";
 import { NodeColumn } from "@/lib/locks/mirror/column";
 import { KeyTable } from "@/lib/locks/mirror/key-table";
 import { Patterns } from "@/lib/locks/mirror/patterns";
+import { IDLE_CHECK_MS, Pace } from "@/lib/locks/pace";
 import type { Master } from "@/lib/masters";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 
 /** What the keys of one node are kept with, when nothing listens. */
 export function columnSetup(master: Master, clock: Clock, pattern = "*", table = new KeyTable(1)) {
-  const listener = { keyChanged: () => undefined, reachabilityChanged: () => undefined, scanChanged: () => undefined };
+  const listener = { keyChanged: () => undefined, reachabilityChanged: () => undefined };
   const common = { layouts: KNOWN_LAYOUTS, patterns: new Patterns([pattern]), listener };
   const admission = new Admission({ ...common, table, masters: [master], listsEverything: true });
-  return { ...common, master, clock, table, admission, nodeIndex: 0 };
+  const pace = new Pace(clock, IDLE_CHECK_MS, () => undefined);
+  return { ...common, pace, master, clock, table, admission, nodeIndex: 0 };
 }
 
 export function columnOver(...given: Parameters<typeof columnSetup>): NodeColumn {

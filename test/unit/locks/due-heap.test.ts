@@ -15,7 +15,7 @@ test("gives each entry once, as soon as its time has come, the first one first, 
       for (const now of [100, 200, 300]) {
         const due = current.filter(({ nextChangeAt }) => nextChangeAt > before && nextChangeAt <= now);
         before = now;
-        const taken = [...heap.take(now, 1), ...heap.take(now)];
+        const taken = heap.take(now);
         expect(taken.map(({ nextChangeAt }) => nextChangeAt)).toEqual(due.map(({ nextChangeAt }) => nextChangeAt));
       }
     }),

@@ -14,6 +14,7 @@ function rig({ pattern = "lock:*", isShared = true } = {}) {
     ...setup,
     column: new NodeColumn(setup),
     isShared,
+    isStored: () => false,
     onStale: (why) => stale.push(why),
     onChange: () => undefined,
   });
@@ -31,12 +32,12 @@ describe("a node that tells its changes", () => {
   });
 
   test("has only those keys read that changed and belong to the mirror", async () => {
-    const { clock, master, table } = rig();
+    const { master, table, follower } = rig();
     master.feed.armed();
     master.put("lock:1", "0123456789abcdef0123456789abcdef", null);
     master.put("other", "x", null);
     master.feed.changed(["lock:1", "other"]);
-    await clock.advance(20);
+    await follower.queue.readAll();
     expect([...table.resources()]).toEqual(["lock:1"]);
   });
 

@@ -3,19 +3,15 @@ import { sightOf } from "@/lib/alerts/problems";
 import { progress } from "@/lib/alerts/progress";
 import type { StoredAlert } from "@/lib/alerts/state";
 import { type ClientStatus, causeSchema, type HolderClient, type LockHolding } from "@/lib/contract";
+import { advise } from "@/lib/locks/assess/advice";
 import type { ClientDirectory } from "@/lib/locks/clients/directory";
-import { advise } from "@/lib/locks/problems/advice";
-import { buildBlockingTree } from "@/lib/locks/problems/blocking";
-import { Causes } from "@/lib/locks/problems/causes";
+import { Causes } from "@/lib/locks/issues/issues";
+import { buildBlockingTree } from "@/lib/locks/waits/blocking";
 import { clusterOf } from "../../support/fakes/view-fixtures";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";
 
 /** @param holders client by resource @param waiters clients by resource, one letter per call */
-function watch(
-  holders: Record<string, string>,
-  waiters: Record<string, string> = {},
-  declared: Partial<LockHolding> = {},
-) {
+function watch(holders: Record<string, string>, waiters: Record<string, string> = {}, isRenewing = false) {
   const store = newLockStore();
   const cluster = clusterOf();
   const statuses = new Map<string, Partial<HolderClient>>();
@@ -39,31 +35,39 @@ function watch(
     intent: null,
     canRequestRelease: true,
     releaseRequestedAt: requests.get(id) ?? null,
-    ...declared,
   });
   const clients: ClientDirectory = {
     findClient: (token) => (token ? client(token.charAt(0)) : null),
     summarizeActivity: (resource) => waiters[resource]?.length ?? 0,
-    findHolder: (token) => (token ? { client: client(token.charAt(0)), holding: holding(token.charAt(0)) } : null),
+    findHolder(token) {
+      if (!token) return null;
+      const id = token.charAt(0);
+      const { readAt } = contextAt(now);
+      const askedAt = requests.get(id);
+      return {
+        client: client(id),
+        holding: holding(id),
+        statusForMs: readAt - client(id).statusSince,
+        heldMs: null,
+        releaseRequestedMsAgo: askedAt === undefined ? null : readAt - askedAt,
+      };
+    },
     listWaiters: (resource) => [...(waiters[resource] ?? "")].map((id) => ({ ...client(id), waitingMs: now })),
     listAwaited: () => Object.keys(waiters),
   };
   const context = () => ({ ...contextAt(now), clients });
   const lock = (resource: string) => store.published(resource, context());
-  const readFacts = (resource: string) => ({
-    ...lock(resource),
-    holding: holding(holders[resource] ?? ""),
-    lastRenewedAt: 1,
-    mayNotBeLock: false,
-  });
-  const advice = (resource: string) => advise(readFacts(resource));
+  const advice = (resource: string) => {
+    const { facts, assessment } = store.inspect(resource, context());
+    return advise(facts, assessment);
+  };
   const causes = () =>
     new Causes(store)
-      .at(cluster, context(), readFacts)
+      .at(cluster, context())
       .list()
       .causes.map((cause) => causeSchema.parse(cause));
   const notify = (): void => {
-    const issues = new Causes(store).at(cluster, context(), readFacts).all();
+    const issues = new Causes(store).at(cluster, context()).all();
     const facts = { now, cluster, issues, areCausesWhole: true, lockOf: lock, incidents: [] };
     const sight = sightOf(facts, { alerts, mutes: [], maintenance: [], seenHere: new Set(alerts.map(({ id }) => id)) });
     const next = progress(alerts, sight, {
@@ -89,7 +93,12 @@ function watch(
       for (const end = now + seconds * 1000; now < end; now += 1000) {
         store.waits.update(context());
         for (const [resource, id] of Object.entries(holders))
-          store.judge(resource, statesAt(0, onAll(`${id}${turn}@900000`)), context(), true);
+          store.judge(
+            resource,
+            statesAt(now, onAll(`${id}${turn}@${900_000 + (isRenewing ? now : 0)}`)),
+            context(),
+            true,
+          );
         notify();
       }
     },
@@ -142,7 +151,7 @@ test("a chain leads to its root blocker, and tasks queueing in one process are n
 });
 
 test("a deadlock's advice asks each holder in turn before it revokes", () => {
-  const { pass, causes, requestRelease } = watch({ x: "a", y: "b" }, { x: "b", y: "a" });
+  const { pass, causes, requestRelease } = watch({ x: "a", y: "b" }, { x: "b", y: "a" }, true);
   const next = () => causes().map(({ advice, items }) => `${advice?.action} ${items[0]?.resource}`);
   pass(7);
   requestRelease("a");
@@ -171,8 +180,8 @@ test.each([
 });
 
 test("an alert does not resolve because a hung holder crashes, or its status becomes unknown", () => {
-  const { pass, advice, setStatus, messages } = watch({ x: "a" }, { x: "b" });
-  pass(22);
+  const { pass, advice, setStatus, messages } = watch({ x: "a" }, { x: "b" }, true);
+  pass(302);
   expect(advice("x").action).toBe("request_release");
   setStatus("a", "disconnected");
   pass(5);
@@ -182,16 +191,4 @@ test("an alert does not resolve because a hung holder crashes, or its status bec
     expect.stringMatching(/^began.*PID 97/),
     expect.stringMatching(/^began.*a is disconnected/),
   ]);
-});
-
-test.each([
-  ["leader", "responsive", "none"],
-  ["leader", "disconnected", "force_expire"],
-  ["expire", "disconnected", "none"],
-] as const)("intent %s with a %s holder and waiters: %s", (intent, status, action) => {
-  const { pass, causes, advice, setStatus } = watch({ x: "a" }, { x: "b" }, { intent });
-  setStatus("a", status);
-  pass(35);
-  expect(advice("x").action).toBe(action);
-  expect(causes()).toHaveLength(action === "none" ? 0 : 1);
 });

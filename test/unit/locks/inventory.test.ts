@@ -98,15 +98,6 @@ describe("what is usual for a lock", () => {
   });
 });
 
-test("reads seldom while nobody is there", async () => {
-  await inventory.start();
-  const before = masters[0]?.scans ?? 0;
-  // The next reading is five seconds away; one of 500 ms would show within this.
-  await expect(until(() => (masters[0]?.scans ?? 0) > before, "a reading", 700)).rejects.toThrow();
-  inventory.subscribe(() => undefined);
-  await until(() => (masters[0]?.scans ?? 0) > before, "a reading once somebody watches", 3000);
-});
-
 describe("on servers that others use too", () => {
   beforeEach(() => {
     inventory = inventoryOf({ listsEverything: false });

@@ -13,7 +13,7 @@ import { until } from "../../support/until";
 
 const TOKEN = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
 /** More than are judged at a stretch. */
-const LOCKS = 1200;
+const LOCKS = 1500;
 
 let masters: FakeMaster[];
 let inventory: Inventory;
@@ -86,7 +86,7 @@ test("a list does not wait until very many locks are judged, and says how many a
     },
   };
   await start(busy);
-  expect(await list()).toMatchObject({ total: 500, scan: { complete: 5, unjudged: LOCKS - 500 } });
+  expect(await list()).toMatchObject({ total: 250, scan: { complete: 5, unjudged: LOCKS - 250 } });
   const isJudged = async () => {
     for (const run of pauses.splice(0)) run();
     return (await list()).scan.unjudged === undefined;

@@ -1,9 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { isProblem, locksQuerySchema, SEVERITY } from "@/lib/contract";
+import { locksQuerySchema, SEVERITY } from "@/lib/contract";
 import { pageOf } from "@/lib/locks/list/page";
+import type { LockStore } from "@/lib/locks/lock-store";
 import { runs } from "../../support/soak";
-import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";
+import { contextAt, newLockStore, onAll, reassessAll, statesAt } from "./lock-store-rig";
 
 // The kept lists against lists made anew, over random histories in which keys come, go, move and run out.
 
@@ -38,22 +39,27 @@ test("a list that is kept up to date is the list made anew", () => {
     fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
       const kept = newLockStore();
       let now = 1000;
-      const history: (readonly [number, string, ReturnType<typeof statesAt>])[] = [];
+      const history: ((store: LockStore) => void)[] = [];
       for (const { resource, words, lifeMs, waitMs, votingNodes } of steps) {
         now += waitMs;
         const states = statesAt(now, words.join(" ").replaceAll("END", String(now + lifeMs)));
-        history.push([now, resource, states]);
-        kept.judge(resource, states, contextAt(now, votingNodes), true);
+        const read = contextAt(now, votingNodes);
         const context = contextAt(now + Math.floor(lifeMs / 2), votingNodes);
         now = context.now;
+        const apply = (store: LockStore): void => {
+          store.judge(resource, states, read, true);
+          reassessAll(store, context);
+        };
+        history.push(apply);
+        apply(kept);
         const anew = newLockStore();
-        for (const [at, name, seen] of history) anew.judge(name, seen, contextAt(at), true);
+        for (const each of history) each(anew);
         for (const query of QUERIES) {
           expect(withoutCursor(pageOf(kept, query, context))).toEqual(withoutCursor(pageOf(anew, query, context)));
         }
         // Rows know of evidence what the views say that are made only now.
         const { locks, problems } = pageOf(kept, locksQuerySchema.parse({ sort: "resource", limit: "1000" }), context);
-        const suspects = locks.filter((lock) => lock.verdict !== "free" && isProblem(lock)).map(({ id }) => id);
+        const suspects = locks.filter((lock) => lock.severity !== null).map(({ id }) => id);
         const asked = locksQuerySchema.parse({ q: "is:problem", sort: "resource", limit: "1000" });
         expect(pageOf(kept, asked, context).locks.map(({ id }) => id)).toEqual(suspects);
         expect(problems).toBe(suspects.length);
@@ -71,6 +77,7 @@ test("what a page shows of a row is what it was filtered by", () => {
   }
   for (let now = 1000; now < 3200; now += 211) {
     const context = contextAt(now);
+    reassessAll(store, context);
     for (const verdict of SEVERITY) {
       const { locks, total, counts } = pageOf(store, locksQuerySchema.parse({ verdict, limit: "1000" }), context);
       expect(locks.every((lock) => lock.verdict === verdict)).toBe(true);
@@ -86,7 +93,10 @@ test("a lock becomes a problem by waiting alone, in its own list and in the coun
     store.judge("r:2", statesAt(at, onAll("-")), contextAt(at + 100), true);
   }
   store.judge("r:1", statesAt(1000, onAll("t@300000")), contextAt(1000), true);
-  const page = (now: number, q: string) => pageOf(store, locksQuerySchema.parse({ q }), contextAt(now));
+  const page = (now: number, q: string) => {
+    reassessAll(store, contextAt(now));
+    return pageOf(store, locksQuerySchema.parse({ q }), contextAt(now));
+  };
   // A second more than the longest hold before.
   expect(page(2099, "is:problem")).toMatchObject({ total: 0, problems: 0 });
   expect(page(2101, "is:problem")).toMatchObject({ total: 1, problems: 1 });

@@ -1,5 +1,6 @@
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import type { ViewContext } from "@/lib/locks/context";
+import { toLockState } from "@/lib/locks/lock-state";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
 
@@ -44,8 +45,18 @@ export function judged(
   resource: string,
   states: readonly NodeKeyState[],
   context: ViewContext,
-  isCertain = true,
+  confirmed: string | boolean = true,
 ) {
-  const judgement = store.judge(resource, states, context, isCertain);
+  const judgement = store.judge(resource, states, context, confirmed);
   return judgement.kind === "changed" ? { ...judgement, view: store.published(resource, context) } : judgement;
+}
+
+/** A reading as the API would return it. */
+export function viewOf(store: LockStore, resource: string, states: readonly NodeKeyState[], context: ViewContext) {
+  return toLockState(store.inspect(resource, context, states), context);
+}
+
+/** Assesses every listed lock again from its last reading, as the loop does when time passes. */
+export function reassessAll(store: LockStore, context: ViewContext): void {
+  for (const { resource, states } of [...store.rows.all.values()]) store.judge(resource, states, context, true);
 }

@@ -14,7 +14,7 @@ function judge(text: string, resource = "r") {
 }
 
 describe("what only time shows", () => {
-  const due = () => [...store.due(now, 5000 + now)];
+  const due = () => store.takeDue(now);
 
   test("an uneven expiry is published once it has lasted, not while an extension is on its way", () => {
     judge(onAll("t@9000"));

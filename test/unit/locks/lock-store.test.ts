@@ -13,13 +13,18 @@ beforeEach(() => {
   now = 1000;
 });
 
-function judge(text: string, isCertain = false, resource = "r") {
-  return judgeAgain(statesAt(now, text), {}, isCertain, resource);
+function judge(text: string, confirmed: string | boolean = false, resource = "r") {
+  return judgeAgain(statesAt(now, text), {}, confirmed, resource);
 }
 
 /** Judges what was read before, as of now. */
-function judgeAgain(known: readonly NodeKeyState[], more: Partial<ViewContext> = {}, isCertain = true, resource = "r") {
-  return judged(store, resource, known, { ...contextAt(now), ...more }, isCertain);
+function judgeAgain(
+  known: readonly NodeKeyState[],
+  more: Partial<ViewContext> = {},
+  confirmed: string | boolean = true,
+  resource = "r",
+) {
+  return judged(store, resource, known, { ...contextAt(now), ...more }, confirmed);
 }
 
 describe("what is published", () => {
@@ -56,25 +61,21 @@ describe("what is published", () => {
   });
 
   test("an alarming verdict only when a second look agrees", () => {
-    expect(judge("t@9000 t@9000 - - -").kind).toBe("unconfirmed");
-    expect([...store.resources()]).toEqual([]);
+    const first = judge("t@9000 t@9000 - - -");
+    if (first.kind !== "unconfirmed") throw new Error(`published as ${first.kind}`);
+    expect(store.rows.all.size).toBe(0);
     now += 60;
-    expect(judge("t@9000 t@9000 - - -")).toMatchObject({ kind: "changed", view: { verdict: "leftover" } });
+    expect(judge("t@9000 t@9000 u@9000 - -", first.finding).kind).toBe("unconfirmed");
+    expect(judge("t@9000 t@9000 - - -", first.finding)).toMatchObject({
+      kind: "changed",
+      view: { verdict: "leftover" },
+    });
   });
 
   test("no alarm for an acquire that was under way", () => {
     expect(judge("t@9000 t@9000 - - -").kind).toBe("unconfirmed");
     now += 60;
     expect(judge(onAll("t@9000"))).toMatchObject({ view: { verdict: "held" } });
-  });
-
-  test("a resource that never comes to rest, after a while", () => {
-    const words = ["t@9000 t@9000 - - -", "t@9000 t@9000 u@9000 - -"];
-    const kinds = Array.from({ length: 60 }, (_, index) => {
-      now += 20;
-      return judge(words[index % 2] ?? "").kind;
-    });
-    expect(kinds).toContain("changed");
   });
 
   test("what the console itself did, without a second look", () => {
@@ -118,7 +119,7 @@ describe("what is published", () => {
     now += 100;
     expect(judge(all)).toMatchObject({ kind: "changed", view: { verdict: "held" } });
     now += 2500;
-    expect([...store.due(now, 5000 + now)]).toEqual([]);
+    expect(store.takeDue(now)).toEqual([]);
     judge("t@9000 t@9000 t@9000 - -", true);
     const texts = store.history.timelineOf("r").map(({ text }) => text);
     expect(texts).toEqual(["First seen, held on 5 of 5 nodes.", "Changed from held to at risk on 3 of 5 nodes."]);

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { LockStore } from "@/lib/locks/lock-store";
-import { contextAt, statesAt } from "./lock-store-rig";
+import { contextAt, statesAt, viewOf } from "./lock-store-rig";
 
 // Where the form of a key does not say whether its client asks a majority, the locks named like it do.
 
@@ -18,7 +18,7 @@ function read(resource: string, text: string): string {
     state.key === null ? state : { ...state, key: { ...state.key, recognition } },
   );
   store.judge(resource, states, contextAt(now), true);
-  return store.viewOf(resource, states, contextAt(now)).verdict;
+  return viewOf(store, resource, states, contextAt(now)).verdict;
 }
 
 const onMost = (token: string) =>
@@ -33,7 +33,7 @@ test("a lock that was judged before its like were known is judged again", () => 
   const due = new Set<string>();
   for (let look = 0; look < 20; look += 1) {
     now += 500;
-    for (const resource of store.due(now, 5000 + now)) due.add(resource);
+    for (const resource of store.takeDue(now)) due.add(resource);
   }
   expect([...due]).toEqual(["orders:0"]);
   expect(read("orders:0", "u@90000 - - - -")).toBe("leftover");

@@ -10,7 +10,8 @@ function watchLocks(names: readonly string[]) {
   names.forEach(judge);
   return {
     checked,
-    stuck: () => store.rows.list({ q: "is:stuck", sort: "attention" }, contextAt(now)).map(({ resource }) => resource),
+    blocking: () =>
+      store.rows.list({ q: "is:problem", sort: "attention" }, contextAt(now)).map(({ resource }) => resource),
     handOver(): void {
       token = "two";
       names.forEach(judge);
@@ -20,34 +21,34 @@ function watchLocks(names: readonly string[]) {
         checked.push(resource);
         return waiters;
       };
-      for (const end = now + seconds * 1000; now < end; now += 500) {
-        const { readAt } = contextAt(now);
-        await store.queues.poll({ hasQueue: () => true, countWaiters }, now, readAt);
-        [...store.due(now, readAt)].forEach(judge);
+      for (const end = now + seconds * 1000; now < end; now += 1000) {
+        const changed = await store.queues.poll({ hasQueue: () => true, countWaiters }, now);
+        for (const row of store.rows.all.values()) row.isOutdated = changed.includes(row.resource);
+        changed.forEach(judge);
       }
     },
   };
 }
 
-test("a stalled queue is stuck without a baseline, until it is known to be empty", async () => {
-  const { pass, stuck } = watchLocks(["report"]);
-  await pass(30, 10);
-  expect(stuck()).toEqual([]);
+test("a stalled queue is an issue without a baseline, until it is known to be empty", async () => {
+  const { pass, blocking } = watchLocks(["report"]);
+  await pass(20, 10);
+  expect(blocking()).toEqual([]);
   await pass(10, 10);
-  expect(stuck()).toEqual(["report"]);
+  expect(blocking()).toEqual(["report"]);
   await pass(5, null);
-  expect(stuck()).toEqual(["report"]);
+  expect(blocking()).toEqual(["report"]);
   await pass(2, 0);
-  expect(stuck()).toEqual([]);
+  expect(blocking()).toEqual([]);
 });
 
 test("a new holder ends the stall although clients still wait", async () => {
-  const { pass, stuck, handOver } = watchLocks(["report"]);
+  const { pass, blocking, handOver } = watchLocks(["report"]);
   await pass(40, 10);
   handOver();
-  expect(stuck()).toEqual([]);
+  expect(blocking()).toEqual([]);
   await pass(20, 9);
-  expect(stuck()).toEqual([]);
+  expect(blocking()).toEqual([]);
 });
 
 test("every lock is checked in turn, at a bounded rate", async () => {

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import type { LockStore } from "@/lib/locks/lock-store";
-import { contextAt, judged, newLockStore, onAll, statesAt } from "./lock-store-rig";
+import { contextAt, judged, newLockStore, onAll, statesAt, viewOf } from "./lock-store-rig";
 
 let store: LockStore;
 let now: number;
@@ -12,7 +12,7 @@ beforeEach(() => {
 /** What five nodes have at `now`. @returns the kinds of evidence */
 function read(text: string, resource = "jobs:1", at = now): readonly string[] {
   store.judge(resource, statesAt(at, text), contextAt(now), true);
-  return store.viewOf(resource, statesAt(at, text), contextAt(now)).evidence.map(({ kind }) => kind);
+  return viewOf(store, resource, statesAt(at, text), contextAt(now)).evidence.map(({ kind }) => kind);
 }
 
 /** Renews for so long each time, then waits. */
@@ -33,7 +33,7 @@ test("a lock that was renewed at intervals and is no longer is found long before
   expect(read(token)).toEqual([]);
   now += 100;
   expect(read(token)).toEqual(["stopped_renewing"]);
-  const { evidence } = store.viewOf("jobs:1", statesAt(now, token), contextAt(now));
+  const { evidence } = viewOf(store, "jobs:1", statesAt(now, token), contextAt(now));
   expect(evidence).toEqual([
     {
       kind: "stopped_renewing",
@@ -46,7 +46,7 @@ test("a lock that was renewed at intervals and is no longer is found long before
 
 test("time alone makes it due, without any change on a node", () => {
   const token = renew([10_000, 10_000, 10_000]);
-  const due = () => [...store.due(now, 5000 + now)];
+  const due = () => store.takeDue(now);
   now += 14_000;
   expect(due()).toEqual([]);
   now += 1000;
@@ -107,24 +107,24 @@ test("a lock with few renewals of its own is measured by the locks named like it
   expect(read(token)).toEqual([]);
   now += 100;
   expect(read(token)).toEqual(["stopped_renewing"]);
-  const { evidence } = store.viewOf("jobs:1", statesAt(now, token), contextAt(now));
+  const { evidence } = viewOf(store, "jobs:1", statesAt(now, token), contextAt(now));
   expect(evidence[0]?.text).toBe("Not renewed for over 15s. Usual interval of jobs:*: up to 10s.");
 });
 
-test("only time that was read counts: a late reading, and a node that is silent, miss no renewal", () => {
+test("only time that was read counts: a late reading misses no renewal, and a quorum must have been read", () => {
   const token = renew([10_000, 10_000, 10_000]);
   const renewedAt = now;
   now += 20_000;
   // What is known of the nodes is as old as the last renewal.
   expect(read(token, "jobs:1", renewedAt)).toEqual([]);
-  const states = statesAt(now, token);
-  const [first, ...others] = statesAt(renewedAt, token);
-  if (first === undefined) throw new Error("no nodes");
-  const partly = [{ ...first, silent: "no answer" }, ...states.slice(1)];
-  expect(others).toHaveLength(4);
-  expect(store.judge("jobs:1", partly, contextAt(now), true).kind).not.toBe("removed");
-  expect(store.viewOf("jobs:1", partly, contextAt(now)).evidence).toEqual([]);
-  expect(read(token)).toEqual(["stopped_renewing"]);
+  const evidenceWithout = (silent: number) => {
+    const old = statesAt(renewedAt, token).map((state) => ({ ...state, silent: "no answer" }));
+    const partly = [...old.slice(0, silent), ...statesAt(now, token).slice(silent)];
+    expect(store.judge("jobs:1", partly, contextAt(now), true).kind).not.toBe("removed");
+    return viewOf(store, "jobs:1", partly, contextAt(now)).evidence.map(({ kind }) => kind);
+  };
+  expect(evidenceWithout(2)).toEqual(["stopped_renewing"]);
+  expect(evidenceWithout(3)).toEqual([]);
 });
 
 test("renewals that are read late and some of them not at all are no shorter intervals", () => {

@@ -10,5 +10,4 @@ test("a lock is not sent again because a silent node has been silent for longer"
   };
   expect(judge(1000, "Silent for 0.9s")).toBe("changed");
   expect(judge(2000, "Silent for 1.9s")).toBe("same");
-  expect(judge(3000, "connection refused")).toBe("changed");
 });

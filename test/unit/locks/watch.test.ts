@@ -13,25 +13,24 @@ function rig() {
     hasListed: () => true,
     isShared: false,
     verifyEveryMs: 3_600_000,
-    isActive: () => true,
   });
   return { clock, master, watch };
 }
 
-test("a node that hung is believed as soon as it answers, not only at the next beat or reading", async () => {
+test("a node that hung is believed as soon as it answers, not only at the next proof or scan", async () => {
   const { clock, master, watch } = rig();
   void watch.run();
   master.feed.armed();
   await clock.advance(500);
-  await watch.beat();
+  await watch.readChanges(true);
   expect(watch.scan).toMatchObject({ state: "complete", mode: "tracking" });
 
   await clock.advance(500);
   master.isAnswering = false;
   master.fault = { kind: "timeout" };
-  const beat = watch.beat();
+  const proof = watch.readChanges(true);
   await clock.advance(3000);
-  await beat;
+  await proof;
   expect(watch.scan).toMatchObject({ state: "running", mode: "polling" });
 
   master.fault = null;
