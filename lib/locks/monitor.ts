@@ -17,7 +17,7 @@ import type { QueueReader } from "./waits/queues";
 const TURN_MS = 250;
 /** This many locks are assessed at a time, in a few milliseconds. Requests are answered in between. */
 const SLICE = 250;
-/** The list says that it is behind when more locks than this wait, or when assessing them takes longer than this. */
+/** The list says that it is behind when more locks than this wait, or when it has taken longer than this to assess them. */
 const BEHIND_LOCKS = 1000;
 const BEHIND_MS = 100;
 /** A lock that stays listed for this time keeps the console active. */
@@ -46,7 +46,8 @@ export class Monitor {
   #nodeStates = "";
   #epochOffsetMs = Number.NEGATIVE_INFINITY;
   #hasListed = false;
-  #isBehind = false;
+  /** Since when the backlog has been longer than one slice. */
+  #slicingSince = Number.POSITIVE_INFINITY;
 
   constructor(options: InventoryOptions) {
     const { masters, clock } = options;
@@ -115,9 +116,9 @@ export class Monitor {
       for (const resource of changed) this.#backlog.drop(resource);
       this.publisher.publish([...changed, ...others]);
       this.#hasListed ||= this.store.rows.all.size > 0;
-      const [isDone, tookMs] = [changed.length + others.length < SLICE, clock.now() - startedAt];
-      this.#isBehind = !isDone && (this.#isBehind || tookMs >= BEHIND_MS);
-      if (isDone || tookMs >= TURN_MS || !this.isOpen) return;
+      const isDone = changed.length + others.length < SLICE;
+      this.#slicingSince = isDone ? Number.POSITIVE_INFINITY : Math.min(this.#slicingSince, clock.now());
+      if (isDone || clock.now() - startedAt >= TURN_MS || !this.isOpen) return;
       await sleep(clock, 0);
     }
   });
@@ -271,7 +272,8 @@ export class Monitor {
   /** How many locks wait to be read or assessed; 0 when they are few. */
   get unjudged(): number {
     const waiting = Math.max(this.#backlog.size, ...this.mirror.watches.map(({ overdue }) => overdue));
-    return waiting > BEHIND_LOCKS || this.#isBehind ? waiting : 0;
+    const isSlow = this.#options.clock.now() - this.#slicingSince >= BEHIND_MS;
+    return waiting > BEHIND_LOCKS || isSlow ? waiting : 0;
   }
 
   /** The current time and node states, which every assessment depends on. */

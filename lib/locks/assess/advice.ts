@@ -39,7 +39,7 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
   if (worst === undefined) return has(active, "leftover") ? adviseOn({ kind: "leftover" }) : adviseWithoutIssue(facts);
   if (expiresSoon(facts) && !isRenewing(facts, conditions))
     return wait("The lock is about to expire, and no recent renewal was seen.");
-  if (facts.certainty === "possible")
+  if (facts.certainty === "possible" && facts.nodes().some(({ type }) => type !== null))
     return investigate("This key may not be a lock. Find out which application writes it.");
   if (!facts.areRulesLoaded)
     return investigate(
