@@ -18,6 +18,8 @@ const FRESH_MS = 300;
 const FIRST_SCAN_MS = 1500;
 /** After the first node, the others have this long before locks are assessed without them. */
 const OTHERS_MS = 500;
+/** An expired key is kept for at most this many intervals while a proof is missing. */
+const PROOFS_AWAITED = 6;
 /** Between two scans for missed changes. */
 const VERIFY_EVERY_MS = 30_000;
 
@@ -73,7 +75,7 @@ export class Mirror {
 
   /** Reads the keys that were reported as changed. */
   collect(): Promise<void> {
-    const needsProof = this.table.nextExpiryAt <= this.#setup.clock.now();
+    const needsProof = !this.#setup.pace.isIdle && this.table.nextExpiryAt <= this.#setup.clock.now();
     const reads = this.watches.map((watch) => {
       const read = watch.readChanges(needsProof);
       return watch.isFollowing && !watch.column.isSilent ? read : null;
@@ -92,10 +94,10 @@ export class Mirror {
 
   /** Removes expired keys, as far as no unread change can be their renewal. @returns their resources */
   expire(): readonly string[] {
+    const now = this.#setup.clock.now();
     const tracked = this.watches.filter(({ isCurrent, column }) => isCurrent && !column.isSilent);
-    return this.table.expire(
-      Math.min(this.#setup.clock.now(), ...tracked.map(({ changesReadUntil }) => changesReadUntil)),
-    );
+    const readUntil = Math.min(now, ...tracked.map(({ changesReadUntil }) => changesReadUntil));
+    return this.table.expire(Math.max(readUntil, now - PROOFS_AWAITED * this.#setup.pace.intervalMs("proof")));
   }
 
   /** Reads what an assessment of these resources lacks: `changed` on the polled nodes, and new names on the nodes that may have skipped them. */

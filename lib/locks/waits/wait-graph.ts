@@ -81,11 +81,13 @@ export class WaitGraph {
     const isSameHold = before?.fingerprint === fingerprint && before.firstSeenAt === firstSeenAt;
     const waits = isSameHold ? before.waits : new Map<string, Wait>();
     const heldMs = holder?.heldMs ?? now - (firstSeenAt ?? now);
+    const calls = new Map<string, number>();
     for (const { id, waitingMs } of clients.listWaiters(resource).filter(isStillWaiting)) {
       const known = waits.get(id);
       // Time spent behind earlier holders does not count: that queue was moving.
       const since = Math.min(known?.since ?? now, now - Math.min(waitingMs, heldMs));
-      waits.set(id, { since, seenAt: now, calls: known?.seenAt === now ? known.calls + 1 : 1 });
+      calls.set(id, (calls.get(id) ?? 0) + 1);
+      waits.set(id, { since, seenAt: now, calls: calls.get(id) ?? 1 });
     }
     for (const [id, { seenAt }] of waits) if (now - seenAt > RETRY_GAP_MS) waits.delete(id);
     return waits.size === 0 ? null : { fingerprint, firstSeenAt, holder, waits };
