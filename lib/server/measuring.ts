@@ -63,19 +63,15 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   };
   let [writing, isFailing] = [Promise.resolve(), false];
   const attempt = (work: () => Promise<void>): void => {
-    writing = writing
-      .then(notePause)
-      .then(work)
-      .then(
-        () => {
-          isFailing = false;
-        },
-        (error: unknown) => {
-          if (!isFailing)
-            log("warn", "History cannot be written. It is buffered until the database is back.", {}, error);
-          isFailing = true;
-        },
-      );
+    writing = writing.then(work).then(
+      () => {
+        isFailing = false;
+      },
+      (error: unknown) => {
+        if (!isFailing) log("warn", "History cannot be written. It is buffered until the database is back.", {}, error);
+        isFailing = true;
+      },
+    );
   };
   let writeAdvice = async (): Promise<void> => undefined;
   let isFlushQueued = false;
@@ -84,6 +80,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     isFlushQueued = true;
     attempt(async () => {
       isFlushQueued = false;
+      await notePause();
       await measurements.flush();
       await spool.flush();
       await writeAdvice();
@@ -101,7 +98,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     flush();
     void saveUnlessWritten(writing);
   };
-  const trim = () => attempt(() => trimmed(parts, clock.measureLead()));
+  const trim = () => attempt(() => notePause().then(() => trimmed(parts, clock.measureLead())));
 
   let settling: NodeJS.Timeout | undefined;
   const measureSoon = (): void => {
