@@ -11,7 +11,7 @@ import type {
   Reading,
   Scan,
 } from "@/lib/contract";
-import { isProblem, isStuck, resourceIdOf } from "@/lib/contract";
+import { resourceIdOf } from "@/lib/contract";
 import { streamQuery } from "@/lib/web/stream-query";
 import { type LockPage, pageOfList } from "@/lib/web/use-locks";
 
@@ -23,6 +23,13 @@ export const NODE_IDS = ["a", "b", "c", "d", "e"] as const;
 export type ReadingSpec = readonly [fingerprint: string, remainingMs: number | null] | "-" | "?" | "!";
 
 const READ_AT = 1_800_000_000_000;
+const ALLOWED = { allowed: true, reason: null };
+const SEVERITIES: Partial<Record<LockState["status"], LockState["severity"]>> = {
+  stuck: "critical",
+  no_expiry: "critical",
+  ...{ blocking: "warning", split: "warning", leftover: "warning", expiry: "warning" },
+  ...{ possibly_held: "warning", at_risk: "warning" },
+};
 
 export function readingOf(node: string, spec: ReadingSpec): Reading {
   const common = { node, quarantined: false, roundTripMs: 0.5, fingerprint: null, remainingMs: null, type: null };
@@ -33,7 +40,7 @@ export function readingOf(node: string, spec: ReadingSpec): Reading {
   return { ...common, reading: "token", fingerprint: spec[0], remainingMs: spec[1], type: "string", reason: null };
 }
 
-/** One lock. Its verdict must fit its readings. */
+/** One lock. Its verdict must fit its readings. Its status is the verdict's, unless it has no TTL or `over` gives one. */
 export function lockView(
   verdict: LockState["verdict"],
   specs: readonly ReadingSpec[],
@@ -44,6 +51,9 @@ export function lockView(
   const held = nodes.filter(({ reading }) => reading === "token");
   const fingerprint = held[0]?.fingerprint ?? null;
   const votes = held.filter((reading) => reading.fingerprint === fingerprint).length;
+  const noExpiry = over.noExpiry ?? held.some(({ remainingMs }) => remainingMs === null);
+  const isPossible = over.certainty === "possible";
+  const status = over.status ?? (isPossible ? "possible" : noExpiry ? "no_expiry" : over.revoked ? "revoked" : verdict);
   return {
     id: resourceIdOf(resource),
     resource,
@@ -52,12 +62,15 @@ export function lockView(
     certainty: "confirmed",
     confirmedBy: "masters",
     verdict,
+    status,
+    severity: SEVERITIES[status] ?? null,
+    waiting: null,
     holder: fingerprint === null || verdict === "split" ? null : { fingerprint, label: null },
     votes,
     margin: votes - 2,
     heldForAtLeastMs: 20_000,
     freeFromMs: 20_200,
-    noExpiry: held.some(({ remainingMs }) => remainingMs === null),
+    noExpiry,
     firstSeenAt: READ_AT - 5000,
     renewals: 0,
     fullMs: 30_000,
@@ -75,7 +88,8 @@ export function lockDetail(lock: LockState = lockView("held", HELD_SPECS), over:
   return {
     ...lock,
     advice: { action: "none", reason: "No sign of a stuck lock was observed.", check: null },
-    stuck: isStuck(lock),
+    stuck: lock.status === "stuck",
+    actions: { force_expire: ALLOWED, revoke: ALLOWED, request_release: ALLOWED },
     lastRenewedAt: null,
     hasBaseline: lock.usualHoldMs !== null,
     mayNotBeLock: false,
@@ -102,6 +116,7 @@ export function causeOf(over: Partial<Cause> = {}): Cause {
   const { counts } = lockList([lockView("held", HELD_SPECS)]);
   return {
     ...{ id: "stuck-1", kind: "stuck", locks: 1, counts, names: "orders:42", holder: null, evidence: ["long_expiry"] },
+    ...{ severity: "critical", since: READ_AT - 5000, waiting: null },
     ...{ freeFromMs: 7_000_000, nodes: [], trouble: null, search: 'is:problem "orders:"' },
     advice: { action: "investigate", reason: "Check whether the holder is making progress.", check: null },
     items: [{ id: "orders%3A42", resource: "orders:42", fingerprint: "8f3a91c2" }],
@@ -157,7 +172,7 @@ export function lockList(locks: readonly LockState[], over: Partial<LockList> = 
     confirmed: confirmed.length,
     possible: locks.length - confirmed.length,
     noExpiry: confirmed.filter((lock) => lock.noExpiry).length,
-    problems: locks.filter(isProblem).length,
+    problems: locks.filter(({ severity }) => severity !== null).length,
     nextCursor: null,
     scan: scanOf(5),
     ...over,
