@@ -93,8 +93,8 @@ export async function expireSeenLock(
 }
 
 /** The expiry tells a key that outlives the force-expire from a renewed one. Left out unless this is a confirmed lock with a unique token. */
-function auditToken({ nodes, cautions }: SeenLock, now: number): { readonly tokenExpiresAt?: number | null } {
-  if (cautions.warnings.length > 0) return {};
+function auditToken({ nodes, hasUniqueToken }: SeenLock, now: number): { readonly tokenExpiresAt?: number | null } {
+  if (!hasUniqueToken) return {};
   const ttls = nodes.map(({ isSeen, key }) => (isSeen ? (key?.remainingMs ?? Number.POSITIVE_INFINITY) : 0));
   const expiresAt = Math.round(now + Math.max(...ttls));
   return { tokenExpiresAt: Number.isFinite(expiresAt) ? expiresAt : null };

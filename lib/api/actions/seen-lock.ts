@@ -27,19 +27,16 @@ const warningSchema = z.strictObject({
 });
 export type Warning = z.infer<typeof warningSchema>;
 
-const MAY_NOT_BE_LOCK: Warning = {
-  kind: "may_not_be_lock",
-  text: "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.",
-};
+const MAY_NOT_BE_LOCK =
+  "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.";
 
-function warnIfNotLock({ rule, certainty, confirmedBy }: LockDetail, hasDocument: boolean): Warning[] {
-  const warn = (cause: string): Warning[] => [{ ...MAY_NOT_BE_LOCK, text: `${cause} ${MAY_NOT_BE_LOCK.text}` }];
-  if (rule?.kind === "not_locks") return warn(`The rule ${rule.pattern} marks matching keys as not locks.`);
+/** Why the key may not be a lock; null if it is one. */
+function findDoubt({ rule, certainty, confirmedBy }: LockDetail, hasDocument: boolean): string | null {
+  if (rule?.kind === "not_locks")
+    return `The rule ${rule.pattern} marks matching keys as not locks. ${MAY_NOT_BE_LOCK}`;
   if (hasDocument && (confirmedBy === "rule" || confirmedBy === "configuration"))
-    return warn(
-      `The name matches ${rule ? `the rule ${rule.pattern}` : "a configured key pattern"}, but the value looks like a document.`,
-    );
-  return certainty === "possible" ? [MAY_NOT_BE_LOCK] : [];
+    return `The name matches ${rule ? `the rule ${rule.pattern}` : "a configured key pattern"}, but the value looks like a document. ${MAY_NOT_BE_LOCK}`;
+  return certainty === "possible" ? MAY_NOT_BE_LOCK : null;
 }
 
 /** The warning for a lock without a unique token. @param expiresAt the expiry times that are compared, if any */
@@ -90,6 +87,8 @@ export interface SeenLock {
   readonly isOneServer: boolean;
   /** The expiry times that a change must compare; undefined if it compares only the value. */
   readonly expiresAt: readonly number[] | undefined;
+  /** A confirmed lock whose token no other holder can have. */
+  readonly hasUniqueToken: boolean;
   /** For the response, see `seenLockAnswer`. */
   readonly cautions: { readonly warnings: Warning[]; readonly check: string | null; readonly expiry?: string };
 }
@@ -159,7 +158,8 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
   const isUnique = isUniqueToken(identity?.owner ?? key.value ?? "", identity?.recognition.id);
   const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
   const expiresAt = isUnique ? undefined : await verifyExpiry(context, chosen, holding);
-  const warnings = warnIfNotLock(detail, isDocument(key.value, identity?.recognition ?? null));
+  const doubt = findDoubt(detail, isDocument(key.value, identity?.recognition ?? null));
+  const warnings: Warning[] = doubt === null ? [] : [{ kind: "may_not_be_lock", text: doubt }];
   if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
   // In a split, the chosen token may not be that of the listed holder.
   const holder =
@@ -173,6 +173,7 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
     nodes,
     counted,
     expiresAt,
+    hasUniqueToken: isUnique && doubt === null,
     cautions: { warnings, check: detail.advice.check, expiry: formatExpiry(expiresAt) },
     swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
     isOneServer: identity?.recognition.locksOn === "one_server",
