@@ -2,10 +2,17 @@ import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib
 import type { AlertState, Problem, StoredAlert } from "./state";
 
 /** Locks or nodes with one cause. */
-export interface Issue extends Pick<Cause, "id" | "kind"> {
-  readonly locks: readonly { readonly resource: string }[];
+export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
+  readonly locks: readonly { readonly resource: string; readonly severity?: LockState["severity"] }[];
   /** Costly, so it is called only for issues that get an alert. */
   describe(itemsMax: number): Cause;
+}
+
+/** The critical issues, each with only its critical locks: a warning sends no alert and keeps none firing. */
+export function listAlertingIssues({ issues }: Pick<Facts, "issues">): Issue[] {
+  return issues
+    .filter(({ severity }) => severity === "critical")
+    .map((issue) => ({ ...issue, locks: issue.locks.filter(({ severity }) => severity !== "warning") }));
 }
 
 /** What is known of a cluster at one moment. */

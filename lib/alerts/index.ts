@@ -3,5 +3,5 @@
 
 export { Alerts } from "./alerts";
 export { measureStep, readClockOffset } from "./clock";
-export type { Facts } from "./facts";
+export { type Facts, listAlertingIssues } from "./facts";
 export type { Webhook } from "./webhook";

@@ -9,7 +9,16 @@ import {
   readableKey,
 } from "@/lib/contract";
 import { admitIssues } from "./admission";
-import { type Before, type Facts, type Finding, type Issue, isAnswering, isKnown, type Rule } from "./facts";
+import {
+  type Before,
+  type Facts,
+  type Finding,
+  type Issue,
+  isAnswering,
+  isKnown,
+  listAlertingIssues,
+  type Rule,
+} from "./facts";
 import { describeScope } from "./silences";
 import type { Problem, StoredAlert } from "./state";
 
@@ -64,14 +73,14 @@ function findProblems(kind: Kind, facts: Facts, before: Before): Finding[] {
   const isCovered = matchSilencedLocks(before.mutes);
   const overflowId = `${kind}-overflow`;
   const { own, overflow, hasGrown } = admitIssues(
-    facts.issues.filter((issue) => CAUSE_KINDS[kind].includes(issue.kind)),
+    listAlertingIssues(facts).filter((issue) => CAUSE_KINDS[kind].includes(issue.kind)),
     { ...before, alerts: before.alerts.filter(({ cause }) => cause === kind) },
     { overflowId, isCovered },
   );
   const problems = own.map((issue) => problemOf(kind, issue, facts, isCovered));
   if (overflow.length === 0) return problems;
   const names = overflow.flatMap(listResources);
-  const items = overflow.slice(0, FOLLOWED_MAX).flatMap((issue) => issue.describe(1).items);
+  const items = overflow.slice(0, FOLLOWED_MAX).flatMap((issue) => describeCritical(issue, 1).items);
   const rest: Finding = {
     ...describeStorm(kind, overflow.length, names),
     ...followLocks(kind, items, names.length, facts),
@@ -113,6 +122,16 @@ function listResources({ locks }: Issue): string[] {
   return locks.map(({ resource }) => resource);
 }
 
+/** The issue without its locks that are only warnings. */
+function describeCritical(issue: Issue, itemsMax: number): Cause {
+  const cause = issue.describe(itemsMax);
+  const names = new Set(listResources(issue));
+  if (names.size === cause.locks) return cause;
+  const items = issue.describe(cause.locks).items.filter(({ resource }) => names.has(resource));
+  const only = items.length === 1 ? items[0]?.resource : undefined;
+  return { ...cause, locks: names.size, names: only ?? cause.names, items: items.slice(0, itemsMax) };
+}
+
 function formatTitle(kind: Kind, cause: Cause): string {
   const names = shownName(cause.names ?? "");
   if (cause.kind === "deadlock") return `Possible deadlock: ${names}`;
@@ -132,13 +151,14 @@ function describeHolders({ client, holder, items }: Cause, { lockOf }: Facts): s
 }
 
 function problemOf(kind: Kind, issue: Issue, facts: Facts, isCovered: (name: string) => boolean): Problem {
-  const cause = issue.describe(FOLLOWED_MAX);
+  const cause = describeCritical(issue, FOLLOWED_MAX);
   const { id, locks, items, advice } = cause;
   const [first] = items;
   const signs = (first && facts.lockOf(first.resource))?.evidence.map(({ text }) => text) ?? [];
   return {
     id,
     cause: kind,
+    issueKind: cause.kind,
     nextStep: advice === null ? "Open the issue in the console." : formatAdvice(advice),
     until: null,
     title: formatTitle(kind, cause),
@@ -177,7 +197,7 @@ function isReadAsFree({ resource, fingerprint }: AlertLock, kind: Kind, { reread
  * Whether a lock that is not among the causes has no problem any more. It has one as long as enough nodes may still have its key: one node for a key
  * without an expiry, and for a lock that was on fewer than a majority; else a majority.
  */
-function isOver(lock: AlertLock, { id, cause, told }: StoredAlert, facts: Facts, isSeenHere: boolean): boolean {
+function isOver(lock: AlertLock, { issueKind, cause, told }: StoredAlert, facts: Facts, isSeenHere: boolean): boolean {
   const { resource, fingerprint, nodes } = lock;
   const { cluster, lockOf, lacksOnlyPossibleLocks } = facts;
   if (facts.isRuledOut?.(resource)) return true;
@@ -191,10 +211,11 @@ function isOver(lock: AlertLock, { id, cause, told }: StoredAlert, facts: Facts,
   const needed = cause === "stuck" && nodes.length >= quorum ? quorum : 1;
   if (new Set([...silent, ...still]).size < needed) return true;
   if (cause === "stuck" && state !== undefined) {
-    // The lock moved to another issue, or its holder's status was lost: "resolved" would be a false all-clear.
+    // The lock moved to another issue or became a warning, or its holder's status was lost: "resolved" would be a false all-clear.
     const wasSent = Object.values(told).some(({ since }) => since !== null);
-    if (wasSent && state.status === "stuck" && !id.startsWith("deadlock-")) return false;
-    if (/^(client|deadlock)-/.test(id) && state.holder?.client?.status !== "responsive") return false;
+    if (wasSent && state.status === "stuck" && issueKind !== "deadlock") return false;
+    const isAboutHolder = issueKind === "client" || issueKind === "deadlock";
+    if (isAboutHolder && state.holder?.client?.status !== "responsive") return false;
   }
   // The holder may be renewing the lock again. A process that has just started does not know how often that is usual.
   return (isSeenHere || isWithdrawn(lock, state)) && silent.length === 0 && canLose >= 0;

@@ -9,6 +9,8 @@ const epochMs = z.number();
 const problemSchema = z.object({
   id: z.string(),
   cause: z.enum(ALERT_CAUSES),
+  /** The kind of the issue behind a lock alert. Missing in overflow alerts and in those of earlier versions. */
+  issueKind: z.string().optional(),
   title: z.string(),
   text: z.string(),
   nextStep: z.string(),
@@ -59,23 +61,25 @@ const alertSchema = problemSchema.extend({
   told: z.record(z.string(), toldSchema),
 });
 
-const messageSchema = problemSchema.omit({ nodes: true, locks: true, scope: true, until: true }).extend({
-  /** Of the message; receivers can recognise a second one by it. */
-  id: z.string(),
-  /** Missing in test messages and in those of earlier versions. */
-  alertId: z.string().optional(),
-  event: z.enum(["began", "ended", "test"]),
-  webhook: z.string(),
-  since: epochMs,
-  at: epochMs,
-  /** Orders the messages about one alert: its `told.at`. Missing in test messages and in those of earlier versions. */
-  order: z.number().optional(),
-  tries: z.number(),
-  triedAt: epochMs.optional(),
-  /** When it is sent next; null when that is over. */
-  nextAt: epochMs.nullable(),
-  failure: z.string().nullable(),
-});
+const messageSchema = problemSchema
+  .omit({ issueKind: true, nodes: true, locks: true, scope: true, until: true })
+  .extend({
+    /** Of the message; receivers can recognise a second one by it. */
+    id: z.string(),
+    /** Missing in test messages and in those of earlier versions. */
+    alertId: z.string().optional(),
+    event: z.enum(["began", "ended", "test"]),
+    webhook: z.string(),
+    since: epochMs,
+    at: epochMs,
+    /** Orders the messages about one alert: its `told.at`. Missing in test messages and in those of earlier versions. */
+    order: z.number().optional(),
+    tries: z.number(),
+    triedAt: epochMs.optional(),
+    /** When it is sent next; null when that is over. */
+    nextAt: epochMs.nullable(),
+    failure: z.string().nullable(),
+  });
 
 const stateSchema = z.object({
   /** The process that looks after the alerts, and a number that it counts up: see `Leadership`. */

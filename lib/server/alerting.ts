@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { Alerts, type Facts, measureStep, readClockOffset } from "@/lib/alerts";
+import { Alerts, type Facts, listAlertingIssues, measureStep, readClockOffset } from "@/lib/alerts";
 import type { ClusterSummary, DoubleHolder, LockState } from "@/lib/contract";
 import { identifyDatabase } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
@@ -46,7 +46,7 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
       if (!parts.rules.isLoaded) rulesApplyAt = performance.now() + RULES_SETTLE_MS;
       const areRulesMissing = performance.now() < rulesApplyAt;
       const facts = await factsOf(parts);
-      const current = new Set(facts.issues.map(({ id }) => id));
+      const current = new Set(listAlertingIssues(facts).map(({ id }) => id));
       const ending = stored.filter(({ id, goneAt }) => goneAt === null && !current.has(id));
       const names = new Set(
         ending.flatMap(({ cause, locks }) => (cause === "two_holders" ? [] : locks.map(({ resource }) => resource))),
@@ -78,7 +78,7 @@ function shiftIncident(incident: DoubleHolder, stepMs: number): DoubleHolder {
 async function factsOf({ cluster, inventory, rules }: AlertingParts): Promise<Omit<Facts, "incidents">> {
   const now = Date.now();
   const clusterNow = cluster();
-  const issues = (await inventory.causes(clusterNow, false)).all().filter(({ severity }) => severity === "critical");
+  const issues = (await inventory.causes(clusterNow, false)).all();
   return {
     ...{ now, cluster: clusterNow, issues },
     areCausesWhole: inventory.scan().unjudged === undefined,
