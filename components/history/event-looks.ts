@@ -10,7 +10,7 @@ import {
 } from "lucide-react";
 import { type DoubleHolder, formatDuration, type HistoryEvent, isPossibleOverlap, readableKey } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
-import { LOCK_STATUS_LOOKS } from "../locks/verdicts";
+import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 import { describeAction, describeTarget } from "./action-words";
 
 interface EventLook {
@@ -39,6 +39,7 @@ export function getIncidentLook(incident: DoubleHolder): EventLook {
 
 export function getEventLook(event: HistoryEvent): EventLook {
   if (event.kind === "ttl" && event.evidence.includes("no_expiry")) return NO_TTL;
+  if (event.kind === "stuck") return { ...EVENT_LOOKS.stuck, color: SEVERITY_COLORS[event.severity].text };
   return event.kind === "double_holder" ? getIncidentLook(event.incident) : EVENT_LOOKS[event.kind];
 }
 

@@ -1,7 +1,7 @@
-import { type HistoryMoment, type LockStatusKind, namePatternOf, resourceIdOf } from "@/lib/contract";
+import { type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
-import { LOCK_STATUS_LOOKS } from "../locks/verdicts";
+import { getLockLook } from "../locks/verdicts";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { PanelWaiting } from "../ui/panel";
@@ -88,10 +88,9 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
       {groups.slice(0, GROUPS_MAX).map(([key, group]) => {
         const [lock] = group;
         if (lock === undefined) return null;
-        const status: LockStatusKind = lock.evidence.includes("no_expiry") ? "no_expiry" : lock.verdict;
-        const { word, text, icon: Icon } = LOCK_STATUS_LOOKS[status];
+        const { word, text, icon: Icon } = getLockLook(lock);
         const signs = lock.evidence
-          .filter((sign) => sign !== status)
+          .filter((sign) => sign !== lock.status)
           .map((sign) => EVIDENCE_WORDS[sign])
           .join(", ");
         return (
@@ -120,7 +119,7 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
 function groupsOf(locks: HistoryMoment["locks"]): readonly (readonly [string, HistoryMoment["locks"]])[] {
   const groups = new Map<string, HistoryMoment["locks"]>();
   for (const lock of locks) {
-    const key = [namePatternOf(lock.resource) ?? lock.resource, lock.verdict, ...lock.evidence].join(" ");
+    const key = [namePatternOf(lock.resource) ?? lock.resource, lock.status, lock.severity, ...lock.evidence].join(" ");
     groups.set(key, [...(groups.get(key) ?? []), lock]);
   }
   return [...groups];

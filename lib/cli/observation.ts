@@ -71,15 +71,21 @@ function lookUp({ resource, holder, verdict }: LockState, findings: Findings): S
   return verdict === "free" ? undefined : findings.get(findingKey(resource, holder?.fingerprint));
 }
 
-/** Adds the evidence that a console has against the lock's current holder. */
+/** Adds a console's evidence against the lock's current holder, and its assessment unless the reading has outdated that. */
 export function addFindings<Lock extends LockState>(lock: Lock, findings: Findings): Lock {
   const found = lookUp(lock, findings);
   if (found === undefined) return lock;
   const age = formatDuration(Math.max(0, lock.readAt - found.until));
   // A reply from the holder is newer than the finding that it was silent.
   const isResponsive = lock.holder?.client?.status === "responsive";
-  const added = found.evidence
-    .filter((kind) => !(isResponsive && (kind === "holder_disconnected" || kind === "holder_unresponsive")))
+  const valid = found.evidence.filter(
+    (kind) => !(isResponsive && (kind === "holder_disconnected" || kind === "holder_unresponsive")),
+  );
+  const isCurrent =
+    valid.length === found.evidence.length &&
+    found.verdict === lock.verdict &&
+    valid.includes("no_expiry") === lock.noExpiry;
+  const added = valid
     .filter((kind) => !INSTANT_EVIDENCE.includes(kind) && !lock.evidence.some((own) => own.kind === kind))
     .map(
       (kind): Evidence => ({
@@ -92,6 +98,7 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
   // A console stores findings only for confirmed locks.
   return {
     ...lock,
+    ...(isCurrent && { status: found.status, severity: found.severity }),
     certainty: "confirmed",
     confirmedBy: lock.confirmedBy ?? "behavior",
     resemblance: undefined,
@@ -123,7 +130,7 @@ export async function completeDetail(
     ...lock,
     stuck: lock.status === "stuck",
     mayNotBeLock: lock.mayNotBeLock && lock.certainty === "possible",
-    advice: lock.forceExpireUnfinished ? reading.advice : isDisputed ? null : await confirmAdvice(lock, stored),
+    advice: lock.forceExpireUnfinished ? reading.advice : isDisputed ? null : confirmAdvice(lock, stored),
     hints: isDisputed ? [...lock.hints, `A console last reported the verdict ${found.verdict}.`] : lock.hints,
   };
 }
@@ -140,10 +147,11 @@ export async function findConsoleCheck(
   return holder?.fingerprint === fingerprint ? (advice?.check ?? null) : null;
 }
 
-async function confirmAdvice(lock: LockDetail, stored: Advice | null): Promise<Advice | null> {
-  const own = lock.advice;
-  if (own.action === "wait") return own;
-  if ((stored?.action === "request_release" || stored?.action === "revoke") && stored.action !== own.action)
+/** The stored advice, unless the reading shows that it no longer applies. */
+function confirmAdvice(lock: LockDetail, stored: Advice | null): Advice | null {
+  if (lock.advice.action === "wait") return lock.advice;
+  if (stored?.action === "request_release" && lock.holding?.releaseRequestedAt != null) return null;
+  if ((stored?.action === "request_release" || stored?.action === "revoke") && !lock.actions[stored.action].allowed)
     return null;
   const hadWaiters = lock.evidence.some(({ kind }) => kind === "queue_stalled" || kind === "deadlock");
   const hasWaiters = Boolean(lock.waiters.count || lock.waiters.clients?.length);

@@ -74,6 +74,8 @@ const eventSchema = z.discriminatedUnion("kind", [
     /** The resource, or a pattern of names such as `orders:*`. */
     name: z.string(),
     locks: count,
+    /** The worst among them. */
+    severity: severitySchema,
     evidence: z.array(z.enum(EVIDENCE_KINDS)),
   }),
   /** No console was running. */
@@ -130,6 +132,8 @@ export const historyMomentSchema = z.strictObject({
       resource: z.string(),
       fingerprint: z.string().nullable(),
       verdict: z.enum(VERDICTS),
+      status: z.enum(LOCK_STATUSES),
+      severity: severitySchema,
       evidence: z.array(z.enum(EVIDENCE_KINDS)),
       since: epochMs,
       until: epochMs,

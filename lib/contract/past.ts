@@ -52,8 +52,6 @@ export const EVIDENCE_KINDS = [
   /** Part of a lasting cycle of clients that wait for each other. */
   "deadlock",
 ] as const;
-/** Signs of a fault of the holder itself. Without a quorum the others follow from that, because no lock can be renewed then. */
-export const OWN_SIGNS: readonly string[] = ["no_expiry", "above_max_ttl", "long_expiry"];
 
 /** One sign, with its numbers by name; those in milliseconds end in `Ms`. */
 export const evidenceSchema = z.strictObject({

@@ -75,7 +75,7 @@ interface ProblemHoldsTable {
   readonly since: number;
   readonly until: number;
   readonly verdict: string;
-  /** JSON list of the signs that it is stuck. */
+  /** JSON list of the kinds of evidence, then the status and severity: see lib/history/problem-rows.ts. */
   readonly evidence: string;
 }
 

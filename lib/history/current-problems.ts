@@ -1,17 +1,15 @@
-import type { Evidence, LockState } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { decodeProblem, type RecordedState } from "./problem-rows";
 import { BUCKET_MS } from "./recording/measurements";
 
 /** A console that has not measured for this long is no longer running. */
 export const MAX_AGE_MS = 3 * BUCKET_MS;
 
 /** A lock that a console flagged. Times are Unix time in milliseconds. */
-export interface StoredProblem {
+export interface StoredProblem extends RecordedState {
   readonly resource: string;
   /** Empty without a holder. */
   readonly fingerprint: string;
-  readonly verdict: LockState["verdict"];
-  readonly evidence: readonly Evidence["kind"][];
   readonly since: number;
   readonly until: number;
 }
@@ -31,9 +29,5 @@ export async function readCurrentProblems({ database, owner }: Store, now: numbe
     .where("until", "<=", now + MAX_AGE_MS)
     .orderBy("since")
     .execute();
-  return rows.map((row) => ({
-    ...row,
-    verdict: row.verdict as LockState["verdict"],
-    evidence: JSON.parse(row.evidence),
-  }));
+  return rows.map(decodeProblem);
 }

@@ -50,9 +50,9 @@ export const why: Command = {
       reportGaps(session, output);
       lock = await readLock(session, words, output);
     }
-    const { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
+    const { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
     const { holder, holding, waiters, blocking, identityNote } = lock;
-    const answer = { verdict, obstacles, nextChance, hints, evidence, advice, hasBaseline };
+    const answer = { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
     output.answer({ ...answer, rule: lock.rule, holder, holding, waiters, blocking, identityNote, similarKeys }, () => {
       output.print(

@@ -1,5 +1,6 @@
-import type { HistoryMoment, LockState } from "@/lib/contract";
+import type { HistoryMoment } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { decodeProblem } from "../problem-rows";
 import { BUCKET_MS } from "../recording/measurements";
 import { doubleHoldersIn } from "./double-holders";
 import { lanesIn } from "./timelines";
@@ -42,10 +43,9 @@ export async function readMoment(store: Store, at: number): Promise<HistoryMomen
         since: last === undefined || last.at === range.from ? null : last.at,
       };
     }),
-    locks: locks.map(({ fingerprint, verdict, evidence, ...lock }) => ({
-      ...{ ...lock, fingerprint: fingerprint === "" ? null : fingerprint },
-      ...{ verdict: verdict as LockState["verdict"], evidence: JSON.parse(evidence) },
-    })),
+    locks: locks
+      .map(decodeProblem)
+      .map(({ isInferred: _, ...lock }) => ({ ...lock, fingerprint: lock.fingerprint || null })),
     doubleHolders: doubleHolders.filter((each) => each.overlapMs === null || each.at + each.overlapMs > at),
   };
 }

@@ -1,5 +1,6 @@
-import { type Evidence, type HistoryEvent, namePatternOf, OWN_SIGNS } from "@/lib/contract";
+import { type HistoryEvent, namePatternOf } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { decodeProblem, type RecordedState } from "../problem-rows";
 import type { Run } from "./combined";
 import { groupedBy } from "./grouped";
 import type { Range, runsIn } from "./timelines";
@@ -19,10 +20,9 @@ export interface Stuck {
   readonly unresolved: readonly string[];
 }
 
-interface Hold extends Range {
+interface Hold extends Range, RecordedState {
   readonly resource: string;
   readonly fingerprint: string;
-  readonly evidence: readonly Evidence["kind"][];
 }
 
 /**
@@ -41,7 +41,7 @@ export async function stuckIn(
   const { database, owner } = store;
   const rows = await database
     .selectFrom("problem_holds")
-    .select(["resource", "fingerprint", "since as from", "until as to", "evidence"])
+    .select(["resource", "fingerprint", "since as from", "until as to", "verdict", "evidence"])
     .where("cluster", "=", owner.cluster)
     .where("until", ">=", range.from)
     .where("since", "<=", range.to)
@@ -49,21 +49,24 @@ export async function stuckIn(
     .orderBy("since", "desc")
     .limit(HOLDS_MAX)
     .execute();
-  const isConsequence = ({ from }: Hold) =>
-    outages.some(({ at, until }) => from >= at && from <= (until ?? range.to) + AFTER_OUTAGE_MS);
-  const holds = rows.toReversed().map((row): Hold => ({ ...row, evidence: JSON.parse(row.evidence) }));
-  const wasStuck = (hold: Hold): boolean =>
-    hold.evidence.some((kind) => !OWN_SIGNS.includes(kind)) && !isConsequence(hold);
-  const unusualTtls = holds.filter((hold) => !wasStuck(hold) && hold.evidence.some((sign) => OWN_SIGNS.includes(sign)));
+  // Earlier versions also called a lock stuck that an outage kept from being renewed.
+  const isConsequence = ({ from, isInferred }: Hold) =>
+    isInferred && outages.some(({ at, until }) => from >= at && from <= (until ?? range.to) + AFTER_OUTAGE_MS);
+  const holds: readonly Hold[] = rows.toReversed().map(decodeProblem);
+  const stuck = holds.filter((hold) => hold.status === "stuck" && !isConsequence(hold));
+  // Uneven TTLs follow from a node's failure, which is an event already.
+  const unusualTtls = holds.filter(
+    ({ status, evidence }) => status === "no_expiry" || (status === "expiry" && evidence.join() !== "uneven_expiry"),
+  );
   // Each console updates a problem with each of its measurements.
   const lastAt = Math.min(...runs.filter(({ until }) => until >= range.to).map((run) => run.lastAt));
   return [
-    ...together(joined(holds.filter(wasStuck), runs)).map((group) => eventOf("stuck", group, range, lastAt)),
+    ...together(joined(stuck, runs)).map((group) => eventOf("stuck", group, range, lastAt)),
     ...together(joined(unusualTtls, runs)).map((group) => eventOf("ttl", group, range, lastAt)),
   ].toSorted((a, b) => b.event.at - a.event.at);
 }
 
-/** One hold has several rows when several consoles saw it, or when the console was restarted meanwhile. */
+/** One hold has several rows when several consoles saw it, or when its severity changed or the console was restarted meanwhile. */
 function joined(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
   const isWatched = (from: number, to: number) => runs.some(({ since, until }) => since < to && until > from);
   const byLock = groupedBy(holds, ({ resource, fingerprint }) => JSON.stringify([resource, fingerprint]));
@@ -71,12 +74,19 @@ function joined(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
     const whole: Hold[] = [];
     for (const row of rows) {
       const last = whole.at(-1);
-      if (last === undefined || (row.from > last.to && isWatched(last.to + SEEN_MS_MAX, row.from))) whole.push(row);
-      else whole.splice(-1, 1, { ...row, from: last.from, to: Math.max(last.to, row.to) });
+      if (last === undefined || (row.from > last.to + 1 && isWatched(last.to + SEEN_MS_MAX, row.from))) whole.push(row);
+      else {
+        const severity = findWorstSeverity([last, row]);
+        whole.splice(-1, 1, { ...row, severity, from: last.from, to: Math.max(last.to, row.to) });
+      }
     }
     return whole;
   });
   return found.toSorted((a, b) => a.from - b.from);
+}
+
+function findWorstSeverity(holds: readonly Hold[]): Hold["severity"] {
+  return holds.some(({ severity }) => severity === "critical") ? "critical" : "warning";
 }
 
 /** Holds of similar names that began to look stuck at about the same time. @param holds oldest first */
@@ -108,6 +118,7 @@ function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from, t
     until: end >= lastAt ? null : end,
     name: resources.length === 1 ? name : (namePatternOf(name) ?? name),
     locks: resources.length,
+    severity: findWorstSeverity(holds),
     evidence: [...new Set(holds.flatMap(({ evidence }) => evidence))],
   };
   const unresolved = holds.flatMap((hold) => (hold.to >= Math.min(lastAt, to) ? hold.resource : []));

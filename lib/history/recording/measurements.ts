@@ -1,5 +1,6 @@
 import type { DoubleHolder, LockState } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { encodeEvidence } from "../problem-rows";
 import { type HistoryRow, writeHistoryRows } from "./history-rows";
 
 /** The cluster and its locks at one time. */
@@ -33,8 +34,8 @@ export class Measurements {
   readonly #store: Store;
   readonly #nodeStates = new Map<string, string>();
   #quorum = "";
-  /** When the problem of a lock that is still there was first seen, by resource and holder. */
-  #problemsSince = new Map<string, number>();
+  /** The rows of the last measurement, by resource and holder. */
+  #problems = new Map<string, { readonly rating: string; readonly row: Extract<HistoryRow, { kind: "problem" }> }>();
   #knownIncidents = new Set<string>();
   /** Unwritten rows by their key in the database, oldest first. */
   readonly #pending = new Map<string, HistoryRow>();
@@ -67,15 +68,21 @@ export class Measurements {
     const { held, at_risk, possibly_held, split, leftover } = counts;
     this.#queue(bucket, { kind: "counts", at: bucket, held, at_risk, possibly_held, split, leftover, problems });
 
-    const before = this.#problemsSince;
-    this.#problemsSince = new Map();
-    for (const { resource, holder, verdict, evidence: signs } of problemLocks) {
-      const fingerprint = holder?.fingerprint ?? "";
-      const key = `${fingerprint} ${resource}`;
-      const since = before.get(key) ?? at;
-      const evidence = JSON.stringify(signs.map(({ kind }) => kind));
-      this.#problemsSince.set(key, since);
-      this.#queue(`${since} ${key}`, { kind: "problem", resource, fingerprint, since, until: at, verdict, evidence });
+    const before = this.#problems;
+    this.#problems = new Map();
+    for (const lock of problemLocks) {
+      const { resource, verdict } = lock;
+      const fingerprint = lock.holder?.fingerprint ?? "";
+      const [key, rating] = [`${fingerprint} ${resource}`, `${lock.status} ${lock.severity}`];
+      const last = before.get(key);
+      // Each status has its own row, so that History shows it at its time.
+      const since = last?.rating === rating ? last.row.since : at;
+      if (last !== undefined && last.row.since !== since)
+        this.#queue(`${last.row.since} ${key}`, { ...last.row, until: at - 1 });
+      const evidence = encodeEvidence(lock);
+      const row = { kind: "problem", resource, fingerprint, since, until: at, verdict, evidence } as const;
+      this.#problems.set(key, { rating, row });
+      this.#queue(`${since} ${key}`, row);
     }
 
     for (const each of doubleHolders.filter(({ id }) => !this.#knownIncidents.has(id))) {
@@ -127,6 +134,6 @@ export class Measurements {
     this.#run = null;
     this.#nodeStates.clear();
     this.#quorum = "";
-    this.#problemsSince.clear();
+    this.#problems.clear();
   }
 }
