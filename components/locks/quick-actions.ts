@@ -1,6 +1,6 @@
 import type { LockState } from "@/lib/contract";
 import { openOverlay } from "../layout/overlay";
-import { toActionItems, whyNotRevocable } from "./actions/targets";
+import { toActionItems } from "./actions/targets";
 
 export interface QuickAction {
   readonly kind: "request-release" | "force-expire" | "revoke";
@@ -11,20 +11,19 @@ export interface QuickAction {
 
 /** Actions for a row or the palette. Their dialogs are overlays, which still show the result after the row is gone. */
 export function listQuickActions(lock: LockState): readonly QuickAction[] {
-  const { id, resource, holder } = lock;
+  const { id, resource, holder, actions } = lock;
   const items = toActionItems(lock);
-  const noToken = items.length === 0 ? "no token on any reachable node" : null;
   const forced: readonly QuickAction[] = [
     {
       kind: "force-expire",
       label: "Force-expire",
-      disabledReason: noToken,
+      disabledReason: actions.force_expire.reason,
       open: () => openOverlay({ kind: "action", verb: "force-expire", items }),
     },
     {
       kind: "revoke",
       label: "Revoke",
-      disabledReason: noToken ?? (lock.revoked ? "already revoked" : whyNotRevocable(lock)),
+      disabledReason: actions.revoke.reason,
       open: () => openOverlay({ kind: "action", verb: "revoke", items }),
     },
   ];
@@ -33,7 +32,7 @@ export function listQuickActions(lock: LockState): readonly QuickAction[] {
   const request: QuickAction = {
     kind: "request-release",
     label: "Request release",
-    disabledReason: client.status === "responsive" ? null : "no response from the holder",
+    disabledReason: actions.request_release.reason,
     open: () => openOverlay({ kind: "request-release", target: { id, resource, fingerprint, client, label: null } }),
   };
   return [request, ...forced];

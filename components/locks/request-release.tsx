@@ -33,18 +33,16 @@ export interface ReleaseTarget {
 type ButtonProps = { readonly lock: LockDetail };
 
 /** Shown for an identified holder. Its dialog stays open after the lock is released. */
-export function RequestReleaseButton({ lock: { id, resource, holder, holding, advice } }: ButtonProps) {
+export function RequestReleaseButton({ lock: { id, resource, holder, holding, advice, actions } }: ButtonProps) {
   const [target, setTarget] = useState<ReleaseTarget | null>(null);
   const blocked = useBlockedReason(resource);
   const client = holder?.client ?? null;
-  const whyNot =
-    client?.status === "responsive" ? "the holder does not accept release requests" : "the holder is not responding";
   return (
     <>
       {holder !== null && client !== null && (
         <Button
           look={advice.action === "request_release" ? "primary" : "plain"}
-          disabledReason={blocked ?? (holding?.canRequestRelease ? null : whyNot)}
+          disabledReason={blocked ?? actions.request_release.reason}
           onClick={() =>
             setTarget({ id, resource, client, fingerprint: holder.fingerprint, label: holding?.label ?? null })
           }

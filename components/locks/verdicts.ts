@@ -11,7 +11,7 @@ import {
   Split,
   TriangleAlert,
 } from "lucide-react";
-import { LOCK_STATUS_LABELS, type LockState, type LockStatusKind } from "@/lib/contract";
+import { LOCK_STATUS_LABELS, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import type { Tone } from "../ui/badge";
 
@@ -31,6 +31,8 @@ const COLORS = {
   unknown: { text: "text-unk", bar: "bg-unk", tone: "unk" },
   neutral: { text: "text-mute", bar: "bg-edge", tone: "plain" },
 } as const;
+
+export const SEVERITY_COLORS = { warning: COLORS.warning, critical: COLORS.failure } as const;
 
 function defineLook(
   status: LockStatusKind,
@@ -58,7 +60,7 @@ export const VERDICT_LOOKS: Readonly<Record<VerdictKind, VerdictLook>> = {
   split: defineLook(
     "split",
     Split,
-    "failure",
+    "warning",
     "Several tokens, none with a quorum. It has no holder and may block all clients.",
   ),
   leftover: defineLook(
@@ -106,8 +108,10 @@ export function isPossibleLock({ certainty, verdict }: LockState): boolean {
   return certainty === "possible" && verdict !== "free";
 }
 
-export function getLockLook(lock: LockState): VerdictLook {
-  return LOCK_STATUS_LOOKS[lock.status];
+/** An unknown state keeps its own color, whatever its severity. */
+export function getLockLook({ status, severity }: { status: LockStatusKind; severity: Severity | null }): VerdictLook {
+  const look = LOCK_STATUS_LOOKS[status];
+  return severity === null || status === "possibly_held" ? look : { ...look, ...SEVERITY_COLORS[severity] };
 }
 
 /** The verdicts that one node can produce. */

@@ -1,45 +1,43 @@
 import { type LucideIcon, RefreshCcw, ServerCrash, Unplug } from "lucide-react";
-import { type Cause, LOCK_STATUS_LABELS, type LockStatusKind, readableKey } from "@/lib/contract";
+import { type Cause, formatDuration, LOCK_STATUS_LABELS, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 import { STATUS_LOOKS } from "../clients/client-status";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
-import { LOCK_STATUS_LOOKS } from "../locks/verdicts";
+import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 
 interface KindLook {
   readonly word: string;
   readonly icon: LucideIcon;
-  readonly color: string;
 }
 
-function getStatusLook(status: LockStatusKind): KindLook {
-  const { word, icon, text } = LOCK_STATUS_LOOKS[status];
-  return { word, icon, color: text };
-}
-
-export const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
-  no_quorum: { word: "outage", icon: ServerCrash, color: "text-bad" },
-  split: getStatusLook("split"),
-  deadlock: { word: "possible deadlock", icon: RefreshCcw, color: "text-bad" },
-  client: { word: "client", icon: Unplug, color: "text-bad" },
-  stuck: getStatusLook("stuck"),
-  no_expiry: getStatusLook("no_expiry"),
-  unclear: getStatusLook("possibly_held"),
-  nodes: { word: "nodes", icon: ServerCrash, color: "text-risk" },
-  leftover: getStatusLook("leftover"),
-  at_risk: getStatusLook("at_risk"),
-  expiry: getStatusLook("expiry"),
+const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
+  ...LOCK_STATUS_LOOKS,
+  no_quorum: { word: "outage", icon: ServerCrash },
+  deadlock: { word: "possible deadlock", icon: RefreshCcw },
+  client: { word: "clients", icon: Unplug },
+  unclear: LOCK_STATUS_LOOKS.possibly_held,
+  nodes: { word: "nodes", icon: ServerCrash },
 };
 
 /** An issue about one client is labelled with its status. */
-export function getCauseLook({ kind, client, unconfirmed }: Cause): KindLook {
-  if (unconfirmed) return { ...KIND_LOOKS[kind], word: "possible outage" };
-  if (kind !== "client" || client === undefined) return KIND_LOOKS[kind];
-  return { ...KIND_LOOKS.client, word: `${client.status} client`, icon: STATUS_LOOKS[client.status].icon };
+export function getCauseLook(cause: Cause): KindLook & { readonly color: string } {
+  const { kind, client, unconfirmed, severity } = cause;
+  const { word, icon } = describeBlocking(cause) === null ? KIND_LOOKS[kind] : LOCK_STATUS_LOOKS.blocking;
+  const color = SEVERITY_COLORS[severity].text;
+  if (kind === "client" && client !== undefined)
+    return { word: `${client.status} client`, icon: STATUS_LOOKS[client.status].icon, color };
+  return { word: unconfirmed ? "possible outage" : word, icon, color };
+}
+
+/** "10 waiting for 40s". The API gives a warning about waiters the kind `stuck`, but the holder may just be slow. */
+function describeBlocking({ kind, severity, waiting }: Cause): string | null {
+  if (kind !== "stuck" || severity !== "warning" || !waiting?.count) return null;
+  return `${waiting.count.toLocaleString("en-US")} waiting for ${formatDuration(waiting.longestMs)}`;
 }
 
 /** The one lock that an issue's advice is about, if the issue has others that it does not apply to. */
-export function getAdvisedLock({ kind, locks, items }: Cause): Cause["items"][number] | undefined {
-  return locks > 1 && (kind === "client" || kind === "deadlock") ? items[0] : undefined;
+export function getAdvisedLock({ kind, locks, items, service }: Cause): Cause["items"][number] | undefined {
+  return locks > 1 && service === undefined && (kind === "client" || kind === "deadlock") ? items[0] : undefined;
 }
 
 const TROUBLES: Readonly<Record<NonNullable<Cause["trouble"]>, readonly [one: string, many: string]>> = {
@@ -53,7 +51,8 @@ const TROUBLES: Readonly<Record<NonNullable<Cause["trouble"]>, readonly [one: st
 };
 
 /** What a cause is about: "Node d is down", "40 × shipment:*", or the name of the only lock. */
-export function causeTitle({ kind, client, trouble, troubles, nodes, names, locks, shardOutage }: Cause): string {
+export function causeTitle(cause: Cause): string {
+  const { kind, client, service, trouble, troubles, nodes, shardOutage } = cause;
   if (shardOutage !== undefined) return shardOutage;
   if (trouble !== null) {
     return (troubles ?? [{ trouble, nodes }])
@@ -65,6 +64,12 @@ export function causeTitle({ kind, client, trouble, troubles, nodes, names, lock
       .join(", ");
   }
   if (kind === "client" && client !== undefined) return client.name;
+  if (service !== undefined)
+    return `${service.processes.toLocaleString("en-US")} processes of ${readableKey(service.name)} are unreachable`;
+  return describeBlocking(cause) ?? nameLocks(cause);
+}
+
+function nameLocks({ kind, names, locks }: Cause): string {
   const name = readableKey(names ?? "");
   return locks === 1 || kind === "deadlock" ? name : `${locks.toLocaleString("en-US")} × ${name}`;
 }
@@ -79,10 +84,16 @@ export function causeFacts(cause: Cause): string {
   if (kind === "client" && client !== undefined) {
     return `${formatProcess(client)}, holds ${locks === 1 ? readableKey(names ?? "") : count}`;
   }
+  if (cause.service !== undefined) return `${count}: ${readableKey(names ?? "")}`;
+  const isBlocking = describeBlocking(cause) !== null;
   const signs = evidence
-    .filter((sign) => sign !== "no_expiry" && sign !== "minority")
+    .filter((sign) => sign !== "no_expiry" && sign !== "minority" && !(isBlocking && sign === "queue_stalled"))
     .map((sign) => EVIDENCE_WORDS[sign]);
-  const facts = [...(holder === null ? [] : [`held by ${holder}`]), ...signs];
+  const facts = [
+    ...(isBlocking ? [nameLocks(cause)] : []),
+    ...(holder === null ? [] : [`held by ${holder}`]),
+    ...signs,
+  ];
   return facts.length === 0 ? NOTHING_MORE[kind] : facts.join(", ");
 }
 

@@ -62,24 +62,27 @@ export function IssueList({ list: { causes, total, takenAt }, selectedId, onSele
 }
 
 /**
- * Orders by severity, then by first appearance. The server's order depends on TTLs, so it changes with every renewal.
+ * Orders by severity and kind, then by first appearance. The server's order depends on TTLs, so it changes with every renewal.
  * While `isFrozen`, new issues go last whatever their severity.
  */
 function useStableOrder(causes: readonly Cause[], isFrozen: boolean): readonly Cause[] {
   const [ids, setIds] = useState<readonly string[]>([]);
   const position = ({ id }: Cause) => (ids.includes(id) ? ids.indexOf(id) : ids.length);
-  const severity = ({ kind }: Cause) => (isFrozen ? 0 : CAUSE_KINDS.indexOf(kind));
-  const ordered = causes.toSorted((a, b) => severity(a) - severity(b) || position(a) - position(b));
+  const rank = ({ kind, severity }: Cause) =>
+    isFrozen ? 0 : CAUSE_KINDS.indexOf(kind) + (severity === "critical" ? 0 : CAUSE_KINDS.length);
+  const ordered = causes.toSorted((a, b) => rank(a) - rank(b) || position(a) - position(b));
   const orderedIds = ordered.map(({ id }) => id);
   if (orderedIds.join() !== ids.join()) setIds(orderedIds);
   return ordered;
 }
 
+type TtlProps = { readonly label: string; readonly remainingMs: number; readonly takenAt: number | null };
+
 /** Empty once the countdown ends: the lock may have been extended since it was read. */
-function Ttl({ remainingMs, takenAt }: { readonly remainingMs: number; readonly takenAt: number | null }): ReactNode {
+function Ttl({ label, remainingMs, takenAt }: TtlProps): ReactNode {
   const text = useTicking((now) => {
     const leftMs = remainingMs - ageOf({ takenAt }, now);
-    return leftMs > 0 ? `TTL ${formatCountdown(leftMs)}` : "";
+    return leftMs > 0 ? `${label} ${formatCountdown(leftMs)}` : "";
   });
   return <Timer text={text} exactMs={remainingMs} />;
 }
@@ -114,7 +117,7 @@ function Card({ cause, takenAt, isSelected, onOpen }: CardProps): ReactNode {
         </span>
         {trouble === null && cause.kind !== "deadlock" && freeFromMs !== null && freeFromMs > 0 && (
           <span className="whitespace-nowrap text-mute">
-            <Ttl remainingMs={freeFromMs} takenAt={takenAt} />
+            <Ttl label={cause.service ? "clears in" : "TTL"} remainingMs={freeFromMs} takenAt={takenAt} />
           </span>
         )}
       </span>

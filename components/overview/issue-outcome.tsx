@@ -20,7 +20,7 @@ export function assessLockIssue(state: Loadable<LockDetail>, items: Cause["items
   if (state.kind === "loading") return "unlisted";
   if (state.kind === "failed" || state.staleBecause !== null || state.data.verdict === "possibly_held")
     return "unknown";
-  const { id: shownId, revoked, stuck, noExpiry } = state.data;
+  const { id: shownId, revoked, status } = state.data;
   const ids = new Set(items.map(({ id }) => id));
   const successors = causes.filter((cause) => cause.items.some(({ id }) => ids.has(id)));
   if (successors.some(({ trouble }) => trouble === null)) return "changed";
@@ -28,7 +28,8 @@ export function assessLockIssue(state: Loadable<LockDetail>, items: Cause["items
   const mayHideOthers = (cause: Cause): boolean =>
     cause.counts.possibly_held > 0 &&
     (cause.locks > cause.items.length || cause.items.some(({ id }) => id !== shownId && ids.has(id)));
-  if (stuck || noExpiry || (ids.size > 1 && causes.some(mayHideOthers))) return "unlisted";
+  if (["stuck", "blocking", "no_expiry"].includes(status) || (ids.size > 1 && causes.some(mayHideOthers)))
+    return "unlisted";
   return revoked ? "revoked" : "resolved";
 }
 

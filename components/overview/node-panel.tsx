@@ -4,11 +4,11 @@ import type { Timed } from "@/lib/web";
 import { QuorumWords } from "../nodes/quorum-pips";
 import { PanelLink } from "../ui/panel";
 import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
-import { causeFacts, causeTitle, KIND_LOOKS } from "./cause-words";
+import { causeFacts, causeTitle, getCauseLook } from "./cause-words";
 
 /** An issue with nodes: its impact, the affected locks and each node's fault. */
 export function NodePanel({ cause, cluster }: { readonly cause: Cause; readonly cluster: Timed<Cluster> }): ReactNode {
-  const { icon: Icon, color } = KIND_LOOKS[cause.kind];
+  const { icon: Icon, color } = getCauseLook(cause);
   const nodes = cluster.nodes.filter(({ id }) => cause.nodes.includes(id));
   return (
     <article

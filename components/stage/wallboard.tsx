@@ -7,7 +7,7 @@ import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
 import { assessAllClear } from "../overview/all-clear";
-import { causeFacts, causeTitle, getCauseLook, KIND_LOOKS } from "../overview/cause-words";
+import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Link, useGoTo } from "../ui/link";
 import { DayStrip } from "./day-strip";
 import { useStageKeys } from "./use-stage-keys";
@@ -76,7 +76,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
       <ul className={styles.causes}>
         {causes.slice(0, shown).map((cause) => (
           <li key={cause.id} className={styles.cause}>
-            <span className={look === "works" ? KIND_LOOKS[cause.kind].color : ""}>{getCauseLook(cause).word}</span>{" "}
+            <span className={look === "works" ? getCauseLook(cause).color : ""}>{getCauseLook(cause).word}</span>{" "}
             <b>{causeTitle(cause)}</b> <small>{causeFacts(cause)}</small>
           </li>
         ))}

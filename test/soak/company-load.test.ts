@@ -1,6 +1,6 @@
 import { chromium, type Page } from "@playwright/test";
 import { expect, test } from "vitest";
-import { getLockStatus, LOCK_STATUS_LABELS, type LockList } from "@/lib/contract";
+import { LOCK_STATUS_LABELS, type LockList } from "@/lib/contract";
 import { sleep } from "../bench/support/bench";
 import { CHROMIUM_ARGS } from "../support/browser/chromium";
 import { type RunningConsole, startConsole } from "../support/console/console";
@@ -110,6 +110,6 @@ async function isRight(console: RunningConsole, page: Page | undefined): Promise
   const rows = (await page?.locator("[data-row]").allInnerTexts()) ?? [];
   return locks.every(
     (lock, index) =>
-      rows[index]?.includes(lock.resource) === true && rows[index].includes(LOCK_STATUS_LABELS[getLockStatus(lock)]),
+      rows[index]?.includes(lock.resource) === true && rows[index].includes(LOCK_STATUS_LABELS[lock.status]),
   );
 }

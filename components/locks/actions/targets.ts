@@ -34,10 +34,3 @@ export function toActionItems(lock: LockState): readonly ActionItem[] {
   });
   return [{ id, resource, fingerprint, tokens, holderName: fingerprint === holder?.fingerprint ? name : null }];
 }
-
-/** Why the lock cannot be revoked; null if it can, as far as is known. */
-export function whyNotRevocable({ nodes }: Pick<LockState, "nodes">): string | null {
-  const types = nodes.flatMap(({ reading, type }) => (reading === "token" && type !== null ? [type] : []));
-  if (types.length === 0 || types.includes("string")) return null;
-  return `a lock stored as a ${types[0]} cannot be revoked, only force-expired`;
-}

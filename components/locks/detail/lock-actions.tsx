@@ -6,7 +6,7 @@ import { Button } from "../../ui/button";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
 import { ActionDialog } from "../actions/action-dialog";
-import { toActionItems, whyNotRevocable } from "../actions/targets";
+import { toActionItems } from "../actions/targets";
 import { RequestReleaseButton } from "../request-release";
 import { TraceButton } from "../trace";
 import { useBlockedReason } from "../use-blocked-reason";
@@ -14,7 +14,7 @@ import { useBlockedReason } from "../use-blocked-reason";
 /** The actions that are possible in the lock's state. The tray has those for locks held by this tab. */
 export function LockActions({ lock, children }: { readonly lock: Timed<LockDetail>; readonly children?: ReactNode }) {
   const [verb, setVerb] = useState<TakeAwayVerb | null>(null);
-  const { verdict, advice } = lock;
+  const { verdict, advice, actions } = lock;
   const blocked = useBlockedReason(lock.resource);
   const isMine = useHeldLocks().some(({ id, fingerprint }) => {
     return id === lock.id && fingerprint === lock.holder?.fingerprint;
@@ -39,7 +39,7 @@ export function LockActions({ lock, children }: { readonly lock: Timed<LockDetai
       {hasToken && !lock.revoked && (
         <Button
           look={advice.action === "revoke" ? "primary" : "plain"}
-          disabledReason={blocked ?? whyNotRevocable(lock)}
+          disabledReason={blocked ?? actions.revoke.reason}
           onClick={() => setVerb("revoke")}
         >
           Revoke…
@@ -48,7 +48,7 @@ export function LockActions({ lock, children }: { readonly lock: Timed<LockDetai
       {hasToken && (
         <Button
           look={advice.action === "force_expire" ? "primary" : "plain"}
-          disabledReason={blocked}
+          disabledReason={blocked ?? actions.force_expire.reason}
           onClick={() => setVerb("force-expire")}
         >
           Force-expire…
