@@ -1,6 +1,8 @@
 import * as z from "zod";
+import { severitySchema } from "./impact";
 import { doubleHolderSchema } from "./incidents";
 import { actionFields, momentSchema, VERDICTS } from "./inputs";
+import { LOCK_STATUSES } from "./lock-status";
 import { EVIDENCE_KINDS } from "./past";
 
 // `GET /history`: what the store has measured between two times.

@@ -69,7 +69,10 @@ describe("one reading is no all-clear", () => {
     );
     const measurements = new Measurements(store);
     const flag = (at: number, ...kinds: readonly string[]) => {
-      const problemLocks = kinds.length === 0 ? [] : [{ ...lock, evidence: kinds.map((kind) => ({ kind })) }];
+      const problemLocks =
+        kinds.length === 0
+          ? []
+          : [{ ...lock, status: "stuck", severity: "critical", evidence: kinds.map((kind) => ({ kind })) }];
       return writeMeasurement(measurements, {
         at,
         nodes: [],

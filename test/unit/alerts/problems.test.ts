@@ -145,6 +145,36 @@ describe("a lock", () => {
     });
   });
 
+  test("alerts only while it is critical, and is not resolved while it is stuck", () => {
+    const stuck = lockView("held", HELD_SPECS, { status: "stuck" });
+    const warned = (status: LockState["status"]) =>
+      facts({ causes: [causeOf({ severity: "warning" })], lockOf: () => ({ ...stuck, status, severity: "warning" }) });
+    expect(problemsIn(warned("stuck"))).toEqual([]);
+    const alert = { ...alertIn(withLock(stuck, "stuck")), told: { hook: { since: NOW, ends: 0 } } };
+    expect(isOver(alert, warned("stuck"), { seenHere })).toBe(false);
+    expect(isOver(alert, warned("blocking"), { seenHere })).toBe(true);
+    // As an earlier version stored it. A console that has just started lacks the baseline.
+    const released = { ...alert, issueKind: undefined };
+    expect([warned("stuck"), warned("blocking"), facts()].map((now) => isOver(released, now))).toEqual([
+      false,
+      false,
+      true,
+    ]);
+  });
+
+  test("that is only a warning is left out of its issue's alert", () => {
+    const items = ["orders:1", "orders:2"].map((resource) => ({ id: resource, resource, fingerprint: "8f3a91c2" }));
+    const cause = causeOf({ locks: 2, names: "orders:*", items });
+    const locks = [
+      { resource: "orders:1", severity: "warning" },
+      { resource: "orders:2", severity: "critical" },
+    ] as const;
+    expect(alertIn(facts({ issues: [{ ...cause, locks, describe: () => cause }] }))).toMatchObject({
+      title: "Stuck lock: orders:2",
+      locks: [{ resource: "orders:2" }],
+    });
+  });
+
   test("without an expiry is no longer one only when each node that had it says so", () => {
     const alert = alertIn(withLock(lockView("leftover", specs(["8f3a91c2", null], "a")), "no_expiry"));
     expect(isOver(alert, facts({ cluster: cluster({ a: DOWN }) }))).toBe(false);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { isProblem, type LockState, nodeMeant, searchedTest, seenForMs } from "@/lib/contract";
+import { type LockState, nodeMeant, searchedTest, seenForMs } from "@/lib/contract";
 import { lockView } from "../locks/lock-view";
 
 const lock = lockView("orders:42", {
@@ -83,11 +83,4 @@ describe("a search", () => {
     const both = [{ node: "eu" }, { node: "EU" }, { node: "us" }];
     expect(["EU", "eu", "Eu", "US"].map((name) => nodeMeant(name, both))).toEqual(["EU", "eu", undefined, "us"]);
   });
-});
-
-test("at risk needs attention, unless a single node is all there is", () => {
-  const atRisk = { verdict: "at_risk", votes: 1 } as const;
-  expect(isProblem(lockView("orders:42", { ...atRisk, remaining: [4000, 4000, null] }))).toBe(true);
-  expect(isProblem(lockView("orders:42", { ...atRisk, remaining: [4000] }))).toBe(false);
-  expect(isProblem(lockView("orders:42", { ...atRisk, remaining: [4000], noExpiry: true }))).toBe(true);
 });

@@ -1,0 +1,21 @@
+import { expect, test } from "vitest";
+import { causeFacts, causeTitle, getCauseLook } from "@/components/overview/cause-words";
+import type { Cause } from "@/lib/contract";
+import { causeOf } from "../../support/fakes/view-fixtures";
+
+const waiting = { count: 10, longestMs: 40_000 };
+const service = { name: "billing", processes: 20 };
+
+test.each<[Partial<Cause>, string]>([
+  [{ waiting }, "text-bad | stuck | orders:42 | queue stalled"],
+  [{ waiting, severity: "warning" }, "text-risk | blocking | 10 waiting for 40s | orders:42"],
+  [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
+  [
+    { kind: "client", severity: "warning", service, locks: 20, names: "orders:*" },
+    "text-risk | clients | 20 processes of billing are unreachable | 20 locks: orders:*",
+  ],
+])("the card of %j reads %s", (over, expected) => {
+  const cause = causeOf({ evidence: ["queue_stalled"], ...over });
+  const { color, word } = getCauseLook(cause);
+  expect([color, word, causeTitle(cause), causeFacts(cause)].join(" | ")).toBe(expected);
+});
