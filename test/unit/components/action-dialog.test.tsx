@@ -166,10 +166,9 @@ describe("force-expire", () => {
 
   it("does not offer to revoke what cannot be swapped", async () => {
     stub((request) => answerTo(request));
-    const nodes = detail.nodes.map((reading) => ({ ...reading, type: reading.type === null ? null : "hash" }));
-    const hash = { ...detail, nodes, takenAt: null };
-    show(<LockActions lock={hash} />);
-    const revoke = await screen.findByRole("button", { name: /^Revoke….*cannot be revoked/ });
+    const actions = { ...detail.actions, revoke: { allowed: false, reason: "It has no replaceable token." } };
+    show(<LockActions lock={{ ...detail, actions, takenAt: null }} />);
+    const revoke = await screen.findByRole("button", { name: /^Revoke….*no replaceable token/ });
     expect(revoke.getAttribute("aria-disabled")).toBe("true");
   });
 
