@@ -13,7 +13,7 @@ function createKeys(prefix: string, count: number): Record<string, string> {
   return Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}:${index}:lock`, randomUUID()]));
 }
 
-/** Each is held by a client of its own that has disconnected. */
+/** Each is held by a client of its own that has disconnected, with enough time left to be critical. */
 async function abandonLocks({ server }: AlertWorld, call: LocalCall, count: number): Promise<void> {
   const link = await Link.start(server.port);
   const clients = Array.from(
@@ -21,7 +21,7 @@ async function abandonLocks({ server }: AlertWorld, call: LocalCall, count: numb
     (_, index) => new Redlock([link.url], { clientName: `worker ${index}`, nodeTimeoutMs: 5000 }),
   );
   onTestFinished(async () => void (await Promise.allSettled(clients.map((client) => client.quit()))));
-  await Promise.all(clients.map((client, index) => client.acquire([`batch:${index}`], 60_000)));
+  await Promise.all(clients.map((client, index) => client.acquire([`batch:${index}`], 1_200_000)));
   await until(
     async () =>
       (await call("GET /clients", {})).clients.filter(({ status }) => status === "responsive").length === count,

@@ -38,7 +38,7 @@ test("a name too long to recognize makes the list incomplete, without a wait", a
   await server.client.hset("x".repeat(9000), `${randomUUID()}:1`, "1");
   const { code, err } = await commands.run(["list"]);
   expect(countProgressLines(err)).toBeLessThan(PROGRESS_LINES_MAX);
-  expect([code, err]).toEqual([3, expect.stringMatching(/too long to recognize.*The list is incomplete/s)]);
+  expect([code, err]).toEqual([3, expect.stringMatching(/cannot be listed.*The list is incomplete/s)]);
 });
 
 test.each([
