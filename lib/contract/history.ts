@@ -1,6 +1,8 @@
 import * as z from "zod";
+import { severitySchema } from "./impact";
 import { doubleHolderSchema } from "./incidents";
 import { actionFields, momentSchema, VERDICTS } from "./inputs";
+import { LOCK_STATUSES } from "./lock-status";
 import { EVIDENCE_KINDS } from "./past";
 
 // `GET /history`: what the store has measured between two times.
@@ -74,6 +76,8 @@ const eventSchema = z.discriminatedUnion("kind", [
     /** The resource, or a pattern of names such as `orders:*`. */
     name: z.string(),
     locks: count,
+    /** The worst among them. */
+    severity: severitySchema,
     evidence: z.array(z.enum(EVIDENCE_KINDS)),
   }),
   /** No console was running. */
@@ -130,6 +134,8 @@ export const historyMomentSchema = z.strictObject({
       resource: z.string(),
       fingerprint: z.string().nullable(),
       verdict: z.enum(VERDICTS),
+      status: z.enum(LOCK_STATUSES),
+      severity: severitySchema,
       evidence: z.array(z.enum(EVIDENCE_KINDS)),
       since: epochMs,
       until: epochMs,
