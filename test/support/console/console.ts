@@ -30,11 +30,15 @@ export interface RunningConsole {
   stop(): Promise<number | null>;
 }
 
-/** @param environment added to the process's own; `PORT` and the data folder are chosen */
-export async function startConsole(environment: Readonly<Record<string, string>> = {}): Promise<RunningConsole> {
+/** @param environment added to the process's own; `PORT` and the data folder are chosen @param checkout the folder to start it from */
+export async function startConsole(
+  environment: Readonly<Record<string, string>> = {},
+  checkout = ".",
+): Promise<RunningConsole> {
   const port = environment.PORT ?? (await freePort());
   const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-e2e-"));
   const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
+    cwd: checkout,
     env: {
       ...process.env,
       NODE_ENV: "production",
