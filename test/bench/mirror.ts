@@ -1,16 +1,14 @@
 // What the mirror costs, side by side with plain readings in the same run:
-// `npm run bench -- mirror [--json FILE] [quick] [reading] [following] [streams] [judging] [LOCKSxOTHERS …]`
+// `npm run bench -- mirror [--json FILE] [quick] [reading] [following] [LOCKSxOTHERS …]`
 
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
-import { run as judging } from "./judging";
 import { type BenchRow, commandsDone, heapBytes, median, rounded, sleep, startWriter } from "./support/bench";
 import { cpuOf, fill, readings, type Watched, watch } from "./support/bench-mirror";
-import { streams } from "./support/bench-streams";
 
 const NODES = 5;
 const OPERATIONS_PER_SECOND = 5000;
-const PARTS = ["reading", "following", "streams", "judging"] as const;
+const PARTS = ["reading", "following"] as const;
 
 interface Effort {
   readonly rounds: number;
@@ -58,7 +56,7 @@ async function untilWriting(servers: readonly TestServer[]): Promise<void> {
 }
 
 /** One size: read, kept in memory, followed, and paid for. */
-async function atSize(locks: number, others: number, { rounds, forMs, parts, report }: Effort, isLast: boolean) {
+async function atSize(locks: number, others: number, { rounds, forMs, parts, report }: Effort) {
   const started = await startRedisServers(NODES, ["--enable-debug-command", "yes"]);
   try {
     const { servers } = started;
@@ -78,8 +76,6 @@ async function atSize(locks: number, others: number, { rounds, forMs, parts, rep
       report(...(await costs(servers, locks, watched, forMs)));
       await watched.stop();
     }
-    // A process has one console.
-    if (isLast && parts.includes("streams")) report(...(await streams(servers, { locks, forMs, counts: [1, 50] })));
   } finally {
     await started.stop();
   }
@@ -101,10 +97,9 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
     for (const row of found) console.info(JSON.stringify(row));
   };
   const effort = { ...(isQuick ? { rounds: 1, forMs: 1000 } : { rounds: 3, forMs: 8000 }), parts, report };
-  if (parts.includes("judging")) rows.push(...(await judging(sizes.map((size) => size.split("x")[0] ?? ""))));
-  for (const [index, size] of sizes.entries()) {
+  for (const size of sizes) {
     const [locks = 0, others = 0] = size.split("x").map(Number);
-    await atSize(locks, others, effort, index === sizes.length - 1);
+    await atSize(locks, others, effort);
   }
   return rows;
 }

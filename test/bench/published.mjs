@@ -3,7 +3,7 @@
 import { headlineOf } from "./headline.mjs";
 import { inWords, markdownOf } from "./markdown.mjs";
 
-const LEFT_OUT_OF_MIRROR = /judging|SCAN alone|\b10000 locks|, one node$|idle/;
+const LEFT_OUT_OF_MIRROR = /SCAN alone|\b10000 locks|, one node$|idle/;
 const LEFT_OUT_OF_PAGE = /wheel|120 px|standing/;
 
 const PUBLISHED = {
@@ -15,9 +15,9 @@ const PUBLISHED = {
     const grantsAndWait = (row) => `${figure(row.grantsPerSecond)} / ${figure(row.p99WaitMs)} ms`;
     return markdownOf(pivot(clients, "clientsAre", grantsAndWait));
   },
+  cost: (rows) => markdownOf(rows.map(({ commands: _, ...row }) => row)),
   // The larger size, all nodes, and under load.
-  mirror: (rows) =>
-    listOf(rows.filter((row) => row.streams !== 1 && !LEFT_OUT_OF_MIRROR.test(`${row.method} ${row.what}`))),
+  mirror: (rows) => listOf(rows.filter((row) => !LEFT_OUT_OF_MIRROR.test(`${row.method} ${row.what}`))),
   page: (rows) => listOf(rows.filter(({ what }) => !LEFT_OUT_OF_PAGE.test(what)).map(({ locks: _, ...row }) => row)),
 };
 

@@ -146,7 +146,7 @@ async function waitsDuring(servers: readonly TestServer[], work: () => Promise<v
   return percentile(await stopPinger(), 0.99);
 }
 
-async function readPlainly(client: Redis, readsKeys: boolean): Promise<number> {
+export async function readPlainly(client: Redis, readsKeys: boolean): Promise<number> {
   let count = 0;
   for (let cursor = "0"; ; ) {
     const [next, keys] = await client.scan(cursor, "MATCH", "lock:*", "COUNT", 1000);

@@ -99,7 +99,7 @@ export function startWriter(port: number, perSecond: number): () => Promise<void
   return () => ended(child);
 }
 
-async function ended(child: ChildProcess): Promise<void> {
+export async function ended(child: ChildProcess): Promise<void> {
   const gone = new Promise((resolve) => child.once("close", resolve));
   child.kill("SIGTERM");
   await gone;
