@@ -124,7 +124,8 @@ export class MasterNode extends VotingNode implements Master {
 
   override status(): MasterStatus {
     if (this.#cluster !== null) return this.#cluster.status(super.status());
-    return { ...super.status(), changesBeforeLoss: this.#changes.beforeLoss };
+    // Node 20 is slow to add properties to an object that starts with a spread.
+    return Object.assign(super.status(), { changesBeforeLoss: this.#changes.beforeLoss });
   }
 
   override async probe(): Promise<MasterStatus> {

@@ -20,6 +20,9 @@ const HELPER_KEYS: readonly RegExp[] = [
   /:readers:[0-9a-f]{40}$/,
 ];
 
+/** One test for all of them: it runs for every change that a node reports. */
+const HELPER_KEY = new RegExp(HELPER_KEYS.map(({ source }) => source).join("|"));
+
 /** No lock client has longer names, characters. Longer ones are not listed, and expressions are not applied to them, since that could take very long. */
 export const NAME_LENGTH_MAX = 8192;
 
@@ -49,8 +52,8 @@ export function isHelperKey(key: string, type?: string): boolean {
   if (isGuardKey(key)) return true;
   if (isBeyondNames(key)) return false;
   return (
-    (/(^|:)uniquejobs:/.test(key) && !isSidekiqLock(key)) ||
-    HELPER_KEYS.some((pattern) => pattern.test(key)) ||
+    (key.includes("uniquejobs:") && /(^|:)uniquejobs:/.test(key) && !isSidekiqLock(key)) ||
+    HELPER_KEY.test(key) ||
     TYPED_HELPER_KEYS.some((helper) => helper.type === type && helper.key.test(key))
   );
 }

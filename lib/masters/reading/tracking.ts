@@ -18,7 +18,7 @@ export interface TrackingSetup {
 
 /** The channel on which a RESP2 connection receives changes. */
 const CHANNEL = "__redis__:invalidate";
-/** Keys passed on in one turn of the event loop, so that requests and timers also run during a burst of changes. */
+/** After so many keys the next ones wait for a turn of the event loop, so that requests and timers also run during a burst of changes. */
 const KEYS_PER_TURN = 1000;
 
 /**
@@ -121,7 +121,7 @@ export class Tracking implements ChangeFeed {
       if (typeof next === "function") next();
       else if (next !== undefined) this.#tell(next);
     }
-    if (this.#keysLeft === KEYS_PER_TURN) return;
+    if (this.#keysLeft > 0) return;
     this.#nextTurn ??= setImmediate(() => {
       this.#nextTurn = null;
       this.#keysLeft = KEYS_PER_TURN;
