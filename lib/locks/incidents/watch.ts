@@ -151,9 +151,9 @@ export class IncidentWatch {
   }
 
   /** Whether enough time has passed to know why the nodes lost the token. */
-  #isCompleteSince({ lostOn }: LostToken, at: number, now: number): boolean {
+  #isCompleteSince(lost: LostToken, at: number, now: number): boolean {
     if (now - at <= GIVE_UP_MS) return false;
-    return now - at > GIVE_UP_MS_MAX || lostOn.every((node) => this.#troubles.isCompleteUntil(node, at));
+    return now - at > GIVE_UP_MS_MAX || lost.lostOn.every((node) => this.#troubles.isCompleteUntil(node, at));
   }
 
   /** Most changes of the holder follow a release, so these must be cheap to decide. */
