@@ -66,6 +66,8 @@ export class NodeColumn {
   #lastReplyAt: number = Number.NEGATIVE_INFINITY;
   #hasBeenRead = false;
   #hasScanBegun = false;
+  /** When the first scan began that the node has answered. */
+  #firstScanAt: MonotonicMs | null = null;
   /** Whether keys are used before the first scan has ended. */
   #early: "no" | "wanted" | "begun" = "no";
   readonly #leftOut: LeftOut;
@@ -86,17 +88,24 @@ export class NodeColumn {
     const { filter } = admission;
     const isKnown = (resource: string): boolean =>
       !this.#hasBeenRead && (table.findScanned(resource)?.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt;
+    if (!this.#hasScanBegun) {
+      this.#firstScanAt = startedAt;
+      table.dropped[nodeIndex]?.expect(this.master.status().keys ?? 0);
+    }
+    const isFirst = !this.#hasBeenRead && startedAt === this.#firstScanAt;
     const sentAt = clock.now();
     let receivedAt: MonotonicMs | undefined;
     const needsContent = ({ resource, remainingMs }: KeyTtl): boolean => {
       receivedAt ??= clock.now();
-      if (table.findScanned(resource) === undefined && !patterns.keeps(resource, true)) return false;
+      const hasRow = table.findScanned(resource) !== undefined;
+      if (!hasRow && !patterns.keeps(resource, true)) return false;
+      if (hasRow && isFirst) return true;
       return (
         isBeyondNames(resource) || admission.needsContent(resource, { remainingMs, sentAt, receivedAt }, nodeIndex)
       );
     };
     const names = all.length > 1 ? { match: "*", prefixes: prefixesOf(all) } : { match: all[0] ?? "*" };
-    return { ...names, isKnown, needsContent, filter };
+    return { ...names, isKnown, needsContent, isFirst, filter };
   }
 
   /** The node has answered a step of a scan. */

@@ -24,6 +24,11 @@ export class DroppedKeys {
   /** Nothing is remembered for a node on which nobody asks. */
   #isUsed = false;
 
+  /** Makes room at once for a first scan of so many keys: a filter that has grown step by step is slow. */
+  expect(keys: number): void {
+    if (this.#current.size === 0) this.#current = new HashFilter(Math.max(ENTRIES_MIN, keys));
+  }
+
   /** @returns null for a key that is new or has another expiry time */
   find(resource: string, key: KeyExpiry): DropReason | null {
     this.#isUsed = true;

@@ -78,8 +78,11 @@ export class KeyReader {
     return { kind: "page", cursor, readings: readings.filter(exists), skipped: selection.listSkipped(readings) };
   }
 
-  async #select(names: readonly string[], { needsContent }: ScanStep): Promise<ScanSelection | Fault> {
+  async #select(names: readonly string[], { needsContent, isFirst, filter }: ScanStep): Promise<ScanSelection | Fault> {
     if (needsContent === undefined || this.#noTouch.isOn || names.length === 0) return selectAll(names);
+    // The script then skips no key that has a TTL.
+    if (isFirst && filter?.readsExpiring !== false)
+      return selectByTtl(names, new Array<number>(names.length).fill(-1), needsContent);
     const plain = this.#plainReaderInUse;
     if (plain === null && !this.#isSharded) {
       const request = runScript(this.#connection.send, READ_TTLS, { keys: names.map(keyArgument), args: [] });
