@@ -1,6 +1,6 @@
 import type { Scan } from "@/lib/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
-import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanStep } from "@/lib/masters";
+import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } from "@/lib/masters";
 import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
 import { UnreadShards } from "../unread-shards";
 import type { Admission } from "./admission";
@@ -73,6 +73,8 @@ export class NodeColumn {
   readonly #leftOut: LeftOut;
   readonly #shards: UnreadShards;
   #asOf: MonotonicMs | null = null;
+  /** The keys that were read by name since the scan step under way was sent; null without such a step. */
+  #overtaken: Set<string> | null = null;
 
   constructor(setup: ColumnSetup) {
     this.master = setup.master;
@@ -81,8 +83,18 @@ export class NodeColumn {
     this.#shards = new UnreadShards(setup.master, setup.clock, () => setup.listener.reachabilityChanged());
   }
 
+  /** One step of a scan. It takes several round trips, so a key that was read by name meanwhile is left out: it may be gone again. */
+  async scanStep(startedAt: MonotonicMs, cursor: string, count: number): Promise<ScanAnswer> {
+    const overtaken = new Set<string>();
+    this.#overtaken = overtaken;
+    const answer = await this.master.scan({ ...this.#selectKeys(startedAt), cursor, count });
+    this.#overtaken = null;
+    if (answer.kind !== "page" || overtaken.size === 0) return answer;
+    return { ...answer, readings: answer.readings.filter(({ resource }) => !overtaken.has(resource)) };
+  }
+
   /** The keys that a scan reads. During the first one, most locks were already read because another node's scan found them. */
-  selectKeys(startedAt: MonotonicMs): Omit<ScanStep, "cursor" | "count"> {
+  #selectKeys(startedAt: MonotonicMs): Omit<ScanStep, "cursor" | "count"> {
     const { table, nodeIndex, patterns, admission, clock } = this.#setup;
     const { all } = patterns;
     const { filter } = admission;
@@ -299,6 +311,7 @@ export class NodeColumn {
   async read(resources: readonly string[]): Promise<ReadAnswer> {
     const { clock, table, layouts } = this.#setup;
     const sentAt = clock.now();
+    const overtaken = this.#overtaken;
     const answer = await (this.master.readAvailable?.(resources) ?? this.master.read(resources));
     if (answer.kind !== "readings") {
       this.noteFault(answer);
@@ -308,6 +321,7 @@ export class NodeColumn {
     const times = this.#timesSince(sentAt);
     for (const reading of answer.readings) {
       const { resource, type } = reading;
+      overtaken?.add(resource);
       const row = table.find(resource);
       if (this.#belongs(resource, type, row)) {
         this.#put(reading, row, storedKeyOf(reading, times, layouts, row?.content));

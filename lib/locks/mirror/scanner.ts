@@ -116,7 +116,7 @@ export class Scanner {
       cursor,
       count,
       sentAt: this.#clock.now(),
-      answer: this.#column.master.scan({ ...this.#column.selectKeys(startedAt), cursor, count }),
+      answer: this.#column.scanStep(startedAt, cursor, count),
     };
   }
 

@@ -51,3 +51,15 @@ test("a key that had no room is unknown, not free, until a whole reading had roo
   expect(second.stateOf("b", null)).toMatchObject({ key: { type: "string" }, silent: null });
   expect(second.stateOf("c", null)).toMatchObject({ key: null, silent: null });
 });
+
+test("a slow scan step does not bring back a key that was read as gone meanwhile", async () => {
+  const [master] = fakeMasters(1);
+  if (master === undefined) throw new Error("no master");
+  const column = new NodeColumn(columnSetup(master, clock));
+  const readings = [keyOf("released", "text"), keyOf("held", "text")];
+  master.scan = async () => {
+    await column.read(["released"]);
+    return { kind: "page", cursor: "0", readings };
+  };
+  expect(await column.scanStep(clock.now(), "0", 10)).toMatchObject({ readings: [{ resource: "held" }] });
+});
