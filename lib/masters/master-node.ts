@@ -153,6 +153,10 @@ export class MasterNode extends VotingNode implements Master {
     return this.#cluster?.reader.readAvailable(resources) ?? this.read(resources);
   }
 
+  async areGone(resources: readonly string[]): Promise<boolean> {
+    return this.#cluster === null && this.#keys.areGone(resources);
+  }
+
   listGaps(): readonly ShardGap[] | null {
     if (this.#cluster === null) return null;
     // Until then reads wait, so they leave nothing out.

@@ -11,9 +11,11 @@ const BATCH_MIN = 10;
  */
 const WAITING_MAX = 250_000;
 /** The two reports of a short lock, its acquire and its release, arrive within this time. */
-const MOMENT_MS = 250;
-/** With more keys than this, none is put off. */
+export const MOMENT_MS = 250;
+/** Keys that look like short locks are not put off beyond this number, and as many are checked by one command. */
 const PUT_OFF_MAX = 10_000;
+/** When someone waits, fewer short locks than this do not pay for the round trip that shows them to be gone. */
+const PAIRED_MIN = 100;
 const PAIRED = Number.POSITIVE_INFINITY;
 
 export interface ChangeQueueSetup {
@@ -23,6 +25,8 @@ export interface ChangeQueueSetup {
   /** Reads keys and stores the result. Never rejects. */
   read(resources: readonly string[]): Promise<ReadAnswer>;
   isStored(resource: string): boolean;
+  /** See `Master.areGone`. */
+  areGone(resources: readonly string[]): Promise<boolean>;
   /** Too many keys waited, and the queue was cleared. */
   onOverflow(): void;
 }
@@ -35,6 +39,7 @@ export class ChangeQueue {
   /** A key that changed again meanwhile waits as well. */
   #underWay = new Map<string, number>();
   #wantsAll = false;
+  #wantsPaired = false;
   #batchMax = BATCH_MAX;
 
   constructor(setup: ChangeQueueSetup) {
@@ -71,14 +76,23 @@ export class ChangeQueue {
     return this.#read();
   }
 
+  /** Reads every key that changed more than `MOMENT_MS` ago. The short locks among them cost one command together. */
+  readSettled(): Promise<boolean> {
+    this.#wantsPaired = true;
+    return this.#read();
+  }
+
   clear(): void {
     this.#waiting = new Map();
     this.#underWay = new Map();
   }
 
   readonly #read = coalesce(async (): Promise<boolean> => {
+    const pairedMin = this.#wantsAll ? PAIRED_MIN : 2;
     const wanted = this.#takeWanted();
     this.#underWay = wanted;
+    await this.#dropGone(wanted, pairedMin);
+    if (this.#underWay !== wanted) return false;
     for (const names = [...wanted.keys()]; names.length > 0; ) {
       const batch = names.splice(0, this.#batchMax);
       const { kind } = await this.#setup.read(batch);
@@ -95,18 +109,32 @@ export class ChangeQueue {
     return true;
   });
 
+  async #dropGone(wanted: Map<string, number>, pairedMin: number): Promise<void> {
+    const paired = [...wanted.keys()].filter((name) => wanted.get(name) === PAIRED && !this.#setup.isStored(name));
+    while (paired.length >= pairedMin) {
+      const batch = paired.splice(0, PUT_OFF_MAX);
+      if (!(await this.#setup.areGone(batch))) return;
+      for (const resource of batch) if (!this.#setup.isStored(resource)) wanted.delete(resource);
+    }
+  }
+
   #takeWanted(): Map<string, number> {
     const waiting = this.#waiting;
-    if (this.#wantsAll || waiting.size > PUT_OFF_MAX) {
+    const wantsPaired = this.#wantsPaired || waiting.size > PUT_OFF_MAX;
+    this.#wantsPaired = false;
+    if (this.#wantsAll) {
       this.#wantsAll = false;
       this.#waiting = new Map();
       return waiting;
     }
     const reportedBefore = this.#setup.clock.now() - MOMENT_MS;
-    const wanted = new Map(
-      [...waiting].filter(([resource, at]) => at <= reportedBefore || this.#setup.isStored(resource)),
-    );
-    for (const resource of wanted.keys()) waiting.delete(resource);
+    const wanted = new Map<string, number>();
+    for (const [resource, at] of waiting) {
+      const isDue = at === PAIRED ? wantsPaired : at <= reportedBefore;
+      if (!isDue && !this.#setup.isStored(resource)) continue;
+      wanted.set(resource, at);
+      waiting.delete(resource);
+    }
     return wanted;
   }
 }

@@ -75,6 +75,7 @@ export class NodeColumn {
   #asOf: MonotonicMs | null = null;
   /** The keys that were read by name since the scan step under way was sent; null without such a step. */
   #overtaken: Set<string> | null = null;
+  #readsUnderWay = 0;
 
   constructor(setup: ColumnSetup) {
     this.master = setup.master;
@@ -312,7 +313,9 @@ export class NodeColumn {
     const { clock, table, layouts } = this.#setup;
     const sentAt = clock.now();
     const overtaken = this.#overtaken;
+    this.#readsUnderWay += 1;
     const answer = await (this.master.readAvailable?.(resources) ?? this.master.read(resources));
+    this.#readsUnderWay -= 1;
     if (answer.kind !== "readings") {
       this.noteFault(answer);
       return answer;
@@ -323,11 +326,17 @@ export class NodeColumn {
       const { resource, type } = reading;
       overtaken?.add(resource);
       const row = table.find(resource);
+      if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
       if (this.#belongs(resource, type, row)) {
         this.#put(reading, row, storedKeyOf(reading, times, layouts, row?.content));
       } else if (row !== undefined) this.#put(reading, row, null);
     }
     return answer;
+  }
+
+  /** See `Master.areGone`. False while a read or a scan step is under way, which may still store one of them. */
+  async areGone(resources: readonly string[]): Promise<boolean> {
+    return this.#overtaken === null && this.#readsUnderWay === 0 && (await this.master.areGone?.(resources)) === true;
   }
 
   /** Marks the node as unreachable without waiting for a request to fail. */

@@ -1,9 +1,9 @@
 import type { Scan } from "@/lib/contract";
-import type { Clock, MonotonicMs } from "@/lib/engine/core";
+import { type Clock, type MonotonicMs, monotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";
 import type { Pace } from "../pace";
-import { AverageRate, ChangeQueue, type ChangeQueueSetup } from "./changes";
+import { AverageRate, ChangeQueue, type ChangeQueueSetup, MOMENT_MS } from "./changes";
 import { type ColumnSetup, NodeColumn } from "./column";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
 import type { Patterns } from "./patterns";
@@ -309,6 +309,7 @@ export class Follower {
     this.queue = new ChangeQueue({
       ...setup,
       read: (resources) => setup.column.read(resources),
+      areGone: (resources) => setup.column.areGone(resources),
       onOverflow: () => setup.onStale("keys changed faster than they could be read", "again"),
     });
   }
@@ -342,7 +343,7 @@ export class Follower {
   }
 
   /**
-   * Reads every key that changed before the call.
+   * Reads every key that changed before the call; while the console is idle, not those of the last moment.
    * @returns false when that cannot be known now
    */
   prove(): Promise<boolean> {
@@ -470,8 +471,9 @@ export class Follower {
     const isCurrent = await fence;
     if (!isCurrent || feed !== this.#feed || !this.#isArmed) return false;
     this.#setReason(null);
-    if (!(await this.queue.readAll())) return false;
-    this.#provedAt = startedAt;
+    const { isIdle } = this.#setup.pace;
+    if (!(await (isIdle ? this.queue.readSettled() : this.queue.readAll()))) return false;
+    this.#provedAt = isIdle ? monotonicMs(startedAt - MOMENT_MS) : startedAt;
     return true;
   }
 

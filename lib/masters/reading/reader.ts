@@ -40,6 +40,8 @@ export class KeyReader {
   #isSharded = false;
   /** The last script was refused because of a key that the user may not access. */
   #isKeyRefused = false;
+  /** EXISTS is not tried again after an error: each refusal is an entry in the server's ACL log. */
+  #isExistsRefused = false;
 
   constructor(connection: Connection, limits: TimeLimits, noTouch: NoTouch) {
     this.#noTouch = noTouch;
@@ -55,6 +57,17 @@ export class KeyReader {
     const answer = await this.#read(resources);
     if (answer.kind !== "readings") return answer;
     return { ...answer, roundTripMs: wholeMicroseconds(performance.now() - sentAt) };
+  }
+
+  /** See `Master.areGone`. */
+  async areGone(resources: readonly string[]): Promise<boolean> {
+    if (this.#isExistsRefused || this.#isSharded || !this.#connection.isUsable) return false;
+    const reply = await withinLimit(
+      this.#connection.send("EXISTS", ...resources.map(keyArgument)),
+      this.#limits.readMs,
+    );
+    this.#isExistsRefused ||= reply.kind === "error" && /NOPERM|CROSSSLOT|unknown command/i.test(reply.reason);
+    return reply.kind === "answer" && reply.value === 0;
   }
 
   /** One step of a scan, its keys already read. */

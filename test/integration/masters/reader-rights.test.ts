@@ -140,3 +140,12 @@ describe("a user who may not run INFO", () => {
     }
   });
 });
+
+test("one command tells whether keys are gone, and is not repeated where it is refused", async () => {
+  await server.client.set("held", TOKEN);
+  const [allowed, refused] = [await nodeWith("~*", "+@all"), await nodeWith("~*", "+@all", "-exists")];
+  expect([await allowed.areGone(["a", "b"]), await allowed.areGone(["a", "held"])]).toEqual([true, false]);
+  await server.client.config("RESETSTAT");
+  expect([await refused.areGone(["a", "b"]), await refused.areGone(["a", "b"])]).toEqual([false, false]);
+  expect(await server.client.info("commandstats")).toMatch(/^cmdstat_exists:calls=0,.*rejected_calls=1,/m);
+});

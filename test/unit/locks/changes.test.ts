@@ -10,14 +10,16 @@ function queueOver(answer: (queue: ChangeQueue, count: number) => ReadAnswer = (
   const clock = new VirtualClock();
   const reads: (readonly string[])[] = [];
   const onOverflow = vi.fn();
+  const areGone = vi.fn(async (resources: readonly string[]) => !resources.includes("extended"));
   const queue: ChangeQueue = new ChangeQueue({
     clock,
     waitingMax: 1000,
     read: async (resources) => answer(queue, reads.push(resources)),
     isStored: (resource) => resource === "stored",
+    areGone,
     onOverflow,
   });
-  return { clock, reads, queue, onOverflow };
+  return { clock, reads, queue, areGone, onOverflow };
 }
 
 const names = (prefix: string, length: number) => Array.from({ length }, (_, index) => `${prefix}:${index}`);
@@ -66,6 +68,31 @@ test("readLasting puts off new keys that may be short locks, and readAll reads t
   expect(queue.has("released")).toBe(true);
   await queue.readAll();
   expect(reads).toEqual([["stored"], ["lasting"], ["released", "recent"]]);
+});
+
+test("readSettled reads no short lock that is gone, and puts off only the latest changes", async () => {
+  const { clock, reads, queue, areGone } = queueOver();
+  queue.add(["lasting", "a", "a", "b", "b", "stored", "stored"]);
+  await clock.advance(250);
+  queue.add(["recent"]);
+  expect(await queue.readSettled()).toBe(true);
+  expect(areGone.mock.calls).toEqual([[["a", "b"]]]);
+  expect(reads).toEqual([["lasting", "stored"]]);
+  expect(["a", "recent"].map((resource) => queue.has(resource))).toEqual([false, true]);
+});
+
+test("readSettled reads keys that were reported twice if one of them still exists", async () => {
+  const { reads, queue } = queueOver();
+  queue.add(["a", "a", "extended", "extended"]);
+  await queue.readSettled();
+  expect(reads).toEqual([["a", "extended"]]);
+});
+
+test("readAll does not read many short locks that are gone", async () => {
+  const { reads, queue } = queueOver();
+  queue.add([...names("short", 200), ...names("short", 200), "recent"]);
+  expect(await queue.readAll()).toBe(true);
+  expect(reads).toEqual([["recent"]]);
 });
 
 test("too many keys clear the queue, and the read under way proves nothing", async () => {

@@ -63,3 +63,13 @@ test("a slow scan step does not bring back a key that was read as gone meanwhile
   };
   expect(await column.scanStep(clock.now(), "0", 10)).toMatchObject({ readings: [{ resource: "held" }] });
 });
+
+test("keys do not count as gone while an earlier read may still store them", async () => {
+  const [master] = fakeMasters(1);
+  if (master === undefined) throw new Error("no master");
+  const column = new NodeColumn(columnSetup(Object.assign(master, { areGone: async () => true }), clock));
+  const read = column.read(["a"]);
+  expect(await column.areGone(["a", "b"])).toBe(false);
+  await read;
+  expect(await column.areGone(["a", "b"])).toBe(true);
+});
