@@ -31,11 +31,10 @@ export function run([words]: readonly string[]): readonly string[] {
   };
   const store = new LockStore({ listsEverything: true, maxTtlMs: null, incidents: null });
   let now = 1_000_000;
-  let votingNodes = NODES.length;
   const contextNow = (): ViewContext => ({
     now: monotonicMs(now),
     readAt: 1_800_000_000_000 + Math.round(now),
-    votingNodes,
+    votingNodes: NODES.length,
     isQuarantined: () => false,
   });
   const before = process.memoryUsage().heapUsed;
@@ -77,18 +76,6 @@ export function run([words]: readonly string[]): readonly string[] {
     for (let index = 0; index < CHANGES; index += 1) judge(store, index * 7, version, contextNow());
   };
   print(`differences for 50 open pages after ${CHANGES} changes: ${repeated(tellAll, judgeSome)}`);
-  votingNodes = 2;
-  const stretches: number[] = [];
-  for (let held = locks; held > 0; now += 50) {
-    stretches.push(
-      timed(() => {
-        held = store.rows.counters(contextNow()).counts.held;
-      }),
-    );
-  }
-  const allMs = stretches.reduce((sum, ms) => sum + ms, 0);
-  const longest = `${stretches.length} stretches, the longest ${Math.max(...stretches).toFixed(0)} ms`;
-  print(`every held lock put at risk because a quorum no longer votes: ${allMs.toFixed(0)} ms in ${longest}`);
   return lines;
 }
 
