@@ -55,6 +55,8 @@ export interface ScanStep {
   isKnown?(resource: string): boolean;
   /** Whether the content of a key is worth changing its idle time. Not asked where a read leaves that alone. */
   needsContent?(key: KeyTtl): boolean;
+  /** No key was read before, so TTLs decide nothing. `needsContent` may then be told that no key has one. */
+  readonly isFirst?: boolean;
   /** Allows the server to skip strings that are too short for a token. */
   readonly filter?: {
     /** Names that are read whatever their value. */
@@ -153,6 +155,8 @@ export interface Master extends LockNode {
   read(resources: readonly string[]): Promise<ReadAnswer>;
   /** As `read`, but keys on unread shards of a Redis Cluster are left out instead of failing the call. */
   readAvailable?(resources: readonly string[]): Promise<ReadAnswer>;
+  /** Whether none of these keys exists, by one command. False also when that is not known. */
+  areGone?(resources: readonly string[]): Promise<boolean>;
   /** What `scan` and `readAvailable` leave out now; null unless the node is a Redis Cluster. `onChange` reports changes. */
   listGaps?(): readonly ShardGap[] | null;
   scan(step: ScanStep): Promise<ScanAnswer>;

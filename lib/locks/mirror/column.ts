@@ -1,6 +1,6 @@
 import type { Scan } from "@/lib/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
-import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanStep } from "@/lib/masters";
+import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } from "@/lib/masters";
 import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
 import { UnreadShards } from "../unread-shards";
 import type { Admission } from "./admission";
@@ -66,11 +66,16 @@ export class NodeColumn {
   #lastReplyAt: number = Number.NEGATIVE_INFINITY;
   #hasBeenRead = false;
   #hasScanBegun = false;
+  /** When the first scan began that the node has answered. */
+  #firstScanAt: MonotonicMs | null = null;
   /** Whether keys are used before the first scan has ended. */
   #early: "no" | "wanted" | "begun" = "no";
   readonly #leftOut: LeftOut;
   readonly #shards: UnreadShards;
   #asOf: MonotonicMs | null = null;
+  /** The keys that were read by name since the scan step under way was sent; null without such a step. */
+  #overtaken: Set<string> | null = null;
+  #readsUnderWay = 0;
 
   constructor(setup: ColumnSetup) {
     this.master = setup.master;
@@ -79,24 +84,41 @@ export class NodeColumn {
     this.#shards = new UnreadShards(setup.master, setup.clock, () => setup.listener.reachabilityChanged());
   }
 
+  /** One step of a scan. It takes several round trips, so a key that was read by name meanwhile is left out: it may be gone again. */
+  async scanStep(startedAt: MonotonicMs, cursor: string, count: number): Promise<ScanAnswer> {
+    const overtaken = new Set<string>();
+    this.#overtaken = overtaken;
+    const answer = await this.master.scan({ ...this.#selectKeys(startedAt), cursor, count });
+    this.#overtaken = null;
+    if (answer.kind !== "page" || overtaken.size === 0) return answer;
+    return { ...answer, readings: answer.readings.filter(({ resource }) => !overtaken.has(resource)) };
+  }
+
   /** The keys that a scan reads. During the first one, most locks were already read because another node's scan found them. */
-  selectKeys(startedAt: MonotonicMs): Omit<ScanStep, "cursor" | "count"> {
+  #selectKeys(startedAt: MonotonicMs): Omit<ScanStep, "cursor" | "count"> {
     const { table, nodeIndex, patterns, admission, clock } = this.#setup;
     const { all } = patterns;
     const { filter } = admission;
     const isKnown = (resource: string): boolean =>
       !this.#hasBeenRead && (table.findScanned(resource)?.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt;
+    if (!this.#hasScanBegun) {
+      this.#firstScanAt = startedAt;
+      table.dropped[nodeIndex]?.expect(this.master.status().keys ?? 0);
+    }
+    const isFirst = !this.#hasBeenRead && startedAt === this.#firstScanAt;
     const sentAt = clock.now();
     let receivedAt: MonotonicMs | undefined;
     const needsContent = ({ resource, remainingMs }: KeyTtl): boolean => {
       receivedAt ??= clock.now();
-      if (table.findScanned(resource) === undefined && !patterns.keeps(resource, true)) return false;
+      const hasRow = table.findScanned(resource) !== undefined;
+      if (!hasRow && !patterns.keeps(resource, true)) return false;
+      if (hasRow && isFirst) return true;
       return (
         isBeyondNames(resource) || admission.needsContent(resource, { remainingMs, sentAt, receivedAt }, nodeIndex)
       );
     };
     const names = all.length > 1 ? { match: "*", prefixes: prefixesOf(all) } : { match: all[0] ?? "*" };
-    return { ...names, isKnown, needsContent, filter };
+    return { ...names, isKnown, needsContent, isFirst, filter };
   }
 
   /** The node has answered a step of a scan. */
@@ -290,7 +312,10 @@ export class NodeColumn {
   async read(resources: readonly string[]): Promise<ReadAnswer> {
     const { clock, table, layouts } = this.#setup;
     const sentAt = clock.now();
+    const overtaken = this.#overtaken;
+    this.#readsUnderWay += 1;
     const answer = await (this.master.readAvailable?.(resources) ?? this.master.read(resources));
+    this.#readsUnderWay -= 1;
     if (answer.kind !== "readings") {
       this.noteFault(answer);
       return answer;
@@ -299,12 +324,19 @@ export class NodeColumn {
     const times = this.#timesSince(sentAt);
     for (const reading of answer.readings) {
       const { resource, type } = reading;
+      overtaken?.add(resource);
       const row = table.find(resource);
+      if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
       if (this.#belongs(resource, type, row)) {
         this.#put(reading, row, storedKeyOf(reading, times, layouts, row?.content));
       } else if (row !== undefined) this.#put(reading, row, null);
     }
     return answer;
+  }
+
+  /** See `Master.areGone`. False while a read or a scan step is under way, which may still store one of them. */
+  async areGone(resources: readonly string[]): Promise<boolean> {
+    return this.#overtaken === null && this.#readsUnderWay === 0 && (await this.master.areGone?.(resources)) === true;
   }
 
   /** Marks the node as unreachable without waiting for a request to fail. */
