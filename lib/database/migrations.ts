@@ -27,6 +27,12 @@ export function listMigrations(namespace: Namespace | null): Readonly<Record<str
         await escapeExistingText(database, engine);
       },
     },
+    "0005_problem_status": {
+      async up({ schema }) {
+        for (const column of ["status", "severity"])
+          await schema.alterTable("problem_holds").addColumn(column, "text").execute();
+      },
+    },
   };
 }
 

@@ -75,8 +75,11 @@ interface ProblemHoldsTable {
   readonly since: number;
   readonly until: number;
   readonly verdict: string;
-  /** JSON list of the kinds of evidence, then the status and severity: see lib/history/problem-rows.ts. */
+  /** JSON list of the kinds of evidence. */
   readonly evidence: string;
+  /** Both null in rows from before migration 0005. */
+  readonly status: string | null;
+  readonly severity: string | null;
 }
 
 /** People who have logged in. */

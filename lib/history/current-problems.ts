@@ -23,7 +23,7 @@ export async function readCurrentProblems({ database, owner }: Store, now: numbe
     .where("runs.until", ">=", now - MAX_AGE_MS);
   const rows = await database
     .selectFrom("problem_holds")
-    .select(["resource", "fingerprint", "verdict", "evidence", "since", "until"])
+    .select(["resource", "fingerprint", "verdict", "evidence", "status", "severity", "since", "until"])
     .where("cluster", "=", owner.cluster)
     .where("until", ">=", latest)
     .where("until", "<=", now + MAX_AGE_MS)

@@ -1,23 +1,4 @@
-// The columns `verdict` and `evidence` of `problem_holds`.
-//
-// Earlier versions may share the database. They refuse a newer schema and parse `evidence` as a JSON list of known kinds, so the assessment follows
-// that list as white space, which JSON ignores: a number of spaces for the status, then a tab if it is critical.
-
 import type { Evidence, LockState, LockStatusKind, Severity } from "@/lib/contract";
-
-/** Stored by position: only append. */
-const STATUSES: readonly LockStatusKind[] = [
-  "stuck",
-  "blocking",
-  "no_expiry",
-  "expiry",
-  "split",
-  "leftover",
-  "at_risk",
-  "possibly_held",
-  "held",
-  "revoked",
-];
 
 export interface RecordedState extends Pick<LockState, "verdict" | "status"> {
   readonly severity: Severity;
@@ -26,24 +7,16 @@ export interface RecordedState extends Pick<LockState, "verdict" | "status"> {
   readonly evidence: Evidence["kind"][];
 }
 
-/** Without evidence the status is the verdict, and queries skip the row by its `[]`. */
-export function encodeEvidence({ evidence, status, severity }: LockState): string {
-  const kinds = JSON.stringify(evidence.map(({ kind }) => kind));
-  if (evidence.length === 0) return kinds;
-  return kinds + " ".repeat(STATUSES.indexOf(status) + 1) + (severity === "critical" ? "\t" : "");
-}
+type Columns = Readonly<Record<"verdict" | "evidence", string> & Record<"status" | "severity", string | null>>;
 
-export function decodeProblem<Row extends { readonly verdict: string; readonly evidence: string }>(
-  row: Row,
-): Omit<Row, keyof RecordedState> & RecordedState {
+/** Reads a row of `problem_holds`. */
+export function decodeProblem<Row extends Columns>(row: Row): Omit<Row, keyof RecordedState> & RecordedState {
   const verdict = row.verdict as LockState["verdict"];
   const evidence: Evidence["kind"][] = JSON.parse(row.evidence);
-  const [, spaces = "", tab] = /( +)(\t)?$/.exec(row.evidence) ?? [];
-  const stored = STATUSES[spaces.length - 1];
-  const isInferred = stored === undefined;
-  const status = stored ?? inferStatus(verdict, evidence);
-  const isCritical = isInferred ? status === "stuck" || status === "no_expiry" : tab !== undefined;
-  return { ...row, verdict, evidence, status, severity: isCritical ? "critical" : "warning", isInferred };
+  const status = (row.status as LockStatusKind | null) ?? inferStatus(verdict, evidence);
+  const severity =
+    (row.severity as Severity | null) ?? (status === "stuck" || status === "no_expiry" ? "critical" : "warning");
+  return { ...row, verdict, evidence, status, severity, isInferred: row.status === null };
 }
 
 function inferStatus(verdict: LockState["verdict"], evidence: readonly Evidence["kind"][]): LockStatusKind {

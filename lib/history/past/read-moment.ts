@@ -16,7 +16,7 @@ export async function readMoment(store: Store, at: number): Promise<HistoryMomen
   const { quorum, nodes } = await lanesIn(store, range);
   const locks = await database
     .selectFrom("problem_holds")
-    .select(["resource", "fingerprint", "verdict", "evidence", "since", "until"])
+    .select(["resource", "fingerprint", "verdict", "evidence", "status", "severity", "since", "until"])
     .where("cluster", "=", owner.cluster)
     .where("since", "<=", at)
     .where("until", ">=", at)

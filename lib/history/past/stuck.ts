@@ -41,7 +41,7 @@ export async function stuckIn(
   const { database, owner } = store;
   const rows = await database
     .selectFrom("problem_holds")
-    .select(["resource", "fingerprint", "since as from", "until as to", "verdict", "evidence"])
+    .select(["resource", "fingerprint", "since as from", "until as to", "verdict", "evidence", "status", "severity"])
     .where("cluster", "=", owner.cluster)
     .where("until", ">=", range.from)
     .where("since", "<=", range.to)

@@ -23,6 +23,8 @@ export const historyRowSchema = z.discriminatedUnion("kind", [
     until: number,
     verdict: text,
     evidence: text,
+    status: text.nullable().default(null),
+    severity: text.nullable().default(null),
   }),
   z.object({
     kind: z.literal("counts"),

@@ -1,6 +1,5 @@
 import type { DoubleHolder, LockState } from "@/lib/contract";
 import type { Store } from "@/lib/database";
-import { encodeEvidence } from "../problem-rows";
 import { type HistoryRow, writeHistoryRows } from "./history-rows";
 
 /** The cluster and its locks at one time. */
@@ -35,7 +34,7 @@ export class Measurements {
   readonly #nodeStates = new Map<string, string>();
   #quorum = "";
   /** The rows of the last measurement, by resource and holder. */
-  #problems = new Map<string, { readonly rating: string; readonly row: Extract<HistoryRow, { kind: "problem" }> }>();
+  #problems = new Map<string, Extract<HistoryRow, { kind: "problem" }>>();
   #knownIncidents = new Set<string>();
   /** Unwritten rows by their key in the database, oldest first. */
   readonly #pending = new Map<string, HistoryRow>();
@@ -71,17 +70,26 @@ export class Measurements {
     const before = this.#problems;
     this.#problems = new Map();
     for (const lock of problemLocks) {
-      const { resource, verdict } = lock;
+      const { resource, verdict, status, severity } = lock;
       const fingerprint = lock.holder?.fingerprint ?? "";
-      const [key, rating] = [`${fingerprint} ${resource}`, `${lock.status} ${lock.severity}`];
+      const key = `${fingerprint} ${resource}`;
       const last = before.get(key);
       // Each status has its own row, so that History shows it at its time.
-      const since = last?.rating === rating ? last.row.since : at;
-      if (last !== undefined && last.row.since !== since)
-        this.#queue(`${last.row.since} ${key}`, { ...last.row, until: at - 1 });
-      const evidence = encodeEvidence(lock);
-      const row = { kind: "problem", resource, fingerprint, since, until: at, verdict, evidence } as const;
-      this.#problems.set(key, { rating, row });
+      const since = last?.status === status && last.severity === severity ? last.since : at;
+      if (last !== undefined && last.since !== since) this.#queue(`${last.since} ${key}`, { ...last, until: at - 1 });
+      const evidence = JSON.stringify(lock.evidence.map(({ kind }) => kind));
+      const row = {
+        kind: "problem",
+        resource,
+        fingerprint,
+        since,
+        until: at,
+        verdict,
+        evidence,
+        status,
+        severity,
+      } as const;
+      this.#problems.set(key, row);
       this.#queue(`${since} ${key}`, row);
     }
 

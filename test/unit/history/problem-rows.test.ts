@@ -1,17 +1,9 @@
 import { expect, test } from "vitest";
-import { decodeProblem, encodeEvidence } from "@/lib/history/problem-rows";
-import { HELD_SPECS, lockView } from "../../support/fakes/view-fixtures";
+import { decodeProblem } from "@/lib/history/problem-rows";
 
-test.each([
-  ["stuck", "critical"],
-  ["stuck", "warning"],
-  ["blocking", "warning"],
-] as const)("a row keeps %s and %s, and earlier versions read only its evidence", (status, severity) => {
-  const evidence = encodeEvidence(
-    lockView("held", HELD_SPECS, { status, severity, evidence: [{ kind: "queue_stalled", text: "", numbers: {} }] }),
-  );
-  expect(decodeProblem({ verdict: "held", evidence })).toMatchObject({ status, severity, isInferred: false });
-  expect(JSON.parse(evidence)).toEqual(["queue_stalled"]);
+test("a stored status and severity are shown as they are", () => {
+  const row = { verdict: "held", evidence: '["queue_stalled"]', status: "blocking", severity: "warning" };
+  expect(decodeProblem(row)).toMatchObject({ status: "blocking", severity: "warning", isInferred: false });
 });
 
 test.each([
@@ -20,5 +12,8 @@ test.each([
   ["split", ["no_expiry", "minority"], "no_expiry", "critical"],
   ["at_risk", [], "at_risk", "warning"],
 ])("an earlier version's row, %s with %j, is %s", (verdict, kinds, status, severity) => {
-  expect(decodeProblem({ verdict, evidence: JSON.stringify(kinds) })).toMatchObject({ status, severity });
+  expect(decodeProblem({ verdict, evidence: JSON.stringify(kinds), status: null, severity: null })).toMatchObject({
+    status,
+    severity,
+  });
 });
