@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { Notes, Store } from "@/lib/database";
-import { ActionRecord, Measurements, trimHistory, trimStore } from "@/lib/history";
+import { ActionRecord, Measurements, readMoment, trimHistory, trimStore } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
@@ -37,6 +37,22 @@ describeStores("the store", (newPlace) => {
     expect(
       await database.selectFrom("problem_holds").select(["resource", "since", "until", "evidence"]).execute(),
     ).toEqual([{ resource: "job", since: NOW + 4000, until: NOW + 12_000, evidence: '["no_expiry"]' }]);
+    await store.close();
+  });
+
+  test("keeps each status of a lock with its time", async () => {
+    const store = await Store.open(await newPlace(), OWNER);
+    const measurements = new Measurements(store);
+    const ratings = [
+      { status: "blocking", severity: "warning" },
+      { status: "stuck", severity: "critical" },
+    ] as const;
+    for (const [index, rating] of ratings.entries()) {
+      const problemLocks = [{ ...stuck, ...rating }];
+      await writeMeasurement(measurements, measurement(NOW + index * 10_000, { problems: 1, problemLocks }));
+    }
+    const moments = [await readMoment(store, NOW + 9000), await readMoment(store, NOW + 10_000)];
+    expect(moments.map(({ locks }) => locks)).toMatchObject(ratings.map((rating) => [rating]));
     await store.close();
   });
 

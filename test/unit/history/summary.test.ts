@@ -101,7 +101,15 @@ test("summarizes stuck locks and release requests, whatever the event filter", a
 
 test("the summary escapes invisible characters in lock names", () => {
   const resource = "job\n";
-  const event = { kind: "stuck" as const, at: RANGE.from, until: null, name: resource, locks: 1, evidence: [] };
+  const event = {
+    kind: "stuck" as const,
+    at: RANGE.from,
+    until: null,
+    name: resource,
+    locks: 1,
+    severity: "critical" as const,
+    evidence: [],
+  };
   const doubleHolders = [{ at: at("04:20"), lock: { resource }, cause: { kind: "forced" } } as unknown as DoubleHolder];
   const summary = summaryOf(
     RANGE,
@@ -112,7 +120,7 @@ test("the summary escapes invisible characters in lock names", () => {
 });
 
 test("the summary names the locks that are still stuck, and those with an unusual TTL", () => {
-  const event = { at: RANGE.from, until: null, name: "job:*", locks: 2, evidence: [] };
+  const event = { at: RANGE.from, until: null, name: "job:*", locks: 2, severity: "critical" as const, evidence: [] };
   const stuck = [
     { event: { ...event, kind: "stuck" as const }, resources: ["job:1", "job:2"], unresolved: ["job:2"] },
     { event: { ...event, kind: "ttl" as const }, resources: ["migrate"], unresolved: ["migrate"] },
