@@ -9,7 +9,12 @@ let logged: string;
 
 /** The console behind the routes; null while it starts. */
 function useRuntime(config: { readonly readOnly: boolean } | null): void {
-  const runtime = { config, clusters: [{ config }], access: openAccess, requests: { begin: () => () => undefined } };
+  const runtime = {
+    config,
+    clusters: [{ config, inventory: { noteRequest() {} } }],
+    access: openAccess,
+    requests: { begin: () => () => undefined },
+  };
   vi.stubGlobal("__redlockInstance", config === null ? new Promise(() => undefined) : Promise.resolve(runtime));
 }
 

@@ -12,6 +12,7 @@ function haveClusters(...ids: readonly string[]): void {
   const runtimes = ids.map((id) => ({
     config: { id, readOnly: id === "reader" },
     ready: id === "hung" ? never : Promise.resolve(),
+    inventory: { noteRequest() {} },
   }));
   vi.stubGlobal(
     "__redlockInstance",
