@@ -31,7 +31,8 @@ async function expectRefusal(because: RegExp, mend: () => void): Promise<void> {
   expect(await errorOf(ready())).toMatchObject({ status: 503, code: "record_unavailable" });
   expect(await console.holders("new")).toEqual([null, null, null]);
   mend();
-  expect((await ready()).status).toBe(200);
+  // A failed write of the history may have marked the database as unavailable until its next probe.
+  await expect.poll(async () => (await ready()).status, { timeout: 30_000 }).toBe(200);
   expect(await console.acquire("new")).toMatchObject({ outcome: "acquired" });
 }
 

@@ -48,6 +48,8 @@ export const stuck = {
   resource: "job",
   holder: { fingerprint: "0a1b2c3d", label: null },
   verdict: "held",
+  status: "no_expiry",
+  severity: "critical",
   evidence: [{ kind: "no_expiry" }],
 } as unknown as LockState;
 
