@@ -27,6 +27,8 @@ const lock = (index: number) =>
     resource: `orders:${index}`,
     holder: null,
     verdict: "held",
+    status: "no_expiry",
+    severity: "critical",
     evidence: [{ kind: "no_expiry" }],
   }) as unknown as LockState;
 

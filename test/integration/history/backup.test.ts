@@ -153,7 +153,11 @@ describeStores("stored data", (newPlace) => {
       }),
     );
     await withStore(place, async (store) => {
-      expect(await readTables(store)).toMatchObject(JSON.parse(readSample("rows.json", "f8b98465").toString()));
+      const released: Record<string, string[]> = JSON.parse(readSample("rows.json", "f8b98465").toString());
+      const problem_holds = released.problem_holds?.map((row) =>
+        JSON.stringify({ ...JSON.parse(row), status: null, severity: null }),
+      );
+      expect(await readTables(store)).toMatchObject({ ...released, problem_holds });
       await Promise.all(rules.map((rule) => new StoredRules(store, () => {}).save(rule)));
     });
     await createBackup(place, backup.path);

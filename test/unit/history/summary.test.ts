@@ -90,7 +90,11 @@ test("summarizes stuck locks and release requests, whatever the event filter", a
   const record = await ActionRecord.open(store, "");
   for (const outcome of ["released", "still_held", "refused"])
     await record.append({ ...entry(outcome), at: NOW, action: "lock.release_requested", outcome });
-  const lock = { ...stuck, status: "stuck" as const, evidence: [{ kind: "stopped_renewing" as const, text: "", numbers: {} }] };
+  const lock = {
+    ...stuck,
+    status: "stuck" as const,
+    evidence: [{ kind: "stopped_renewing" as const, text: "", numbers: {} }],
+  };
   await writeMeasurement(new Measurements(store), measurement(NOW, { problems: 1, problemLocks: [lock] }));
   const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "gap" });
   expect(summary).toContain(
