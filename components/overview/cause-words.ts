@@ -30,8 +30,8 @@ export function getCauseLook(cause: Cause): KindLook & { readonly color: string 
 }
 
 /** "10 waiting for 40s". The API gives a warning about waiters the kind `stuck`, but the holder may just be slow. */
-function describeBlocking({ kind, severity, waiting }: Cause): string | null {
-  if (kind !== "stuck" || severity !== "warning" || !waiting?.count) return null;
+function describeBlocking({ blocking, waiting }: Cause): string | null {
+  if (!blocking || !waiting?.count) return null;
   return `${waiting.count.toLocaleString("en-US")} waiting for ${formatDuration(waiting.longestMs)}`;
 }
 

@@ -44,6 +44,8 @@ export const causeSchema = z.strictObject({
   id: z.string(),
   kind: z.enum(CAUSE_KINDS),
   severity: severitySchema,
+  /** Its locks keep others waiting, but none of them is stuck. */
+  blocking: z.literal(true).optional(),
   /** When this console first observed it. */
   since: epochMs,
   /** Of all its locks together; null where waiters are unknown. */

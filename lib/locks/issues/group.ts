@@ -32,7 +32,7 @@ interface Group
 
 /** An issue without its advice and texts, which are too costly to compute for thousands. */
 export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
-  readonly locks: readonly { readonly resource: string }[];
+  readonly locks: readonly Pick<LockRow, "resource" | "severity">[];
   /** @param itemsMax number of locks to name */
   describe(itemsMax: number): Cause;
 }
@@ -142,6 +142,7 @@ function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Caus
     id: idOf(group),
     kind,
     severity: group.severity,
+    blocking: (kind === "stuck" && locks.every(({ status }) => status === "blocking")) || undefined,
     since: grouping.toEpoch(group.since),
     waiting: sumWaiting(locks.map(grouping.countWaiting)),
     locks: locks.length,

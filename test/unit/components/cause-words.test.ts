@@ -8,7 +8,7 @@ const service = { name: "billing", processes: 20 };
 
 test.each<[Partial<Cause>, string]>([
   [{ waiting }, "text-bad | stuck | orders:42 | queue stalled"],
-  [{ waiting, severity: "warning" }, "text-risk | blocking | 10 waiting for 40s | orders:42"],
+  [{ waiting, severity: "warning", blocking: true }, "text-risk | blocking | 10 waiting for 40s | orders:42"],
   [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
   [
     { kind: "client", severity: "warning", service, locks: 20, names: "orders:*" },
