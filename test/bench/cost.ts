@@ -54,17 +54,16 @@ async function withConsole<Result>(
   );
 }
 
-/** Without patterns the console would stop tracking at about 1,000 locks a second. @throws Error if it stops nevertheless */
-function withPage<Result>(
+/** Without patterns the console would stop tracking at about 1,000 locks a second. If it stops nevertheless, a row says so. */
+function withPage(
   setup: Setup,
-  work: (running: RunningConsole, servers: readonly TestServer[], page: OpenPage) => Promise<Result>,
-): Promise<Result> {
-  const tracked: Work<Result> = async (running, servers) => {
-    const result = await during(await openOverview(running), (page) => work(running, servers, page));
+  work: (running: RunningConsole, servers: readonly TestServer[], page: OpenPage) => Promise<readonly BenchRow[]>,
+): Promise<readonly BenchRow[]> {
+  const tracked: Work<readonly BenchRow[]> = async (running, servers) => {
+    const rows = await during(await openOverview(running), (page) => work(running, servers, page));
     const { scan } = await running.get<LockList>("/api/v1/locks?limit=1");
     const polled = scan.nodes.find(({ mode }) => mode !== "tracking");
-    if (polled !== undefined) throw new Error(`the console stopped tracking: ${polled.modeReason}`);
-    return result;
+    return polled === undefined ? rows : [...rows, { stoppedTracking: polled.modeReason }];
   };
   return withConsole(setup, tracked, { REDLOCK_KEY_PATTERNS: "lock:*" });
 }
