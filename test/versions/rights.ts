@@ -84,8 +84,10 @@ async function playAll(
         });
       }
       const refused = await refusals(stage.servers);
-      // NO-TOUCH is an optional grant, since older servers reject it.
-      const harmful = refused.filter((refusal) => !harmless.includes(refusal) && !refusal.includes("client|no-touch"));
+      // NO-TOUCH and EXISTS are optional grants.
+      const harmful = refused.filter(
+        (refusal) => !harmless.includes(refusal) && !/client\|no-touch|command exists/.test(refusal),
+      );
       same(harmful, [], "what the servers refused");
       const stats = await everywhere(stage.servers, (client) => client.info("commandstats"));
       for (const [, command = ""] of stats.join("\n").matchAll(/^cmdstat_([^:]+):/gm)) called.add(command);

@@ -156,10 +156,11 @@ export function isRenewed(before: KeyExpiry, after: KeyExpiry): boolean {
   return earliestEnd(after) > latestEnd(before) + JUMP_MS;
 }
 
-/** Whether two readings of a key differ by more than the time that passed. */
+/** Whether two readings of a key differ by more than the time that passed, or the second is much more exact. */
 export function isChanged(before: KeyState | null, after: KeyState | null): boolean {
   if (before === null || after === null) return before !== after;
-  return before.type !== after.type || before.fingerprint !== after.fingerprint || hasOtherExpiry(before, after);
+  if (before.type !== after.type || before.fingerprint !== after.fingerprint) return true;
+  return hasOtherExpiry(before, after) || earliestEnd(after) > earliestEnd(before) + JUMP_MS;
 }
 
 export function hasOtherExpiry(before: KeyExpiry, after: KeyExpiry): boolean {
