@@ -23,6 +23,8 @@ export class DroppedKeys {
   #previous = new HashFilter(0);
   /** Nothing is remembered for a node on which nobody asks. */
   #isUsed = false;
+  /** Every key is new to the first scan, so looking for it would only take time. */
+  #hasScanEnded = false;
 
   /** Makes room at once for a first scan of so many keys: a filter that has grown step by step is slow. */
   expect(keys: number): void {
@@ -32,6 +34,7 @@ export class DroppedKeys {
   /** @returns null for a key that is new or has another expiry time */
   find(resource: string, key: KeyExpiry): DropReason | null {
     this.#isUsed = true;
+    if (!this.#hasScanEnded) return null;
     const name = hashName(resource);
     for (let step = stepOf(earliestEnd(key)); step <= stepOf(latestEnd(key) + 1); step += 1) {
       const code = this.#current.find(name, step) || this.#previous.find(name, step);
@@ -49,6 +52,7 @@ export class DroppedKeys {
   }
 
   finishScan(): void {
+    this.#hasScanEnded = true;
     this.#previous = this.#current;
     this.#current = new HashFilter(Math.max(ENTRIES_MIN, 1.1 * this.#previous.size));
   }
