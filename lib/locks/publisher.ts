@@ -62,7 +62,10 @@ export class Publisher {
     const changed: string[] = [];
     const removed: string[] = [];
     for (const resource of resources) {
-      if (mirror.needsReading(resource)) {
+      if (
+        mirror.needsReading(resource) ||
+        (store.rows.all.has(resource) && mirror.mayBeRenewed(resource, context.now))
+      ) {
         this.#setup.postpone(resource);
         continue;
       }

@@ -3,7 +3,7 @@ import type { Pace } from "../pace";
 import { waitAtMost } from "../timing";
 import { Admission, type AdmissionHints } from "./admission";
 import type { ColumnListener, NodeColumn } from "./column";
-import type { NodeKeyState } from "./key-state";
+import { earliestEnd, type NodeKeyState } from "./key-state";
 import { KeyTable } from "./key-table";
 import { Patterns } from "./patterns";
 import { NodeWatch } from "./watch";
@@ -18,8 +18,8 @@ const FRESH_MS = 300;
 const FIRST_SCAN_MS = 1500;
 /** After the first node, the others have this long before locks are assessed without them. */
 const OTHERS_MS = 500;
-/** An expired key is kept for at most this many intervals while a proof is missing. */
-const PROOFS_AWAITED = 6;
+/** When a tracked node gives no proof for this many intervals, keys expire without one. */
+const PROOFS_AWAITED = 20;
 /** Between two scans for missed changes. */
 const VERIFY_EVERY_MS = 30_000;
 
@@ -39,6 +39,9 @@ export class Mirror {
   readonly columns: readonly NodeColumn[];
   readonly #setup: MirrorSetup;
   #isStopped = false;
+  #readUntil = Number.NEGATIVE_INFINITY;
+  /** Since when a key has waited for the next proof in order to expire. */
+  #waitingSince = Number.POSITIVE_INFINITY;
 
   constructor(setup: MirrorSetup) {
     const { masters, isShared = false, verifyEveryMs = VERIFY_EVERY_MS } = setup;
@@ -97,7 +100,18 @@ export class Mirror {
     const now = this.#setup.clock.now();
     const tracked = this.watches.filter(({ isCurrent, column }) => isCurrent && !column.isSilent);
     const readUntil = Math.min(now, ...tracked.map(({ changesReadUntil }) => changesReadUntil));
-    return this.table.expire(Math.max(readUntil, now - PROOFS_AWAITED * this.#setup.pace.intervalMs("proof")));
+    const isWaiting = readUntil === this.#readUntil && this.table.nextExpiryAt <= now;
+    this.#readUntil = readUntil;
+    this.#waitingSince = isWaiting ? Math.min(this.#waitingSince, now) : Number.POSITIVE_INFINITY;
+    const isOverdue = now - this.#waitingSince > PROOFS_AWAITED * this.#setup.pace.intervalMs("proof");
+    return this.table.expire(isOverdue ? now : readUntil);
+  }
+
+  /** Whether a key has reached its end on a node that answers, while an unread change may still be its renewal. */
+  mayBeRenewed(resource: string, now: number): boolean {
+    return this.table
+      .row(resource)
+      .some((key, node) => key !== null && earliestEnd(key) <= now && !this.columns[node]?.isSilent);
   }
 
   /** Reads what an assessment of these resources lacks: `changed` on the polled nodes, and new names on the nodes that may have skipped them. */

@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { Simulation } from "@/test/support/scorecard/simulation";
+
+const LOCK = "lock:orders:1";
+
+test("a renewed lock does not expire while its renewals wait to be read", async () => {
+  const simulation = new Simulation({ nodeCount: 5, library: "engine" });
+  simulation.worker("billing").acquire(LOCK, { ttl: 6, renewEvery: 2 });
+  // A waiter has the lock assessed every second.
+  simulation.worker("mail").wait(LOCK);
+  const inventory = await simulation.startConsole();
+  inventory.subscribe(() => {});
+  await simulation.advanceTo(5);
+  let resume = () => {};
+  const resumed = new Promise<void>((resolve) => {
+    resume = resolve;
+  });
+  for (const master of simulation.masters) {
+    const read = master.read.bind(master);
+    master.read = (resources) => resumed.then(() => read(resources));
+  }
+  await simulation.advanceTo(15);
+  resume();
+  await simulation.advanceTo(20);
+  const { timeline } = await simulation.clock.until(inventory.detail(LOCK));
+  inventory.stop();
+  expect([...new Set(timeline.map(({ kind }) => kind))]).toEqual(["seen", "renewed"]);
+});
