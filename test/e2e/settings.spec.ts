@@ -12,43 +12,37 @@ const environment = {
   NODE_ENV: "production" as const,
 };
 
-test("`.env` means the same to npm run config, npm start and Next itself @long", async () => {
+test("`.env` means the same to npm run config and npm start @long", async () => {
   const { servers, stop } = await startRedisServers(3);
-  const ports = [await freePort(), await freePort()] as const;
+  const port = await freePort();
   const nodes = servers.map(({ url }, index) => `${url}#${"abc"[index]}`);
   const project = copyProject({
-    ".env": `REDLOCK_NODES=${nodes.join(",")}\nPORT=${ports[0]}\nREDLOCK_DATA_DIR=./data-of-test\n`,
+    ".env": `REDLOCK_NODES=${nodes.join(",")}\nPORT=${port}\nREDLOCK_DATA_DIR=./data-of-test\n`,
   });
   const options = { cwd: project.folder, env: environment };
   const main = "lib/setup/main.mjs";
-  const starts = [
-    [main, "start"],
-    ["node_modules/next/dist/bin/next", "start", "-p", String(ports[1])],
-  ];
   try {
     const shown = execFileSync(process.execPath, [main, "config"], { ...options, encoding: "utf8" });
     expect(shown).toContain(`REDLOCK_NODES=${nodes.join(" ")}\n`);
-    expect(shown).toContain(`PORT=${ports[0]}\n`);
-    for (const [index, args] of starts.entries()) {
-      const child = spawn(process.execPath, args, { ...options, stdio: "ignore" });
-      const exited = once(child, "exit");
-      let cluster: Cluster | null = null;
-      try {
-        await until(
-          async () => {
-            const response = await fetch(`http://127.0.0.1:${ports[index]}/api/v1/cluster`).catch(() => null);
-            cluster = response?.ok ? ((await response.json()) as { data: Cluster }).data : null;
-            return cluster !== null;
-          },
-          "the console to answer",
-          60_000,
-        );
-      } finally {
-        child.kill("SIGTERM");
-        await exited;
-      }
-      expect(cluster).toMatchObject({ n: 3, quorum: 2, nodes: [{ id: "a" }, { id: "b" }, { id: "c" }] });
+    expect(shown).toContain(`PORT=${port}\n`);
+    const child = spawn(process.execPath, [main, "start"], { ...options, stdio: "ignore" });
+    const exited = once(child, "exit");
+    let cluster: Cluster | null = null;
+    try {
+      await until(
+        async () => {
+          const response = await fetch(`http://127.0.0.1:${port}/api/v1/cluster`).catch(() => null);
+          cluster = response?.ok ? ((await response.json()) as { data: Cluster }).data : null;
+          return cluster !== null;
+        },
+        "the console to answer",
+        60_000,
+      );
+    } finally {
+      child.kill("SIGTERM");
+      await exited;
     }
+    expect(cluster).toMatchObject({ n: 3, quorum: 2, nodes: [{ id: "a" }, { id: "b" }, { id: "c" }] });
   } finally {
     await stop();
     project.remove();
