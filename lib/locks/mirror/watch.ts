@@ -195,7 +195,7 @@ export class NodeWatch {
   }
 
   async #pass(): Promise<PassEnd> {
-    const isVerification = this.isFollowing && this.#stale === "no";
+    const isVerification = this.isCurrent && this.#stale === "no";
     this.#stale = "no";
     this.#follower.forgetMissedChanges();
     const checking = this.#elsewhere.look();
