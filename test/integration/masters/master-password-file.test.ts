@@ -57,7 +57,7 @@ test("a refused password is shown with its file and when it was read, and a late
   const fault = () => node.status().faults[0] ?? "";
   await until(() => fault().includes("WRONGPASS"), "the refusal");
   expect(fault()).toMatch(
-    /\(password from \/.*\/password, read at \d\d:\d\d:\d\d UTC\): update the password in this file/,
+    /\(password from its `password_file`, read at \d\d:\d\d:\d\d UTC\): update the password in this file/,
   );
   expect(JSON.stringify([node.status(), await node.acquire(request())])).not.toContain("first");
   write("second");
@@ -70,9 +70,13 @@ test("a file that is missing is named, and while one is being replaced the last 
   rmSync(file, { force: true });
   const node = world.master(`redis://locker@127.0.0.1:${server.port}?password_file=${file}#a`);
   await until(
-    () => /password cannot be read \(ENOENT: no such file.*correct the file/.test(node.status().faults[0] ?? ""),
+    () =>
+      /^Its `password_file` cannot be read \(ENOENT: no such file.*correct the file/.test(
+        node.status().faults[0] ?? "",
+      ),
     "the missing file",
   );
+  expect(JSON.stringify(node.status())).not.toContain(file);
   write("first");
   await untilState(node, "up");
   rmSync(file);

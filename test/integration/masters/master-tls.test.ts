@@ -151,7 +151,7 @@ describe("a connection that cannot be made says why, and what to do", () => {
 
   test("a file that is gone", async () => {
     const { host } = await tlsServer(ca.issue("server"));
-    const fault = await faultOf(`rediss://${host}?cacert=/missing/ca.pem`, /missing/);
-    expect(fault).toMatch(/^\/missing\/ca\.pem cannot be read \(ENOENT: no such file.*correct the file/);
+    const fault = await faultOf(`rediss://${host}?cacert=/missing/ca.pem`, /cannot be read/);
+    expect(fault).toMatch(/^Its `cacert` cannot be read \(ENOENT: no such file.*correct the file/);
   });
 });

@@ -45,7 +45,8 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
       await this.#options.masterOf?.firstReplies;
       if (!this.connecting) throw new Error("closed");
       try {
-        readLocalFiles(() => this.#options.passwordFile?.check());
+        const { passwordFile } = this.#options;
+        readLocalFiles({ password_file: passwordFile?.path }, () => passwordFile?.check());
         this.stream = this.#open();
         // ioredis gets the socket only afterwards, so it cannot send anything to an unverified server.
         if (solePin !== undefined && this.stream instanceof TLSSocket) await verifyPin(this.stream, solePin);
@@ -67,7 +68,8 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
 
     #openTls({ host = "localhost", port }: { readonly host?: string | undefined; readonly port: number }): TLSSocket {
       const { servername = host, fingerprint } = tlsFiles;
-      const secureContext = readLocalFiles(() => secureContextOf(tlsFiles));
+      const { cacert, cert, key } = tlsFiles;
+      const secureContext = readLocalFiles({ cacert, cert, key }, () => secureContextOf(tlsFiles));
       const socket = connectTls({
         ...serverName(servername),
         host,
@@ -90,12 +92,20 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
   };
 }
 
-/** Keeps an unusable file from being reported as an outage of the server. */
-function readLocalFiles<Result>(read: () => Result): Result {
+/**
+ * Keeps an unusable file from being reported as an outage of the server. Faults reach viewers and alerts, so they name a file by its option.
+ *
+ * @param paths by their option in the node's URL
+ */
+function readLocalFiles<Result>(paths: Readonly<Record<string, string | undefined>>, read: () => Result): Result {
   try {
     return read();
   } catch (error) {
-    throw error instanceof Error ? new CauseError({ code: "local_file", text: error.message }) : error;
+    if (!(error instanceof Error)) throw error;
+    const longestFirst = Object.entries(paths).sort(([, a = ""], [, b = ""]) => b.length - a.length);
+    let text = error.message;
+    for (const [option, path] of longestFirst) if (path) text = text.replaceAll(path, `its \`${option}\``);
+    throw new CauseError({ code: "local_file", text });
   }
 }
 
@@ -125,19 +135,19 @@ function checkFingerprint(pinned: string, { fingerprint256 }: Partial<PeerCertif
 
 /** A file with the password of a node. It is read for each connection, since passwords are changed while a program runs. */
 export class PasswordFile {
-  readonly #path: string;
+  readonly path: string;
   #password: string | undefined;
   #readAt = 0;
   #error: unknown = null;
 
   constructor(path: string) {
-    this.#path = path;
+    this.path = path;
   }
 
   /** The last password that could be read: while the file is being replaced, it may be missing for a moment. */
   read(): string | undefined {
     try {
-      this.#password = passwordIn(this.#path);
+      this.#password = passwordIn(this.path);
       this.#readAt = wallNow();
     } catch (error) {
       this.#error = error;
@@ -153,6 +163,6 @@ export class PasswordFile {
   /** For the operator, when the server has refused the password. */
   get source(): string {
     const time = new Date(this.#readAt).toISOString().slice(11, 19);
-    return `password from ${this.#path}, read at ${time} UTC`;
+    return `password from its \`password_file\`, read at ${time} UTC`;
   }
 }
