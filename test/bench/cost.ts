@@ -223,24 +223,18 @@ function billed(setup: Setup): Promise<readonly BenchRow[]> {
   return Promise.all([measure("tracking", []), measure("tracking refused", WITHOUT_TRACKING)]);
 }
 
-/** From the console's first SCAN until every lock is listed. The plain scan knows the names: SCAN with `lock:*`, then GET and PTTL. */
+/** From the console's first SCAN until every lock is listed. A plain scan is SCAN with the same pattern, then GET and PTTL. */
 async function listing({ checkout, scale }: Setup): Promise<readonly BenchRow[]> {
   const [locks, others] = [Math.ceil(100_000 * scale), Math.ceil(1_000_000 * scale)];
   return during(await startRedisServers(NODES, ["--enable-debug-command", "yes"]), async ({ servers }) => {
     const { client } = servers[0] as TestServer;
     await Promise.all(servers.map((server) => server.client.call("DEBUG", "POPULATE", others)));
     await fill(servers, locks, 0);
-    const plainAt = performance.now();
-    await Promise.all(servers.map((server) => readPlainly(server.client, true)));
-    const plainMs = performance.now() - plainAt;
-    const toRow = (method: string, tookMs: number, peakRssMb: number | null): BenchRow => ({
-      [`${locks} locks among ${others} keys`]: method,
-      completeSeconds: rounded(tookMs / 1000),
-      ratio: rounded(tookMs / plainMs, 2),
-      peakRssMb,
-    });
-    const rows = [toRow("plain scan of `lock:*`", plainMs, null)];
+    const rows: BenchRow[] = [];
     for (const [method, REDLOCK_KEY_PATTERNS] of Object.entries({ "`lock:*`": "lock:*", "no patterns": "" })) {
+      const plainAt = performance.now();
+      await Promise.all(servers.map((server) => readPlainly(server.client, true, REDLOCK_KEY_PATTERNS || "*")));
+      const plainMs = performance.now() - plainAt;
       await client.config("RESETSTAT");
       const hasBegun = async () => (await countCommands(client)).has("scan");
       const begun = until(hasBegun, "the first SCAN", 300_000).then(() => performance.now());
@@ -252,7 +246,13 @@ async function listing({ checkout, scale }: Setup): Promise<readonly BenchRow[]>
         };
         await until(isComplete, "every lock to be listed", 300_000);
         const tookMs = performance.now() - (await begun);
-        rows.push(toRow(`console, ${method}`, tookMs, Math.round((await readUsage(running)).peakRssMb)));
+        rows.push({
+          [`${locks} locks among ${others} keys`]: method,
+          consoleSeconds: rounded(tookMs / 1000),
+          plainScanSeconds: rounded(plainMs / 1000),
+          ratio: rounded(tookMs / plainMs, 2),
+          peakRssMb: Math.round((await readUsage(running)).peakRssMb),
+        });
       });
     }
     return rows;

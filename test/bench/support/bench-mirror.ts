@@ -146,10 +146,10 @@ async function waitsDuring(servers: readonly TestServer[], work: () => Promise<v
   return percentile(await stopPinger(), 0.99);
 }
 
-export async function readPlainly(client: Redis, readsKeys: boolean): Promise<number> {
+export async function readPlainly(client: Redis, readsKeys: boolean, match = "lock:*"): Promise<number> {
   let count = 0;
   for (let cursor = "0"; ; ) {
-    const [next, keys] = await client.scan(cursor, "MATCH", "lock:*", "COUNT", 1000);
+    const [next, keys] = await client.scan(cursor, "MATCH", match, "COUNT", 1000);
     if (readsKeys && keys.length > 0) {
       const pipeline = client.pipeline();
       for (const key of keys) pipeline.get(key).pttl(key);
