@@ -1,13 +1,16 @@
-import { Clock, Eraser, Gavel, type LucideIcon, Power, Scissors } from "lucide-react";
-import type { DoubleHolder, IncidentCause } from "@/lib/contract";
+import { Clock, Eraser, Gavel, type LucideIcon, Power, Scissors, TimerOff } from "lucide-react";
+import type { DoubleHolder } from "@/lib/contract";
 import { formatDuration } from "@/lib/web";
 
-export const CAUSE_LOOKS: Readonly<Record<IncidentCause, { readonly icon: LucideIcon; readonly word: string }>> = {
+export const CAUSE_LOOKS: Readonly<
+  Record<DoubleHolder["cause"]["kind"], { readonly icon: LucideIcon; readonly word: string }>
+> = {
   forced: { icon: Gavel, word: "operator action" },
   restarted: { icon: Power, word: "restarted empty" },
   flushed: { icon: Eraser, word: "flushed" },
   clock: { icon: Clock, word: "clock jump" },
   shortened: { icon: Scissors, word: "TTL shortened" },
+  outlasted_ttl: { icon: TimerOff, word: "work outlasted the TTL" },
 };
 
 type Fate = DoubleHolder["nodes"][number]["fate"];

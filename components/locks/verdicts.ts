@@ -8,7 +8,9 @@ import {
   Lock,
   LockOpen,
   type LucideIcon,
+  RotateCw,
   Split,
+  TimerOff,
   TriangleAlert,
 } from "lucide-react";
 import { LOCK_STATUS_LABELS, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
@@ -86,6 +88,8 @@ export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = 
     "warning",
     "Other clients have been waiting for it. The holder may just be slow.",
   ),
+  crash_loop: defineLook("crash_loop", RotateCw, "warning", "Its holders keep dying soon after they start."),
+  expiring: defineLook("expiring", TimerOff, "warning", "Its holds keep expiring without a release."),
   no_expiry: defineLook("no_expiry", Endless, "failure", "The key has no TTL and never expires."),
   expiry: defineLook("expiry", Hourglass, "warning", "The TTL is unusually long, above the maximum, or inconsistent."),
   revoked: defineLook("revoked", Ban, "warning", "Revoked by an operator. It blocks other clients until it expires."),

@@ -102,6 +102,8 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   split: "no token has a quorum",
   deadlock: "",
   client: "",
+  crash_loop: "",
+  expiring: "",
   stuck: "",
   no_expiry: "never expires",
   unclear: "holder unknown: too few responses",

@@ -18,6 +18,8 @@ export const CAUSE_KINDS = [
   "deadlock",
   /** The stuck locks of one disconnected or unresponsive client; as a warning, of all such clients of one name. */
   "client",
+  /** The holders of a lock keep dying soon after they start. It lasts between their holds too. */
+  "crash_loop",
   /** Other stuck locks, and those that block others. */
   "stuck",
   "no_expiry",
@@ -27,6 +29,8 @@ export const CAUSE_KINDS = [
   "nodes",
   /** A key that its client left on too few nodes, or that outlived a force-expire. */
   "leftover",
+  /** Holds of a lock or pattern keep expiring without a release. It lasts between them too. */
+  "expiring",
   /** Held on just enough nodes. */
   "at_risk",
   /** Its TTL is unusually long, longer than allowed, or differs between the nodes. */

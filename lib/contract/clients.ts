@@ -5,15 +5,15 @@ import * as z from "zod";
 const epochMs = z.number().int().nonnegative();
 const count = z.number().int().nonnegative();
 
-const identitySchema = z.strictObject({ id: z.string(), name: z.string(), host: z.string(), pid: count });
+export const clientIdentitySchema = z.strictObject({ id: z.string(), name: z.string(), host: z.string(), pid: count });
 
-export const holderClientSchema = identitySchema.extend({
+export const holderClientSchema = clientIdentitySchema.extend({
   status: z.enum(["responsive", "unresponsive", "disconnected", "unknown"]),
   /** When this console first observed the status. It may have begun earlier. */
   statusSince: epochMs,
 });
 
-export const waitingClientSchema = identitySchema.extend({
+export const waitingClientSchema = clientIdentitySchema.extend({
   waitingMs: z.number().nonnegative(),
   label: z.string().nullable().optional(),
   /** Unless `responsive`, the wait is the last one that the client reported. */
@@ -57,6 +57,7 @@ export const clientDetailSchema = clientSchema.extend({
   notes: z.array(z.string()),
 });
 
+export type ClientIdentity = z.infer<typeof clientIdentitySchema>;
 export type HolderClient = z.infer<typeof holderClientSchema>;
 export type ClientStatus = HolderClient["status"];
 export type WaitingClient = z.infer<typeof waitingClientSchema>;

@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { clientIdentitySchema } from "./clients";
 import { severitySchema } from "./impact";
 import { doubleHolderSchema } from "./incidents";
 import { actionFields, momentSchema, VERDICTS } from "./inputs";
@@ -79,6 +80,8 @@ const eventSchema = z.discriminatedUnion("kind", [
     /** The worst among them. */
     severity: severitySchema,
     evidence: z.array(z.enum(EVIDENCE_KINDS)),
+    /** The holder of them all, where that is one identified client. */
+    client: clientIdentitySchema.optional(),
   }),
   /** No console was running. */
   z.strictObject({ ...lasting, kind: z.literal("gap") }),
@@ -128,11 +131,12 @@ export const historyMomentSchema = z.strictObject({
   nodes: z.array(z.strictObject({ node: z.string(), state: z.string(), since: epochMs.nullable() })),
   /** Number of locks that needed attention; null when it is not known. */
   problems: count.nullable(),
-  /** The worst of them, each with what was last known of it. */
+  /** The worst of them, each in its state at that time. */
   locks: z.array(
     z.strictObject({
       resource: z.string(),
       fingerprint: z.string().nullable(),
+      client: clientIdentitySchema.optional(),
       verdict: z.enum(VERDICTS),
       status: z.enum(LOCK_STATUSES),
       severity: severitySchema,

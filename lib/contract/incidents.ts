@@ -26,10 +26,11 @@ export const doubleHolderSchema = z.strictObject({
   second: claimSchema,
   /** How long both may have relied on the lock, at most, milliseconds; null = no end. */
   overlapMs: z.number().int().nonnegative().nullable(),
-  /** When the first token was seen renewed or written again while another one held the lock. Absent if it never was. */
+  /** When the first token was renewed, written again or released after another one had taken the lock. Absent if that was never seen. */
   oldHolderActiveAt: epochMs.optional(),
   cause: z.strictObject({
-    kind: z.enum(INCIDENT_CAUSES),
+    /** `outlasted_ttl`: the first holder reported that it released after the second one had acquired. */
+    kind: z.enum([...INCIDENT_CAUSES, "outlasted_ttl"]),
     text: z.string(),
     nextStep: z.string(),
   }),

@@ -3,6 +3,8 @@ export const LOCK_STATUS_LABELS = {
   split: "split",
   stuck: "stuck",
   blocking: "blocking",
+  crash_loop: "crash loop",
+  expiring: "expiring",
   no_expiry: "no TTL",
   possibly_held: "unknown",
   leftover: "leftover",

@@ -51,6 +51,10 @@ export const EVIDENCE_KINDS = [
   "holder_unresponsive",
   /** Part of a lasting cycle of clients that wait for each other. */
   "deadlock",
+  /** Several holders died soon after their processes started. */
+  "crash_loop",
+  /** Several recent holds expired without a release. */
+  "expiring",
 ] as const;
 
 /** One sign, with its numbers by name; those in milliseconds end in `Ms`. */

@@ -9,6 +9,7 @@ const count = z.number().int().nonnegative();
 /** Redis glob pattern. Spaces are significant, as in key names. */
 const patternSchema = z.string().min(1, "enter a pattern such as orders:*").max(1000);
 const holdSchema = z.number().int().min(100, "must be at least 100ms").max(HOLD_MS_MAX, "must be at most 365 days");
+const intentSchema = z.enum(["leader", "expire"]);
 const runbookSchema = z
   .string()
   .trim()
@@ -28,6 +29,8 @@ export const ruleSchema = z.strictObject({
   kind: z.enum(RULE_KINDS),
   expectedHoldMs: holdSchema.nullable(),
   runbookUrl: runbookSchema.nullable(),
+  /** As the engine's option; left out without one. */
+  intent: intentSchema.optional(),
   author: z.string(),
   /** When it was saved, Unix time in milliseconds. */
   time: count,

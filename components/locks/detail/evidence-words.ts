@@ -14,4 +14,6 @@ export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   holder_disconnected: "holder disconnected",
   holder_unresponsive: "holder unresponsive",
   deadlock: "possible deadlock",
+  crash_loop: "crash loop",
+  expiring: "holds expire",
 };

@@ -110,6 +110,12 @@ export interface ReportedWait extends ReportedCall {
   readonly isFair: boolean;
 }
 
+/** A lock that its holder released, or stopped using, after its validity had ended. */
+export interface ReportedLateRelease extends ReportedCall {
+  readonly fingerprint: string;
+  readonly releasedMsAgo: number;
+}
+
 /** What a client holds and waits for on one server, oldest first. */
 export interface ClientReport {
   readonly kind: "report";
@@ -120,6 +126,8 @@ export interface ClientReport {
   readonly keyspaces: readonly Keyspace[];
   readonly holds: readonly ReportedHold[];
   readonly waits: readonly ReportedWait[];
+  /** Those of the last minute. Earlier clients leave it out. */
+  readonly lateReleases?: readonly ReportedLateRelease[];
   /** Totals, which exceed the lengths of truncated lists. */
   readonly holdCount: number;
   readonly waitCount: number;
@@ -232,6 +240,9 @@ const REPLIES = [
     keyspaces: list(object<Keyspace>({ database: isCount, keyPrefix: isKey }), ENTRIES_MAX),
     holds: list(HOLD, ENTRIES_MAX),
     waits: list(object<ReportedWait>({ ...CALL, waitingMs: isCount, isFair: isBoolean }), ENTRIES_MAX),
+    lateReleases: optional(
+      list(object<ReportedLateRelease>({ ...CALL, fingerprint: isFingerprint, releasedMsAgo: isCount }), ENTRIES_MAX),
+    ),
     holdCount: isCount,
     waitCount: isCount,
   }),

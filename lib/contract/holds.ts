@@ -1,0 +1,133 @@
+import * as z from "zod";
+import { clientIdentitySchema } from "./clients";
+import { severitySchema } from "./impact";
+import { momentSchema, VERDICTS } from "./inputs";
+import { LOCK_STATUSES } from "./lock-status";
+import { EVIDENCE_KINDS } from "./past";
+
+// A hold is the time from one acquire to its end.
+
+const epochMs = z.number().int().nonnegative();
+const count = z.number().int().nonnegative();
+
+/** `released` includes a key that was deleted by hand. `lost`: with a node's data. `unknown`: the readings cannot tell. */
+const HOLD_ENDS = ["released", "expired", "force_expired", "revoked", "lost", "unknown"] as const;
+
+export const holdSchema = z.strictObject({
+  fingerprint: z.string().nullable(),
+  /** Null unless the holder uses the engine. */
+  client: clientIdentitySchema.nullable(),
+  /** The host or process that another library's token names. */
+  label: z.string().nullable(),
+  startedAt: epochMs,
+  /** False if the lock was already held when the console found it. */
+  isStartExact: z.boolean(),
+  /** Both null for the current hold. With the end `unknown`, the time is when the hold was last seen. */
+  endedAt: epochMs.nullable(),
+  end: z.enum(HOLD_ENDS).nullable(),
+  /** Null without a TTL. */
+  ttlMs: count.nullable(),
+  renewals: count,
+  /** When the holder says that it released, if that was after its validity. */
+  releasedAt: epochMs.nullable(),
+  /** When the holder was found disconnected without having closed its connections. */
+  holderLostAt: epochMs.nullable(),
+  /** Known waiters, sampled once a second. `client` is null for a library's queue. */
+  waits: z.array(z.strictObject({ client: clientIdentitySchema.nullable(), count, from: epochMs, until: epochMs })),
+  /** The periods in which the lock had an issue. `until` is null while one lasts. */
+  conditions: z.array(
+    z.strictObject({
+      evidence: z.array(z.enum(EVIDENCE_KINDS)),
+      verdict: z.enum(VERDICTS),
+      status: z.enum(LOCK_STATUSES),
+      severity: severitySchema,
+      from: epochMs,
+      until: epochMs.nullable(),
+    }),
+  ),
+  actions: z.array(
+    z.strictObject({
+      action: z.enum(["force_expire", "revoke", "request_release"]),
+      at: epochMs,
+      actor: z.string(),
+      reason: z.string().nullable(),
+    }),
+  ),
+});
+
+const rangeFields = { from: momentSchema.optional(), to: momentSchema.optional() };
+
+/** Without a range, the latest holds. */
+export const holdsQuerySchema = z.strictObject({
+  ...rangeFields,
+  limit: z.coerce.number().int().min(1).max(1000).default(200),
+});
+
+/** What the figures or the list may lack. */
+const coverageFields = {
+  /** A server was polled, or a pattern had more holds than are stored one by one. */
+  sampled: z.boolean(),
+  /** Sentences on what was not observed. */
+  notes: z.array(z.string()),
+};
+
+export const holdListSchema = z.strictObject({
+  readAt: epochMs,
+  /** The lock's row in `GET /stats`. */
+  pattern: z.string(),
+  /** Those that overlap the range, newest first. */
+  holds: z.array(holdSchema),
+  /** The range has older holds than `limit` allowed. */
+  hasMore: z.boolean(),
+  /** Times in which no console was running, since the start of the range or of the oldest listed hold. */
+  gaps: z.array(z.strictObject({ from: epochMs, until: epochMs })),
+  ...coverageFields,
+});
+
+/** The last hour by default. With `pattern`, only that one, with its examples. */
+export const statsQuerySchema = z.strictObject({ ...rangeFields, pattern: z.string().max(1000).optional() });
+
+/** The row for the locks beyond `PATTERNS_MAX` patterns. */
+export const OTHER_PATTERNS = "*";
+export const PATTERNS_MAX = 200;
+
+const exampleSchema = z.strictObject({ id: z.string(), resource: z.string(), startedAt: epochMs, heldMs: count });
+
+const patternStatsSchema = z.strictObject({
+  /** The locks' names with their IDs masked, such as `order:*:lock`. */
+  pattern: z.string(),
+  /** Holds that ended in the range. */
+  holds: count,
+  expired: count,
+  /** Null unless the start and end of some hold were observed. */
+  holdMs: z.strictObject({ p50: count.nullable(), p99: count.nullable() }),
+  /** The most common TTL; null without one. */
+  ttlMs: count.nullable(),
+  /** The total of known waiting; null where waiters are unknown. */
+  waitMs: count.nullable(),
+  /** Holds by duration, shortest first, without empty ranges. Each range ends about 9 % above its start. */
+  durations: z.array(z.strictObject({ upToMs: count, holds: count })),
+  /** Known holders by client name, most holds first. */
+  holders: z.array(z.strictObject({ name: z.string(), holds: count })),
+  /** Steps of `stepMs` in which something was observed, oldest first. */
+  steps: z.array(z.strictObject({ at: epochMs, holds: count, expired: count, waitMs: count.nullable() })),
+  /** Only for a requested pattern. */
+  examples: z.strictObject({ longest: z.array(exampleSchema), expired: z.array(exampleSchema) }).optional(),
+});
+
+export const statsSchema = z.strictObject({
+  /** The requested range, widened to whole steps. */
+  from: epochMs,
+  to: epochMs,
+  stepMs: count,
+  /** How long a console was observing in each step. A missing step was not observed. */
+  observed: z.array(z.strictObject({ at: epochMs, ms: count })),
+  /** Most waiting first, then most holds. */
+  patterns: z.array(patternStatsSchema),
+  ...coverageFields,
+});
+
+export type Hold = z.infer<typeof holdSchema>;
+export type HoldList = z.infer<typeof holdListSchema>;
+export type Stats = z.infer<typeof statsSchema>;
+export type PatternStats = Stats["patterns"][number];
