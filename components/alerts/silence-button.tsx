@@ -1,9 +1,10 @@
 import { BellOff } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { type Alert, matchSilencedLocks } from "@/lib/contract";
 import { useAlerts } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
+import { openOverlay } from "../ui/overlay";
 import { SilenceDialog } from "./silence-dialog";
 
 type Props = { readonly size?: "small" | "medium" } & (
@@ -13,18 +14,15 @@ type Props = { readonly size?: "small" | "medium" } & (
 
 /** Opens the silence dialog for one lock or one alert. */
 export function SilenceButton({ resource, alert, size }: Props): ReactNode {
-  const [isOpen, setIsOpen] = useState(false);
   const resources = resource === undefined ? (alert.resources ?? []) : [resource];
   const blocked = useBlockedReason(resources.length > 1 ? undefined : (resources[0] ?? null));
   const silences = useAlerts().data?.mutes ?? [];
   const isSilenced = resource !== undefined && matchSilencedLocks(silences)(resource);
+  const open = (): void => openOverlay(<SilenceDialog resources={resources} alertId={alert?.id} />);
   return (
-    <>
-      <Button size={size} disabledReason={blocked} onClick={() => setIsOpen(true)}>
-        <BellOff aria-hidden className="size-4" />
-        {isSilenced ? "Silenced…" : "Silence…"}
-      </Button>
-      {isOpen && <SilenceDialog resources={resources} alertId={alert?.id} onClose={() => setIsOpen(false)} />}
-    </>
+    <Button size={size} disabledReason={blocked} onClick={open}>
+      <BellOff aria-hidden className="size-4" />
+      {isSilenced ? "Silenced…" : "Silence…"}
+    </Button>
   );
 }

@@ -7,6 +7,7 @@ import { ClockTime } from "../ui/clock-time";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
 import { SelectField, TextField } from "../ui/field";
 import { Link } from "../ui/link";
+import { closeOverlay } from "../ui/overlay";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 import { CAUSE_WORDS } from "./cause-words";
@@ -26,7 +27,6 @@ interface Props {
   /** Locks to offer. Without it, every scope is offered. */
   readonly resources?: readonly string[];
   readonly alertId?: string;
-  readonly onClose: () => void;
 }
 
 const PATTERN: Scope = { label: "Pattern", field: "pattern" };
@@ -53,9 +53,7 @@ function useScopes(resources: Props["resources"], alertId: Props["alertId"]): re
   return [...(resources.length > 1 && patterns === null ? [group] : []), ...locks, PATTERN];
 }
 
-export function SilenceDialog({ resources: current, alertId, onClose }: Props): ReactNode {
-  // The alert's locks may change while the dialog is open; the selection must not.
-  const [resources] = useState(current);
+export function SilenceDialog({ resources, alertId }: Props): ReactNode {
   const scopes = useScopes(resources, alertId);
   const list = useAlerts().data;
   const [label, setLabel] = useState("");
@@ -71,11 +69,11 @@ export function SilenceDialog({ resources: current, alertId, onClose }: Props): 
     event.preventDefault();
     act(async () => {
       await muteAlerts(durationMs, { ...(field && { [field]: value }), reason: reason.trim() || undefined });
-      onClose();
+      closeOverlay();
     });
   };
   return (
-    <Dialog title="Silence alerts" description="Pauses notifications. Alerts stay visible." onOpenChange={onClose}>
+    <Dialog title="Silence alerts" description="Pauses notifications. Alerts stay visible.">
       <form onSubmit={submit} className="grid gap-3">
         <DatabaseNotice>Until then, silence the alert in the service that receives it.</DatabaseNotice>
         <SelectField label="Scope" value={scope.label} onChange={setLabel} hint={isForLocks ? LOCK_HINT : undefined}>
@@ -99,7 +97,7 @@ export function SilenceDialog({ resources: current, alertId, onClose }: Props): 
         {existing.length > 0 && (
           <p>
             Already silenced until <ClockTime at={Math.max(...existing.map(({ until }) => until))} />.{" "}
-            <Link href="/alerts" onClick={onClose} className="text-accent underline">
+            <Link href="/alerts" onClick={closeOverlay} className="text-accent underline">
               View silences
             </Link>
           </p>

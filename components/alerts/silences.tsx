@@ -1,9 +1,10 @@
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { ALERT_CAUSES, type AlertList } from "@/lib/contract";
 import { unmuteAlerts } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
+import { openOverlay } from "../ui/overlay";
 import { Panel } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
@@ -14,7 +15,6 @@ import { SilenceDialog } from "./silence-dialog";
 type RowProps = { readonly silence: AlertList["mutes"][number]; readonly alerts: AlertList["alerts"] };
 
 export function Silences({ list: { mutes, alerts } }: { readonly list: AlertList }): ReactNode {
-  const [isOpen, setIsOpen] = useState(false);
   const blocked = useBlockedReason();
   return (
     <Panel title="Silences">
@@ -24,10 +24,9 @@ export function Silences({ list: { mutes, alerts } }: { readonly list: AlertList
           <SilenceRow key={silence.id} silence={silence} alerts={alerts} />
         ))}
       </ul>
-      <Button size="small" disabledReason={blocked} onClick={() => setIsOpen(true)}>
+      <Button size="small" disabledReason={blocked} onClick={() => openOverlay(<SilenceDialog />)}>
         New silence…
       </Button>
-      {isOpen && <SilenceDialog onClose={() => setIsOpen(false)} />}
     </Panel>
   );
 }

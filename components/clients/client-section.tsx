@@ -2,17 +2,18 @@
 
 import { SearchX } from "lucide-react";
 import { useParams } from "next/navigation";
-import { useState } from "react";
 import type { ClientDetail } from "@/lib/contract";
-import { type BulkItem, type TakeAwayVerb, type Timed, useClient } from "@/lib/web";
+import { type Timed, useClient } from "@/lib/web";
 import { ActionDialog } from "../locks/actions/action-dialog";
+import { ACTIONS } from "../locks/actions/outcomes";
 import { WatchedLockStatus } from "../locks/lock-status";
-import { type ReleaseTarget, RequestReleaseDialog } from "../locks/request-release";
+import { RequestReleaseDialog } from "../locks/request-release";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { BackLink } from "../ui/back-link";
 import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
+import { openOverlay } from "../ui/overlay";
 import { Paged } from "../ui/paged";
 import { Panel, PanelLink } from "../ui/panel";
 import { EmptyState, Loaded, Problem } from "../ui/states";
@@ -59,25 +60,22 @@ export function ClientSection() {
 }
 
 function BulkActions({ client: { held, holds } }: Props) {
-  const [dialog, setDialog] = useState<{ verb: TakeAwayVerb; items: readonly BulkItem[] } | null>(null);
   const blocked = useBlockedReason();
-  const open = (verb: TakeAwayVerb) =>
-    setDialog({ verb, items: held.map(({ id, resource, fingerprint }) => ({ id, resource, fingerprint })) });
+  const items = held.map(({ id, resource, fingerprint }) => ({ id, resource, fingerprint }));
   const count = held.length.toLocaleString("en-US");
   const scope = holds === 1 ? "1 lock" : `${held.length < holds ? "first" : "all"} ${count} locks`;
   return (
     <div className="flex flex-wrap gap-2">
-      {held.length > 0 && (
-        <>
-          <Button disabledReason={blocked} onClick={() => open("revoke")}>
-            Revoke {scope}…
+      {held.length > 0 &&
+        (["revoke", "force-expire"] as const).map((verb) => (
+          <Button
+            key={verb}
+            disabledReason={blocked}
+            onClick={() => openOverlay(<ActionDialog verb={verb} items={items} />)}
+          >
+            {ACTIONS[verb].label} {scope}…
           </Button>
-          <Button disabledReason={blocked} onClick={() => open("force-expire")}>
-            Force-expire {scope}…
-          </Button>
-        </>
-      )}
-      {dialog !== null && <ActionDialog verb={dialog.verb} items={dialog.items} onClose={() => setDialog(null)} />}
+        ))}
     </div>
   );
 }
@@ -112,7 +110,6 @@ function Summary({ client }: Props) {
 }
 
 function HeldLocks({ client }: Props) {
-  const [target, setTarget] = useState<ReleaseTarget | null>(null);
   const blocked = useBlockedReason();
   const search = encodeURIComponent(`process:${client.id}`);
   return (
@@ -141,7 +138,11 @@ function HeldLocks({ client }: Props) {
                   </span>
                 )}
                 {lock.canRequestRelease && (
-                  <Button size="small" disabledReason={blocked} onClick={() => setTarget({ ...lock, client })}>
+                  <Button
+                    size="small"
+                    disabledReason={blocked}
+                    onClick={() => openOverlay(<RequestReleaseDialog {...lock} client={client} />)}
+                  >
                     Request release…
                   </Button>
                 )}
@@ -150,7 +151,6 @@ function HeldLocks({ client }: Props) {
           </ul>
         )}
       </Paged>
-      {target !== null && <RequestReleaseDialog target={target} onClose={() => setTarget(null)} />}
     </Panel>
   );
 }

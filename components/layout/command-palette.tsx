@@ -3,7 +3,7 @@ import { Search } from "lucide-react";
 import { useRef, useState } from "react";
 import { useIsOfCluster } from "../clusters/clusters-context";
 import { BareDialog } from "../ui/dialog";
-import { closeOverlay } from "./overlay";
+import { closeOverlay } from "../ui/overlay";
 import type { PaletteEntry } from "./palette-entries";
 import { useGroupsOfAll, useGroupsOfCluster } from "./use-palette-groups";
 
@@ -23,7 +23,6 @@ export function CommandPalette() {
     <BareDialog
       title="Command palette"
       description="Type to search, select with the arrow keys, and press Enter."
-      onOpenChange={closeOverlay}
       onClosed={runChosen}
     >
       {/* The kind of page never changes while it is open. */}

@@ -4,7 +4,7 @@ import { QUALIFIERS, useIsSingleNode } from "@/lib/web";
 import { STATUS_LOOKS } from "../clients/client-status";
 import { LOCK_STATUS_LOOKS, SINGLE_NODE_MEANINGS, VERDICT_LOOKS } from "../locks/verdicts";
 import { Dialog } from "../ui/dialog";
-import { closeOverlay, openOverlay } from "./overlay";
+import { openOverlay } from "../ui/overlay";
 
 const KEYS = [
   { keys: "Ctrl K, ⌘ K", does: "Search pages, locks, clients, nodes and actions" },
@@ -23,7 +23,7 @@ export function HelpButton() {
       type="button"
       aria-label="Help: shortcuts, search filters, statuses"
       title="Help (?)"
-      onClick={() => openOverlay({ kind: "help" })}
+      onClick={() => openOverlay(<HelpDialog />)}
       className="grid size-8 place-items-center rounded-lg text-mute hover:bg-hover hover:text-ink"
     >
       <CircleQuestionMark aria-hidden className="size-4" />
@@ -41,11 +41,7 @@ export function HelpDialog() {
     .filter(([status]) => !(status in VERDICT_LOOKS))
     .map(([, { word, meaning }]) => [word, meaning] as const);
   return (
-    <Dialog
-      title="Help"
-      description="Shortcuts are off while typing. They never change a lock."
-      onOpenChange={closeOverlay}
-    >
+    <Dialog title="Help" description="Shortcuts are off while typing. They never change a lock.">
       <div className="grid gap-5 pb-5">
         <Section title="Shortcuts" rows={KEYS.map(({ keys, does }) => [keys, does])} />
         <Section title="Search filters" rows={QUALIFIERS.map(({ example, meaning }) => [example, meaning])} />

@@ -1,6 +1,7 @@
 import { Search } from "lucide-react";
 import { useClusters } from "../clusters/clusters-context";
-import { openOverlay } from "./overlay";
+import { openOverlay } from "../ui/overlay";
+import { CommandPalette } from "./command-palette";
 
 export function PaletteButton() {
   // The cluster's name needs the room.
@@ -11,7 +12,7 @@ export function PaletteButton() {
       aria-label="Command palette: pages, locks, nodes, actions"
       aria-keyshortcuts="Control+K Meta+K"
       title="Search pages, locks, nodes and actions (Ctrl K or ⌘ K)"
-      onClick={() => openOverlay({ kind: "palette" })}
+      onClick={() => openOverlay(<CommandPalette />)}
       className="inline-flex min-h-8 min-w-8 items-center justify-center gap-2 rounded-lg border border-line bg-panel px-2 text-[13px] text-mute hover:bg-hover hover:text-ink"
     >
       <Search aria-hidden className="size-4" />

@@ -4,10 +4,11 @@ import { OfCluster } from "../clusters/clusters-context";
 import { HeldTray } from "../locks/acquire/held-tray";
 import { ExceptLogin } from "../login/except-login";
 import { SessionDialog } from "../login/session-dialog";
+import { Overlay } from "../ui/overlay";
 import { Announcer } from "./announcer";
 import { DatabaseBanner, StaleBanner, UnreadBanner } from "./banners";
 import { HeaderFrame } from "./header-frame";
-import { OverlayKeys, Overlays } from "./overlays";
+import { OverlayKeys } from "./overlay-keys";
 import { SoftLinks } from "./soft-links";
 import { ZoneInUrl } from "./zone-in-url";
 
@@ -44,7 +45,7 @@ export function Shell({ children }: { readonly children: ReactNode }) {
         <OverlayKeys />
         <Suspense>
           <ZoneInUrl />
-          <Overlays />
+          <Overlay />
         </Suspense>
       </ExceptLogin>
     </div>

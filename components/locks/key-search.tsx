@@ -4,6 +4,7 @@ import { useForbiddenReason, useKeySearch } from "@/lib/web";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
 import { Link } from "../ui/link";
+import { closeOverlay } from "../ui/overlay";
 import { Paged } from "../ui/paged";
 import { Problem } from "../ui/states";
 
@@ -14,11 +15,11 @@ export function KeySearch(props: Props) {
   return props.text === "" ? null : <Search key={props.text} {...props} />;
 }
 
-export function KeySearchDialog({ text, onClose }: { readonly text: string; readonly onClose: () => void }): ReactNode {
+export function KeySearchDialog({ text }: Pick<Props, "text">): ReactNode {
   return (
-    <Dialog title="Key search" description="A matching key is not necessarily a lock." onOpenChange={onClose}>
+    <Dialog title="Key search" description="A matching key is not necessarily a lock.">
       <div className="-mx-4 -mt-4">
-        <KeySearch autoStart text={text} onNavigate={onClose} />
+        <KeySearch autoStart text={text} onNavigate={closeOverlay} />
       </div>
     </Dialog>
   );

@@ -1,8 +1,7 @@
 import { useState } from "react";
-import type { HolderClient, LockDetail } from "@/lib/contract";
+import type { HolderClient } from "@/lib/contract";
 import { requestRelease, useCluster } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
-import { Button } from "../ui/button";
 import { lockWord } from "../ui/command-line";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
 import { ReasonedForm } from "../ui/reasoned-form";
@@ -22,7 +21,7 @@ const OUTCOMES = {
 } as const;
 
 /** The holder at the time the dialog was opened, so that the request never reaches its successor. */
-export interface ReleaseTarget {
+interface ReleaseTarget {
   readonly id: string;
   readonly resource: string;
   readonly fingerprint: string;
@@ -30,34 +29,7 @@ export interface ReleaseTarget {
   readonly client: HolderClient;
 }
 
-type ButtonProps = { readonly lock: LockDetail };
-
-/** Shown for an identified holder. Its dialog stays open after the lock is released. */
-export function RequestReleaseButton({ lock: { id, resource, holder, holding, advice, actions } }: ButtonProps) {
-  const [target, setTarget] = useState<ReleaseTarget | null>(null);
-  const blocked = useBlockedReason(resource);
-  const client = holder?.client ?? null;
-  return (
-    <>
-      {holder !== null && client !== null && (
-        <Button
-          look={advice.action === "request_release" ? "primary" : "plain"}
-          disabledReason={blocked ?? actions.request_release.reason}
-          onClick={() =>
-            setTarget({ id, resource, client, fingerprint: holder.fingerprint, label: holding?.label ?? null })
-          }
-        >
-          Request release…
-        </Button>
-      )}
-      {target !== null && <RequestReleaseDialog target={target} onClose={() => setTarget(null)} />}
-    </>
-  );
-}
-
-type DialogProps = { readonly target: ReleaseTarget; readonly onClose: () => void };
-
-export function RequestReleaseDialog({ target: { id, resource, fingerprint, label, client }, onClose }: DialogProps) {
+export function RequestReleaseDialog({ id, resource, fingerprint, label, client }: ReleaseTarget) {
   const [result, setResult] = useState<Awaited<ReturnType<typeof requestRelease>> | null>(null);
   const { isBusy, problem, act } = useAct();
   const blocked = useBlockedReason(resource);
@@ -73,7 +45,6 @@ export function RequestReleaseDialog({ target: { id, resource, fingerprint, labe
         </>
       }
       description="Interrupts the job: the holder is asked to stop, clean up and release the lock. If it was started with redlock-console run, it gets SIGTERM, then SIGKILL."
-      onOpenChange={onClose}
     >
       <p className="wrap-anywhere mb-4">
         Holder: <bdi className="font-semibold">{client.name}</bdi> on <bdi>{formatProcess(client)}</bdi>

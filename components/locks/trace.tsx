@@ -1,11 +1,12 @@
 import { useEffect, useRef, useState } from "react";
 import { type LockDetail, TRACE_COST, TRACE_MS_DEFAULT, TRACE_MS_MAX, type Trace } from "@/lib/contract";
-import { formatDuration, traceLock } from "@/lib/web";
+import { change, formatDuration } from "@/lib/web";
 import { IdentityNote } from "../clients/client-identity";
 import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
 import { SelectField } from "../ui/field";
+import { openOverlay } from "../ui/overlay";
 import { Paged } from "../ui/paged";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
@@ -21,21 +22,16 @@ const ROLE_TONES = { holder: "ok", waiter: "risk", other: "plain" } as const;
 type Props = { readonly lock: LockDetail };
 
 export function TraceButton({ lock }: Props) {
-  const [isOpen, setIsOpen] = useState(false);
   const blocked = useBlockedReason(lock.resource, "admin");
   return (
-    <>
-      <Button disabledReason={blocked} onClick={() => setIsOpen(true)}>
-        Trace…
-      </Button>
-      {isOpen && <TraceDialog lock={lock} blocked={blocked} onClose={() => setIsOpen(false)} />}
-    </>
+    <Button disabledReason={blocked} onClick={() => openOverlay(<TraceDialog lock={lock} />)}>
+      Trace…
+    </Button>
   );
 }
 
-type DialogProps = { readonly lock: LockDetail; readonly blocked: string | null; readonly onClose: () => void };
-
-function TraceDialog({ lock, blocked, onClose }: DialogProps) {
+function TraceDialog({ lock }: Props) {
+  const blocked = useBlockedReason(lock.resource, "admin");
   const [durationMs, setDurationMs] = useState(TRACE_MS_DEFAULT);
   const [startedAt, setStartedAt] = useState<number | null>(null);
   const [trace, setTrace] = useState<Trace | null>(null);
@@ -46,7 +42,8 @@ function TraceDialog({ lock, blocked, onClose }: DialogProps) {
   const start = async () => {
     request.current = new AbortController();
     setStartedAt(performance.now());
-    setTrace(await traceLock(lock.id, durationMs, request.current.signal));
+    const options = { extraTimeoutMs: durationMs, signal: request.current.signal };
+    setTrace(await change("POST /locks/{id}/trace", { params: { id: lock.id }, body: { durationMs }, ...options }));
   };
   return (
     <Dialog
@@ -56,7 +53,6 @@ function TraceDialog({ lock, blocked, onClose }: DialogProps) {
         </>
       }
       description="Shows which addresses renew this lock and which try to acquire it."
-      onOpenChange={onClose}
     >
       <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
         {trace === null && (

@@ -6,9 +6,9 @@ import { LoginWays } from "./login-ways";
 
 /** Asks for a login when the session has ended. The page below stays as it is, with all that was typed. */
 export function SessionDialog() {
-  const isOver = useIsSessionOver();
+  if (!useIsSessionOver()) return null;
   return (
-    <Dialog title="Session expired" description="Log in to continue. Your input is preserved." isOpen={isOver}>
+    <Dialog title="Session expired" description="Log in to continue. Your input is preserved." onClose={null}>
       <div className="pb-5">
         <LoginWays onLoggedIn={() => undefined} />
       </div>

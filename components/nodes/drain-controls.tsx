@@ -1,31 +1,28 @@
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import type { Cluster, ClusterNode } from "@/lib/contract";
-import { drainNode, undrainNode } from "@/lib/web";
+import { change, useCluster } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
+import { closeOverlay, openOverlay } from "../ui/overlay";
 import { ReasonedForm } from "../ui/reasoned-form";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 import { nodeLook } from "./node-looks";
 
-type Props = { readonly node: ClusterNode; readonly cluster: Cluster };
-
 /** Takes a voting node out for maintenance, and puts it back. */
-export function DrainControls({ node, cluster }: Props) {
+export function DrainControls({ node }: { readonly node: ClusterNode }) {
   const blocked = useBlockedReason(undefined, "admin");
-  const [isAsking, setIsAsking] = useState(false);
   if (!nodeLook(node).isVoting && !node.undrainable) return null;
   return (
     <div className="mt-2 flex flex-wrap items-center gap-2">
       {node.undrainable ? (
         <UndrainButton node={node.id} blocked={blocked} />
       ) : (
-        <Button size="small" disabledReason={blocked} onClick={() => setIsAsking(true)}>
+        <Button size="small" disabledReason={blocked} onClick={() => openOverlay(<DrainDialog node={node.id} />)}>
           Drain…<span className="sr-only"> node {node.id}</span>
         </Button>
       )}
-      {isAsking && <DrainDialog node={node.id} cluster={cluster} onOpenChange={setIsAsking} />}
     </div>
   );
 }
@@ -34,7 +31,8 @@ export function DrainControls({ node, cluster }: Props) {
 function UndrainButton({ node, blocked }: { readonly node: string; readonly blocked: string | null }): ReactNode {
   const { isBusy, problem, act } = useAct();
   const undrain = async (): Promise<string | null> => {
-    const { outcome, reason } = await undrainNode(node);
+    const params = { node: encodeURIComponent(node) };
+    const { outcome, reason } = await change("DELETE /cluster/nodes/{node}/drain", { params });
     return outcome === "refused" ? `Not voting: ${reason ?? "no reason given"}.` : null;
   };
   return (
@@ -47,27 +45,19 @@ function UndrainButton({ node, blocked }: { readonly node: string; readonly bloc
   );
 }
 
-type DialogProps = {
-  readonly node: string;
-  readonly cluster: Cluster;
-  readonly onOpenChange: (isOpen: boolean) => void;
-};
-
 /** Takes a node out for maintenance after showing the consequences. */
-function DrainDialog({ node, cluster, onOpenChange }: DialogProps) {
+function DrainDialog({ node }: { readonly node: string }) {
+  const cluster = useCluster().data;
   const { isBusy, problem, act } = useAct();
   const drain = async (reason: string) => {
-    const { outcome, reason: why } = await drainNode(node, reason);
+    const sent = { params: { node: encodeURIComponent(node) }, body: { reason } };
+    const { outcome, reason: why } = await change("POST /cluster/nodes/{node}/drain", sent);
     if (outcome !== "drained") return `Drain failed: ${why ?? "no reason given"}.`;
-    onOpenChange(false);
+    closeOverlay();
     return null;
   };
   return (
-    <Dialog
-      title={`Drain node ${node}`}
-      description="Drain a node before a planned restart to avoid its quarantine."
-      onOpenChange={onOpenChange}
-    >
+    <Dialog title={`Drain node ${node}`} description="Drain a node before a planned restart to avoid its quarantine.">
       <ReasonedForm
         hint="Recorded in the audit log."
         blocked={isBusy ? "in progress" : null}
@@ -78,7 +68,7 @@ function DrainDialog({ node, cluster, onOpenChange }: DialogProps) {
         onAct={(reason) => act(() => drain(reason))}
       >
         <p className="rounded-lg bg-unk-soft px-3.5 py-2.5">
-          Locks on it can still be released, but not acquired or extended. {costOf(cluster)}
+          Locks on it can still be released, but not acquired or extended. {cluster && costOf(cluster)}
         </p>
         <p className="text-[13.5px] text-mute">
           Restart it with its data (AOF, or a snapshot on shutdown), then select Undrain on this console. A node that

@@ -1,9 +1,9 @@
-import { useState } from "react";
 import type { ClusterNode } from "@/lib/contract";
 import { type FaultBody, formatDuration, healFault, setFault } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
+import { closeOverlay, openOverlay } from "../ui/overlay";
 import { Problem } from "../ui/states";
 import { TextWithDurations } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
@@ -29,7 +29,6 @@ type Props = {
 export function FaultControls({ node, quarantineMs }: Props) {
   const { isBusy, problem, act: run } = useAct();
   const blocked = useBlockedReason(undefined, "admin");
-  const [isAskingEmpty, setIsAskingEmpty] = useState(false);
   const button = (label: string, onClick: () => void, title?: string) => (
     <Button
       key={label}
@@ -43,6 +42,33 @@ export function FaultControls({ node, quarantineMs }: Props) {
     </Button>
   );
   const heal = (label: string) => button(label, () => run(() => healFault(node.id)));
+  const emptyDialog = (
+    <Dialog
+      title={`Start node ${node.id} empty`}
+      description="Its data is deleted, as if the machine had been replaced."
+    >
+      <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">
+        The node loses all keys and could grant a lock that is still held.{" "}
+        <TextWithDurations>
+          {quarantineMs > 0
+            ? `It is quarantined for ${formatDuration(quarantineMs)}, until all lost locks have expired.`
+            : "The restart guard is off, so it grants locks immediately."}
+        </TextWithDurations>
+      </p>
+      <DialogActions>
+        <CloseButton>Cancel</CloseButton>
+        <Button
+          look="danger"
+          onClick={() => {
+            closeOverlay();
+            run(() => healFault(node.id, "empty"));
+          }}
+        >
+          Start empty
+        </Button>
+      </DialogActions>
+    </Dialog>
+  );
   const process = node.process;
   if (process === null) return null;
   const isEnded = process.state === "stopped" || process.state === "killed" || process.state === "dead";
@@ -53,39 +79,12 @@ export function FaultControls({ node, quarantineMs }: Props) {
         {process.state === "paused" && heal("Resume")}
         {process.state === "running" && !isWhole && heal("Restore connection")}
         {isEnded && heal("Start with data")}
-        {isEnded && button("Start empty…", () => setIsAskingEmpty(true))}
+        {isEnded && button("Start empty…", () => openOverlay(emptyDialog))}
         {isWhole &&
           FAULTS.map(({ fault, label, meaning }) => button(label, () => run(() => setFault(node.id, fault)), meaning))}
         {process.state === "starting" && <p className="text-[13px] text-mute">Starting…</p>}
       </div>
       <Problem text={problem} className="mt-2 text-[13px]" />
-      <Dialog
-        title={`Start node ${node.id} empty`}
-        description="Its data is deleted, as if the machine had been replaced."
-        isOpen={isAskingEmpty}
-        onOpenChange={setIsAskingEmpty}
-      >
-        <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">
-          The node loses all keys and could grant a lock that is still held.{" "}
-          <TextWithDurations>
-            {quarantineMs > 0
-              ? `It is quarantined for ${formatDuration(quarantineMs)}, until all lost locks have expired.`
-              : "The restart guard is off, so it grants locks immediately."}
-          </TextWithDurations>
-        </p>
-        <DialogActions>
-          <CloseButton>Cancel</CloseButton>
-          <Button
-            look="danger"
-            onClick={() => {
-              setIsAskingEmpty(false);
-              run(() => healFault(node.id, "empty"));
-            }}
-          >
-            Start empty
-          </Button>
-        </DialogActions>
-      </Dialog>
     </div>
   );
 }

@@ -1,10 +1,11 @@
 import { ShieldAlert, ShieldOff } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import { type Cluster, readableKey } from "@/lib/contract";
-import { bootstrapCluster, type Timed, useLocksNamed } from "@/lib/web";
+import { change, type Timed, useLocksNamed } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
+import { closeOverlay, openOverlay } from "../ui/overlay";
 import { ReasonedForm } from "../ui/reasoned-form";
 import { TimeLeft } from "../ui/time-left";
 import { useAct } from "../ui/use-act";
@@ -12,7 +13,6 @@ import { useAct } from "../ui/use-act";
 /** Nodes that the restart guard keeps from voting, with a button that ends their quarantine. */
 export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
   const blocked = useBlockedReason(undefined, "admin");
-  const [isAsking, setIsAsking] = useState(false);
   const barred = cluster.nodes.filter(
     ({ condition }) => condition === "quarantined" || condition === "config_mismatch",
   );
@@ -29,7 +29,7 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
       </p>
     );
   }
-  if (barred.length === 0 && !isAsking) return null;
+  if (barred.length === 0) return null;
   const longestMs = Math.max(0, ...barred.map(({ quarantinedForMs }) => quarantinedForMs));
   return (
     <div className="flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-3">
@@ -47,32 +47,24 @@ export function GuardNote({ cluster }: { readonly cluster: Timed<Cluster> }) {
         )}
         : lock data may have been lost. End the quarantine early only if no client holds a lock.
       </p>
-      <Button disabledReason={blocked} onClick={() => setIsAsking(true)}>
+      <Button disabledReason={blocked} onClick={() => openOverlay(<BootstrapDialog />)}>
         End quarantine…
       </Button>
-      {/* Mounted anew each time, so that no typed text is kept. */}
-      {isAsking && <BootstrapDialog onOpenChange={setIsAsking} />}
     </div>
   );
 }
 
-type DialogProps = { readonly onOpenChange: (isOpen: boolean) => void };
-
 /** Ends the quarantine of all nodes. The operator must confirm that no lock is held. */
-function BootstrapDialog({ onOpenChange }: DialogProps) {
+function BootstrapDialog() {
   const { isBusy, problem, act } = useAct();
   const bootstrap = async (reason: string) => {
-    const { nodes } = await bootstrapCluster(reason);
+    const { nodes } = await change("POST /cluster/bootstrap", { body: { reason } });
     const failed = nodes.filter(({ admitted }) => !admitted);
-    if (failed.length === 0) onOpenChange(false);
+    if (failed.length === 0) closeOverlay();
     return failed.map(({ node, reason: why }) => `Node ${node} is still blocked: ${why}.`).join(" ") || null;
   };
   return (
-    <Dialog
-      title="End quarantine (bootstrap)"
-      description="All nodes start granting locks immediately."
-      onOpenChange={onOpenChange}
-    >
+    <Dialog title="End quarantine (bootstrap)" description="All nodes start granting locks immediately.">
       <ReasonedForm
         hint="Recorded in the audit log."
         confirmation={{ expected: "no lock is held", what: "the phrase" }}

@@ -73,7 +73,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
       <Facts node={node} takenAt={takenAt} />
       <ShardList shards={node.shards} />
       {node.state !== "down" && <MirrorLine mirror={node.mirror} />}
-      {quarantineMs > 0 && <DrainControls node={node} cluster={cluster} />}
+      {quarantineMs > 0 && <DrainControls node={node} />}
       {embedded && <FaultControls node={node} quarantineMs={quarantineMs} />}
     </article>
   );

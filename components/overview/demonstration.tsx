@@ -1,7 +1,7 @@
 import { FlaskConical, Play, ServerOff, Square } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Cluster } from "@/lib/contract";
-import { setDemonstration, useForbiddenReason } from "@/lib/web";
+import { change, useForbiddenReason } from "@/lib/web";
 
 import { Button } from "../ui/button";
 import { Link } from "../ui/link";
@@ -28,7 +28,7 @@ export function DemonstrationButton({ cluster, isProminent = false }: Props) {
       <Button
         look={isProminent ? "primary" : "plain"}
         disabledReason={reason}
-        onClick={() => act(() => setDemonstration(!running))}
+        onClick={() => act(() => change("POST /demonstration", { body: { running: !running } }))}
       >
         {running ? <Square aria-hidden className="size-4" /> : <Play aria-hidden className="size-4" />}
         {running ? "Stop demonstration" : "Start demonstration clients"}

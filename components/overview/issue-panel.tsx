@@ -1,11 +1,12 @@
 import { type ReactNode, useState } from "react";
 import { type Cause, type CauseList, type Cluster, readableKey } from "@/lib/contract";
-import { type BulkItem, readCause, type TakeAwayVerb, type Timed, useIssueLock } from "@/lib/web";
+import { readCause, type TakeAwayVerb, type Timed, useIssueLock } from "@/lib/web";
 import { ActionDialog } from "../locks/actions/action-dialog";
 import { ACTIONS } from "../locks/actions/outcomes";
 import { LockView } from "../locks/detail/lock-view";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
+import { openOverlay } from "../ui/overlay";
 import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
@@ -45,7 +46,6 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
   const named = cause.items.find(({ id }) => id === selection.lock);
   if (named !== undefined && named.id !== item.id) setItem(named);
   const [openedAt] = useState(list.readAt);
-  const [bulk, setBulk] = useState<{ verb: TakeAwayVerb; items: readonly BulkItem[] } | null>(null);
   const issueAction = selection.isOver ? undefined : cause.advice?.action;
   const state = useIssueLock(item.id, issueAction);
   const advised = cause.locks === 1 ? first : getAdvisedLock(cause);
@@ -55,10 +55,8 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
   const { isBusy, problem, act } = useAct();
   const openBulk = async (verb: TakeAwayVerb): Promise<void> => {
     const { items } = await readCause(cause.id);
-    setBulk({
-      verb,
-      items: items.flatMap(({ fingerprint, ...lock }) => (fingerprint === null ? [] : [{ ...lock, fingerprint }])),
-    });
+    const held = items.flatMap(({ fingerprint, ...lock }) => (fingerprint === null ? [] : [{ ...lock, fingerprint }]));
+    openOverlay(<ActionDialog verb={verb} items={held} />);
   };
   const items = cause.items.some(({ id }) => id === item.id) ? cause.items : [item, ...cause.items];
   const followed = list.followed.filter(({ resource }) => selection.includes(resource));
@@ -134,7 +132,6 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
           </div>
         )}
       </LockView>
-      {bulk !== null && <ActionDialog verb={bulk.verb} items={bulk.items} onClose={() => setBulk(null)} />}
     </div>
   );
 }

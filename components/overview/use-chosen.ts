@@ -15,7 +15,7 @@ export interface Selection {
   includes(resource: string): boolean;
   choose(id: string | null, history?: "push" | "replace"): void;
   chooseLock(id: string): void;
-  /** Keeps the panel, and any dialog in it, after the last issue is resolved. */
+  /** Keeps the panel after the last issue is resolved. */
   pin(): void;
 }
 

@@ -2,9 +2,10 @@ import type { ReactNode } from "react";
 import { toast } from "sonner";
 import { type Rule, type RulePreview, readableKey } from "@/lib/contract";
 import { asApiError, deleteRule, loadRulePreview, saveRule } from "@/lib/web";
-import { openOverlay } from "../layout/overlay";
 import { formatPossibleCount } from "../locks/possible-locks";
 import { Button } from "../ui/button";
+import { openOverlay } from "../ui/overlay";
+import { RuleDialog } from "./rule-dialog";
 import { RULE_LABELS } from "./rule-form";
 
 const RESULT_OPTIONS = { duration: 20_000, closeButton: true } as const;
@@ -16,7 +17,7 @@ const RESULT_OPTIONS = { duration: 20_000, closeButton: true } as const;
 export async function markPattern(pattern: string, kind: Rule["kind"]): Promise<void> {
   const preview = await loadRulePreview(pattern, kind);
   if (preview === undefined || preview.warnings.length > 0 || preview.replaces !== null) {
-    openOverlay({ kind: "rule", draft: { pattern, kind } });
+    openOverlay(<RuleDialog draft={{ pattern, kind }} />);
     return;
   }
   try {
@@ -58,7 +59,7 @@ function ResultActions({ rule }: { readonly rule: Rule }): ReactNode {
   };
   const edit = (): void => {
     toast.dismiss(rule.id);
-    openOverlay({ kind: "rule", draft: rule });
+    openOverlay(<RuleDialog draft={rule} />);
   };
   return (
     <div className="flex flex-wrap gap-1.5">

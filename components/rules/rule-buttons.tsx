@@ -1,9 +1,10 @@
 import { type Rule, readableKey } from "@/lib/contract";
-import { openOverlay } from "../layout/overlay";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
+import { openOverlay } from "../ui/overlay";
 import { useAct } from "../ui/use-act";
 import { markPattern } from "./mark-pattern";
+import { RuleDialog } from "./rule-dialog";
 import { RULE_LABELS } from "./rule-form";
 
 export function MarkButtons({ pattern }: { readonly pattern: string }) {
@@ -35,7 +36,7 @@ export function AddRuleButton({ pattern = "" }: { readonly pattern?: string }) {
     <Button
       size="small"
       disabledReason={blocked}
-      onClick={() => openOverlay({ kind: "rule", draft: { pattern, kind: "locks" } })}
+      onClick={() => openOverlay(<RuleDialog draft={{ pattern, kind: "locks" }} />)}
     >
       Add rule…
     </Button>
@@ -45,7 +46,7 @@ export function AddRuleButton({ pattern = "" }: { readonly pattern?: string }) {
 export function EditRuleButton({ rule }: { readonly rule: Rule }) {
   const blocked = useBlockedReason(null, "admin");
   return (
-    <Button size="small" disabledReason={blocked} onClick={() => openOverlay({ kind: "rule", draft: rule })}>
+    <Button size="small" disabledReason={blocked} onClick={() => openOverlay(<RuleDialog draft={rule} />)}>
       Edit rule…
     </Button>
   );

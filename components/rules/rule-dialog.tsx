@@ -1,12 +1,12 @@
 import { type FormEvent, useEffect, useState } from "react";
 import { toast } from "sonner";
-import { type RulePreview, readableKey } from "@/lib/contract";
+import { type Rule, type RulePreview, readableKey } from "@/lib/contract";
 import { deleteRule, saveRule, useRulePreview } from "@/lib/web";
-import { closeOverlay, type RuleDraft } from "../layout/overlay";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
 import { SelectField, TextField } from "../ui/field";
+import { closeOverlay } from "../ui/overlay";
 import { PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
@@ -21,7 +21,8 @@ const EFFECTS = {
   not_locks: "Matching keys are not listed and raise no issues or alerts.",
 } as const;
 
-export function RuleDialog({ draft }: { readonly draft: RuleDraft }) {
+/** @param draft initial values; with an `id`, that rule is edited */
+export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "kind"> & Partial<Rule> }) {
   const [form, setForm] = useState<RuleForm>({
     pattern: draft.pattern,
     kind: draft.kind,
@@ -61,7 +62,6 @@ export function RuleDialog({ draft }: { readonly draft: RuleDraft }) {
     <Dialog
       title={draft.id === undefined ? "Add rule" : "Edit rule"}
       description="Applies to all users without a restart. No key is changed. Rules are listed under Locks > Discovery."
-      onOpenChange={closeOverlay}
     >
       <form className="grid gap-3" onSubmit={submit}>
         <TextField

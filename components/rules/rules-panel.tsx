@@ -1,6 +1,5 @@
 "use client";
 
-import { useState } from "react";
 import type { Rule, RuleList } from "@/lib/contract";
 import { deleteRule, useRules } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -8,6 +7,7 @@ import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
 import { TimeAgo } from "../ui/clock-time";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
+import { closeOverlay, openOverlay } from "../ui/overlay";
 import { Panel, PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
@@ -27,7 +27,6 @@ export function RulesPanel() {
 
 function Rules({ list: { rules, warning } }: { readonly list: RuleList }) {
   const blocked = useBlockedReason(null, "admin");
-  const [deleting, setDeleting] = useState<Rule | null>(null);
   return (
     <>
       <Problem text={warning} />
@@ -45,22 +44,21 @@ function Rules({ list: { rules, warning } }: { readonly list: RuleList }) {
               {rule.author}, <TimeAgo at={rule.time} />
             </span>
             <EditRuleButton rule={rule} />
-            <Button size="small" disabledReason={blocked} onClick={() => setDeleting(rule)}>
+            <Button size="small" disabledReason={blocked} onClick={() => openOverlay(<DeleteDialog rule={rule} />)}>
               Delete…
             </Button>
             {rule.warning !== null && <p className="wrap-anywhere basis-full text-[13px] text-risk">{rule.warning}</p>}
           </li>
         ))}
       </ul>
-      {deleting !== null && <DeleteDialog rule={deleting} onClose={() => setDeleting(null)} />}
     </>
   );
 }
 
-function DeleteDialog({ rule, onClose }: { readonly rule: Rule; readonly onClose: () => void }) {
+function DeleteDialog({ rule }: { readonly rule: Rule }) {
   const { isBusy, problem, act } = useAct();
   return (
-    <Dialog title="Delete rule" description={<ResourceName name={rule.pattern} />} onOpenChange={onClose}>
+    <Dialog title="Delete rule" description={<ResourceName name={rule.pattern} />}>
       <p>
         {rule.kind === "locks"
           ? "Locks that only this rule confirms will stop raising issues and alerts."
@@ -73,7 +71,7 @@ function DeleteDialog({ rule, onClose }: { readonly rule: Rule; readonly onClose
         <Button
           look="danger"
           disabledReason={isBusy ? "deleting" : null}
-          onClick={() => act(() => deleteRule(rule.id).then(onClose))}
+          onClick={() => act(() => deleteRule(rule.id).then(closeOverlay))}
         >
           Delete rule
         </Button>

@@ -2,24 +2,22 @@ import { X } from "lucide-react";
 import { Dialog as RadixDialog } from "radix-ui";
 import { type ComponentProps, type ReactNode, useLayoutEffect, useRef } from "react";
 import { Button } from "./button";
+import { closeOverlay } from "./overlay";
 
 type Props = {
   readonly title: ReactNode;
   readonly description: ReactNode;
-  /** Left out for a dialog that is only rendered while it is open. */
-  readonly isOpen?: boolean;
-  /** Left out: only what is in the dialog ends it. */
-  readonly onOpenChange?: (isOpen: boolean) => void;
+  /** Called by Escape, a click outside and the close buttons. Null: only what is in the dialog ends it. */
+  readonly onClose?: (() => void) | null;
   readonly isWide?: boolean;
   readonly children: ReactNode;
 };
 
 /** A modal dialog. When it closes, the focus returns to the element that had it before. */
-export function Dialog({ title, description, isOpen = true, isWide = false, onOpenChange, children }: Props) {
+export function Dialog({ title, description, isWide = false, onClose = closeOverlay, children }: Props) {
   return (
     <DialogCard
-      isOpen={isOpen}
-      onOpenChange={onOpenChange}
+      onClose={onClose}
       className={`dialog-card top-1/2 max-h-[calc(100dvh-2rem)] w-[calc(100vw-1.5rem)] -translate-y-1/2 overflow-y-auto overscroll-contain ${isWide ? "max-w-[960px]" : "max-w-[640px]"}`}
     >
       <div className="sticky top-0 z-10 flex items-start justify-between gap-3 border-line border-b bg-raised py-3 pr-3 pl-5">
@@ -31,7 +29,7 @@ export function Dialog({ title, description, isOpen = true, isWide = false, onOp
             {description}
           </RadixDialog.Description>
         </div>
-        {onOpenChange !== undefined && (
+        {onClose !== null && (
           <RadixDialog.Close
             aria-label="Close"
             className="grid size-8 shrink-0 place-items-center rounded-md text-mute hover:bg-hover hover:text-ink"
@@ -45,7 +43,7 @@ export function Dialog({ title, description, isOpen = true, isWide = false, onOp
   );
 }
 
-type BareProps = Pick<Props, "onOpenChange" | "children"> & {
+type BareProps = Pick<Props, "children"> & {
   /** For screen readers only. */
   readonly title: string;
   /** For screen readers only. */
@@ -55,11 +53,10 @@ type BareProps = Pick<Props, "onOpenChange" | "children"> & {
 };
 
 /** A modal dialog without a visible title, for content that begins with an input. */
-export function BareDialog({ title, description, onOpenChange, onClosed, children }: BareProps) {
+export function BareDialog({ title, description, onClosed, children }: BareProps) {
   return (
     <DialogCard
-      isOpen
-      onOpenChange={onOpenChange}
+      onClose={closeOverlay}
       onClosed={onClosed}
       className="top-[min(12dvh,6rem)] w-[min(600px,calc(100vw-1.5rem))] overflow-hidden"
     >
@@ -70,8 +67,7 @@ export function BareDialog({ title, description, onOpenChange, onClosed, childre
   );
 }
 
-type CardProps = Pick<Props, "onOpenChange" | "children"> & {
-  readonly isOpen: boolean;
+type CardProps = Pick<Props, "onClose" | "children"> & {
   readonly className: string;
   readonly onClosed?: () => void;
 };
@@ -84,19 +80,19 @@ function focusMarkedField(event: Event): void {
   field.focus({ preventScroll: true });
 }
 
-function DialogCard({ isOpen, onOpenChange, onClosed, className, children }: CardProps) {
+function DialogCard({ onClose, onClosed, className, children }: CardProps) {
   // Radix returns the focus only to its own trigger, which is not used here.
   const opener = useRef<Element | null>(null);
   useLayoutEffect(() => {
-    if (isOpen) opener.current = document.activeElement;
-  }, [isOpen]);
+    opener.current = document.activeElement;
+  }, []);
   const onCloseAutoFocus = (event: Event) => {
     event.preventDefault();
     if (opener.current instanceof HTMLElement) opener.current.focus();
     onClosed?.();
   };
   return (
-    <RadixDialog.Root open={isOpen} onOpenChange={onOpenChange}>
+    <RadixDialog.Root open onOpenChange={() => onClose?.()}>
       <RadixDialog.Portal>
         <RadixDialog.Overlay className="dialog-veil fixed inset-0 z-40 bg-black/45" />
         <RadixDialog.Content

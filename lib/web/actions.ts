@@ -36,11 +36,6 @@ export async function releaseLock({ id, token, resources }: HeldLock) {
   return answer;
 }
 
-/** Releases a lock that the console keeps alive, also one that another tab has acquired. */
-export function releaseKeptLock(id: string) {
-  return change("POST /locks/{id}/release", { params: { id }, body: {} }, id);
-}
-
 /**
  * The two ways to take a lock from its holder: `force-expire` deletes the given token on every node, `revoke` replaces it by another value and keeps its
  * remaining time.
@@ -52,47 +47,18 @@ export function requestRelease(id: string, body: Sent<"POST /locks/{id}/request-
   return change("POST /locks/{id}/request-release", { params: { id }, body, extraTimeoutMs: body.waitMs }, id);
 }
 
-/** Watches which connections send commands for a lock. */
-export function traceLock(id: string, durationMs: number, signal: AbortSignal) {
-  return change("POST /locks/{id}/trace", { params: { id }, body: { durationMs }, extraTimeoutMs: durationMs, signal });
-}
-
 /** Causes a fault on an embedded node. */
 export function setFault(node: string, fault: FaultBody["fault"]) {
-  return change("POST /cluster/nodes/{node}/faults", { params: named(node), body: { fault } });
+  return change("POST /cluster/nodes/{node}/faults", { params: { node: encodeURIComponent(node) }, body: { fault } });
 }
 
 /** Ends the faults of an embedded node. @param data `empty`: it starts without its data */
 export function healFault(node: string, data: "keep" | "empty" = "keep") {
-  return change("DELETE /cluster/nodes/{node}/faults", { params: named(node), query: { data } });
-}
-
-/** Ends the quarantine of all nodes. Only safe while no lock is held. */
-export function bootstrapCluster(reason: string) {
-  return change("POST /cluster/bootstrap", { body: { reason } });
-}
-
-/** Stops a node from voting, for a planned restart. */
-export function drainNode(node: string, reason: string) {
-  return change("POST /cluster/nodes/{node}/drain", { params: named(node), body: { reason } });
-}
-
-/** Lets a drained node vote again: at once if this console drained it, otherwise after a quarantine. */
-export function undrainNode(node: string) {
-  return change("DELETE /cluster/nodes/{node}/drain", { params: named(node) });
-}
-
-/** Starts or stops the demonstration clients of the embedded cluster. */
-export function setDemonstration(isRunning: boolean) {
-  return change("POST /demonstration", { body: { running: isRunning } });
-}
-
-function named(node: string) {
-  return { node: encodeURIComponent(node) };
+  return change("DELETE /cluster/nodes/{node}/faults", { params: { node: encodeURIComponent(node) }, query: { data } });
 }
 
 /** Calls an endpoint that changes the cluster or a lock. @param id of the lock */
-async function change<Name extends keyof Calls>(name: Name, sent: Sent<Name>, id?: string) {
+export async function change<Name extends keyof Calls>(name: Name, sent: Sent<Name>, id?: string) {
   const answer = await call(name, sent);
   refresh(id === undefined ? [] : [id]);
   return answer;

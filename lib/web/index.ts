@@ -12,19 +12,14 @@ export type {
 export { formatCountdown, formatDuration } from "@/lib/contract";
 export {
   acquireLock,
-  bootstrapCluster,
-  drainNode,
+  change,
   extendLock,
   healFault,
   readLock,
-  releaseKeptLock,
   releaseLock,
   requestRelease,
-  setDemonstration,
   setFault,
   type TakeAwayVerb,
-  traceLock,
-  undrainNode,
 } from "./actions";
 export { belowProxy, clusterOfPage, withCluster } from "./address";
 export { ApiError, asApiError } from "./api-error";

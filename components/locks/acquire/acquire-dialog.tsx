@@ -8,9 +8,9 @@ import {
   asApiError,
   useIsSingleNode,
 } from "@/lib/web";
-import { closeOverlay, openOverlay } from "../../layout/overlay";
 import { Button } from "../../ui/button";
 import { Dialog } from "../../ui/dialog";
+import { openOverlay } from "../../ui/overlay";
 import { useBlockedReason } from "../use-blocked-reason";
 import { AcquireForm } from "./acquire-form";
 import { AcquireResult } from "./acquire-result";
@@ -22,10 +22,9 @@ type ButtonProps = {
   readonly resource?: string;
 };
 
-/** Opens the dialog, which belongs to the shell: this button disappears once the lock is held, and the dialog shows the token. */
 export function AcquireButton({ children, look = "plain", resource }: ButtonProps) {
   const blocked = useBlockedReason();
-  const open = () => openOverlay({ kind: "acquire", resource: resource ?? "", isFixed: resource !== undefined });
+  const open = () => openOverlay(<AcquireDialog resource={resource ?? ""} isFixed={resource !== undefined} />);
   return (
     <Button look={look} disabledReason={blocked} onClick={open}>
       <Plus aria-hidden className="size-4" />
@@ -68,7 +67,6 @@ export function AcquireDialog({ resource, isFixed = false }: DialogProps) {
     <Dialog
       title="Acquire a lock"
       description={isSingleNode ? "Succeeds if no other client holds it." : "Succeeds if a quorum of nodes grants it."}
-      onOpenChange={closeOverlay}
     >
       {isAnswered && <AcquireResult answer={step.answer} onAgain={() => setStep({ kind: "asking" })} />}
       {/* Stays mounted, so that "Edit and retry" keeps the input. */}

@@ -1,10 +1,10 @@
 import { CircleCheck, CircleX } from "lucide-react";
 import { type AcquireAnswer, useHeldLocks } from "@/lib/web";
-import { closeOverlay } from "../../layout/overlay";
 import { Button } from "../../ui/button";
 import { CopyButton } from "../../ui/copy-button";
 import { CloseButton, DialogActions } from "../../ui/dialog";
 import { ButtonLink } from "../../ui/link";
+import { closeOverlay } from "../../ui/overlay";
 import { HeldLockControls } from "./held-lock-controls";
 import { VotesTable } from "./votes-table";
 

@@ -3,6 +3,7 @@ import { readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
 import { SelectField } from "../../ui/field";
+import { closeOverlay } from "../../ui/overlay";
 import { ResourceName } from "../../ui/resource-name";
 import { Problem } from "../../ui/states";
 import { useAct } from "../../ui/use-act";
@@ -18,11 +19,10 @@ type Props = {
   readonly items: readonly ActionItem[];
   /** Called with the IDs of the locks that a retry would not change. */
   readonly onDone?: (ids: readonly string[]) => void;
-  readonly onClose: () => void;
 };
 
 /** Force-expires or revokes one or many locks: preview, confirmation and result. */
-export function ActionDialog({ verb, items: initialItems, onDone, onClose }: Props): ReactNode {
+export function ActionDialog({ verb, items: initialItems, onDone }: Props): ReactNode {
   const [items, setItems] = useState(initialItems);
   const { step, confirm } = useActionRun(verb, items, (reports) =>
     onDone?.(reports.filter(({ outcome }) => !OUTCOME_LOOKS[outcome].isWorthRetry).map(({ item }) => item.id)),
@@ -51,7 +51,7 @@ export function ActionDialog({ verb, items: initialItems, onDone, onClose }: Pro
       }
       description={ACTIONS[verb].description}
       // Closing during the action would hide its result.
-      onOpenChange={() => step.kind !== "running" && onClose()}
+      onClose={() => step.kind !== "running" && closeOverlay()}
     >
       <div className="flex flex-col gap-3">
         {only && (step.kind === "loading" || step.kind === "preview") && (

@@ -1,28 +1,36 @@
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import type { LockDetail } from "@/lib/contract";
-import type { TakeAwayVerb } from "@/lib/web";
-import { releaseKeptLock, type Timed, useHeldLocks } from "@/lib/web";
+import { change, type Timed, useHeldLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
-import { ActionDialog } from "../actions/action-dialog";
-import { toActionItems } from "../actions/targets";
-import { RequestReleaseButton } from "../request-release";
+import { listQuickActions, type QuickAction } from "../quick-actions";
 import { TraceButton } from "../trace";
 import { useBlockedReason } from "../use-blocked-reason";
 
 /** The actions that are possible in the lock's state. The tray has those for locks held by this tab. */
 export function LockActions({ lock, children }: { readonly lock: Timed<LockDetail>; readonly children?: ReactNode }) {
-  const [verb, setVerb] = useState<TakeAwayVerb | null>(null);
-  const { verdict, advice, actions } = lock;
+  const { verdict, advice } = lock;
   const blocked = useBlockedReason(lock.resource);
   const isMine = useHeldLocks().some(({ id, fingerprint }) => {
     return id === lock.id && fingerprint === lock.holder?.fingerprint;
   });
   const releasing = useAct();
-  const release = () => releasing.act(async () => void (await releaseKeptLock(lock.id)));
+  // Without a token, the console releases the lock that it keeps alive, also one that another tab has acquired.
+  const release = () =>
+    releasing.act(() => change("POST /locks/{id}/release", { params: { id: lock.id }, body: {} }, lock.id));
   const hasToken = lock.nodes.some(({ reading }) => reading === "token");
   const canAcquire = verdict === "free" || verdict === "leftover" || verdict === "split";
+  const renderAction = (kind: QuickAction["kind"]): ReactNode => {
+    const action = listQuickActions(lock).find((each) => each.kind === kind);
+    if (action === undefined) return null;
+    const look = advice.action === kind.replace("-", "_") ? "primary" : "plain";
+    return (
+      <Button look={look} disabledReason={blocked ?? action.disabledReason} onClick={action.open}>
+        {action.label}…
+      </Button>
+    );
+  };
   return (
     <div className="flex flex-wrap items-center gap-2">
       {isMine && verdict !== "leftover" && (
@@ -35,28 +43,11 @@ export function LockActions({ lock, children }: { readonly lock: Timed<LockDetai
       )}
       {releasing.problem !== null && <span role="alert">{releasing.problem}</span>}
       {canAcquire && <AcquireButton resource={lock.resource}>Acquire…</AcquireButton>}
-      <RequestReleaseButton lock={lock} />
-      {hasToken && !lock.revoked && (
-        <Button
-          look={advice.action === "revoke" ? "primary" : "plain"}
-          disabledReason={blocked ?? actions.revoke.reason}
-          onClick={() => setVerb("revoke")}
-        >
-          Revoke…
-        </Button>
-      )}
-      {hasToken && (
-        <Button
-          look={advice.action === "force_expire" ? "primary" : "plain"}
-          disabledReason={blocked ?? actions.force_expire.reason}
-          onClick={() => setVerb("force-expire")}
-        >
-          Force-expire…
-        </Button>
-      )}
+      {renderAction("request-release")}
+      {hasToken && !lock.revoked && renderAction("revoke")}
+      {hasToken && renderAction("force-expire")}
       <TraceButton lock={lock} />
       {children}
-      {verb !== null && <ActionDialog verb={verb} items={toActionItems(lock)} onClose={() => setVerb(null)} />}
     </div>
   );
 }

@@ -5,7 +5,6 @@ import { listQuery, nameInSearch, PRESETS } from "@/lib/contract";
 import { formatSort, parseSort, useLocks } from "@/lib/web";
 import { FailedState, LoadingState } from "../../ui/states";
 import { AcquireButton } from "../acquire/acquire-dialog";
-import { ActionDialog } from "../actions/action-dialog";
 import { KeySearch } from "../key-search";
 import { LocksHeader } from "../locks-header";
 import { PossibleLocksNotice } from "../possible-locks";
@@ -27,7 +26,7 @@ export function LocksSection() {
   // Invalid values in the URL fall back to defaults.
   const filter = { q: q.slice(0, SEARCH_MAX), preset: show, sort: formatSort(parseSort(sort)) };
   const { shown, onRange } = useListWindow(listQuery(filter));
-  // Here and not in the list, so that an open dialog stays while rows are loading.
+  // Here and not in the list, so that the selection stays while rows are loading.
   const selection = useSelection();
   const state = useLocks(filter, shown);
   return (
@@ -68,14 +67,6 @@ export function LocksSection() {
             </div>
           </LocksList>
         </>
-      )}
-      {selection.acted !== null && (
-        <ActionDialog
-          verb="force-expire"
-          items={selection.acted}
-          onDone={selection.drop}
-          onClose={() => selection.setActed(null)}
-        />
       )}
     </div>
   );

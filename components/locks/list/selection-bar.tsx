@@ -1,6 +1,8 @@
 import type { ReactNode } from "react";
 import { BULK_ITEMS_MAX, type LockState } from "@/lib/contract";
 import { Button } from "../../ui/button";
+import { openOverlay } from "../../ui/overlay";
+import { ActionDialog } from "../actions/action-dialog";
 import { useBlockedReason } from "../use-blocked-reason";
 import { useHeaderHeight } from "./drawn-rows";
 import type { SelectAll, Selection } from "./selection";
@@ -25,6 +27,8 @@ export function SelectionBar({ rows, selection, all, aside, children }: Props) {
   const headerHeight = useHeaderHeight();
   const notice = size === 0 && all.notice?.kind === "left-out" ? null : all.notice;
   const tooMany = size > BULK_ITEMS_MAX ? `the limit is ${count(BULK_ITEMS_MAX)} locks per action` : null;
+  const open = (): void =>
+    openOverlay(<ActionDialog verb="force-expire" items={[...selection.items.values()]} onDone={selection.drop} />);
   return (
     <div
       style={{ top: headerHeight }}
@@ -57,12 +61,7 @@ export function SelectionBar({ rows, selection, all, aside, children }: Props) {
       )}
       {size > 0 && (
         <>
-          <Button
-            size="small"
-            look="danger"
-            disabledReason={blocked ?? tooMany}
-            onClick={() => selection.setActed([...selection.items.values()])}
-          >
+          <Button size="small" look="danger" disabledReason={blocked ?? tooMany} onClick={open}>
             Force-expire…
           </Button>
           <Button size="small" look="quiet" onClick={() => selection.drop([...selection.items.keys()])}>

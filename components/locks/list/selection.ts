@@ -10,15 +10,11 @@ export interface Selection {
   /** Locks that are selected already keep their token. */
   readonly add: (locks: readonly LockState[]) => void;
   readonly drop: (ids: readonly string[]) => void;
-  /** The locks in the open dialog; null if none is open. */
-  readonly acted: readonly BulkItem[] | null;
-  readonly setActed: (items: readonly BulkItem[] | null) => void;
 }
 
 /** The selection. It does not change with the filter or the list. */
 export function useSelection(): Selection {
   const [items, setItems] = useState<ReadonlyMap<string, BulkItem>>(new Map());
-  const [acted, setActed] = useState<readonly BulkItem[] | null>(null);
   const change = useCallback(
     (edit: (next: Map<string, BulkItem>) => void) =>
       setItems((before) => {
@@ -44,8 +40,6 @@ export function useSelection(): Selection {
       change((next) => {
         for (const id of ids) next.delete(id);
       }),
-    acted,
-    setActed,
   };
 }
 

@@ -3,6 +3,7 @@ import { NuqsTestingAdapter } from "nuqs/adapters/testing";
 import type { ReactNode } from "react";
 import { SWRConfig, unload } from "swr";
 import { vi } from "vitest";
+import { closeOverlay, Overlay } from "@/components/ui/overlay";
 import { navigation } from "../fakes/next-navigation";
 
 // The usual second is less than a busy machine may take to draw a page.
@@ -57,6 +58,7 @@ export function show(
   const page = (
     <NuqsTestingAdapter hasMemory searchParams={query}>
       {children}
+      <Overlay />
     </NuqsTestingAdapter>
   );
   if (cache === "shared") return render(page);
@@ -66,6 +68,7 @@ export function show(
 /** Leaves nothing for the next test: no page, no cached answer, no request in flight, no stub. */
 export function clearBrowser(): void {
   cleanup();
+  closeOverlay();
   vi.useRealTimers();
   vi.unstubAllGlobals();
   // A late retry must not reach a console that runs on this machine.

@@ -1,9 +1,9 @@
 import { act, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { closeOverlay, openOverlay } from "@/components/layout/overlay";
-import { Overlays } from "@/components/layout/overlays";
+import { AcquireDialog } from "@/components/locks/acquire/acquire-dialog";
 import { HeldTray } from "@/components/locks/acquire/held-tray";
+import { openOverlay } from "@/components/ui/overlay";
 import type { AcquireAnswer } from "@/lib/api/actions";
 import { type HeldLock, heldLocks } from "@/lib/web";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
@@ -11,7 +11,6 @@ import { clusterOf, lockList } from "../../support/fakes/view-fixtures";
 
 afterEach(async () => {
   for (const { token } of heldLocks.get()) heldLocks.forget(token);
-  closeOverlay();
   clearBrowser();
 });
 
@@ -54,13 +53,8 @@ function open(answer: Answer, resource = "orders:42", isFixed = false) {
     "POST /locks": () => answer,
     "POST /locks/orders%3A42/release": () => [{ outcome: "released", votes: [] }],
   });
-  openOverlay({ kind: "acquire", resource, isFixed });
-  show(
-    <>
-      <Overlays />
-      <HeldTray />
-    </>,
-  );
+  openOverlay(<AcquireDialog resource={resource} isFixed={isFixed} />);
+  show(<HeldTray />);
   return seen;
 }
 

@@ -26,7 +26,7 @@ function answerTo({ body }: SeenRequest, over: Partial<ForceExpireAnswer> = {}):
 }
 
 function Dialog() {
-  return <ActionDialog verb="force-expire" items={toActionItems(detail)} onClose={() => {}} />;
+  return <ActionDialog verb="force-expire" items={toActionItems(detail)} />;
 }
 
 function stub(forceExpire: (request: SeenRequest) => Answer, environment: string | null = null) {
@@ -54,7 +54,7 @@ describe("force-expire", () => {
   it("says which of several tokens is the current holder's, and acts on the chosen one", async () => {
     const seen = stub((request) => answerTo(request));
     const lock = lockDetail(lockView("at_risk", [token, token, token, ["ad062c19", 90_000], "?"]));
-    show(<ActionDialog verb="force-expire" items={toActionItems(lock)} onClose={() => {}} />);
+    show(<ActionDialog verb="force-expire" items={toActionItems(lock)} />);
     expect((await screen.findAllByRole("option")).map(({ textContent }) => textContent)).toEqual([
       expect.stringMatching(/^1c77d0ab · current holder .*nodes a, b, c$/),
       "ad062c19 · node d",

@@ -230,7 +230,7 @@ describe("force-expiring a selection", () => {
       "POST /locks/r/revoke": ({ body }) => [{ ...answer, dryRun: body.dryRun }],
     });
     const items = [{ id: "r", resource: "r", fingerprint: "8f3a91c2" }];
-    show(<ActionDialog verb="revoke" items={items} onDone={vi.fn()} onClose={vi.fn()} />);
+    show(<ActionDialog verb="revoke" items={items} onDone={vi.fn()} />);
     await userEvent.click(await screen.findByRole("button", { name: "holder crashed" }));
     await userEvent.type(screen.getByLabelText("Ticket (optional)"), "INC-4711");
     await userEvent.click(screen.getByRole("button", { name: "Revoke" }));

@@ -3,8 +3,7 @@ import userEvent from "@testing-library/user-event";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ClustersProvider } from "@/components/clusters/clusters-context";
 import { HeaderFrame } from "@/components/layout/header-frame";
-import { closeOverlay } from "@/components/layout/overlay";
-import { OverlayKeys, Overlays } from "@/components/layout/overlays";
+import { OverlayKeys } from "@/components/layout/overlay-keys";
 import { PaletteButton } from "@/components/layout/palette-button";
 import type { Cluster } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
@@ -27,7 +26,6 @@ beforeEach(() => {
 });
 
 afterEach(async () => {
-  closeOverlay();
   clearBrowser();
 });
 
@@ -47,7 +45,6 @@ async function open(query = "", cluster: Cluster = clusterOf()) {
       <PaletteButton />
       <input aria-label="elsewhere" />
       <OverlayKeys />
-      <Overlays />
     </>,
   );
   screen.getByRole("button", { name: /^Command palette/ }).focus();
@@ -165,7 +162,6 @@ it("on the page about all clusters finds the clusters, and reads nothing of a si
     <ClustersProvider all={all}>
       <HeaderFrame />
       <OverlayKeys />
-      <Overlays />
     </ClustersProvider>,
   );
   for (const name of [/^Help/, /^Settings/]) expect(screen.getByRole("button", { name })).toBeTruthy();

@@ -1,10 +1,12 @@
 import { CircleQuestionMark, Clock, Link2, Monitor, Moon, Play, Plus, Presentation, Square, Sun } from "lucide-react";
 import { useTheme } from "next-themes";
 import { toast } from "sonner";
-import { asApiError, setDemonstration, useCluster, useZone, zoneChoice } from "@/lib/web";
+import { asApiError, change, useCluster, useZone, zoneChoice } from "@/lib/web";
+import { AcquireDialog } from "../locks/acquire/acquire-dialog";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { useGoTo } from "../ui/link";
-import { openOverlay } from "./overlay";
+import { openOverlay } from "../ui/overlay";
+import { HelpDialog } from "./help-dialog";
 import type { PaletteEntry } from "./palette-entries";
 
 /** Actions on the cluster of the page. */
@@ -19,7 +21,7 @@ export function useClusterActions(): readonly PaletteEntry[] {
       icon: Plus,
       words: "lock new take",
       disabledReason: acquireBlocked,
-      run: () => openOverlay({ kind: "acquire", resource: "" }),
+      run: () => openOverlay(<AcquireDialog resource="" />),
     },
     ...demonstration,
     {
@@ -59,7 +61,7 @@ export function useViewActions(): readonly PaletteEntry[] {
       label: "Help: shortcuts, search syntax, statuses",
       icon: CircleQuestionMark,
       note: "?",
-      run: () => openOverlay({ kind: "help" }),
+      run: () => openOverlay(<HelpDialog />),
     },
   ];
 }
@@ -83,7 +85,7 @@ function useDemonstrationEntry(): readonly PaletteEntry[] {
 
 async function switchDemonstration(isRunning: boolean): Promise<void> {
   try {
-    await setDemonstration(isRunning);
+    await change("POST /demonstration", { body: { running: isRunning } });
     toast(isRunning ? "Demonstration clients started" : "Demonstration stopped");
   } catch (cause) {
     const error = asApiError(cause);

@@ -5,12 +5,14 @@ import { formatProcess } from "../clients/client-identity";
 import { searchClients } from "../clients/client-list";
 import { usePathFor } from "../clusters/cluster-switch";
 import { useClusters } from "../clusters/clusters-context";
+import { AcquireDialog } from "../locks/acquire/acquire-dialog";
+import { KeySearchDialog } from "../locks/key-search";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { getLockLook } from "../locks/verdicts";
 import { nodeLook } from "../nodes/node-looks";
 import { useGoTo } from "../ui/link";
+import { openOverlay } from "../ui/overlay";
 import { PAGES } from "./navigation";
-import { openOverlay } from "./overlay";
 import { bestByName, fitsEntry, type PaletteEntry, parseActionQuery } from "./palette-entries";
 import { useClusterActions, useViewActions } from "./use-palette-actions";
 import { buildSearchPath, useLockActionEntries } from "./use-palette-lock-actions";
@@ -105,7 +107,7 @@ function useKeySearchEntries(query: string): readonly PaletteEntry[] {
       icon: ScanSearch,
       note: "any prefix or database",
       disabledReason: forbidden,
-      run: () => openOverlay({ kind: "key-search", text }),
+      run: () => openOverlay(<KeySearchDialog text={text} />),
     },
   ];
 }
@@ -173,7 +175,7 @@ function useByNameEntries(query: string, go: Go): readonly PaletteEntry[] {
       label: `Acquire “${query}”…`,
       icon: Plus,
       disabledReason: blocked,
-      run: () => openOverlay({ kind: "acquire", resource: query }),
+      run: () => openOverlay(<AcquireDialog resource={query} />),
     },
   ];
 }

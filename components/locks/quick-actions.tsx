@@ -1,0 +1,39 @@
+import type { LockDetail, LockState } from "@/lib/contract";
+import { openOverlay } from "../ui/overlay";
+import { ActionDialog } from "./actions/action-dialog";
+import { ACTIONS } from "./actions/outcomes";
+import { toActionItems } from "./actions/targets";
+import { RequestReleaseDialog } from "./request-release";
+
+export interface QuickAction {
+  readonly kind: "request-release" | "force-expire" | "revoke";
+  readonly label: string;
+  readonly disabledReason: string | null;
+  readonly open: () => void;
+}
+
+/** What can be done about a lock's holder, for a row, the palette or the lock's page. */
+export function listQuickActions(lock: LockState & Pick<LockDetail, "holding">): readonly QuickAction[] {
+  const { id, resource, holder, holding, actions } = lock;
+  const forced = (["force-expire", "revoke"] as const).map((verb) => ({
+    kind: verb,
+    label: ACTIONS[verb].label,
+    disabledReason: actions[verb === "revoke" ? verb : "force_expire"].reason,
+    open: () => openOverlay(<ActionDialog verb={verb} items={toActionItems(lock)} />),
+  }));
+  if (holder?.client == null) return forced;
+  const target = {
+    id,
+    resource,
+    fingerprint: holder.fingerprint,
+    client: holder.client,
+    label: holding?.label ?? null,
+  };
+  const request: QuickAction = {
+    kind: "request-release",
+    label: "Request release",
+    disabledReason: actions.request_release.reason,
+    open: () => openOverlay(<RequestReleaseDialog {...target} />),
+  };
+  return [request, ...forced];
+}
