@@ -2,7 +2,7 @@ import { Download, SearchX } from "lucide-react";
 import { useState } from "react";
 import { toast } from "sonner";
 import type { History, HistoryEvent } from "@/lib/contract";
-import { asApiError, type EventFilter, type ExportFormat, exportHistory } from "@/lib/web";
+import { describeError, type EventFilter, type ExportFormat, exportHistory } from "@/lib/web";
 import { Button } from "../ui/button";
 import { download } from "../ui/download";
 import { EmptyState } from "../ui/states";
@@ -67,8 +67,7 @@ function ExportButtons({ range, filter, isEmpty }: ExportProps) {
     try {
       download(await exportHistory(range, filter, format));
     } catch (cause) {
-      const { message, nextStep } = asApiError(cause);
-      toast.error(`Export failed. ${message} ${nextStep}`);
+      toast.error(`Export failed. ${describeError(cause)}`);
     } finally {
       setIsWorking(false);
     }

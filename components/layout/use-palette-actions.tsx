@@ -1,7 +1,7 @@
 import { CircleQuestionMark, Clock, Link2, Monitor, Moon, Play, Plus, Presentation, Square, Sun } from "lucide-react";
 import { useTheme } from "next-themes";
 import { toast } from "sonner";
-import { asApiError, change, useCluster, useZone, zoneChoice } from "@/lib/web";
+import { change, describeError, useCluster, useZone, zoneChoice } from "@/lib/web";
 import { AcquireDialog } from "../locks/acquire/acquire-dialog";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { useGoTo } from "../ui/link";
@@ -88,8 +88,7 @@ async function switchDemonstration(isRunning: boolean): Promise<void> {
     await change("POST /demonstration", { body: { running: isRunning } });
     toast(isRunning ? "Demonstration clients started" : "Demonstration stopped");
   } catch (cause) {
-    const error = asApiError(cause);
-    toast.error(`${error.message} ${error.nextStep}`);
+    toast.error(describeError(cause));
   }
 }
 

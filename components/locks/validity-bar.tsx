@@ -11,7 +11,6 @@ type Looks = {
   readonly fill: string;
   /** Shades the last part, in which the clocks may differ. */
   readonly hasDrift?: boolean;
-  readonly isTall?: boolean;
 };
 
 type Props = Looks & {
@@ -37,15 +36,12 @@ export function barStep({ remainingMs, fullMs }: Pick<Props, "remainingMs" | "fu
 type BarProps = Looks & Pick<Props, "remainingMs" | "fullMs"> & { readonly step: number };
 
 /** The bar at a step, for components with their own timer. */
-export function BarAt({ step, remainingMs, fullMs, fill, hasDrift = false, isTall = false }: BarProps) {
+export function BarAt({ step, remainingMs, fullMs, fill, hasDrift = false }: BarProps) {
   const full = wholeOf(remainingMs, fullMs);
   const isShaded = hasDrift && remainingMs !== null && step > 0;
   const drift = { "--drift": `${(driftMs(full) / full) * (STEPS / step) * 100}%` } as CSSProperties;
   return (
-    <span
-      aria-hidden
-      className={clsx("block w-full min-w-20 overflow-hidden rounded-full bg-track", isTall ? "h-3" : "h-2")}
-    >
+    <span aria-hidden className="block h-2 w-full min-w-20 overflow-hidden rounded-full bg-track">
       <span
         className={clsx("block h-full rounded-full", fill, remainingMs === null && "opacity-60", isShaded && "drift")}
         style={{ width: `${(step / STEPS) * 100}%`, ...(isShaded && drift) }}

@@ -1,5 +1,5 @@
 import { TriangleAlert } from "lucide-react";
-import type { Cluster } from "@/lib/contract";
+import { type Cluster, groupedBy } from "@/lib/contract";
 
 /** Why locks may be missing, with the next step. Unreachable nodes are a cause of their own. */
 export function UnreadNotice({ cluster }: { readonly cluster: Cluster }) {
@@ -24,14 +24,11 @@ export function UnreadNotice({ cluster }: { readonly cluster: Cluster }) {
 
 /** Nodes with the same problem share a message. For keys in another database, the first node stands for all. */
 function alikeTogether(problems: Cluster["reading"]["problems"]) {
-  const found = new Map<string, { readonly nodes: string[]; readonly message: string }>();
-  for (const { node, kind, message } of problems) {
-    const key = kind === "other_database" ? kind : message;
-    const alike = found.get(key) ?? { nodes: [], message };
-    if (node !== null) alike.nodes.push(node);
-    found.set(key, alike);
-  }
-  return [...found.values()];
+  const groups = groupedBy(problems, ({ kind, message }) => (kind === "other_database" ? kind : message));
+  return [...groups.values()].map((alike) => ({
+    nodes: alike.flatMap(({ node }) => node ?? []),
+    message: alike[0].message,
+  }));
 }
 
 type Problem = Cluster["reading"]["problems"][number];

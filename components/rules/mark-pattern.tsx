@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import { toast } from "sonner";
 import { type Rule, type RulePreview, readableKey } from "@/lib/contract";
-import { asApiError, deleteRule, loadRulePreview, saveRule } from "@/lib/web";
+import { deleteRule, describeError, loadRulePreview, saveRule } from "@/lib/web";
 import { formatPossibleCount } from "../locks/possible-locks";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
@@ -74,6 +74,5 @@ function ResultActions({ rule }: { readonly rule: Rule }): ReactNode {
 }
 
 function showFailure(summary: string, cause: unknown): void {
-  const { message, nextStep } = asApiError(cause);
-  toast.error(`${summary} ${message} ${nextStep}`, RESULT_OPTIONS);
+  toast.error(`${summary} ${describeError(cause)}`, RESULT_OPTIONS);
 }

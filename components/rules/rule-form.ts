@@ -1,4 +1,4 @@
-import { type Rule, readDuration, ruleBodySchema } from "@/lib/contract";
+import { type Rule, readDuration, ruleBodySchema, UNIT_MS } from "@/lib/contract";
 
 export const RULE_LABELS: Readonly<Record<Rule["kind"], string>> = { locks: "Locks", not_locks: "Not locks" };
 
@@ -27,15 +27,8 @@ export function parseRuleForm({ pattern, kind, hold, runbook }: RuleForm): { bod
   return { body, errors };
 }
 
-const UNITS = [
-  ["d", 86_400_000],
-  ["h", 3_600_000],
-  ["m", 60_000],
-  ["s", 1000],
-] as const;
-
 /** Never rounds, so that editing a rule keeps its value. */
 export function formatHoldTime(ms: number): string {
-  const [unit, unitMs] = UNITS.find(([, sizeMs]) => ms % sizeMs === 0) ?? ["ms", 1];
+  const [unit, unitMs] = Object.entries(UNIT_MS).find(([, sizeMs]) => ms % sizeMs === 0) ?? ["ms", 1];
   return `${ms / unitMs}${unit}`;
 }

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import { type AcquireAnswer, acquireLock, asApiError, heldLocks, releaseLock } from "@/lib/web";
+import { type AcquireAnswer, acquireLock, describeError, heldLocks, releaseLock } from "@/lib/web";
 
 /** Prefixed, so that it cannot collide with an application's lock on external nodes. */
 export const RESOURCE = "redlock-console:stage";
@@ -74,8 +74,7 @@ export function useFreeClient(id: string): FreeClient {
   const toggle = (): void => {
     if (outcome.kind === "acquiring" || outcome.kind === "releasing") return;
     (outcome.kind === "held" ? release() : acquire()).then(show, (cause: unknown) => {
-      const { message, nextStep } = asApiError(cause);
-      show({ kind: "failed", message: `${message} ${nextStep}` });
+      show({ kind: "failed", message: describeError(cause) });
     });
   };
   return { id, outcome, sinceMs, fingerprint, toggle };

@@ -1,5 +1,5 @@
-import { useEffect, useRef } from "react";
 import { isTyping } from "../locks/list/use-row-keys";
+import { useDocumentEvent } from "../ui/use-document-event";
 
 interface StageKeys {
   readonly onDigit?: (digit: number, isShift: boolean) => void;
@@ -11,34 +11,23 @@ interface StageKeys {
 }
 
 /** Keys of Present mode. A click on a button does not make the space bar that button's key. */
-export function useStageKeys(keys: StageKeys): void {
-  const latest = useRef(keys);
-  latest.current = keys;
-  useEffect(() => {
-    const onKey = (event: KeyboardEvent) => {
-      const isArrow = event.key === "ArrowRight" || event.key === "ArrowLeft";
-      if ((event.repeat && !isArrow) || isTyping(event)) return;
-      if (document.querySelector("[role='dialog']") !== null) return;
-      const { onDigit, onClient, onSpace, onArrow, onEscape } = latest.current;
-      // The key's place on the keyboard: with Shift, a digit is another sign.
-      const digit = /^(?:Digit|Numpad)([1-9])$/.exec(event.code)?.[1];
-      const isOnButton = document.activeElement?.matches("button, summary") === true;
-      if (digit !== undefined && onDigit) onDigit(Number(digit), event.shiftKey);
-      else if (/^[ab]$/i.test(event.key) && onClient) onClient(event.key.toUpperCase());
-      else if (event.key === " " && !isOnButton && onSpace) onSpace();
-      else if (isArrow && onArrow) onArrow(event.key === "ArrowRight" ? 1 : -1);
-      else if (event.key === "Escape" && onEscape) onEscape();
-      else return;
-      event.preventDefault();
-    };
-    const onClick = (event: MouseEvent) => {
-      if (event.detail > 0 && event.target instanceof Element) event.target.closest("button")?.blur();
-    };
-    document.addEventListener("keydown", onKey);
-    document.addEventListener("click", onClick);
-    return () => {
-      document.removeEventListener("keydown", onKey);
-      document.removeEventListener("click", onClick);
-    };
-  }, []);
+export function useStageKeys({ onDigit, onClient, onSpace, onArrow, onEscape }: StageKeys): void {
+  useDocumentEvent("keydown", (event) => {
+    const isArrow = event.key === "ArrowRight" || event.key === "ArrowLeft";
+    if ((event.repeat && !isArrow) || isTyping(event)) return;
+    if (document.querySelector("[role='dialog']") !== null) return;
+    // The key's place on the keyboard: with Shift, a digit is another sign.
+    const digit = /^(?:Digit|Numpad)([1-9])$/.exec(event.code)?.[1];
+    const isOnButton = document.activeElement?.matches("button, summary") === true;
+    if (digit !== undefined && onDigit) onDigit(Number(digit), event.shiftKey);
+    else if (/^[ab]$/i.test(event.key) && onClient) onClient(event.key.toUpperCase());
+    else if (event.key === " " && !isOnButton && onSpace) onSpace();
+    else if (isArrow && onArrow) onArrow(event.key === "ArrowRight" ? 1 : -1);
+    else if (event.key === "Escape" && onEscape) onEscape();
+    else return;
+    event.preventDefault();
+  });
+  useDocumentEvent("click", (event) => {
+    if (event.detail > 0 && event.target instanceof Element) event.target.closest("button")?.blur();
+  });
 }

@@ -3,13 +3,11 @@ import type { ReactNode } from "react";
 
 const TONES = {
   plain: "border-line text-mute",
-  accent: "border-accent bg-accent-soft text-accent",
   ok: "border-transparent bg-ok-soft text-ok",
   risk: "border-transparent bg-risk-soft text-risk",
   alarm: "border-bad bg-bad text-bad-ink font-semibold",
   bad: "border-transparent bg-bad-soft text-bad",
   unk: "border-transparent bg-unk-soft text-unk",
-  stray: "border-transparent bg-stray-soft text-stray",
 } as const;
 
 export type Tone = keyof typeof TONES;

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { asApiError } from "@/lib/web";
+import { describeError } from "@/lib/web";
 
 export interface Act {
   readonly isBusy: boolean;
@@ -20,8 +20,7 @@ export function useAct(): Act {
       const outcome = await work();
       if (typeof outcome === "string") setProblem(outcome);
     } catch (cause) {
-      const { message, nextStep } = asApiError(cause);
-      setProblem(`${message} ${nextStep}`);
+      setProblem(describeError(cause));
     } finally {
       setIsBusy(false);
     }

@@ -1,4 +1,4 @@
-import { type DoubleHolder, isPossibleOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/contract";
+import { type DoubleHolder, groupedBy, isPossibleOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/contract";
 import type { Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import { describeScope } from "./silences";
@@ -13,14 +13,9 @@ const NAMED_MAX = 5;
 /** A second client held a lock before the time of the first one was over. Those with the same reason are one problem: one restart can cause hundreds. */
 export const twoHolders: Rule = {
   find({ incidents, now }, { mutes }) {
-    const groups = new Map<string, DoubleHolder[]>();
-    for (const incident of incidents) {
-      if (isPossibleOverlap(incident) || endOf(incident) <= now) continue;
-      const { kind } = incident.cause;
-      if (!groups.has(kind)) groups.set(kind, []);
-      groups.get(kind)?.push(incident);
-    }
-    return [...groups].flatMap(([kind, group]) => problemOf(kind, group, mutes) ?? []);
+    const current = incidents.filter((incident) => !isPossibleOverlap(incident) && endOf(incident) > now);
+    const groups = groupedBy(current, ({ cause }) => cause.kind);
+    return [...groups].map(([kind, group]) => problemOf(kind, group, mutes));
   },
   isOver: ({ until }, { now }) => until === null || until <= now,
 };
@@ -30,9 +25,8 @@ function endOf({ at, first, oldHolderActiveAt = at }: DoubleHolder): number {
   return Math.max(oldHolderActiveAt + LASTS_MS, first.promisedUntil ?? at + ENDLESS_MS);
 }
 
-function problemOf(kind: string, incidents: readonly DoubleHolder[], silences: readonly Mute[]): Problem | null {
+function problemOf(kind: string, incidents: [DoubleHolder, ...DoubleHolder[]], silences: readonly Mute[]): Problem {
   const [first] = incidents;
-  if (first === undefined) return null;
   const names = [...new Set(incidents.map(({ lock }) => lock.resource))];
   const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
   const shown = `${names.slice(0, NAMED_MAX).map(shownName).join(", ")}${more}`;

@@ -1,5 +1,12 @@
-import type { Cluster, ClusterNode } from "@/lib/contract";
-import { assessAvailability, describeShardOutage, describeUnknownRoles, formatDuration } from "@/lib/contract";
+import {
+  assessAvailability,
+  type Cluster,
+  type ClusterNode,
+  describeShardOutage,
+  describeUnknownRoles,
+  formatDuration,
+  groupedBy,
+} from "@/lib/contract";
 import { type Before, type Facts, isAnswering, type Rule } from "./facts";
 import type { Problem } from "./state";
 
@@ -83,12 +90,9 @@ function isUnreachable(node: ClusterNode): boolean {
 
 /** Nodes with the same fault share a sentence. */
 function describeFaults(nodes: readonly ClusterNode[]): string {
-  const byFault = new Map<string, readonly ClusterNode[]>();
-  for (const node of nodes) {
-    const fault = node.faults[0] ?? `${node.state === "loading" ? node.state : node.condition}.`;
-    byFault.set(fault, [...(byFault.get(fault) ?? []), node]);
-  }
-  return [...byFault]
+  const faultOf = ({ faults, state, condition }: ClusterNode): string =>
+    faults[0] ?? `${state === "loading" ? state : condition}.`;
+  return [...groupedBy(nodes, faultOf)]
     .map(([fault, group]) => {
       const noun = group.length === 1 ? "Node" : "Nodes";
       return ` ${group.every(({ shards }) => shards) ? "Redis Cluster via" : noun} ${namesOf(group)}: ${fault}`;

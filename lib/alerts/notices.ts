@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { groupedBy } from "@/lib/contract";
 import { describeStorm } from "./lock-rules";
 import type { Problem, StoredAlert, Told } from "./state";
 
@@ -14,14 +15,8 @@ export interface Notice extends Pick<Problem, "id" | "cause" | "title" | "text" 
 
 /** What a channel was told is firing, by the ID under which it knows it. A summary fires as long as one of its alerts does. */
 export function listNotices(alerts: readonly StoredAlert[], channel: string): Map<string, Notice> {
-  const groups = new Map<string, [StoredAlert, ...StoredAlert[]]>();
-  for (const alert of alerts) {
-    const told = alert.told[channel];
-    if (told === undefined || told.since === null) continue;
-    const id = told.summary?.id ?? alert.id;
-    if (groups.has(id)) groups.get(id)?.push(alert);
-    else groups.set(id, [alert]);
-  }
+  const firing = alerts.filter(({ told }) => told[channel]?.since != null);
+  const groups = groupedBy(firing, ({ id, told }) => told[channel]?.summary?.id ?? id);
   return new Map(
     [...groups].map(([id, members]) => {
       const [first] = members;

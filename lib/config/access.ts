@@ -18,7 +18,6 @@ function scope(error: string): z.ZodType<readonly string[] | null> {
     .transform((list) => list ?? null);
 }
 
-const unknownField = (field: string, known: string): string => `unknown field ${field}. Valid fields: ${known}.`;
 const name = shortText("name", 100);
 const password = textWhere(
   isPasswordHash,
@@ -34,7 +33,7 @@ const rights = {
   clusters: scope("clusters must be a list of strings. Omit it to allow all clusters."),
 };
 const match = z.enum(["email", "domain"], "match must be email or domain. Omit it for a group.").optional();
-const groupRights = entry({ ...rights, match }, unknownField);
+const groupRights = entry({ ...rights, match });
 const KEY_FORMATS = {
   email: { pattern: /^[^@\s*]+@[^@\s*]+$/, expected: "one email address, such as ann@example.com" },
   domain: {
@@ -44,8 +43,8 @@ const KEY_FORMATS = {
 };
 
 // Stored sessions hold a digest of their entry, so the order of the fields must not change.
-export const users = jsonList(entry({ name, ...rights, password }, unknownField), LIST);
-export const tokens = jsonList(entry({ name, ...rights, sha256 }, unknownField), LIST);
+export const users = jsonList(entry({ name, ...rights, password }), LIST);
+export const tokens = jsonList(entry({ name, ...rights, sha256 }), LIST);
 
 export function listRoleWarnings(roles: ProviderSettings["roles"]): string[] {
   return roles

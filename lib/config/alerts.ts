@@ -43,34 +43,31 @@ const labels = z.record(
   LABELS_ERROR,
 );
 
-const webhook = entry(
-  {
-    url: textWhere(
-      (url) => /^https?:\/\//i.test(url) && URL.canParse(url),
-      "url must be the webhook's URL, starting with http:// or https://.",
-    ).refine(
-      (url) => !new URL(url).username && !new URL(url).password,
-      "url must not contain a user name or password. Use an Authorization header in headers.",
-    ),
-    form: z.enum(FORMS, `form must be one of ${FORMS.join(", ")}.`).default("json"),
-    headers: headers.optional(),
-    labels: labels.optional(),
-    causes: z
-      .array(z.enum(ALERT_CAUSES, CAUSES_ERROR), CAUSES_ERROR)
-      .min(1)
-      .default([...ALERT_CAUSES]),
-    afterMs: z
-      .unknown()
-      .optional()
-      .transform((value, context) => {
-        const duration = readDuration(String(value ?? 30_000), "ms");
-        if ("ms" in duration && duration.ms <= DAY_MS) return duration.ms;
-        context.addIssue(`afterMs must be a number of milliseconds from 0 to ${DAY_MS}.`);
-        return z.NEVER;
-      }),
-  },
-  (field, known) => `unknown field ${field}. Valid fields: ${known}.`,
-)
+const webhook = entry({
+  url: textWhere(
+    (url) => /^https?:\/\//i.test(url) && URL.canParse(url),
+    "url must be the webhook's URL, starting with http:// or https://.",
+  ).refine(
+    (url) => !new URL(url).username && !new URL(url).password,
+    "url must not contain a user name or password. Use an Authorization header in headers.",
+  ),
+  form: z.enum(FORMS, `form must be one of ${FORMS.join(", ")}.`).default("json"),
+  headers: headers.optional(),
+  labels: labels.optional(),
+  causes: z
+    .array(z.enum(ALERT_CAUSES, CAUSES_ERROR), CAUSES_ERROR)
+    .min(1)
+    .default([...ALERT_CAUSES]),
+  afterMs: z
+    .unknown()
+    .optional()
+    .transform((value, context) => {
+      const duration = readDuration(String(value ?? 30_000), "ms");
+      if ("ms" in duration && duration.ms <= DAY_MS) return duration.ms;
+      context.addIssue(`afterMs must be a number of milliseconds from 0 to ${DAY_MS}.`);
+      return z.NEVER;
+    }),
+})
   .refine((hook) => hook.labels === undefined || hook.form === "alertmanager", "labels needs the form alertmanager.")
   .transform(
     (hook): Webhook => ({

@@ -61,14 +61,11 @@ export function jsonList<Entry>(schema: z.ZodType<Entry>, options: ListOptions):
 }
 
 /** An object that refuses unknown fields. */
-export function entry<Shape extends z.ZodRawShape>(
-  shape: Shape,
-  unknownField: (field: string, known: string) => string,
-) {
+export function entry<Shape extends z.ZodRawShape>(shape: Shape) {
   return z.strictObject(shape, {
     error: (issue) =>
       issue.code === "unrecognized_keys"
-        ? unknownField(FIELD_NAME.exec(issue.keys[0] ?? "")?.[0] ?? "***", Object.keys(shape).join(", "))
+        ? `unknown field ${FIELD_NAME.exec(issue.keys[0] ?? "")?.[0] ?? "***"}. Valid fields: ${Object.keys(shape).join(", ")}.`
         : "must be an object: { … }.",
   });
 }

@@ -14,39 +14,36 @@ const EXPRESSION_PARTS = /\\.|\[(?:\\.|[^\]\\])*\]|\(\??|\{\d+(?:,\d*)?\}|./gs;
 const CHOICES = /^(?:[*+?|]|\{\d+,\d*\})$/;
 const ENDLESS = /^(?:[*+]|\{\d+,\})$/;
 
-const layout = entry(
-  {
-    id: textWhere((id) => isText(id) && /^[a-z0-9-]+$/.test(id), "id must be a short name of a-z, 0-9 and dashes."),
-    label: shortText("label", TEXT_MAX).optional(),
-    pattern: textWhere(isText, "pattern must be a Redis glob pattern, such as pay:*:lock."),
-    type: z
-      .preprocess(
-        (type) => (typeof type === "string" ? type.toLowerCase() : type),
-        z.enum(TYPES, `type must be one of ${TYPES.join(", ")}.`),
-      )
-      .nullish(),
-    holder: z.unknown().optional(),
-    release: z
-      .union(
-        [z.literal("delete"), z.strictObject({ refuse: textWhere(isText, RELEASE_ERROR) }, RELEASE_ERROR)],
-        RELEASE_ERROR,
-      )
-      .default("delete"),
-    publish: z
-      .strictObject(
-        { channel: textWhere(isText, PUBLISH_ERROR), message: textWhere(isText, PUBLISH_ERROR) },
-        PUBLISH_ERROR,
-      )
-      .optional(),
-    locksOn: z
-      .enum(
-        ["one_server", "majority", "either"],
-        'locksOn must be "one_server" (its clients lock on one server), "majority" (on a quorum of nodes) or "either".',
-      )
-      .default("either"),
-  },
-  (field, known) => `unknown field ${field}. Valid fields: ${known}.`,
-).transform(
+const layout = entry({
+  id: textWhere((id) => isText(id) && /^[a-z0-9-]+$/.test(id), "id must be a short name of a-z, 0-9 and dashes."),
+  label: shortText("label", TEXT_MAX).optional(),
+  pattern: textWhere(isText, "pattern must be a Redis glob pattern, such as pay:*:lock."),
+  type: z
+    .preprocess(
+      (type) => (typeof type === "string" ? type.toLowerCase() : type),
+      z.enum(TYPES, `type must be one of ${TYPES.join(", ")}.`),
+    )
+    .nullish(),
+  holder: z.unknown().optional(),
+  release: z
+    .union(
+      [z.literal("delete"), z.strictObject({ refuse: textWhere(isText, RELEASE_ERROR) }, RELEASE_ERROR)],
+      RELEASE_ERROR,
+    )
+    .default("delete"),
+  publish: z
+    .strictObject(
+      { channel: textWhere(isText, PUBLISH_ERROR), message: textWhere(isText, PUBLISH_ERROR) },
+      PUBLISH_ERROR,
+    )
+    .optional(),
+  locksOn: z
+    .enum(
+      ["one_server", "majority", "either"],
+      'locksOn must be "one_server" (its clients lock on one server), "majority" (on a quorum of nodes) or "either".',
+    )
+    .default("either"),
+}).transform(
   ({ id, label = id, pattern, type, holder, release, publish = null, locksOn }, context): DeclaredLayout => ({
     id,
     label,

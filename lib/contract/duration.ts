@@ -10,7 +10,7 @@ interface Unreadable {
 }
 
 /** Longest first. */
-const UNITS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+export const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
 /** Without the plural s. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   day: "d",
@@ -49,7 +49,7 @@ export function readDuration(text: string, unit?: "d" | "h" | "m" | "s" | "ms"):
   const parts = [...written.matchAll(PART)];
   const bareUnit = parts.length === 1 ? unit : undefined;
   const names = parts.map(([, , name = ""]) => OTHER_NAMES[name.replace(/(?<=..)s$/, "")] ?? (name || bareUnit));
-  const sizes = names.map((name) => UNITS[name ?? ""]);
+  const sizes = names.map((name) => UNIT_MS[name ?? ""]);
   const isFalling = sizes.every((size, index) => size !== undefined && size < (sizes[index - 1] ?? Infinity));
   if (parts.length === 0 || parts.map(([part]) => part).join("") !== written || !isFalling) return { problem: FORMS };
   let ms = 0;

@@ -54,3 +54,8 @@ export const STREAM_PING_MS = 5000;
 
 /** Most locks in a snapshot; `GET /locks` has the rest. */
 export const SNAPSHOT_LOCKS_MAX = 5000;
+
+/** One event of a stream. */
+export type NamedEvent<Events> = {
+  [Name in keyof Events]: { readonly name: Name; readonly data: Events[Name] };
+}[keyof Events];

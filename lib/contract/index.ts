@@ -15,6 +15,7 @@ export * from "./emergency";
 export * from "./endpoint";
 export * from "./errors";
 export * from "./events";
+export * from "./grouped";
 export * from "./history";
 export * from "./holds";
 export * from "./impact";

@@ -1,13 +1,11 @@
-import type { LabStreamEvents } from "@/lib/contract";
+import type { LabStreamEvents, NamedEvent } from "@/lib/contract";
 import type { Run } from "./run";
 
 /** Events within this time are sent together, milliseconds. */
 const GATHER_MS = 60;
 
 /** One event of the stream to a viewer. */
-export type LabStreamEvent = {
-  [Name in keyof LabStreamEvents]: { readonly name: Name; readonly data: LabStreamEvents[Name] };
-}[keyof LabStreamEvents];
+export type LabStreamEvent = NamedEvent<LabStreamEvents>;
 
 /** The stream of one viewer: how much of the record was sent, and what is left. */
 export class Feed {

@@ -14,7 +14,7 @@ import { AbortableWait } from "./abortable-wait";
 import { Actor } from "./actor";
 import type { ClientTask } from "./client-task";
 import { LabClient } from "./lab-client";
-import { Ledger } from "./ledger";
+import { type Ledger, openLedger } from "./ledger";
 import { Machines } from "./machines";
 import { NetworkFaults } from "./network-faults";
 import { Observer, type Sight } from "./observer";
@@ -177,9 +177,7 @@ export class Stage {
 
   /** A resource that is protected by a lock. Every write that it receives is recorded. */
   async ledger(name: string, isFenced: boolean): Promise<Ledger> {
-    const ledger = await Ledger.open(name, isFenced, (write) =>
-      this.record.note({ kind: "write", ledger: name, ...write }),
-    );
+    const ledger = await openLedger(isFenced, (write) => this.record.note({ kind: "write", ledger: name, ...write }));
     this.#ledgers.push(ledger);
     return ledger;
   }

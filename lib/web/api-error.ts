@@ -68,3 +68,9 @@ export function asApiError(cause: unknown): ApiError {
     cause,
   });
 }
+
+/** What went wrong and the next step, as one text. */
+export function describeError(cause: unknown): string {
+  const { message, nextStep } = asApiError(cause);
+  return `${message} ${nextStep}`;
+}

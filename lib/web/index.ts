@@ -22,7 +22,7 @@ export {
   type TakeAwayVerb,
 } from "./actions";
 export { belowProxy, clusterOfPage, withCluster } from "./address";
-export { ApiError, asApiError } from "./api-error";
+export { ApiError, asApiError, describeError } from "./api-error";
 export { BULK_OUTCOMES, type BulkItem, type BulkOutcome, type BulkReport, bulkTakeAway, takeAway } from "./bulk";
 export { announcementChoice, useIsMuted, useZone, zoneChoice } from "./choices";
 export { useConnection } from "./connection";

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "react";
 import { mutate } from "swr";
-import type { LabAudience, LabRun, LabStreamEvents } from "@/lib/contract";
+import type { LabAudience, LabRun, LabStreamEvents, NamedEvent } from "@/lib/contract";
 import { keys } from "./keys";
 import { labViewer } from "./lab-viewer";
 import { LiveStream } from "./live-stream";
@@ -29,7 +29,7 @@ export function useLabRun(): LabSeen {
       url: keys.labEvents(viewer),
       names: EVENT_NAMES,
       onEvent(name, data) {
-        const event = { name, data } as LabEvent;
+        const event = { name, data } as NamedEvent<LabStreamEvents>;
         setSeen((before) => withLabEvent(before, event, viewer));
         // The list of stored runs has changed.
         if (event.name === "run" || (event.name === "more" && !isRunOn(event.data.status))) void mutate(keys.lab);
@@ -47,11 +47,7 @@ export function useLabRun(): LabSeen {
   return seen;
 }
 
-type LabEvent = {
-  [Name in keyof LabStreamEvents]: { readonly name: Name; readonly data: LabStreamEvents[Name] };
-}[keyof LabStreamEvents];
-
-function withLabEvent(seen: LabSeen, event: LabEvent, viewer: string): LabSeen {
+function withLabEvent(seen: LabSeen, event: NamedEvent<LabStreamEvents>, viewer: string): LabSeen {
   switch (event.name) {
     case "run":
       return { ...seen, run: event.data.run, heardAtMs: performance.now() };

@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect } from "react";
 import { mutate, SWRConfig } from "swr";
-import type { AuditList, IncidentList, StreamEventName, StreamEvents } from "@/lib/contract";
+import type { AuditList, IncidentList, NamedEvent, StreamEventName, StreamEvents } from "@/lib/contract";
 import { connectionStore } from "./connection";
 import { keys } from "./keys";
 import { LiveStream } from "./live-stream";
@@ -91,32 +91,32 @@ function followQuery(stream: LiveStream<StreamEvents>): () => void {
 /** Writes an event of the stream at `url` to the cache. Exported for tests. */
 export function applyEvent<Name extends StreamEventName>(name: Name, payload: StreamEvents[Name], url: string): void {
   connectionStore.noteAnswer();
-  const event = { name, payload } as NamedEvent;
+  const event = { name, data: payload } as NamedEvent<StreamEvents>;
   switch (event.name) {
     case "snapshot":
-      put(keys.cluster, timed(event.payload.cluster));
-      put(keys.locks, pageOfSnapshot(event.payload, url));
+      put(keys.cluster, timed(event.data.cluster));
+      put(keys.locks, pageOfSnapshot(event.data, url));
       // Events that happened without a stream were missed.
       refetch(new Set([keys.incidents, keys.audit]));
       return;
     case "locks":
-      void mutate<LockPage>(keys.locks, (page) => mergeDifference(page, event.payload, url), { revalidate: false });
-      refetch(new Set([...event.payload.changed.map((lock) => lock.id), ...event.payload.removed].map(keys.lock)));
+      void mutate<LockPage>(keys.locks, (page) => mergeDifference(page, event.data, url), { revalidate: false });
+      refetch(new Set([...event.data.changed.map((lock) => lock.id), ...event.data.removed].map(keys.lock)));
       return;
     case "cluster":
-      put(keys.cluster, timed(event.payload));
+      put(keys.cluster, timed(event.data));
       return;
     case "action":
       void mutate<AuditList>(
         keys.audit,
-        (list) => list && { ...list, entries: [event.payload, ...list.entries.filter(isOther(event.payload))] },
+        (list) => list && { ...list, entries: [event.data, ...list.entries.filter(isOther(event.data))] },
         { revalidate: false },
       );
       return;
     case "incident":
       void mutate<IncidentList>(
         keys.incidents,
-        (list) => list && { ...list, incidents: [event.payload, ...list.incidents.filter(isOther(event.payload))] },
+        (list) => list && { ...list, incidents: [event.data, ...list.incidents.filter(isOther(event.data))] },
         { revalidate: false },
       );
       return;
@@ -126,10 +126,6 @@ export function applyEvent<Name extends StreamEventName>(name: Name, payload: St
       event satisfies never;
   }
 }
-
-type NamedEvent = {
-  [Name in StreamEventName]: { readonly name: Name; readonly payload: StreamEvents[Name] };
-}[StreamEventName];
 
 async function poll(): Promise<void> {
   const [cluster, page] = await Promise.all([call("GET /cluster", {}), readShownPage()]);

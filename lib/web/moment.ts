@@ -1,3 +1,5 @@
+import { UNIT_MS } from "@/lib/contract";
+
 // Formats of points in time. The locale is fixed, because the rest of the page is in English too.
 
 export type Zone = "local" | "utc";
@@ -73,17 +75,8 @@ export function zoneName(zone: Zone, at: number): string {
   return FORMATS[zone].time.formatToParts(at).find(({ type }) => type === "timeZoneName")?.value ?? zone;
 }
 
-/** Largest first. */
-const UNITS = [
-  ["d", 86_400_000],
-  ["h", 3_600_000],
-  ["m", 60_000],
-  ["s", 1000],
-] as const;
-
 /** For example `3m ago`. @param ageMs milliseconds */
 export function formatAgo(ageMs: number): string {
-  const [unit, unitMs] = UNITS.find(([, size]) => ageMs >= size) ?? ["s", 1000];
-  const count = Math.floor(Math.max(0, ageMs) / unitMs);
-  return count === 0 ? "just now" : `${count}${unit} ago`;
+  const [unit, unitMs] = Object.entries(UNIT_MS).find(([, size]) => ageMs >= size) ?? ["ms", 1];
+  return unit === "ms" ? "just now" : `${Math.floor(ageMs / unitMs)}${unit} ago`;
 }

@@ -1,4 +1,4 @@
-import type { LabEvent } from "@/lib/contract";
+import { groupedBy, type LabEvent } from "@/lib/contract";
 import type { Stretch } from "./lanes";
 
 type NodeEvent = Extract<LabEvent, { readonly kind: "node" }>;
@@ -55,10 +55,8 @@ export interface Present {
 
 /** The tokens that the nodes had, without regard to what clients believe. */
 export function presentTokens(lanes: readonly Pick<NodeLane, "keys">[]): readonly Present[] {
-  const tokens = new Map<string, NodeLane["keys"][number][]>();
-  for (const key of lanes.flatMap(({ keys }) => keys)) {
-    tokens.set(tokenName(key), [...(tokens.get(tokenName(key)) ?? []), key]);
-  }
+  const allKeys = lanes.flatMap(({ keys }) => keys);
+  const tokens = groupedBy(allKeys, tokenName);
   return [...tokens.values()].flatMap((keys) => {
     const [first] = keys;
     const times = [...new Set(keys.flatMap(({ fromMs, untilMs }) => [fromMs, untilMs]))].sort((a, b) => a - b);

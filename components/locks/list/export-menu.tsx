@@ -3,7 +3,7 @@ import { DropdownMenu } from "radix-ui";
 import { useState } from "react";
 import { toast } from "sonner";
 import type { ListFilter } from "@/lib/contract";
-import { asApiError, type ExportFormat, exportLocks } from "@/lib/web";
+import { describeError, type ExportFormat, exportLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { download } from "../../ui/download";
 import { MENU_ITEM, MenuContent, MenuLabel } from "../../ui/menu";
@@ -30,8 +30,7 @@ export function ExportMenu({ total, filter }: Props) {
     try {
       download(await exportLocks(filter, format));
     } catch (cause) {
-      const { message, nextStep } = asApiError(cause);
-      toast.error(`Export failed. ${message} ${nextStep}`);
+      toast.error(`Export failed. ${describeError(cause)}`);
     } finally {
       setIsWorking(false);
     }

@@ -1,7 +1,7 @@
 import { useCallback, useRef, useState } from "react";
 import { toast } from "sonner";
 import { BULK_ITEMS_MAX, type ListFilter, type LockState, listQuery } from "@/lib/contract";
-import { asApiError, type BulkItem, type LockPage, readFirstLocks } from "@/lib/web";
+import { type BulkItem, describeError, type LockPage, readFirstLocks } from "@/lib/web";
 
 /** The selected locks, each with the token it had when it was selected. */
 export interface Selection {
@@ -114,8 +114,7 @@ export function useSelectAll({ filter, page, isPending, selection }: Options): S
       notify(count === 0 ? null : { kind: "left-out", count });
     } catch (cause) {
       notify(null);
-      const { message, nextStep } = asApiError(cause);
-      toast.error(`Selection failed. ${message} ${nextStep}`);
+      toast.error(`Selection failed. ${describeError(cause)}`);
     }
   };
   const toggle = () => {

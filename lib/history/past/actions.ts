@@ -1,9 +1,8 @@
 import { type ExpressionBuilder, sql } from "kysely";
-import type { HistoryEvent } from "@/lib/contract";
+import { groupedBy, type HistoryEvent } from "@/lib/contract";
 import type { Store, Tables } from "@/lib/database";
 import { type ActionFilter, fitting } from "../audit/action-filter";
 import { DESCRIBED_ACTIONS, describeSubject } from "./action-subject";
-import { groupedBy } from "./grouped";
 
 /** Actions that are listed one by one. */
 const ACTIONS_MAX = 500;

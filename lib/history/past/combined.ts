@@ -1,6 +1,6 @@
+import { groupedBy } from "@/lib/contract";
 import type { Tables } from "@/lib/database";
 import { consoleOfRun } from "../recording/history-rows";
-import { groupedBy } from "./grouped";
 
 /** A time in which a console was measuring. */
 export type Run = Omit<Tables["runs"], "cluster">;

@@ -1,8 +1,7 @@
-import { type HistoryEvent, namePatternOf } from "@/lib/contract";
+import { groupedBy, type HistoryEvent, namePatternOf } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { decodeProblem, type RecordedState } from "../problem-rows";
 import type { Run } from "./combined";
-import { groupedBy } from "./grouped";
 import type { Range, runsIn } from "./timelines";
 
 const HOLDS_MAX = 5000;

@@ -1,9 +1,8 @@
-import type { History } from "@/lib/contract";
+import { groupedBy, type History } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { consoleOfRun } from "../recording/history-rows";
 import { BUCKET_MS } from "../recording/measurements";
 import { combined, type Run, type Seen, type Since } from "./combined";
-import { groupedBy } from "./grouped";
 
 /** Epoch milliseconds. */
 export interface Range {

@@ -1,4 +1,4 @@
-import { escapeInvisible, type HolderClient, type LockHolding, type WaitingClient } from "@/lib/contract";
+import { append, escapeInvisible, type HolderClient, type LockHolding, type WaitingClient } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";
@@ -352,11 +352,7 @@ export class ClientRegistry implements ClientDirectory {
     this.#waiters = new Map();
     for (const client of this.records.clients.values()) {
       for (const wait of client.waits) {
-        for (const resource of wait.resources) {
-          const waiters = this.#waiters.get(resource) ?? [];
-          waiters.push({ client, wait });
-          this.#waiters.set(resource, waiters);
-        }
+        for (const resource of wait.resources) append(this.#waiters, resource, { client, wait });
       }
     }
   }

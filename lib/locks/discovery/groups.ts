@@ -1,4 +1,4 @@
-import type { DiscoveryAnswer, Rule } from "@/lib/contract";
+import { type DiscoveryAnswer, groupedBy, type Rule } from "@/lib/contract";
 import {
   classifyValue,
   confirmKey,
@@ -11,7 +11,7 @@ import {
   TELLING_NAME,
 } from "@/lib/masters/layouts";
 import type { LockRules } from "../rules";
-import { add, groupKeys } from "./name-patterns";
+import { groupKeys } from "./name-patterns";
 
 /** One key on one node. */
 export interface Sample {
@@ -51,13 +51,11 @@ export function groupsOf(
   isCovered: (key: string) => boolean,
   context: GroupContext = {},
 ): readonly Group[] {
-  const byKey = new Map<string, Sample[]>();
-  for (const sample of samples) add(byKey, sample.sighting.key, sample);
+  const byKey = groupedBy(samples, ({ sighting }) => sighting.key);
   const samplesOf = (key: string) => byKey.get(key) ?? [];
   const groups: Group[] = [];
   for (const [pattern, keys] of groupKeys([...byKey.keys()])) {
-    const byType = new Map<string, string[]>();
-    for (const key of keys) add(byType, samplesOf(key)[0]?.sighting.type ?? "none", key);
+    const byType = groupedBy(keys, (key) => samplesOf(key)[0]?.sighting.type ?? "none");
     for (const [type, own] of byType) {
       const recognised = own.map((key) => recognitionOf(dropCopies(samplesOf(key), context), layouts));
       const [first = null, ...others] = new Set(own.map((key) => context.rules?.match(key) ?? null));
@@ -162,20 +160,17 @@ function recognitionOf(samples: readonly Sample[], layouts: Layouts): Recognitio
 }
 
 function judge(pattern: string, recognised: readonly (Recognition | null)[]): Judgement {
-  const byLayout = new Map<string, Recognition[]>();
-  for (const recognition of recognised) if (recognition !== null) add(byLayout, recognition.id, recognition);
-  const ranked = [...byLayout.values()].sort((a, b) => b.length - a.length);
-  const known = ranked.flat().length;
-  const why = ranked.flatMap((alike) =>
-    alike
-      .slice(0, 1)
-      .map(({ label, confidence }) => `${alike.length} of ${recognised.length} match: ${label} (${confidence}).`),
+  const known = recognised.filter((recognition) => recognition !== null);
+  const ranked = [...groupedBy(known, ({ id }) => id).values()].sort((a, b) => b.length - a.length);
+  const why = ranked.map(
+    ([{ label, confidence }, ...others]) =>
+      `${others.length + 1} of ${recognised.length} match: ${label} (${confidence}).`,
   );
-  if (known > 0 && pattern === EVERY_KEY) {
+  if (known.length > 0 && pattern === EVERY_KEY) {
     why.push("No pattern separates these names from other keys. Leave REDLOCK_KEY_PATTERNS unset to list them.");
   }
   const [most] = ranked[0] ?? [];
-  if (most !== undefined && known >= SHARE_MIN * recognised.length) {
+  if (most !== undefined && known.length >= SHARE_MIN * recognised.length) {
     return { looksLikeLock: most.confidence, label: most.label, why };
   }
   if (TELLING_NAME.test(pattern)) {

@@ -1,3 +1,4 @@
+import { append } from "@/lib/contract";
 import { bytesOfKey } from "@/lib/engine/core";
 import { TELLING_NAME } from "@/lib/masters/layouts";
 
@@ -67,17 +68,10 @@ function collect(
     const pattern = isRest
       ? `${at.pattern}*`
       : at.pattern + nextPart(parts[place] ?? "", kinds) + escaped(parts[place + 1] ?? "");
-    if (isRest || ends(split)) add(groups, pattern, key);
-    else add(branches, pattern, split);
+    if (isRest || ends(split)) append(groups, pattern, key);
+    else append(branches, pattern, split);
   }
   for (const [pattern, own] of branches) collect(own, { depth: at.depth + 1, pattern }, groups);
-}
-
-/** Adds an item to the list of this name. */
-export function add<Item>(map: Map<string, Item[]>, name: string, item: Item): void {
-  const items = map.get(name);
-  if (items === undefined) map.set(name, [item]);
-  else items.push(item);
 }
 
 /** @returns the words at this position that are kinds, not names of things */

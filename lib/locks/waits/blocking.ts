@@ -1,7 +1,6 @@
-import { type Blocker, type Blocking, type HolderClient, type LockState, resourceIdOf } from "@/lib/contract";
+import { append, type Blocker, type Blocking, type HolderClient, type LockState, resourceIdOf } from "@/lib/contract";
 import type { ClientDirectory } from "../clients/directory";
 import type { LockRow } from "../list/row";
-import { append } from "./cycles";
 import { isStillWaiting } from "./wait-graph";
 
 const LOCKS_MAX = 100;

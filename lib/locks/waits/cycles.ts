@@ -1,3 +1,5 @@
+import { append } from "@/lib/contract";
+
 /**
  * Finds the strongly connected components of a directed graph with Kosaraju's algorithm, without recursion.
  *
@@ -37,10 +39,4 @@ export function findComponents(
     }
   }
   return components;
-}
-
-export function append<Value>(lists: Map<string, Value[]>, key: string, value: Value): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
 }

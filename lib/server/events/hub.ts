@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AuditEntry, StreamEventName, StreamEvents } from "@/lib/contract";
+import type { AuditEntry, NamedEvent, StreamEvents } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
 import type { ClusterRuntime } from "../cluster";
 
@@ -14,9 +14,7 @@ const KEPT_MAX = 500;
 /** After a full snapshot, the next one waits three times as long as that one took, up to this limit. */
 const SNAPSHOT_PAUSE_MS_MAX = 1000;
 
-type Message = {
-  readonly [Name in StreamEventName]: { readonly name: Name; readonly data: StreamEvents[Name] };
-}[StreamEventName];
+type Message = NamedEvent<StreamEvents>;
 
 /** One event of the stream. */
 export type StreamEvent = Message & { readonly id: number };

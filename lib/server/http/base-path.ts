@@ -2,14 +2,14 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ServeError } from "./errors";
+import { BootError } from "../env";
 
 /**
  * Refuses a path that begins like one of the console's own, such as /locks: the same address would mean different pages with a proxy that removes the
  * path and with one that does not.
  *
  * @param root the project's folder, built
- * @throws ServeError
+ * @throws BootError
  */
 export function refuseOwnPath(root: string, basePath: string): void {
   if (basePath === "") return;
@@ -18,7 +18,7 @@ export function refuseOwnPath(root: string, basePath: string): void {
   );
   const first = basePath.split("/")[1];
   if (!Object.values(routes).some((route) => route.split("/")[1] === first)) return;
-  throw new ServeError(
+  throw new BootError(
     `REDLOCK_BASE_PATH is ${basePath}, but the console has a page /${first}. Choose another, such as /locks-console.`,
   );
 }

@@ -1,10 +1,5 @@
-/** The server cannot start, for a reason that the operator can fix. */
-export class ServeError extends Error {
-  override readonly name = "ServeError";
-}
-
 /** Matched by name, because `Host.prepare` and the Next build throw classes from outside this bundle. */
-const EXPECTED_ERRORS = ["ServeError", "SetupError", "BootError"];
+const EXPECTED_ERRORS = ["SetupError", "BootError"];
 
 /** Prints an error, with a stack trace only if it is a bug. */
 export function printError(error: unknown): void {

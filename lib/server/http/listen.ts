@@ -1,5 +1,5 @@
 import { type AddressInfo, createServer, type Server } from "node:net";
-import { ServeError } from "./errors";
+import { BootError } from "../env";
 
 interface Address {
   readonly host: string;
@@ -13,7 +13,7 @@ export type StartCommand = "start" | "dev" | "npx";
  * Checks that the port can be used.
  *
  * @param place port 0: any free one
- * @throws ServeError taken, forbidden, or no such address
+ * @throws BootError taken, forbidden, or no such address
  */
 export async function requireFreePort(place: Address, verb: StartCommand): Promise<void> {
   const probe = createServer();
@@ -29,7 +29,7 @@ export async function requireFreePort(place: Address, verb: StartCommand): Promi
 export function listen(server: Server, { host, port }: Address, verb: StartCommand): Promise<number> {
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException) =>
-      reject(new ServeError(portSentence(error.code, { host, port }, verb)));
+      reject(new BootError(portSentence(error.code, { host, port }, verb)));
     server.once("error", fail);
     server.listen({ host: host.replace(/^\[|\]$/g, ""), port }, () => {
       server.off("error", fail);
