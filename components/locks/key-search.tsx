@@ -8,7 +8,7 @@ import { closeOverlay } from "../ui/overlay";
 import { Paged } from "../ui/paged";
 import { Problem } from "../ui/states";
 
-type Props = { readonly text: string; readonly autoStart?: boolean; readonly onNavigate?: () => void };
+type Props = { readonly text: string; readonly autoStart?: boolean };
 
 /** Offers a scan of all key names for a text that matches no listed lock. */
 export function KeySearch(props: Props) {
@@ -19,13 +19,13 @@ export function KeySearchDialog({ text }: Pick<Props, "text">): ReactNode {
   return (
     <Dialog title="Key search" description="A matching key is not necessarily a lock.">
       <div className="-mx-4 -mt-4">
-        <KeySearch autoStart text={text} onNavigate={closeOverlay} />
+        <KeySearch autoStart text={text} />
       </div>
     </Dialog>
   );
 }
 
-function Search({ text, autoStart = false, onNavigate }: Props) {
+function Search({ text, autoStart = false }: Props) {
   const { result, isRunning, problem, start, cancel } = useKeySearch(text);
   const startScan = useEffectEvent(start);
   useEffect(() => {
@@ -55,14 +55,14 @@ function Search({ text, autoStart = false, onNavigate }: Props) {
         ))}
       {result !== null && result.keys.length > 0 && (
         <Paged items={result.keys} what="keys">
-          {(keys) => <FoundKeys keys={keys} onNavigate={onNavigate} />}
+          {(keys) => <FoundKeys keys={keys} />}
         </Paged>
       )}
     </section>
   );
 }
 
-function FoundKeys({ keys, onNavigate }: { readonly keys: readonly FoundKey[] } & Pick<Props, "onNavigate">) {
+function FoundKeys({ keys }: { readonly keys: readonly FoundKey[] }) {
   return (
     <>
       <ul className="grid gap-2">
@@ -72,7 +72,7 @@ function FoundKeys({ keys, onNavigate }: { readonly keys: readonly FoundKey[] } 
               <Link
                 href={`/locks/${id}`}
                 prefetch={false}
-                onClick={onNavigate}
+                onClick={closeOverlay}
                 className="font-mono underline underline-offset-4"
               >
                 {readableKey(resource)}

@@ -15,23 +15,21 @@ import {
 } from "lucide-react";
 import { LOCK_STATUS_LABELS, type LockState, type LockStatusKind, type Severity } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
-import type { Tone } from "../ui/badge";
 
 export interface VerdictLook {
   readonly word: string;
   readonly icon: LucideIcon;
   readonly text: string;
   readonly bar: string;
-  readonly tone: Tone;
   readonly meaning: string;
 }
 
 const COLORS = {
-  ok: { text: "text-ok", bar: "bg-ok", tone: "ok" },
-  warning: { text: "text-risk", bar: "bg-risk", tone: "risk" },
-  failure: { text: "text-bad", bar: "bg-bad", tone: "bad" },
-  unknown: { text: "text-unk", bar: "bg-unk", tone: "unk" },
-  neutral: { text: "text-mute", bar: "bg-edge", tone: "plain" },
+  ok: { text: "text-ok", bar: "bg-ok" },
+  warning: { text: "text-risk", bar: "bg-risk" },
+  failure: { text: "text-bad", bar: "bg-bad" },
+  unknown: { text: "text-unk", bar: "bg-unk" },
+  neutral: { text: "text-mute", bar: "bg-edge" },
 } as const;
 
 export const SEVERITY_COLORS = { warning: COLORS.warning, critical: COLORS.failure } as const;

@@ -59,12 +59,10 @@ function DrainDialog({ node }: { readonly node: string }) {
   return (
     <Dialog title={`Drain node ${node}`} description="Drain a node before a planned restart to avoid its quarantine.">
       <ReasonedForm
-        hint="Recorded in the audit log."
         blocked={isBusy ? "in progress" : null}
         problem={problem}
         action={{ label: "Drain", look: "primary" }}
         commands={[["drain", node]]}
-        retreat="Cancel"
         onAct={(reason) => act(() => drain(reason))}
       >
         <p className="rounded-lg bg-unk-soft px-3.5 py-2.5">

@@ -66,13 +66,11 @@ function BootstrapDialog() {
   return (
     <Dialog title="End quarantine (bootstrap)" description="All nodes start granting locks immediately.">
       <ReasonedForm
-        hint="Recorded in the audit log."
         confirmation={{ expected: "no lock is held", what: "the phrase" }}
         blocked={isBusy ? "in progress" : null}
         problem={problem}
         action={{ label: "End quarantine", look: "danger" }}
         commands={[["bootstrap", "--no-lock-is-held"]]}
-        retreat="Cancel"
         onAct={(reason) => act(() => bootstrap(reason))}
       >
         <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">

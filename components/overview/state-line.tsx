@@ -31,6 +31,14 @@ function Counts({ page }: { readonly page: LockPage }) {
   const { confirmed: total, possible, problems } = page;
   // Stuck locks and locks without a TTL also have the verdict "held", so that count would read as an all-clear.
   const verdicts = SEVERITY.filter((verdict) => verdict !== "free" && (verdict !== "held" || problems === 0));
+  const counts = [
+    { word: "with issues", text: "text-risk", icon: TriangleAlert, count: problems, query: "is:problem" },
+    ...verdicts.map((verdict) => ({
+      ...VERDICT_LOOKS[verdict],
+      count: page.confirmedCounts[verdict],
+      query: `verdict:${verdict}${possible > 0 ? "&show=confirmed" : ""}`,
+    })),
+  ].filter(({ count }) => count > 0);
   return (
     <div>
       <p className="font-semibold text-[15px]">
@@ -43,33 +51,17 @@ function Counts({ page }: { readonly page: LockPage }) {
         </Link>
       </p>
       <ul className="-ml-1 flex flex-wrap">
-        {problems > 0 && (
-          <li>
+        {counts.map(({ word, text, icon: Icon, count, query }) => (
+          <li key={query}>
             <Link
-              href="/locks?q=is:problem"
-              className="inline-flex min-h-6 items-center gap-1 rounded-md px-1 font-semibold text-[13px] text-risk underline-offset-4 hover:underline"
+              href={`/locks?q=${query}`}
+              className={`inline-flex min-h-6 items-center gap-1 rounded-md px-1 font-semibold text-[13px] underline-offset-4 hover:underline ${text}`}
             >
-              <TriangleAlert aria-hidden className="size-3.5" />
-              {problems.toLocaleString("en-US")} with issues
+              <Icon aria-hidden className="size-3.5" />
+              {count.toLocaleString("en-US")} {word}
             </Link>
           </li>
-        )}
-        {verdicts
-          .filter((verdict) => page.confirmedCounts[verdict] > 0)
-          .map((verdict) => {
-            const { word, text, icon: Icon } = VERDICT_LOOKS[verdict];
-            return (
-              <li key={verdict}>
-                <Link
-                  href={`/locks?q=verdict:${verdict}${possible > 0 ? "&show=confirmed" : ""}`}
-                  className={`inline-flex min-h-6 items-center gap-1 rounded-md px-1 font-semibold text-[13px] underline-offset-4 hover:underline ${text}`}
-                >
-                  <Icon aria-hidden className="size-3.5" />
-                  {page.confirmedCounts[verdict].toLocaleString("en-US")} {word}
-                </Link>
-              </li>
-            );
-          })}
+        ))}
         {possible > 0 && (
           <li>
             <Link

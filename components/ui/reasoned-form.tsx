@@ -12,7 +12,7 @@ const TICKET_LENGTH_MAX = 58;
 
 type Props = {
   /** What happens with the reason. */
-  readonly hint: string;
+  readonly hint?: string;
   /** Text the user has to type, and its name in messages; null if a reason is enough. */
   readonly confirmation?: { readonly expected: string; readonly what: string } | null;
   /** Common reasons to choose from. With them there is a field for a ticket, which is added to the reason. */
@@ -25,15 +25,15 @@ type Props = {
   /** The same action on the command line, without the reason. */
   readonly commands: readonly Command[];
   /** Label of the cancel button. */
-  readonly retreat: string;
+  readonly retreat?: string;
   readonly onAct: (reason: string) => void;
   readonly children?: ReactNode;
 };
 
 /** Form for an action that needs a reason and, if it is dangerous, a typed confirmation. */
 export function ReasonedForm(props: Props) {
-  const { hint, confirmation = null, blocked, problem = null, action, retreat, onAct, children } = props;
-  const { commands, templates = [] } = props;
+  const { confirmation = null, blocked, problem = null, action, onAct, children } = props;
+  const { commands, templates = [], hint = "Recorded in the audit log.", retreat = "Cancel" } = props;
   const [text, setText] = useState("");
   const [ticket, setTicket] = useState("");
   const reason = [text.trim(), ticket.trim()].filter((part) => part !== "").join(", ");

@@ -1,3 +1,5 @@
+import { setBounded } from "@/lib/contract";
+
 const WINDOW_MS = 60_000;
 /** Wrong passwords for one name from one address within the window, and for all names from it. */
 const NAME_MAX = 10;
@@ -46,9 +48,6 @@ export class Attempts {
 
   #add(key: string, now: number): void {
     const { since, attempts } = this.#current(key, now);
-    this.#counts.delete(key);
-    this.#counts.set(key, { since, attempts: attempts + 1 });
-    const [oldest] = this.#counts.keys();
-    if (this.#counts.size > KEPT_MAX && oldest !== undefined) this.#counts.delete(oldest);
+    setBounded(this.#counts, key, { since, attempts: attempts + 1 }, KEPT_MAX);
   }
 }

@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import { AppError, type Person } from "@/lib/contract";
+import { AppError, type Person, setBounded } from "@/lib/contract";
 import type { Session, Sessions } from "@/lib/database";
 import { type PendingLogoutOptions, PendingLogouts } from "./pending-logouts";
 import { sealToken, unsealToken } from "./sealed-token";
@@ -161,10 +161,7 @@ export class LoginSessions {
   }
 
   #remember(id: string, session: Session | null, readAt: number): void {
-    this.#known.delete(id);
-    this.#known.set(id, { session, readAt });
-    const [oldest] = this.#known.keys();
-    if (this.#known.size > KNOWN_MAX && oldest !== undefined) this.#known.delete(oldest);
+    setBounded(this.#known, id, { session, readAt }, KNOWN_MAX);
   }
 }
 

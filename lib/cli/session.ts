@@ -9,9 +9,10 @@ import {
   findEndpoint,
   type LocalCall,
 } from "@/lib/api/run-endpoint";
+import { readSettings } from "@/lib/config";
 import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { embeddedNodesIn } from "@/lib/embedded";
-import { BootError, openSingleCluster, type Runtime, readEnv } from "@/lib/server";
+import { BootError, openSingleCluster, type Runtime } from "@/lib/server";
 import { type Arguments, type Command, UsageError } from "./command";
 import { personOf, userName } from "./person";
 import { plain } from "./text";
@@ -48,7 +49,7 @@ export async function openSession(
   given: Pick<Arguments, "words" | "values" | "output">,
   commandName: string,
 ): Promise<Session> {
-  const { config } = readEnv();
+  const { config } = readSettings();
   const person = personOf(config);
   const caller = createCaller(person ?? ANONYMOUS, userName());
   const onlyReads = isRead === true || isRead?.(given.words) === true;

@@ -1,5 +1,6 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { type LabFault, labClientName } from "@/lib/contract";
-import type { AbortableWait } from "./abortable-wait";
+import { abortable } from "./abortable";
 import type { AcquireWishes, ClientCommands } from "./client-commands";
 import type { LabClient, RemoteCommand } from "./lab-client";
 import type { NetworkFaults } from "./network-faults";
@@ -18,13 +19,13 @@ export class Actor {
   /** Its connections to the nodes. */
   readonly network: NetworkFaults;
   readonly #record: LabRecord;
-  readonly #abortable: AbortableWait;
+  readonly #signal: AbortSignal;
 
-  constructor(client: LabClient, network: NetworkFaults, stage: Pick<Stage, "record" | "abortable">) {
+  constructor(client: LabClient, network: NetworkFaults, stage: Pick<Stage, "record" | "signal">) {
     this.client = client;
     this.network = network;
     this.#record = stage.record;
-    this.#abortable = stage.abortable;
+    this.#signal = stage.signal;
   }
 
   get name(): string {
@@ -83,7 +84,7 @@ export class Actor {
       if (taken.kind === "granted") return taken;
       if (tries === 0) onRefused?.(taken);
       if (isSilent(taken)) await this.probe();
-      await this.#abortable.pauseMs(AGAIN_MS);
+      await abortable(this.#signal, sleep(AGAIN_MS));
     }
     throw new Error(`${labClientName(this.name)} could not acquire the lock in ${TRIES_MAX} attempts.`);
   }
@@ -114,7 +115,7 @@ export class Actor {
   /** SIGKILL. Its locks stay until they expire. */
   async kill(): Promise<void> {
     this.#fault("killed (SIGKILL)", "kill");
-    await this.#abortable.wait(this.client.end());
+    await abortable(this.#signal, this.client.end());
   }
 
   async close(): Promise<void> {
@@ -124,7 +125,7 @@ export class Actor {
 
   #command<Name extends keyof ClientCommands>(name: Name): RemoteCommand<Name> {
     return (...input) => {
-      const answer = this.#abortable.wait(this.client.call(name, ...input));
+      const answer = abortable(this.#signal, this.client.call(name, ...input));
       // A scenario may await it later. If the run ends before that, the rejection must not be unhandled.
       answer.catch(() => {});
       return answer;

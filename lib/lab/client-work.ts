@@ -21,7 +21,6 @@ interface Job {
 export interface WriteTask {
   /** Port of the ledger. */
   readonly port: number;
-  readonly value: string;
   /** Whether the write contains the fencing token of the lock. */
   readonly isFenced: boolean;
   /** Time between the check of the lock and the write, milliseconds. */
@@ -66,7 +65,7 @@ export function work(job: Job, { ttlMs, stepMs }: { readonly ttlMs: number; read
 
 /** Checks the lock, works for a while, and then writes, with or without another check. */
 export async function write({ lock, own, now, report }: Job, task: WriteTask): Promise<string | null> {
-  const { port, value, isFenced, workMs, isCareful } = task;
+  const { port, isFenced, workMs, isCareful } = task;
   const look = (): boolean => {
     const remainingMs = lock.remaining();
     report({ kind: "looked", ...own, atMs: now(), remainingMs });
@@ -76,5 +75,5 @@ export async function write({ lock, own, now, report }: Job, task: WriteTask): P
   await new Promise((resolve) => setTimeout(resolve, workMs));
   if (isCareful && !look()) return null;
   const fence = isFenced ? lock.fencingToken : null;
-  return sendText(port, `${own.client} ${fence ?? "-"} ${value}\r\n`, WRITE_WITHIN_MS);
+  return sendText(port, `${own.client} ${fence ?? "-"}\r\n`, WRITE_WITHIN_MS);
 }

@@ -9,7 +9,7 @@ export type LabStreamEvent = NamedEvent<LabStreamEvents>;
 
 /** The stream of one viewer: how much of the record was sent, and what is left. */
 export class Feed {
-  readonly #send: (event: LabStreamEvent) => void;
+  readonly send: (event: LabStreamEvent) => void;
   readonly #schedule: (task: () => void) => void;
   #run: Run | null = null;
   #sent = 0;
@@ -18,7 +18,7 @@ export class Feed {
   /** Sends the run so far. */
   constructor(run: Run | null, send: (event: LabStreamEvent) => void, schedule: (task: () => void) => void) {
     this.#schedule = schedule;
-    this.#send = send;
+    this.send = send;
     this.#begin(run);
   }
 
@@ -33,11 +33,6 @@ export class Feed {
     this.#timer ??= setTimeout(() => this.#schedule(() => this.#flush()), GATHER_MS);
   }
 
-  /** Sends an event that does not belong to a run. */
-  send(event: LabStreamEvent): void {
-    this.#send(event);
-  }
-
   close(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
@@ -47,7 +42,7 @@ export class Feed {
     this.#run = run;
     const view = run?.view() ?? null;
     this.#sent = view?.events.length ?? 0;
-    this.#send({ name: "run", data: { run: view } });
+    this.send({ name: "run", data: { run: view } });
   }
 
   #flush(): void {
@@ -56,6 +51,6 @@ export class Feed {
     const { events: _, ...status } = this.#run.view();
     const events = this.#run.since(this.#sent);
     this.#sent += events.length;
-    this.#send({ name: "more", data: { status, events } });
+    this.send({ name: "more", data: { status, events } });
   }
 }

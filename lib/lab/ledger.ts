@@ -16,7 +16,7 @@ export interface Ledger {
 /**
  * Opens a small resource that is protected by a lock: takes writes over a socket, like a database.
  *
- * One line per write, `client fence value`, with `-` for no fence. The reply is `+written`, or `-` and the reason. With fencing it refuses a number
+ * One line per write, `client fence`, with `-` for no fence. The reply is `+written`, or `-` and the reason. With fencing it refuses a number
  * below the highest it has received, in the same step in which it would take the write, like `UPDATE … WHERE fence <= $1`.
  *
  * @param onWrite called for each write, when it is accepted or refused

@@ -8,7 +8,7 @@ import {
   type ProcessView,
 } from "@/lib/embedded";
 import { nodeId } from "@/lib/engine/core";
-import type { AbortableWait } from "./abortable-wait";
+import { abortable } from "./abortable";
 import type { NetworkFaults } from "./network-faults";
 import { sendRaw } from "./raw-command";
 import type { LabRecord } from "./record";
@@ -40,17 +40,17 @@ export class Machines {
   readonly names: readonly string[];
   readonly #cluster: EmbeddedCluster;
   readonly #record: LabRecord;
-  readonly #abortable: AbortableWait;
+  readonly #signal: AbortSignal;
   readonly #links: Link[] = [];
   /** Where clocks are emulated: how far each is set forward, milliseconds, and the clients that must see it. */
   readonly #aheadMs = new Map<string, number>();
   readonly #networks: NetworkFaults[] = [];
 
-  constructor(cluster: EmbeddedCluster, record: LabRecord, abortable: AbortableWait) {
+  constructor(cluster: EmbeddedCluster, record: LabRecord, signal: AbortSignal) {
     this.names = cluster.nodes.map(({ id }) => id);
     this.#cluster = cluster;
     this.#record = record;
-    this.#abortable = abortable;
+    this.#signal = signal;
   }
 
   /** The state of its process. @throws RangeError when there is no such node */
@@ -137,7 +137,7 @@ export class Machines {
 
   /** The same without a record, for what only the lab needs. @returns null without a reply */
   ask(node: string, words: readonly string[]): Promise<string | null> {
-    return this.#abortable.wait(sendRaw(this.portOf(node), words, ANSWER_WITHIN_MS));
+    return abortable(this.#signal, sendRaw(this.portOf(node), words, ANSWER_WITHIN_MS));
   }
 
   /** A link for the connection between two nodes. Closed with the machines. */
@@ -161,7 +161,7 @@ export class Machines {
 
   async #fault(node: string, text: string, act: LabFault, inflict: () => Promise<void>): Promise<void> {
     this.#note(node, text, act);
-    await this.#abortable.wait(inflict());
+    await abortable(this.#signal, inflict());
   }
 
   async #emulateClock(node: string, aheadMs: number): Promise<void> {

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   AppError,
   formatDuration,
@@ -10,7 +11,7 @@ import { type EmbeddedCluster, openLinks, startEmbeddedCluster } from "@/lib/emb
 import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { SeededRandom } from "@/lib/engine/testing";
-import { AbortableWait } from "./abortable-wait";
+import { abortable } from "./abortable";
 import { Actor } from "./actor";
 import type { ClientTask } from "./client-task";
 import { LabClient } from "./lab-client";
@@ -72,7 +73,7 @@ export class Stage {
   readonly record: LabRecord;
   readonly machines: Machines;
   /** Ends every wait when the run ends. */
-  readonly abortable: AbortableWait;
+  readonly signal: AbortSignal;
   readonly #options: StageOptions;
   readonly #cluster: EmbeddedCluster;
   readonly #observer: Observer;
@@ -85,8 +86,8 @@ export class Stage {
     this.#options = options;
     this.#cluster = cluster;
     this.record = options.record;
-    this.abortable = new AbortableWait(options.signal);
-    this.machines = new Machines(cluster, options.record, this.abortable);
+    this.signal = options.signal;
+    this.machines = new Machines(cluster, options.record, this.signal);
     this.#random = new SeededRandom(options.seed);
     this.nodes = cluster.nodes.map(({ id }) => id);
     this.quorum = quorumOf(this.nodes.length);
@@ -129,7 +130,7 @@ export class Stage {
   /** @throws AppError lab_busy when this run accepts no commands, or none now; otherwise the error of the command */
   async command(command: LabCommandBody): Promise<string> {
     if (this.#execute === null) throw new AppError("lab_busy", "This run is not accepting commands.");
-    return this.abortable.wait(this.#execute(command));
+    return abortable(this.signal, this.#execute(command));
   }
 
   /** Some of the nodes, by the seed. */
@@ -148,7 +149,7 @@ export class Stage {
 
   /** A client in a process of its own, with links of its own. */
   async enter(name: string, text: string, options: EnterOptions = {}): Promise<Actor> {
-    this.abortable.throwIfOver();
+    this.signal.throwIfAborted();
     const { guardTtlMs = null, nodes = this.nodes, nodeTimeoutMs = LAB_NODE_TIMEOUT_MS } = options;
     const links = await openLinks(nodes.map((node) => this.machines.portOf(node)));
     const members =
@@ -170,7 +171,7 @@ export class Stage {
     this.machines.showClocks(network);
     const actor = new Actor(client, network, this);
     this.#actors.push(actor);
-    await this.abortable.wait(client.ready());
+    await abortable(this.signal, client.ready());
     record.note({ kind: "client", client: name, text, pid: client.pid });
     return actor;
   }
@@ -186,7 +187,7 @@ export class Stage {
   async operate(action: "force-expire" | "revoke", resource: string): Promise<number> {
     const replacement = `operator-${this.#options.seed}`;
     const holder = action === "revoke" ? fingerprintOf(replacement) : undefined;
-    const outcomes = await this.abortable.wait(this.#observer.operate(action, resource, replacement));
+    const outcomes = await abortable(this.signal, this.#observer.operate(action, resource, replacement));
     for (const { node, outcome } of outcomes)
       this.record.note({ kind: "operator", node, resource, action, outcome, holder });
     return outcomes.filter(({ outcome }) => outcome === "done").length;
@@ -199,7 +200,7 @@ export class Stage {
    * @throws Error when that does not happen in time
    */
   async until(isSo: (sights: ReadonlyMap<string, Sight>) => boolean, what: string): Promise<void> {
-    await this.#poll(async () => isSo(await this.abortable.wait(this.#observer.look())) || undefined, what);
+    await this.#poll(async () => isSo(await abortable(this.signal, this.#observer.look())) || undefined, what);
   }
 
   /** Waits until these nodes are in a state. */
@@ -243,7 +244,7 @@ export class Stage {
   }
 
   pauseMs(ms: number): Promise<void> {
-    return this.abortable.pauseMs(ms);
+    return abortable(this.signal, sleep(ms));
   }
 
   /** Ends every process of this run, in any state. Never rejects. */

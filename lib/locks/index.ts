@@ -14,4 +14,5 @@ export { searchKeys } from "./key-search/search-keys";
 export type { LockDifference } from "./publisher";
 export { isPatternWithin, LockRules } from "./rules";
 export { entriesByLock } from "./timeline/operator-actions";
+export { waitAtMost } from "./timing";
 export { readTopology, type Topology } from "./topology";

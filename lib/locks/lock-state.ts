@@ -7,7 +7,7 @@ import { findBaseline } from "./assess/limits";
 import { toEpoch, type ViewContext } from "./context";
 import type { NodeKeyState } from "./mirror/key-state";
 import type { Known } from "./verdict/claims";
-import { layoutOf } from "./verdict/view";
+import { layoutOf, rounded } from "./verdict/view";
 
 /** One reading of a lock, with what follows from it. */
 export interface AssessedLock {
@@ -50,12 +50,12 @@ export function toLockState(
           },
     votes: verdict.votes,
     margin: verdict.margin,
-    heldForAtLeastMs: round(verdict.heldForAtLeastMs),
-    freeFromMs: round(verdict.freeFromMs),
+    heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
+    freeFromMs: rounded(verdict.freeFromMs),
     noExpiry: verdict.noExpiry,
     firstSeenAt: hold.firstSeenAt === null ? null : toEpoch(hold.firstSeenAt, context),
     renewals: hold.renewals,
-    fullMs: round(hold.fullMs),
+    fullMs: rounded(hold.fullMs),
     usualHoldMs: findBaseline(hold)?.holdMs ?? null,
     revoked: facts.isRevoked,
     evidence: describeEvidence(facts, assessment),
@@ -75,8 +75,4 @@ export function countWaiting(
     count: reported.length,
     longestMs: Math.min(reported[0]?.waitingMs ?? 0, holder?.heldMs ?? Number.POSITIVE_INFINITY),
   };
-}
-
-function round(ms: number | null): number | null {
-  return ms === null ? null : Math.round(ms);
 }

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { Access, type AccessSettings } from "@/lib/access";
+import { readSettings } from "@/lib/config";
 import { Sessions } from "@/lib/database";
-import { type Config, readEnv } from "./env";
+import type { Config } from "./env";
 import { createOutboundFetch } from "./outbound-fetch";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
@@ -11,8 +12,8 @@ export function accessOf(config: Config, [record]: readonly OpenRecord[]): Acces
   if (record === undefined) throw new RangeError("The configuration has no cluster.");
   let settings: AccessSettings = config;
   let reported = "";
-  const readSettings = (): AccessSettings => {
-    const { config: next, errors } = readEnv();
+  const reread = (): AccessSettings => {
+    const { config: next, errors } = readSettings();
     const found = errors.join("\n");
     if (found !== reported && found !== "") {
       const fields = { errors, keptUnchanged: next.unreadable ?? [] };
@@ -24,7 +25,7 @@ export function accessOf(config: Config, [record]: readonly OpenRecord[]): Acces
   };
   return new Access({
     hasLogin: config.hasLogin,
-    readSettings,
+    readSettings: reread,
     fetch: createOutboundFetch(config),
     sessions: new Sessions(record.store),
     now: Date.now,

@@ -6,7 +6,9 @@ import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
 import { getCliProgram, getInvocation } from "@/lib/config";
 import type { ClusterSummary } from "@/lib/contract";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
+import { systemClock } from "@/lib/engine/redis";
 import { Lab } from "@/lib/lab";
+import { waitAtMost } from "@/lib/locks";
 import { accessOf } from "./access";
 import { type ClusterOptions, type ClusterRuntime, openCluster, startEmbedded } from "./cluster";
 import type { Config } from "./env";
@@ -129,7 +131,7 @@ async function shutDown(console: ConsoleRuntime): Promise<void> {
   const releases = clusters.flatMap((cluster) =>
     cluster.holdings
       .takeKeptAlive()
-      .map((lock) => releaseOwnLock({ context: { console, cluster, caller } }, lock, "Console shutdown")),
+      .map((lock) => releaseOwnLock({ console, cluster, caller }, lock, "Console shutdown")),
   );
   await within(RELEASE_MS_MAX, [
     lab.close(),
@@ -151,16 +153,8 @@ async function shutDown(console: ConsoleRuntime): Promise<void> {
 
 /** Waits for all steps, `limitMs` at most. A failure is logged. */
 function within(limitMs: number, steps: readonly (Promise<unknown> | undefined)[]): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, limitMs);
-    void Promise.allSettled(steps).then((results) => {
-      clearTimeout(timer);
-      for (const result of results) {
-        if (result.status === "rejected") log("warn", "A component did not shut down cleanly.", {}, result.reason);
-      }
-      resolve();
-    });
-  });
+  const logFailure = (error: unknown): void => log("warn", "A component did not shut down cleanly.", {}, error);
+  return waitAtMost(systemClock, limitMs, Promise.all(steps.map((step) => step?.catch(logFailure))));
 }
 
 /** Makes `act` run at the first call only; later calls wait for the same result. */

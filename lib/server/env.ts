@@ -1,4 +1,4 @@
-import { type Config, readSettings, readTraceSettings, type Settings } from "@/lib/config";
+import { type Config, readTraceSettings } from "@/lib/config";
 
 export type { Config };
 
@@ -21,11 +21,6 @@ export function clusterConfigsOf(config: Config): readonly ClusterConfig[] {
 /** The console cannot start, for a reason that its operator can remove. Only the message is shown, without a stack. */
 export class BootError extends Error {
   override readonly name = "BootError";
-}
-
-/** The configuration of this process, and its errors as sentences. */
-export function readEnv(): Settings {
-  return readSettings();
 }
 
 export function readTraceEnv(): ReturnType<typeof readTraceSettings> {

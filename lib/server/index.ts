@@ -4,7 +4,7 @@ import "server-only";
 
 export { getCliProgram } from "@/lib/config";
 export { openSingleCluster, type Runtime } from "./console";
-export { BootError, type Config, readEnv } from "./env";
+export { BootError, type Config } from "./env";
 export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler } from "./http/api";
 export { firstList } from "./http/first-list";
 export { behindLogin, liveness, metrics, readiness } from "./http/health";

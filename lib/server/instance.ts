@@ -1,7 +1,8 @@
+import { readSettings } from "@/lib/config";
 import { AppError, mayUse } from "@/lib/contract";
 import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
-import { BootError, isBuilding, readEnv } from "./env";
+import { BootError, isBuilding } from "./env";
 import { type ConsoleHandle, hasOwnServer } from "./http/console-handle";
 import { logAccess } from "./telemetry/access-log";
 import { log } from "./telemetry/log";
@@ -96,7 +97,7 @@ async function logWhenReady({ ready, status, config }: ClusterRuntime): Promise<
 }
 
 async function start(): Promise<ConsoleRuntime> {
-  const { config, errors } = readEnv();
+  const { config, errors } = readSettings();
   if (errors.length > 0) throw new BootError(errors.join("\n"));
   const console = await openConsole(config);
   // Not in commands: they may use the same data folder with another database.

@@ -1,5 +1,5 @@
 import type { AuditEntry, AuditList, HistoryEvent } from "@/lib/contract";
-import { csvFile, type ExportedFile, type ExportFormat } from "./export-locks";
+import { csvFile, type ExportedFile, type ExportFormat, isoTime } from "./export-locks";
 import { call } from "./request";
 import { actionsOf } from "./use-audit";
 import { type EventFilter, historyQuery } from "./use-history";
@@ -74,8 +74,4 @@ function rowOfEvent(event: HistoryEvent): Row {
     default:
       return row("until" in event ? event.until : null, "", {});
   }
-}
-
-function isoTime(epochMs: number): string {
-  return new Date(epochMs).toISOString();
 }

@@ -1,5 +1,5 @@
-import type { ListFilter, LockState, Scan } from "@/lib/contract";
-import { readPages } from "./read-pages";
+import { type ListFilter, type LockState, listQuery, type Scan } from "@/lib/contract";
+import { readPage } from "./read-pages";
 
 const PAGE_LOCKS = 1000;
 /** Limit, because the page holds the whole file in memory. */
@@ -25,11 +25,18 @@ export interface ExportedFile {
   readonly text: string;
 }
 
-/** Exports all locks that match the filter. @throws ApiError */
+/** Exports all locks that match the filter. The server keeps the order of the first page, so no lock that exists all the time is missed. @throws ApiError */
 export async function exportLocks(asked: ListFilter, format: ExportFormat): Promise<ExportedFile> {
-  const { locks, isWhole, last } = await readPages(asked, PAGE_LOCKS, PAGES_MAX);
-  const filter = { q: asked.q, show: asked.preset, sort: asked.sort };
-  return exportedFile({ locks, isWhole, scan: last.scan, at: last.readAt, filter }, format);
+  const locks = new Map<string, LockState>();
+  let cursor: string | undefined;
+  for (let pages = 1; ; pages += 1) {
+    const { nextCursor, scan, readAt: at, ...page } = await readPage(listQuery(asked), { limit: PAGE_LOCKS, cursor });
+    for (const lock of page.locks) locks.set(lock.id, lock);
+    cursor = nextCursor ?? undefined;
+    if (nextCursor !== null && pages < PAGES_MAX) continue;
+    const filter = { q: asked.q, show: asked.preset, sort: asked.sort };
+    return exportedFile({ locks: [...locks.values()], isWhole: nextCursor === null, scan, at, filter }, format);
+  }
 }
 
 /** The name contains `partial` if the list may be incomplete. */
@@ -121,6 +128,6 @@ function escapeControl(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-function isoTime(epochMs: number): string {
+export function isoTime(epochMs: number): string {
   return new Date(epochMs).toISOString();
 }

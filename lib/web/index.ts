@@ -4,9 +4,7 @@
 export type {
   AcquireAnswer,
   AcquireBody,
-  ExtendAnswer,
   FaultBody,
-  ReleaseAnswer,
   Vote,
 } from "@/lib/api/actions";
 export { formatCountdown, formatDuration } from "@/lib/contract";

@@ -1,7 +1,7 @@
 import { mutate } from "swr";
 import type { AlertList } from "@/lib/contract";
 import { keys } from "./keys";
-import { call } from "./request";
+import { call, type Sent } from "./request";
 import { type Loadable, useData } from "./use-data";
 
 const REFRESH_MS = 3000;
@@ -12,13 +12,7 @@ export function useAlerts(): Loadable<AlertList> {
 }
 
 /** A silence without a scope covers all alerts. */
-interface Muted {
-  readonly cause?: string;
-  readonly node?: string;
-  readonly resource?: string;
-  readonly pattern?: string;
-  readonly reason?: string;
-}
+type Muted = Omit<Sent<"POST /alerts/mutes">["body"], "until">;
 
 /** @throws ApiError */
 export async function muteAlerts(durationMs: number, muted: Muted): Promise<void> {

@@ -1,10 +1,8 @@
 import { notFound, redirect } from "next/navigation";
 import { LAB_SCENARIOS } from "@/lib/contract";
+import type { PageProps } from "@/lib/server";
 
-type Props = {
-  readonly params: Promise<{ readonly scenario: string }>;
-  readonly searchParams: Promise<Readonly<Record<string, string | readonly string[] | undefined>>>;
-};
+type Props = PageProps & { readonly params: Promise<{ readonly scenario: string }> };
 
 /** Short URL of a scenario. Redirects to the lab, which has its state in the query. */
 export default async function ScenarioPage({ params, searchParams }: Props) {

@@ -7,7 +7,6 @@ import type { SceneNode } from "./scene-nodes";
 /** A lock that a client believes to hold, and what the nodes have. */
 export interface SceneBelief {
   readonly resource: string;
-  readonly holder: string;
   readonly untilMs: number;
   /** Share of its time that is left, from 1 to 0. A paused client does not notice that it is 0. */
   readonly left: number;
@@ -77,7 +76,6 @@ function beliefOf(
   const fromMs = latest?.atMs ?? atMs;
   return {
     resource,
-    holder,
     untilMs,
     left: Math.max(0, Math.min(1, (untilMs - atMs) / Math.max(1, untilMs - fromMs))),
     isNew: atMs - (granted?.atMs ?? 0) < SEEN_WITHIN_MS,

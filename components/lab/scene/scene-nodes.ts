@@ -11,7 +11,7 @@ interface SceneKey {
   readonly resource: string;
   readonly holder: string;
   /** Remaining time, and its share of the TTL; null = no expiry. */
-  readonly expiry: { readonly leftMs: number; readonly share: number } | null;
+  readonly expiry: { readonly leftMs: number } | null;
   /** False if the node has granted it after it was last read. */
   readonly isSeen: boolean;
 }
@@ -45,9 +45,7 @@ export function nodesAt(past: readonly LabEvent[], atMs: number): readonly Scene
 function keyAt(laterMs: number) {
   return ({ resource, holder, expiry }: NodeEvent["keys"][number]): SceneKey => {
     if (expiry === null) return { resource, holder, expiry, isSeen: true };
-    const leftMs = Math.max(0, expiry.leftMs - laterMs);
-    const share = Math.min(1, leftMs / Math.max(1, expiry.ofMs));
-    return { resource, holder, expiry: { leftMs, share }, isSeen: true };
+    return { resource, holder, expiry: { leftMs: Math.max(0, expiry.leftMs - laterMs) }, isSeen: true };
   };
 }
 

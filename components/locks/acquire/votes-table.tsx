@@ -1,10 +1,8 @@
-import { CircleCheck, CircleSlash, CircleX, Clock, type LucideIcon, ShieldAlert, Unplug } from "lucide-react";
-import { type ExtendAnswer, formatDuration, formatRoundTrip, type ReleaseAnswer, type Vote } from "@/lib/web";
+import { CircleCheck, CircleX, Clock, type LucideIcon, ShieldAlert, Unplug } from "lucide-react";
+import { formatDuration, formatRoundTrip, type Vote } from "@/lib/web";
 import { ResourceName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import { TextWithDurations } from "../../ui/time-left";
-
-type AnyVote = Vote | ExtendAnswer["votes"][number] | ReleaseAnswer["votes"][number];
 
 interface Look {
   readonly icon: LucideIcon;
@@ -13,12 +11,8 @@ interface Look {
   readonly why?: string;
 }
 
-const LOOKS: Readonly<Record<AnyVote["vote"], Look>> = {
+const LOOKS: Readonly<Record<Vote["vote"], Look>> = {
   granted: { icon: CircleCheck, color: "text-ok" },
-  extended: { icon: CircleCheck, color: "text-ok" },
-  released: { icon: CircleCheck, color: "text-ok" },
-  gone: { icon: CircleSlash, color: "text-mute", why: "no key to release" },
-  missing: { icon: CircleSlash, color: "text-risk", why: "key missing" },
   refused: { icon: CircleX, color: "text-bad", why: "key exists" },
   error: { icon: CircleX, color: "text-bad" },
   timeout: { icon: Clock, color: "text-unk", why: "no response; a release is sent in case the request arrived" },
@@ -26,7 +20,7 @@ const LOOKS: Readonly<Record<AnyVote["vote"], Look>> = {
   quarantined: { icon: ShieldAlert, color: "text-unk" },
 };
 
-export function VotesTable({ votes }: { readonly votes: readonly AnyVote[] }) {
+export function VotesTable({ votes }: { readonly votes: readonly Vote[] }) {
   const hasSeveral = new Set(votes.map(({ resource }) => resource)).size > 1;
   const isSingleNode = new Set(votes.map(({ node }) => node)).size === 1;
   return (
@@ -70,7 +64,7 @@ export function VotesTable({ votes }: { readonly votes: readonly AnyVote[] }) {
   );
 }
 
-function whyOf({ vote, holder, remainingMs, reason }: AnyVote): string {
+function whyOf({ vote, holder, remainingMs, reason }: Vote): string {
   if (vote !== "refused" || holder == null) return reason ?? LOOKS[vote].why ?? "";
   const end = remainingMs == null ? ", no TTL" : `, TTL ${formatDuration(remainingMs)}`;
   return `held by ${holder}${end}`;

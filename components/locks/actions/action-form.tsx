@@ -54,7 +54,6 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
         action={{ label: only ? label : `${label} ${targets.length.toLocaleString("en-US")}`, look }}
         templates={REASONS[verb]}
         commands={isDatabaseDown ? [] : targets.map(toCommand)}
-        retreat="Cancel"
         onAct={(reason) => onConfirm(reason, ignoresExpiry)}
       >
         <DatabaseNotice>

@@ -25,8 +25,6 @@ export const extendAnswerSchema = z.strictObject({
     }),
   ),
 });
-export type ExtendAnswer = z.infer<typeof extendAnswerSchema>;
-
 /** Extends the lock that a token holds. */
 export const extend = endpoint("POST /locks/{id}/extend", {
   summary: "Extend a lock",

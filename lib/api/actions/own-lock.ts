@@ -12,11 +12,6 @@ import { recorded } from "./record";
 import type { ReleaseAnswer } from "./release";
 import { votesOf } from "./votes";
 
-/** A command or console that holds a lock beyond one request. */
-interface LockOwner {
-  readonly context: ActionContext;
-}
-
 /** How long a decided release waits for the remaining nodes. After that it is recorded without votes. */
 const SLOW_NODES_MS_MAX = 1000;
 
@@ -38,7 +33,7 @@ type RunOutcome =
   | { readonly kind: "refused" | "outage"; readonly refusal: string; readonly reason: string };
 
 /** @throws AppError if the audit log cannot be written; no lock is held then */
-export async function acquireForRun({ context }: LockOwner, request: RunRequest): Promise<RunOutcome> {
+export async function acquireForRun(context: ActionContext, request: RunRequest): Promise<RunOutcome> {
   const { resource, ttlMs, waitMs, program, signal } = request;
   checkTtl(context, ttlMs);
   const details = { resources: [resource], ttlMs, waitMs, command: "run", program, host: hostname(), pid: process.pid };
@@ -63,7 +58,7 @@ export async function acquireForRun({ context }: LockOwner, request: RunRequest)
     return { answer, outcome: `not_acquired: ${refusal}`, details: { ...details, votes } };
   }).catch(async (error: unknown) => {
     if (lock === undefined) throw error;
-    await releaseOwnLock({ context }, lock, `run ${program}: not started`);
+    await releaseOwnLock(context, lock, `run ${program}: not started`);
     const message = "The audit log cannot be written. The program was not started.";
     throw new AppError("record_unavailable", message, { cause: error });
   });
@@ -84,7 +79,7 @@ function explainRefusal(...[refusal, votes, attempt]: Parameters<typeof reasonOf
 
 /** The release does not wait for the audit log: a database outage must not keep other clients blocked. */
 export async function releaseOwnLock(
-  { context }: LockOwner,
+  context: ActionContext,
   lock: Lock,
   reason: string,
   facts: Readonly<Record<string, unknown>> = {},

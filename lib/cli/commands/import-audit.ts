@@ -1,5 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { readSettings } from "@/lib/config";
 import { EXIT, type LocalCommand, UsageError } from "../command";
 import { plain } from "../text";
 
@@ -11,10 +12,10 @@ export const importAudit: LocalCommand = {
   async runLocally({ words: [given = ""], output, signal }) {
     const { describeDatabase, Store } = await import("@/lib/database");
     const { AUDIT_SPOOL_FOLDER, importAuditFile, listPendingFiles } = await import("@/lib/history");
-    const { readEnv, storePlaceOf } = await import("@/lib/server");
+    const { storePlaceOf } = await import("@/lib/server");
     if (!existsSync(given) || !statSync(given).isDirectory()) throw new UsageError(`Not a folder: ${plain(given)}`);
     const folder = existsSync(join(given, AUDIT_SPOOL_FOLDER)) ? join(given, AUDIT_SPOOL_FOLDER) : given;
-    const place = storePlaceOf(readEnv().config);
+    const place = storePlaceOf(readSettings().config);
     if (place.kind === "file" && !existsSync(place.path))
       throw new UsageError(`No database at ${place.path}. Set the console's REDLOCK_DATABASE_URL or --data-dir.`);
     const counts = { imported: 0, skipped: 0 };

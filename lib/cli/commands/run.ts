@@ -46,7 +46,7 @@ export const run: Command = {
     try {
       if (!(await runner.ready)) return refuse("The watchdog process failed to start.", EXIT.refused);
       const onAcquired = (lock: Lock): void => void keepExtending(session.engine, lock, ttlMs, runner);
-      const outcome = await acquireForRun(session, {
+      const outcome = await acquireForRun(session.context, {
         resource,
         ttlMs,
         waitMs,
@@ -62,7 +62,12 @@ export const run: Command = {
       }
       const exitCode = signal.aborted ? refuse("Interrupted.") : await runner.run(outcome.lock, program, args);
       const details = { command: "run", program, exitCode };
-      const released = await releaseOwnLock(session, outcome.lock, `run ${program}: exit code ${exitCode}`, details);
+      const released = await releaseOwnLock(
+        session.context,
+        outcome.lock,
+        `run ${program}: exit code ${exitCode}`,
+        details,
+      );
       if (released === "unknown") output.note("The release was not confirmed. The lock expires within its TTL.");
       return exitCode;
     } finally {

@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { readSettings } from "@/lib/config";
 import type { StorePlace } from "@/lib/database";
 import { type Arguments, EXIT, type LocalCommand, UsageError } from "../command";
 import { plain } from "../text";
@@ -48,14 +49,14 @@ async function runCopy(
   copy: (place: StorePlace, onRows: (rows: number) => void) => Promise<void>,
 ): Promise<number> {
   const { BackupError } = await import("@/lib/database");
-  const { readEnv, storePlaceOf } = await import("@/lib/server");
+  const { storePlaceOf } = await import("@/lib/server");
   let copied = 0;
   const progress = setInterval(
     () => output.note(copied === 0 ? "Working…" : `${copied} rows copied…`),
     PROGRESS_INTERVAL_MS,
   );
   try {
-    await copy(storePlaceOf(readEnv().config), (rows) => {
+    await copy(storePlaceOf(readSettings().config), (rows) => {
       if (signal.aborted) throw new Error("interrupted");
       copied += rows;
     });

@@ -198,8 +198,8 @@ async function majority(stage: Stage): Promise<void> {
       "Dave acquires the lock while Carol's is still valid: two holders. The skewed clocks agree with each other.",
     );
     const task = { port: fenced.port, isFenced: true, workMs: 0, isCareful: false };
-    await next.write(taken.id, { ...task, value: "by D" });
-    await holder.write(held.id, { ...task, value: "by C" });
+    await next.write(taken.id, task);
+    await holder.write(held.id, task);
     return;
   }
   stage.show("Dave was refused on every attempt.");

@@ -96,7 +96,7 @@ async function oversleep(stage: Stage, { resource, names, isCareful }: Sleep): P
   ]);
   const [plain, fenced] = await Promise.all([stage.ledger(PLAIN, false), stage.ledger(FENCED, true)]);
   const { id } = await sleeper.acquireFree(resource, TTL_MS, { fencing: true });
-  const task = { value: `by ${names[0]}`, workMs: WORK_MS, isCareful };
+  const task = { workMs: WORK_MS, isCareful };
   const late = [
     sleeper.write(id, { ...task, port: plain.port, isFenced: false }),
     sleeper.write(id, { ...task, port: fenced.port, isFenced: true }),
@@ -109,7 +109,7 @@ async function oversleep(stage: Stage, { resource, names, isCareful }: Sleep): P
   stage.show(`${labClientName(names[0])} checked that her lock is valid. Her process is paused before she writes.`);
   const taken = await next.acquireWhenFree(resource, TTL_MS, { fencing: true });
   stage.show(`${labClientName(names[0])}'s lock expired during the pause. ${labClientName(names[1])} now holds it.`);
-  const own = { value: `by ${names[1]}`, workMs: 0, isCareful: false };
+  const own = { workMs: 0, isCareful: false };
   await next.write(taken.id, { ...own, port: plain.port, isFenced: false });
   await next.write(taken.id, { ...own, port: fenced.port, isFenced: true });
   sleeper.resume();

@@ -8,6 +8,7 @@ import {
   type ReleaseReply,
   ROLL_CALL_CHANNEL,
 } from "@/lib/engine/redis";
+import { waitAtMost } from "../timing";
 import type { ClientNode } from "./records";
 
 /** How long a caller waits for reports. Later ones still count. */
@@ -109,23 +110,16 @@ export class Messenger {
     const message = JSON.stringify({ ...command, id, replyTo: node.clients.replyTo });
     let lastReply: ClientReply | undefined;
     let missing = 0;
-    let finish: (() => void) | undefined;
-    this.#pending.set(id, (reply) => {
-      lastReply = reply;
-      missing -= 1;
-      if (missing === 0) finish?.();
+    const replied = new Promise<void>((resolve) => {
+      this.#pending.set(id, (reply) => {
+        lastReply = reply;
+        missing -= 1;
+        if (missing === 0) resolve();
+      });
     });
     const receivers = await Promise.all(channels.map((channel) => node.clients.publish(channel, message)));
     for (const count of receivers) missing += count ?? 0;
-    if (missing > 0 && waitMs > 0) {
-      await new Promise<void>((resolve) => {
-        const cancel = this.#clock.schedule(waitMs, resolve);
-        finish = () => {
-          cancel();
-          resolve();
-        };
-      });
-    }
+    if (missing > 0 && waitMs > 0) await waitAtMost(this.#clock, waitMs, replied);
     this.#pending.delete(id);
     return { receivers, lastReply };
   }

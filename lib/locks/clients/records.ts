@@ -1,3 +1,4 @@
+import { setBounded } from "@/lib/contract";
 import {
   type ClientInfo,
   INDEX_KEY,
@@ -16,13 +17,6 @@ const PREFIXES_MAX = 100;
 const PREFIX_LENGTH_MAX = 64;
 
 export type ClientNode = Master & { readonly clients: ClientAccess };
-
-/** Sets an entry, and removes the oldest one beyond `max`. */
-export function setBounded<Value>(map: Map<string, Value>, key: string, value: Value, max: number = CLIENTS_MAX): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > max) map.delete(map.keys().next().value ?? "");
-}
 
 /** The known clients, and what they have stored on the nodes. */
 export class ClientRecords {
@@ -56,7 +50,7 @@ export class ClientRecords {
   }
 
   wantOwner(fingerprint: string, keyPrefix: string): void {
-    setBounded(this.#unreadOwners, fingerprint, keyPrefix);
+    setBounded(this.#unreadOwners, fingerprint, keyPrefix, CLIENTS_MAX);
   }
 
   /** The client of this ID, added if it is new. Null when there is no room. */
@@ -82,7 +76,7 @@ export class ClientRecords {
         const client = this.clients.get(id);
         if (client !== undefined) client.expiresAt = score;
         else if (isClientId(id) && this.#triedScores.get(node.id + id) !== score) {
-          setBounded(this.#triedScores, node.id + id, score);
+          setBounded(this.#triedScores, node.id + id, score, CLIENTS_MAX);
           this.#wantRecord(id, prefix);
         }
       }
@@ -145,13 +139,13 @@ export class ClientRecords {
       const count = (id: string): number => ids.filter((other) => other === id).length;
       const [owner] = [...ids].sort((a, b) => count(b) - count(a));
       if (owner === undefined) continue;
-      setBounded(this.owners, fingerprint, owner);
+      setBounded(this.owners, fingerprint, owner, CLIENTS_MAX);
       this.#wantRecord(owner, prefix);
     }
   }
 
   #wantRecord(id: string, keyPrefix: string): void {
-    if (isClientId(id) && !this.clients.has(id)) setBounded(this.#unreadRecords, id, keyPrefix);
+    if (isClientId(id) && !this.clients.has(id)) setBounded(this.#unreadRecords, id, keyPrefix, CLIENTS_MAX);
   }
 
   #notePrefix(prefix: string): void {

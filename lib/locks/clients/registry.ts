@@ -1,13 +1,21 @@
-import { append, escapeInvisible, type HolderClient, type LockHolding, type WaitingClient } from "@/lib/contract";
+import {
+  append,
+  escapeInvisible,
+  type HolderClient,
+  type LockHolding,
+  setBounded,
+  type WaitingClient,
+} from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";
 import type { LockRow } from "../list/row";
 import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
+import { sleep } from "../timing";
 import type { Client, Presence } from "./client";
 import type { ClientDirectory, HolderFacts } from "./directory";
 import { Messenger, type SendResult } from "./messenger";
-import { type ClientNode, ClientRecords, setBounded } from "./records";
+import { type ClientNode, ClientRecords } from "./records";
 
 const POLL_EVERY_MS = 1000;
 const PAUSE_MS_MIN = 200;
@@ -178,7 +186,7 @@ export class ClientRegistry implements ClientDirectory {
     while (!this.#isStopped && clock.now() < deadline) {
       await this.poll();
       if (![...this.records.clients.values()].some((client) => client.isUndecided && isWanted(client))) return;
-      await new Promise<void>((resolve) => clock.schedule(PAUSE_MS_MIN, resolve));
+      await sleep(clock, PAUSE_MS_MIN);
     }
   }
 

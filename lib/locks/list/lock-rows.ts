@@ -8,6 +8,7 @@ import {
   type Reader,
   SEVERITY,
   searchedTest,
+  setBounded,
   VERDICTS,
 } from "@/lib/contract";
 import type { ViewContext } from "../context";
@@ -141,12 +142,7 @@ export class LockRows {
 
   #kept(key: string, make: () => SortedRows): SortedRows {
     const list = this.#lists.get(key) ?? make();
-    this.#lists.delete(key);
-    this.#lists.set(key, list);
-    for (const oldest of this.#lists.keys()) {
-      if (this.#lists.size <= LISTS_MAX) break;
-      this.#lists.delete(oldest);
-    }
+    setBounded(this.#lists, key, list, LISTS_MAX);
     return list;
   }
 

@@ -169,7 +169,7 @@ function reasonOf(reading: NodeReading): string | null {
   return reading.type === "string" ? "a string too long for a token" : `a key of type ${reading.type}`;
 }
 
-function rounded(ms: number | null): number | null {
+export function rounded(ms: number | null): number | null {
   return ms === null ? null : Math.round(ms);
 }
 

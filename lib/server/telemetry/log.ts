@@ -1,4 +1,5 @@
-import { type Config, readEnv } from "../env";
+import { readSettings } from "@/lib/config";
+import type { Config } from "../env";
 
 type LogLevel = Config["logLevel"];
 
@@ -25,7 +26,7 @@ export function log(
   fields: Readonly<Record<string, unknown>> = {},
   cause?: unknown,
 ): void {
-  config ??= readEnv().config;
+  config ??= readSettings().config;
   if (LEVELS.indexOf(level) < LEVELS.indexOf(config.logLevel)) return;
   const time = new Date().toISOString();
   const isBrief = config.logLevel !== "debug" && isCausedByDatabase(cause);

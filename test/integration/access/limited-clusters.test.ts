@@ -1,8 +1,9 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { readSettings } from "@/lib/config";
 import { clusterSchema } from "@/lib/contract";
-import { metrics, readEnv } from "@/lib/server";
+import { metrics } from "@/lib/server";
 import { redirectToCluster } from "@/lib/server/http/cluster-pages";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
@@ -35,7 +36,7 @@ test("a read without a cluster is about the first that the person may use", asyn
 });
 
 test("a page without a cluster leads to the first that the person may use", async () => {
-  const { config } = readEnv();
+  const { config } = readSettings();
   const server = createServer((request, response) => {
     void redirectToCluster(request, response, request.url ?? "/", config);
   });

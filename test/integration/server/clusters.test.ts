@@ -2,8 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { readSettings } from "@/lib/config";
 import { type AuditList, auditListSchema, clusterListSchema, clusterSchema, lockListSchema } from "@/lib/contract";
-import { getConsole, readEnv } from "@/lib/server";
+import { getConsole } from "@/lib/server";
 import { openConsole } from "@/lib/server/console";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
@@ -58,7 +59,7 @@ test("a cluster that hangs delays no action of the other, and is shown as it is"
 });
 
 test("a cluster that hangs does not delay the start of the other", async () => {
-  const { config } = readEnv();
+  const { config } = readSettings();
   const second = await openConsole({ ...config, dataDir: join(folder, "second") });
   const ready = second.clusters.map(async (runtime) => {
     await runtime.ready;

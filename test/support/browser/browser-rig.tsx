@@ -1,6 +1,6 @@
 import { cleanup, configure, render } from "@testing-library/react";
 import { NuqsTestingAdapter } from "nuqs/adapters/testing";
-import type { ReactNode } from "react";
+import { type ComponentType, Fragment, type ReactNode } from "react";
 import { SWRConfig, unload } from "swr";
 import { vi } from "vitest";
 import { closeOverlay, Overlay } from "@/components/ui/overlay";
@@ -46,19 +46,23 @@ export function stubApi(
   return seen;
 }
 
-/**
- * Renders below what the shell gives every page, with a cache of its own: the shared one remembers for two seconds what was asked.
- *
- * @param how `cache: "shared"`: the cache that the event stream feeds; `query`: of the page's address
- */
-export function show(
-  children: ReactNode,
-  { cache = "own", query = "" }: { readonly cache?: "own" | "shared"; readonly query?: string } = {},
-) {
+interface Showing {
+  /** `shared`: the cache that the event stream feeds. */
+  readonly cache?: "own" | "shared";
+  /** Of the page's address. */
+  readonly query?: string;
+  /** Goes around the page and its dialogs. */
+  readonly Around?: ComponentType<{ readonly children: ReactNode }>;
+}
+
+/** Renders below what the shell gives every page, with a cache of its own: the shared one remembers for two seconds what was asked. */
+export function show(children: ReactNode, { cache = "own", query = "", Around = Fragment }: Showing = {}) {
   const page = (
     <NuqsTestingAdapter hasMemory searchParams={query}>
-      {children}
-      <Overlay />
+      <Around>
+        {children}
+        <Overlay />
+      </Around>
     </NuqsTestingAdapter>
   );
   if (cache === "shared") return render(page);

@@ -1,5 +1,6 @@
 import { screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
+import type { ReactNode } from "react";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ClustersProvider } from "@/components/clusters/clusters-context";
 import { HeaderFrame } from "@/components/layout/header-frame";
@@ -153,16 +154,21 @@ describe("the command palette", () => {
   });
 });
 
+function TwoClusters({ children }: { readonly children: ReactNode }) {
+  const all = ["eu", "us"].map((id) => ({ id, label: id.toUpperCase(), environment: null }));
+  return <ClustersProvider all={all}>{children}</ClustersProvider>;
+}
+
 it("on the page about all clusters finds the clusters, and reads nothing of a single one", async () => {
   const seen = stubApi({});
   navigation.path = "/clusters";
-  const all = ["eu", "us"].map((id) => ({ id, label: id.toUpperCase(), environment: null }));
   const assign = vi.spyOn(window.location, "assign").mockImplementation(() => undefined);
   show(
-    <ClustersProvider all={all}>
+    <>
       <HeaderFrame />
       <OverlayKeys />
-    </ClustersProvider>,
+    </>,
+    { Around: TwoClusters },
   );
   for (const name of [/^Help/, /^Settings/]) expect(screen.getByRole("button", { name })).toBeTruthy();
   await userEvent.click(screen.getByRole("button", { name: /^Command palette/ }));

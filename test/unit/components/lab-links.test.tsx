@@ -115,10 +115,10 @@ describe("a node whose process runs", () => {
 });
 
 describe("the TTL of a key", () => {
-  it("drains between two looks at its node, and is full for a key without an end", () => {
-    const shareAt = (atMs: number) => sceneOf(RUN, atMs).nodes[0]?.keys[0]?.expiry;
-    expect(shareAt(120)).toEqual({ leftMs: 6000, share: 0.75 });
-    expect(shareAt(200)).toEqual({ leftMs: 5920, share: 0.74 });
+  it("drains between two looks at its node, and is none for a key without an end", () => {
+    const expiryAt = (atMs: number) => sceneOf(RUN, atMs).nodes[0]?.keys[0]?.expiry;
+    expect(expiryAt(120)).toEqual({ leftMs: 6000 });
+    expect(expiryAt(200)).toEqual({ leftMs: 5920 });
     const endless = RUN.events.map((event) =>
       event.kind === "node" ? { ...event, keys: event.keys.map((key) => ({ ...key, expiry: null })) } : event,
     );

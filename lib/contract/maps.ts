@@ -10,3 +10,10 @@ export function append<Item, Key>(groups: Map<Key, Item[]>, key: Key, item: Item
   if (group === undefined) groups.set(key, [item]);
   else group.push(item);
 }
+
+/** Sets an entry, and removes the oldest one beyond `max`. */
+export function setBounded<Value>(map: Map<string, Value>, key: string, value: Value, max: number): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > max) map.delete(map.keys().next().value ?? "");
+}
