@@ -3,17 +3,11 @@ import type { Cluster } from "./cluster-answer";
 import type { DoubleHolder } from "./incidents";
 
 /** The rows of a page, and how many locks there are. */
-export interface PageNow extends Pick<LockList, "confirmed" | "possible" | "confirmedCounts"> {
+export interface PageNow extends Omit<LockList, "readAt" | "locks" | "nextCursor" | "scan"> {
   /** Number of rows before the first one. */
   readonly offset: number;
   /** Ids of the rows from there on, in order. */
   readonly ids: readonly string[];
-  /** How many fit the filter, and how many there are without it. */
-  readonly total: number;
-  readonly counts: LockList["counts"];
-  readonly noExpiry: number;
-  readonly possibleNoExpiry?: number;
-  readonly problems: number;
 }
 
 /**

@@ -1,14 +1,7 @@
-interface ShardedNode {
-  readonly state: string;
-  readonly shards?: readonly {
-    readonly address: string;
-    readonly problem: string | null;
-    readonly isClusterDown?: true | undefined;
-  }[];
-}
+import type { ClusterNode } from "./cluster-answer";
 
 /** A headline that names the failed shards: the node's name may be the address of a healthy member. Undefined unless a shard is unread. */
-export function describeShardOutage(node: ShardedNode | undefined): string | undefined {
+export function describeShardOutage(node: Pick<ClusterNode, "state" | "shards"> | undefined): string | undefined {
   const unread = node?.shards?.filter(({ problem }) => problem !== null) ?? [];
   if (unread.length === 0) return undefined;
   const failed = unread.filter(({ isClusterDown }) => !isClusterDown).map(({ address }) => address);
