@@ -16,6 +16,15 @@ export function trackWait(engine: Engine, resources: readonly string[], settings
   return () => void engine.waits.delete(wait);
 }
 
+/** For the first release of a lock that is no longer valid. */
+export function reportIfLate(holding: Holding): void {
+  const { identity, lockNodes, lines } = holding.engine;
+  if (identity === undefined || lines.isClosed || !holding.isOverdue) return;
+  const { label = null, intent = null } = holding.settings;
+  const fingerprint = identity.fingerprint(holding.token);
+  identity.recordLateRelease({ nodes: lockNodes, resources: holding.resources, label, intent, fingerprint });
+}
+
 /** Builds reports on request from lists that the engine already has, so that a lock pays nothing for them. */
 export class EngineActivity implements Activity {
   readonly #engine: Engine;
@@ -48,6 +57,11 @@ export class EngineActivity implements Activity {
   waits(): readonly WaitReport[] {
     const now = this.#engine.clock.now();
     return Array.from(this.#engine.waits, ({ since, ...wait }) => ({ waitingMs: Math.round(now - since), ...wait }));
+  }
+
+  overruns(): ReturnType<Activity["overruns"]> {
+    const ended = this.#engine.running.holdings().filter((holding) => holding.remaining() === 0 && holding.isOverdue);
+    return ended.map((holding) => holding.engine.lockNodes);
   }
 
   requestRelease(

@@ -24,6 +24,8 @@ export interface Identity {
   attach(activity: Activity): void;
   /** This client now holds a lock whose token may name another one. Called after `takeOver` and each later extension. Must not throw. */
   recordTakeover(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
+  /** The holder is releasing a lock whose validity has ended. Called once per lock. Must not throw. */
+  recordLateRelease(release: LateRelease): void;
   /** Null when the holder is not identified. */
   findHolder(resource: string, fingerprint: Fingerprint, nodes: readonly LockNode[]): Promise<HolderClient | null>;
 }
@@ -45,6 +47,10 @@ export interface HoldReport extends CallReport {
   readonly releaseRequestedMsAgo: number | null;
 }
 
+export interface LateRelease extends CallReport {
+  readonly fingerprint: Fingerprint;
+}
+
 /** One waiting call. */
 export interface WaitReport extends CallReport {
   readonly waitingMs: number;
@@ -56,6 +62,8 @@ export interface Activity {
   holds(): readonly HoldReport[];
   /** Longest wait first. */
   waits(): readonly WaitReport[];
+  /** The nodes of each lock that has ended while its `using` function still runs. */
+  overruns(): readonly (readonly LockNode[])[];
   /** Aborts the holder's signal, and releases nothing. `resource` guards against two tokens with one fingerprint. */
   requestRelease(
     fingerprint: string,

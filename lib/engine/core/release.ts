@@ -1,3 +1,4 @@
+import { reportIfLate } from "./activity";
 import type { BreakerNode } from "./breaker";
 import type { Engine } from "./engine";
 import type { Holding } from "./lock";
@@ -15,6 +16,7 @@ import type { Token } from "./units";
 export function releaseEverywhere(engine: Engine, key: LockKey, holding: Holding | null): Promise<ReleaseOutcome> {
   if (holding === null) return sendRelease(engine, new ReleasePoll(engine, key, null, false));
   const isValid = holding.markReleased();
+  if (!isValid && !holding.cancellation.isCancelled) reportIfLate(holding);
   holding.cancellation.cancel();
   holding.releasing ??= sendRelease(engine, new ReleasePoll(engine, holding, holding, isValid));
   engine.cancellations.letGo(holding);

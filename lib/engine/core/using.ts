@@ -68,6 +68,10 @@ export class RunningFunctions {
     return this.#runs.has(holding);
   }
 
+  holdings(): readonly Holding[] {
+    return [...this.#runs.keys()];
+  }
+
   async whenEnded(): Promise<void> {
     await Promise.all(this.#runs.values());
   }

@@ -122,6 +122,28 @@ test("a report that is too large keeps its total, and any one lock can still be 
   });
 });
 
+test("a late release is reported once, with full key names, and only to the lock's server", async () => {
+  const redlock = create("late", connect({ keyPrefix: "app:" }));
+  const other = await startRedisServers(1);
+  onTestFinished(() => other.stop());
+  const [elsewhere] = other.servers as [TestServer];
+  await waitForSubscription(
+    (await create("late", connect({ port: elsewhere.port })).acquire(["held"], 60_000)).value,
+    elsewhere.client,
+  );
+  await (await redlock.acquire(["prompt"], 60_000)).release();
+  const lock = await redlock.acquire(["slow"], 500, { retryCount: -1 });
+  const channel = clientChannel((await waitForSubscription(lock.value, connect({ keyPrefix: "app:" }))).id);
+  await expect.poll(() => server.client.exists("app:slow"), PATIENT).toBe(0);
+  expect(await ask(channel, { kind: "report" })).toMatchObject({ holds: [], lateReleases: [] });
+  await lock.release();
+  await lock.release();
+  expect(await ask(channel, { kind: "report" })).toMatchObject({
+    lateReleases: [{ resources: ["app:slow"], fingerprint: fingerprintOf(lock.value) }],
+  });
+  expect(await ask(channel, { kind: "report" }, elsewhere)).toMatchObject({ holdCount: 1, lateReleases: [] });
+});
+
 test("a takeover changes the holder", async () => {
   const [giver, taker] = [create("giver"), create("taker")];
   const lock = await giver.acquire(["moved"], 60_000);

@@ -3,6 +3,7 @@ import type {
   Fingerprint,
   HolderClient,
   Identity,
+  LateRelease,
   LockIntent,
   LockKey,
   LockNode,
@@ -61,6 +62,10 @@ export class EngineIdentity implements Identity {
       presences?.cover(this.client, ttlMs);
       void presences?.host.send("SET", key, this.client.info.id, "PX", Math.ceil(ttlMs) + RECORD_MARGIN_MS);
     }
+  }
+
+  recordLateRelease({ nodes, ...release }: LateRelease): void {
+    for (const node of nodes) findPresences(node)?.recordLateRelease(this.client, release);
   }
 
   async findHolder(

@@ -1,3 +1,4 @@
+import type { LateRelease } from "@/lib/engine/core";
 import { hasAnswered } from "../connection/connection-reason";
 import { isDenied } from "../connection/denial";
 import { WRITE_CLIENT } from "../lua/scripts.generated";
@@ -25,6 +26,13 @@ const LOSSES_MAX = 2;
 
 const RETRY_TICKS_MAX = 8;
 
+const LATE_RELEASE_KEPT_MS = 90_000;
+
+/** Every reply to the roll call repeats them. */
+const LATE_RELEASES_MAX = 100;
+
+type Release = Omit<LateRelease, "nodes">;
+
 /** The clients of this process that are announced on one node. */
 export class Presences {
   readonly host: IdentityHost;
@@ -38,6 +46,12 @@ export class Presences {
   /** Makes the client's record outlive a lock with this TTL. Usually sends nothing. */
   cover(client: ProcessClient, ttlMs: number): void {
     if (!this.#isClosed) (this.#byClient.get(client) ?? this.#add(client)).cover(ttlMs);
+  }
+
+  /** Also announces a client whose record has expired since its last lock. */
+  recordLateRelease(client: ProcessClient, release: Release): void {
+    this.cover(client, 1);
+    this.#byClient.get(client)?.recordLateRelease(release);
   }
 
   /** After a reconnect or flush: the server may have lost the records. */
@@ -74,6 +88,7 @@ export class Presence {
   #subscription: ClientRecord["subscription"] = "pending";
   #runId: string | null = null;
   #unsubscribes: (() => void)[] = [];
+  readonly #lateReleases: (Release & { readonly at: number })[] = [];
   #refusals = 0;
   #retryInTicks = 0;
   #hasEnded = false;
@@ -91,6 +106,17 @@ export class Presence {
     this.#coveredTtlMs = ttlMs + REFRESH_MS;
     this.#keepUntil(performance.now() + ttlMs + RECORD_MARGIN_MS);
     void this.announce();
+  }
+
+  recordLateRelease(release: Release): void {
+    if (this.#lateReleases.push({ ...release, at: performance.now() }) > LATE_RELEASES_MAX) this.#lateReleases.shift();
+  }
+
+  listLateReleases(): (Release & { readonly releasedMsAgo: number })[] {
+    const now = performance.now();
+    return this.#lateReleases
+      .filter(({ at }) => now - at <= LATE_RELEASE_KEPT_MS)
+      .map(({ at, ...release }) => ({ ...release, releasedMsAgo: Math.round(now - at) }));
   }
 
   /** Subscribes only after the reply, so that the first vote does not share its time with a new connection. */
@@ -199,7 +225,8 @@ export class Presence {
   #tick(): void {
     this.#coveredTtlMs = 0;
     this.#retryInTicks -= 1;
-    if (performance.now() > this.#expiresAt) this.#end();
+    if (performance.now() > this.#expiresAt - 2 * REFRESH_MS && this.#client.isOverrunning(this.host)) this.cover(1);
+    else if (performance.now() > this.#expiresAt) this.#end();
     // A client that holds nothing tries again with its next lock.
     else if (!this.#client.isHolding(this.host)) return;
     else if (this.#hasWriteFailed) void this.announce();

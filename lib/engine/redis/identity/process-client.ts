@@ -22,6 +22,10 @@ import {
 /** Handled requests are remembered, since each of the client's connections to a server delivers them. */
 const HANDLED_MAX = 256;
 
+/** The shares of a message for holds and for waits, and for each of the two short lists. */
+const LONG_LIST_SHARE = 0.32;
+const SHORT_LIST_SHARE = 0.16;
+
 const PROCESS_SEED = randomUUID();
 
 const clients = new Map<string, WeakRef<ProcessClient>>();
@@ -72,6 +76,12 @@ export class ProcessClient {
     );
   }
 
+  isOverrunning(host: IdentityHost): boolean {
+    return this.#listEngines().some((engine) =>
+      engine.overruns().some((nodes) => nodes.some((node) => findPresences(node)?.host === host)),
+    );
+  }
+
   /** @returns null when no reply is due */
   handle(request: ClientRequest, server: string): ClientReply | null {
     const delivery = `${request.id} ${server}`;
@@ -112,25 +122,38 @@ export class ProcessClient {
     const waits = engines.flatMap((engine) => locate(engine.waits(), server, resource));
     holds.sort((a, b) => b.call.heldMs - a.call.heldMs);
     waits.sort((a, b) => b.call.waitingMs - a.call.waitingMs);
-    const hosts = [...this.presences].map(({ host }) => host).filter((host) => host.server() === server);
-    const keyspaces = new Map(hosts.map((host) => [`${host.database} ${host.keyPrefix}`, host]));
+    const presences = [...this.presences].filter(({ host }) => host.server() === server);
+    const keyspaces = new Map(presences.map(({ host }) => [`${host.database} ${host.keyPrefix}`, host]));
+    const lateReleases = presences
+      .flatMap((presence) => presence.listLateReleases().map((call) => ({ call, host: presence.host })))
+      .filter(({ call, host }) => hasKey(call, host, resource))
+      .sort((a, b) => b.call.releasedMsAgo - a.call.releasedMsAgo);
     return {
       kind: "report",
       id,
       client: this.info,
-      keyspaces: truncate([...keyspaces.values()], ({ database, keyPrefix }) => ({ database, keyPrefix })),
-      holds: truncate(holds, ({ call, host }) => ({
+      keyspaces: truncate([...keyspaces.values()], SHORT_LIST_SHARE, ({ database, keyPrefix }) => ({
+        database,
+        keyPrefix,
+      })),
+      holds: truncate(holds, LONG_LIST_SHARE, ({ call, host }) => ({
         ...describeCall(call, host),
         fingerprint: call.fingerprint,
         heldMs: Math.round(call.heldMs),
         canRequestRelease: call.canRequestRelease,
         releaseRequestedMsAgo: call.releaseRequestedMsAgo && Math.round(call.releaseRequestedMsAgo),
       })),
-      waits: truncate(waits, ({ call, host }) => ({
+      waits: truncate(waits, LONG_LIST_SHARE, ({ call, host }) => ({
         ...describeCall(call, host),
         waitingMs: Math.round(call.waitingMs),
         isFair: call.isFair,
       })),
+      // Reversed twice, so that the newest are kept.
+      lateReleases: truncate(lateReleases.reverse(), SHORT_LIST_SHARE, ({ call, host }) => ({
+        ...describeCall(call, host),
+        fingerprint: call.fingerprint,
+        releasedMsAgo: call.releasedMsAgo,
+      })).reverse(),
       holdCount: holds.length,
       waitCount: waits.length,
     };
@@ -145,13 +168,16 @@ function locate<Call extends HoldReport | WaitReport>(
 ): { call: Call; host: IdentityHost }[] {
   return calls.flatMap((call) => {
     const host = call.nodes.map((node) => findPresences(node)?.host).find((one) => one?.server() === server);
-    if (host === undefined) return [];
-    return key === undefined || call.resources.some((name) => host.keyPrefix + name === key) ? [{ call, host }] : [];
+    return host !== undefined && hasKey(call, host, key) ? [{ call, host }] : [];
   });
 }
 
+function hasKey({ resources }: Pick<HoldReport, "resources">, host: IdentityHost, key: string | undefined): boolean {
+  return key === undefined || resources.some((name) => host.keyPrefix + name === key);
+}
+
 function describeCall(
-  { resources, label, intent }: HoldReport | WaitReport,
+  { resources, label, intent }: Pick<HoldReport, "resources" | "label" | "intent">,
   { database, keyPrefix }: IdentityHost,
 ): ReportedCall {
   return {
@@ -162,9 +188,9 @@ function describeCall(
   };
 }
 
-/** Keeps the entries that fit into one of a report's three lists. */
-function truncate<Item, Entry>(items: readonly Item[], describe: (item: Item) => Entry): Entry[] {
-  let bytesLeft = MESSAGE_LENGTH_MAX * 0.32;
+/** Keeps the entries that fit into a list's share of the message. */
+function truncate<Item, Entry>(items: readonly Item[], share: number, describe: (item: Item) => Entry): Entry[] {
+  let bytesLeft = MESSAGE_LENGTH_MAX * share;
   return items
     .slice(0, ENTRIES_MAX)
     .map(describe)

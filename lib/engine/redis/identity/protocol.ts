@@ -126,7 +126,7 @@ export interface ClientReport {
   readonly keyspaces: readonly Keyspace[];
   readonly holds: readonly ReportedHold[];
   readonly waits: readonly ReportedWait[];
-  /** Those of the last minute. Earlier clients leave it out. */
+  /** Those of the last 90 seconds; the newest if there are too many. Earlier clients leave it out. */
   readonly lateReleases?: readonly ReportedLateRelease[];
   /** Totals, which exceed the lengths of truncated lists. */
   readonly holdCount: number;

@@ -7,6 +7,7 @@ import {
   type CallSettings,
   type Fingerprint,
   type Identity,
+  type LateRelease,
   LockLostError,
   nodeId,
   RedlockEngine,
@@ -36,6 +37,7 @@ function setUp(overrides: Partial<Identity> = {}): Rig {
       activity = attached;
     },
     recordTakeover: () => {},
+    recordLateRelease: () => {},
     findHolder: async () => null,
     ...overrides,
   };
@@ -114,6 +116,54 @@ describe("reports", () => {
       expect((await inspection).holder).toEqual({ fingerprint: fingerprint(lock.token) });
     },
   );
+});
+
+describe("late releases", () => {
+  function setUpRecording(): Rig & { readonly late: LateRelease[] } {
+    const late: LateRelease[] = [];
+    return { ...setUp({ recordLateRelease: (release) => void late.push(release) }), late };
+  }
+
+  it("records the first release of an expired lock at the call, also when no node responds", async () => {
+    const { redlock, clock, servers, late } = setUpRecording();
+    const lock = await redlock.acquire(["a"], 3000, { label: "job 7" });
+    await clock.advance(5000);
+    expect(late).toEqual([]);
+    for (const server of servers) server.stop();
+    const releasing = lock.release();
+    expect(late).toMatchObject([{ resources: ["a"], label: "job 7", fingerprint: fingerprint(lock.token) }]);
+    expect((await releasing).kind).toBe("unknown");
+    await lock.release();
+    expect(late).toHaveLength(1);
+  });
+
+  it("records the end of a function that outlasted its lock, which is an overrun until then", async () => {
+    const { redlock, activity, clock, late } = setUpRecording();
+    const run = redlock.using(["a"], 1000, { maxExtensions: 1 }, async () => {
+      expect(activity.overruns()).toEqual([]);
+      await clock.advance(5000);
+      expect([activity.overruns().length, late.length]).toEqual([1, 0]);
+      throw new Error("failed");
+    });
+    await expect(run).rejects.toThrow("failed");
+    expect([activity.overruns().length, late.length]).toEqual([0, 1]);
+  });
+
+  it("ignores a repeated, a detached and a promptly released lost lock", async () => {
+    const { redlock, activity, clock, servers, late } = setUpRecording();
+    const repeated = await redlock.acquire(["repeated"], 1000);
+    const detached = await redlock.acquire(["detached"], 1000);
+    const lost = await redlock.acquire(["lost"], 1000);
+    detached.detach();
+    for (const { store } of servers) store.delete("lost");
+    expect(await activity.verify(fingerprint(lost.token))).toBe("lost");
+    await lost.release();
+    for (const server of servers) server.stop();
+    expect((await repeated.release()).kind).toBe("unknown");
+    await clock.advance(5000);
+    for (const lock of [repeated, detached, lost]) await lock.release();
+    expect(late).toEqual([]);
+  });
 });
 
 describe("a release request", () => {
