@@ -49,8 +49,8 @@ export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster
           No locks yet
         </h2>
         <p className="mt-1 max-w-prose">
-          {cluster.n} embedded Redis nodes are running. Start the demonstration clients: one crashes, one hangs and two
-          deadlock. Resolve each from this page.
+          {cluster.n} embedded Redis nodes are running. Start the demonstration clients: one crashes, one hangs, two
+          deadlock and two outlast their TTL. This page shows what to do about each.
         </p>
       </div>
       <DemonstrationButton cluster={cluster} isProminent />

@@ -5,7 +5,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Redlock, type RedlockSettings } from "@/lib/engine/package";
 
 export interface ServiceTask {
-  readonly name: "checkout-api" | "invoice-worker" | "report-builder" | "payment-service" | "refund-service";
+  readonly name:
+    | "checkout-api"
+    | "invoice-worker"
+    | "report-builder"
+    | "payment-service"
+    | "refund-service"
+    | "mail-worker";
   readonly urls: readonly string[];
   readonly settings: RedlockSettings;
   /** The longest TTL that it may request. */
@@ -28,8 +34,9 @@ async function repeat(job: () => Promise<unknown>): Promise<never> {
   }
 }
 
-function runJob(resource: string, label: string, durationMs: number): Promise<void> {
-  return redlock.using([resource], ttlMs, { label }, (signal) => sleep(durationMs, undefined, { signal }));
+function runJob(resource: string, label: string, durationMs: number, jobTtlMs = ttlMs): Promise<void> {
+  const work = (signal: AbortSignal): Promise<void> => sleep(durationMs, undefined, { signal });
+  return redlock.using([resource], Math.min(jobTtlMs, ttlMs), { label }, work);
 }
 
 function waitForAbort(signal: AbortSignal): Promise<unknown> {
@@ -41,8 +48,9 @@ function serveCheckouts(): Promise<unknown> {
   return Promise.all([
     repeat(() => runJob(`orders:${randomInt(1000, 1040)}`, "place order", randomInt(1500, 4500))),
     repeat(() => runJob("stock:9981", "reserve stock", randomInt(500, 1500))),
-    repeat(() => runJob(REPORT, "add sale", 100)),
-    ...INVOICES.map((invoice) => repeat(() => runJob(invoice, "add line item", 100))),
+    repeat(() => runJob(`cart:${randomInt(10_000, 100_000)}:lock`, "update cart", randomInt(350, 700), 5000)),
+    repeat(() => runJob(REPORT, "add sale", 400)),
+    ...INVOICES.map((invoice) => repeat(() => runJob(invoice, "add line item", 400))),
   ]);
 }
 
@@ -56,6 +64,18 @@ async function renderInvoices(): Promise<void> {
 /** Hangs like a query without a timeout, while the engine keeps extending the lock. */
 function buildReport(): Promise<unknown> {
   return redlock.using([REPORT], ttlMs, { label: "query sales warehouse" }, waitForAbort);
+}
+
+/** The TTL is shorter than the work and is never extended, so the other worker starts before this one has finished. */
+async function sendNewsletter(): Promise<void> {
+  const lock = await redlock.acquire(["newsletter:weekly"], Math.min(3000, ttlMs), { label: "send newsletter" });
+  await sleep(5000);
+  await lock.release();
+}
+
+/** Healthy. Several services share a few customers, so some of them wait. */
+function updateCustomers(label: string): Promise<never> {
+  return repeat(() => runJob(`customers:${randomInt(301, 307)}`, label, randomInt(400, 1600), 10_000));
 }
 
 /** Two transfers in opposite directions deadlock. */
@@ -74,8 +94,10 @@ const SERVICES: Record<ServiceTask["name"], () => Promise<unknown>> = {
   "checkout-api": serveCheckouts,
   "invoice-worker": renderInvoices,
   "report-builder": buildReport,
-  "payment-service": () => transfer("accounts:1001", "accounts:1002", "payment 7731"),
+  "payment-service": () =>
+    Promise.all([transfer("accounts:1001", "accounts:1002", "payment 7731"), updateCustomers("save card")]),
   "refund-service": () => transfer("accounts:1002", "accounts:1001", "refund 518"),
+  "mail-worker": () => Promise.all([repeat(sendNewsletter), updateCustomers("record delivery")]),
 };
 
 // The only message is the request to stop.

@@ -15,6 +15,8 @@ const SERVICES: readonly ServiceTask["name"][] = [
   "refund-service",
   "checkout-api",
   "checkout-api",
+  "mail-worker",
+  "mail-worker",
 ];
 /** A hung node or client must not block `stop`. */
 const STOP_TIMEOUT_MS = 2000;
@@ -32,7 +34,7 @@ interface DemonstrationOptions {
   readonly nodeTimeoutMs: number | undefined;
 }
 
-/** Runs client processes on the embedded nodes: healthy ones, one that crashes, one that hangs and two that deadlock. */
+/** Runs client processes on the embedded nodes: healthy ones, one that crashes, one that hangs, two that deadlock and two that outlast their TTL. */
 export class Demonstration {
   readonly #options: DemonstrationOptions;
   readonly #program = programFile(".next/demonstration-client.mjs");

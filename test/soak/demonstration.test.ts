@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { causeListSchema, clientListSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
+import { causeListSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
 import { bundleDemonstrationClient } from "../../lib/setup/bundle.mjs";
 import { callApi, dataOf } from "../support/console/api";
 import { startConsoleForFile } from "../support/console/api-console";
@@ -14,7 +14,10 @@ const ACCOUNTS = ["accounts:1001", "accounts:1002"];
 
 const readLock = (resource: string) => dataOf(callApi(`locks/${resourceIdOf(resource)}`), lockDetailSchema);
 const listLocks = async () => (await dataOf(callApi("locks"), lockListSchema)).locks.map(({ resource }) => resource);
-const listIssues = async () => (await dataOf(callApi("causes"), causeListSchema)).causes.map(({ kind }) => kind);
+const listKinds = async (): Promise<string[]> =>
+  (await dataOf(callApi("causes"), causeListSchema)).causes.map(({ kind }) => kind);
+/** Without the mail workers' issue, which no action resolves. */
+const listIssues = async () => (await listKinds()).filter((kind) => kind !== "expiring");
 const readAdvice = async (resources: string[]) =>
   (await Promise.all(resources.map(readLock))).map(({ advice }) => advice?.action).sort();
 
@@ -48,20 +51,21 @@ test("following the advice resolves the crashed holder, the hung holder and the 
     expect(() => process.kill(Number(holder?.client?.pid), 0)).toThrow("ESRCH");
     await post(`locks/${id}/force-expire`, body);
   }
-  const listBusyClients = async () => {
-    const { clients } = await dataOf(callApi("clients"), clientListSchema);
-    return clients.filter(({ holds, waits }) => holds + waits > 0).map(({ name }) => name);
-  };
-  await expect.poll(listBusyClients, POLL).toEqual(["checkout-api", "checkout-api"]);
+  const listHolders = async () =>
+    (await Promise.all([...INVOICES, REPORT, ...ACCOUNTS].map(readLock))).flatMap(({ holder }) =>
+      holder === null || holder.client?.name === "checkout-api" ? [] : [holder.client?.name],
+    );
+  await expect.poll(listHolders, POLL).toEqual([]);
   await expect.poll(listIssues, POLL).toEqual([]);
 });
 
 test("stopping leaves no process and no lock, including those of the crashed holder", { timeout: 60_000 }, async () => {
   await setRunning(false);
   await setRunning(true);
-  await expect.poll(countProcesses, POLL).toBe(5);
+  await expect.poll(countProcesses, POLL).toBe(7);
   await expect.poll(listLocks, POLL).toEqual(expect.arrayContaining([...INVOICES, REPORT, ...ACCOUNTS]));
   await setRunning(false);
   expect(countProcesses()).toBe(0);
-  for (const resource of [...INVOICES, REPORT, ...ACCOUNTS]) expect((await readLock(resource)).verdict).toBe("free");
+  for (const resource of [...INVOICES, REPORT, ...ACCOUNTS, "newsletter:weekly"])
+    expect((await readLock(resource)).verdict).toBe("free");
 });
