@@ -43,10 +43,15 @@ export const ruleBodySchema = z
     kind: z.enum(RULE_KINDS),
     expectedHoldMs: holdSchema.nullish(),
     runbookUrl: runbookSchema.nullish(),
+    intent: intentSchema.nullish(),
   })
   .refine((rule) => rule.kind === "locks" || (rule.expectedHoldMs ?? rule.runbookUrl ?? null) === null, {
     path: ["kind"],
     message: "only a rule for locks can have an expected hold time or a runbook",
+  })
+  .refine((rule) => rule.kind === "locks" || (rule.intent ?? null) === null, {
+    path: ["intent"],
+    message: "only a rule for locks can have an intent",
   });
 
 export const ruleListSchema = z.strictObject({

@@ -52,10 +52,10 @@ export const saveRule = endpoint("POST /rules", {
   changes: BY_PATTERN,
   body: ruleBodySchema,
   answer: ruleListSchema,
-  async run({ body: { pattern, kind, expectedHoldMs = null, runbookUrl = null } }, context: ActionContext) {
+  async run({ body: { pattern, kind, expectedHoldMs = null, runbookUrl = null, intent } }, context: ActionContext) {
     const { cluster, caller } = context;
     checkPattern(pattern, caller);
-    const details = { id: cluster.newId(), pattern, kind, expectedHoldMs, runbookUrl };
+    const details = { id: cluster.newId(), pattern, kind, expectedHoldMs, runbookUrl, ...(intent && { intent }) };
     return recorded(context, { action: "rule.saved", target: pattern, details }, async () => {
       const rule = { ...details, author: caller.actor, time: Math.round(cluster.wallClock()) };
       if (!(await cluster.storedRules.save(rule).catch(reportUnavailable))) {

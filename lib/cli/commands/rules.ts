@@ -6,6 +6,8 @@ import { findSimilarKeys } from "../similar-keys";
 import { durationOf, plain, table, time } from "../text";
 import { readingDone } from "./list";
 
+const INTENTS = ["leader", "expire"] as const;
+
 export const rules: Command = {
   isRead: ([verb = "list"]) => verb === "list",
   takes: "[list | add PATTERN | remove PATTERN] …",
@@ -13,6 +15,7 @@ export const rules: Command = {
   options: {
     "not-locks": { type: "boolean", help: "add: the matching keys are not locks" },
     "expected-hold": { type: "string", takes: "TIME", help: "add: a longer hold is stuck, such as 10m" },
+    intent: { type: "string", takes: "leader|expire", help: "add: the locks are held by a leader, or left to expire" },
     runbook: { type: "string", takes: "URL", help: "add: link shown with the locks, their issues and alerts" },
     yes: { type: "boolean", help: "add: save without checking which locks match" },
   },
@@ -37,6 +40,9 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
   const hold = values["expected-hold"];
   const expectedHoldMs = hold === undefined ? null : durationOf("expected-hold", hold, 0);
   const runbookUrl = typeof values.runbook === "string" ? values.runbook : null;
+  const intent = INTENTS.find((each) => each === values.intent);
+  if (intent === undefined && values.intent !== undefined)
+    throw new UsageError('--intent must be "leader" or "expire".');
   if (values.yes !== true) {
     await session.inventory.start();
     await readingDone(session, output, signal);
@@ -53,7 +59,7 @@ async function addRule(pattern: string, { values, output, signal }: Arguments, s
   }
   if (signal.aborted) return EXIT.refused;
   const replaced = session.context.cluster.rules.all.find((rule) => rule.pattern === pattern);
-  const list = await session.call("POST /rules", { body: { pattern, kind, expectedHoldMs, runbookUrl } });
+  const list = await session.call("POST /rules", { body: { pattern, kind, expectedHoldMs, runbookUrl, intent } });
   const saved = list.rules.find((rule) => rule.pattern === pattern);
   if (saved !== undefined) {
     const effect = kind === "locks" ? "are now confirmed locks" : "are no longer listed";
@@ -70,6 +76,7 @@ function buildUndoWords({ id, pattern }: Rule, replaced: Rule | undefined): stri
   const words = ["add", pattern, "--yes"];
   if (replaced.kind === "not_locks") words.push("--not-locks");
   if (replaced.expectedHoldMs !== null) words.push("--expected-hold", `${replaced.expectedHoldMs}ms`);
+  if (replaced.intent !== undefined) words.push("--intent", replaced.intent);
   if (replaced.runbookUrl !== null) words.push("--runbook", replaced.runbookUrl);
   return words;
 }
@@ -87,17 +94,18 @@ async function noteNoMatch(
 }
 
 function printRules(list: RuleList, output: Output): number {
-  const rows = list.rules.map(({ pattern, kind, expectedHoldMs, author, runbookUrl }) => [
+  const rows = list.rules.map(({ pattern, kind, expectedHoldMs, intent, author, runbookUrl }) => [
     readableKey(pattern),
     kind === "locks" ? "locks" : "not locks",
     expectedHoldMs === null ? "" : time(expectedHoldMs),
+    intent ?? "",
     author,
     runbookUrl ?? "",
   ]);
   output.answer(list, () => {
     if (rows.length === 0) output.note("No rules.");
     else
-      for (const line of table([["PATTERN", "KIND", "EXPECTED HOLD", "AUTHOR", "RUNBOOK"], ...rows]))
+      for (const line of table([["PATTERN", "KIND", "EXPECTED HOLD", "INTENT", "AUTHOR", "RUNBOOK"], ...rows]))
         output.print(line);
   });
   for (const { pattern, warning } of list.rules)

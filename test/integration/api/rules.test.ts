@@ -68,6 +68,16 @@ test("a rule makes any key a lock that is stuck after its expected hold time, wi
   expect(await detail("jobs:1")).toMatchObject({ stuck: false, hasBaseline: true });
 });
 
+test("a rule for locks stores and audits an intent", async () => {
+  const call = await actAsAdmin();
+  const body = { pattern: "slots:*", kind: "locks", intent: "expire" } as const;
+  expect((await call("POST /rules", { body })).rules).toContainEqual(expect.objectContaining(body));
+  expect((await recorded())[0]).toMatchObject({ action: "rule.saved", details: body });
+  await expect(call("POST /rules", { body: { ...body, kind: "not_locks" } })).rejects.toThrow("only a rule for locks");
+  const { rules } = await call("POST /rules", { body: { ...body, intent: null } });
+  expect(rules.find(({ pattern }) => pattern === body.pattern)).not.toHaveProperty("intent");
+});
+
 test("a preview does not let a viewer search key names", async () => {
   await server("a").client.set("profile:ann", "some text");
   const caller = createCaller({ name: "vic", role: "viewer", patterns: null, clusters: null });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Rule, suggestPattern } from "@/lib/contract";
+import { type Rule, ruleBodySchema, suggestPattern } from "@/lib/contract";
 import { isPatternWithin, LockRules } from "@/lib/locks";
 import { globMatcher } from "@/lib/masters/layouts";
 
@@ -10,6 +10,16 @@ function createRule(pattern: string): Rule {
 test("the most specific rule applies", () => {
   const rules = new LockRules(["*", "a:*", "a:*:lock", "a:1*", "a:1"].map((pattern) => createRule(pattern)));
   expect(["b", "a:2", "a:1:lock", "a:1"].map((name) => rules.match(name)?.id)).toEqual(["*", "a:*", "a:*:lock", "a:1"]);
+});
+
+test.each([
+  ["locks", "leader", true],
+  ["locks", "expire", true],
+  ["locks", "forever", false],
+  ["not_locks", "expire", false],
+  ["not_locks", null, true],
+])("a rule of kind %s accepts the intent %s: %s", (kind, intent, expected) => {
+  expect(ruleBodySchema.safeParse({ pattern: "a:*", kind, intent }).success).toBe(expected);
 });
 
 test.each([
