@@ -44,9 +44,9 @@ const WORDS = {
 type AlertLock = StoredAlert["locks"][number];
 type Kind = keyof typeof WORDS;
 
-/** Deadlocks and absent clients are `stuck` alerts, so that filters, silences and metrics for stuck locks cover them. */
+/** Deadlocks, absent clients and crash loops are `stuck` alerts, so that filters, silences and metrics for stuck locks cover them. */
 const CAUSE_KINDS: Readonly<Record<Kind, readonly Cause["kind"][]>> = {
-  stuck: ["deadlock", "client", "stuck"],
+  stuck: ["deadlock", "client", "crash_loop", "stuck"],
   no_expiry: ["no_expiry"],
 };
 
@@ -135,6 +135,7 @@ function describeCritical(issue: Issue, itemsMax: number): Cause {
 function formatTitle(kind: Kind, cause: Cause): string {
   const names = shownName(cause.names ?? "");
   if (cause.kind === "deadlock") return `Possible deadlock: ${names}`;
+  if (cause.kind === "crash_loop") return `Crash loop: holders of ${names} keep dying`;
   const title = WORDS[kind].title(names, cause.locks);
   return cause.kind === "client" && cause.client
     ? `${title} (${shownName(cause.client.name)} is ${cause.client.status})`

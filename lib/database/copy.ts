@@ -23,6 +23,8 @@ const RESTORE: Readonly<Record<Table, "copy" | "renumber" | "merge" | "skip">> =
   quorum: "copy",
   lock_counts: "copy",
   problem_holds: "copy",
+  holds: "copy",
+  hold_stats: "copy",
   runs: "copy",
   double_holders: "copy",
   hold_times: "copy",

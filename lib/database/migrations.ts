@@ -33,6 +33,7 @@ export function listMigrations(namespace: Namespace | null): Readonly<Record<str
           await schema.alterTable("problem_holds").addColumn(column, "text").execute();
       },
     },
+    "0006_holds": { up: ({ schema }) => createHoldTables(schema) },
   };
 }
 
@@ -105,6 +106,21 @@ async function createHistoryTables(database: AnyDatabase): Promise<void> {
   await schema.createIndex("hold_times_at").on("hold_times").columns(["cluster", "at"]).execute();
   // Finds an action without an outcome.
   await schema.createIndex("actions_correlation").on("actions").column("correlation_id").execute();
+}
+
+async function createHoldTables(schema: SchemaModule): Promise<void> {
+  const key = { cluster: text, resource_hash: bigint, started_at: bigint };
+  await createTable(
+    schema,
+    "holds",
+    { ...key, until: bigint, resource: text, pattern: text, details: text },
+    Object.keys(key),
+  );
+  await schema.createIndex("holds_until").on("holds").columns(["cluster", "until"]).execute();
+  await schema.createIndex("holds_pattern").on("holds").columns(["cluster", "pattern", "until"]).execute();
+  const step = { cluster: text, step: integer, at: bigint, pattern: text };
+  await createTable(schema, "hold_stats", { ...step, figures: text }, Object.keys(step));
+  await schema.alterTable("problem_holds").addColumn("client", "text").execute();
 }
 
 /** Length of a bucket of `lock_counts`, and the longest time between two measurements of one run at that time, milliseconds. */

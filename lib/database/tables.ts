@@ -66,7 +66,7 @@ interface LockCountsTable {
   readonly problems: number;
 }
 
-/** One client's hold of a lock that had a problem. */
+/** A period in which a lock had an issue, in one state. */
 interface ProblemHoldsTable {
   readonly cluster: string;
   readonly resource: string;
@@ -80,6 +80,31 @@ interface ProblemHoldsTable {
   /** Both null in rows from before migration 0005. */
   readonly status: string | null;
   readonly severity: string | null;
+  /** The identified holder, as JSON. */
+  readonly client: string | null;
+}
+
+/** One hold: see lib/history/holds/hold-rows.ts. */
+interface HoldsTable {
+  readonly cluster: string;
+  readonly resource_hash: number;
+  readonly started_at: number;
+  /** Its end, or when it was last seen. */
+  readonly until: number;
+  readonly resource: string;
+  readonly pattern: string;
+  /** JSON. */
+  readonly details: string;
+}
+
+/** The holds of one pattern that ended in the `step` milliseconds from `at` on. */
+interface HoldStatsTable {
+  readonly cluster: string;
+  readonly step: number;
+  readonly at: number;
+  readonly pattern: string;
+  /** JSON. */
+  readonly figures: string;
 }
 
 /** People who have logged in. */
@@ -110,7 +135,7 @@ interface DoubleHoldersTable extends Written {
   readonly incident: string;
 }
 
-/** How long locks with similar names were held, for those that ended in the bucket of time that begins at `at`. */
+/** How long locks with similar names were held, for those that ended in the bucket of time that begins at `at`. Written before migration 0006. */
 interface HoldTimesTable extends Written {
   /** A pattern such as `orders:*`. */
   readonly name: string;
@@ -134,6 +159,8 @@ export interface Tables {
   readonly quorum: QuorumTable;
   readonly lock_counts: LockCountsTable;
   readonly problem_holds: ProblemHoldsTable;
+  readonly holds: HoldsTable;
+  readonly hold_stats: HoldStatsTable;
   readonly sessions: SessionsTable;
   readonly runs: RunsTable;
   readonly double_holders: DoubleHoldersTable;
@@ -152,6 +179,8 @@ const NAMES: Readonly<Record<keyof Tables, true>> = {
   quorum: true,
   lock_counts: true,
   problem_holds: true,
+  holds: true,
+  hold_stats: true,
   runs: true,
   double_holders: true,
   hold_times: true,

@@ -1,13 +1,16 @@
-import type { Evidence, LockState, LockStatusKind, Severity } from "@/lib/contract";
+import type { ClientIdentity, Evidence, LockState, LockStatusKind, Severity } from "@/lib/contract";
 
 export interface RecordedState extends Pick<LockState, "verdict" | "status"> {
   readonly severity: Severity;
   /** The row has no assessment, so its status and severity are those that earlier versions showed. */
   readonly isInferred: boolean;
   readonly evidence: Evidence["kind"][];
+  readonly client?: ClientIdentity | undefined;
 }
 
-type Columns = Readonly<Record<"verdict" | "evidence", string> & Record<"status" | "severity", string | null>>;
+type Columns = Readonly<Record<"verdict" | "evidence", string> & Record<"status" | "severity", string | null>> & {
+  readonly client?: string | null;
+};
 
 /** Reads a row of `problem_holds`. */
 export function decodeProblem<Row extends Columns>(row: Row): Omit<Row, keyof RecordedState> & RecordedState {
@@ -16,7 +19,8 @@ export function decodeProblem<Row extends Columns>(row: Row): Omit<Row, keyof Re
   const status = (row.status as LockStatusKind | null) ?? inferStatus(verdict, evidence);
   const severity =
     (row.severity as Severity | null) ?? (status === "stuck" || status === "no_expiry" ? "critical" : "warning");
-  return { ...row, verdict, evidence, status, severity, isInferred: row.status === null };
+  const client: ClientIdentity | undefined = row.client ? JSON.parse(row.client) : undefined;
+  return { ...row, verdict, evidence, status, severity, client, isInferred: row.status === null };
 }
 
 function inferStatus(verdict: LockState["verdict"], evidence: readonly Evidence["kind"][]): LockStatusKind {

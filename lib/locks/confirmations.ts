@@ -1,4 +1,4 @@
-import type { Confirmation } from "@/lib/contract";
+import type { Confirmation, HoldRecord } from "@/lib/contract";
 import {
   confirmKey,
   globMatcher,
@@ -8,12 +8,11 @@ import {
   REVOKED_LAYOUT_ID,
 } from "@/lib/masters/layouts";
 import type { ViewContext } from "./context";
+import type { ResourceFacts } from "./holds/holds";
 import type { LockStoreOptions } from "./inventory-options";
 import type { LockRow } from "./list/row";
 import type { KeyState, NodeKeyState } from "./mirror/key-state";
-import type { ResourceFacts } from "./timeline/history";
-import type { Going } from "./timeline/observation";
-import { RecentMap } from "./timeline/recent-map";
+import { RecentMap } from "./recent-map";
 
 /** Names whose evidence is kept while they have no row. */
 const REMEMBERED_MAX = 10_000;
@@ -46,7 +45,7 @@ export class Confirmations {
   }
 
   /**
-   * @param hasWaiters clients are queued for the lock
+   * @param actsAsLock as when clients are queued for it
    * @param wasOnSeveralMasters according to the audit log
    */
   prove(
@@ -54,7 +53,7 @@ export class Confirmations {
     states: readonly NodeKeyState[],
     before: Earlier | undefined,
     context: ViewContext,
-    hasWaiters: boolean,
+    actsAsLock: boolean,
     wasOnSeveralMasters = false,
   ): Proof {
     const earlier = before ?? this.#unreachable.get(resource);
@@ -64,7 +63,7 @@ export class Confirmations {
       // The value that a revoke writes is a token on every master, whatever the key was before.
       findKeyProof(resource, earlier === undefined ? states : states.filter(({ key }) => !isRevoked(key)), context) ??
       (wasOnSeveralMasters ? "masters" : null) ??
-      (hasWaiters || (this.#cycles.get(resource)?.isRepeated === true && hasToken(states)) ? "behavior" : null);
+      (actsAsLock || (this.#cycles.get(resource)?.isRepeated === true && hasToken(states)) ? "behavior" : null);
     const rule = this.#options.rules?.match(resource) ?? null;
     if (rule !== null) return { observedBy, confirmedBy: rule.kind === "locks" ? "rule" : null };
     const isConfigured = this.#configured.some((matches) => matches(resource));
@@ -82,13 +81,13 @@ export class Confirmations {
    * Learns from the end of a hold. Only the whole cycle counts, because each part has a look-alike: sessions are renewed, and one-time tokens
    * and cache entries are deleted and written again.
    */
-  noteEnd(row: LockRow, going: Going, { renewals, fullMs }: ResourceFacts): void {
+  noteEnd(row: LockRow, end: HoldRecord["end"], { renewals, fullMs }: ResourceFacts): void {
     const { resource, states, observedBy, fingerprint } = row;
     if (observedBy !== null) {
-      if (going === "unknown") this.#unreachable.set(resource, { states, observedBy });
+      if (end === "unknown") this.#unreachable.set(resource, { states, observedBy });
       if (observedBy !== "behavior") return;
     }
-    if (going !== "released" || renewals === 0 || fullMs === null || fullMs > RENEWED_TTL_MS_MAX) return;
+    if (end !== "released" || renewals === 0 || fullMs === null || fullMs > RENEWED_TTL_MS_MAX) return;
     if (fingerprint === null || !hasToken(states) || hasDataWord(resource)) return;
     const last = this.#cycles.get(resource);
     const isRepeated = last !== undefined && (last.isRepeated || last.fingerprint !== fingerprint);

@@ -26,6 +26,8 @@ export interface ViewContext {
   readonly clockOffsetMs?: (node: string) => number;
   /** Every change on the node before this has been read, monotonic milliseconds. */
   readonly readUntil?: (node: string) => number;
+  /** The last time in which this process did not run, as on an overloaded machine. Reports from then were received at its end. */
+  readonly stall?: { readonly from: number; readonly until: number } | undefined;
   /** Nodes that have just had a failover or restart: see `ServerChanges`. */
   readonly serverChangedAt?: ReadonlyMap<string, number>;
   /** Names the client of a token that this process issued itself. */
@@ -35,7 +37,11 @@ export interface ViewContext {
 
 /** All times are monotonic until they leave lib/locks, so that a step of the wall clock changes no decision. */
 export function toEpoch(at: number, context: Pick<ViewContext, "now" | "readAt" | "epochOffsetMs">): number {
-  return Math.max(0, Math.round(at + (context.epochOffsetMs ?? context.readAt - context.now)));
+  return Math.max(0, Math.round(at + epochOffsetOf(context)));
+}
+
+export function epochOffsetOf(context: Pick<ViewContext, "now" | "readAt" | "epochOffsetMs">): number {
+  return context.epochOffsetMs ?? context.readAt - context.now;
 }
 
 /** The nodes that decide who holds a lock: all of them, or one server without its replicas. */

@@ -1,10 +1,12 @@
-// lib/locks: one loop (monitor.ts) reads the keys of every node (mirror/), counts their votes (verdict/), keeps each lock with its past
-// (lock-store.ts, timeline/), assesses it (assess/), lists it (list/) and groups it by its cause (issues/). incidents/ finds second holders.
+// lib/locks: one loop (monitor.ts) reads the keys of every node (mirror/), counts their votes (verdict/), keeps each lock with its holds
+// (lock-store.ts, holds/), assesses it (assess/), lists it (list/) and groups it by its cause (issues/). incidents/ finds second holders.
 // docs/development.md names the files from a changed key to its row.
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
 
 export { boundValidityMs } from "./assess/actions";
 export { Discovery } from "./discovery/discovery";
+export { entriesByLock } from "./holds/operator-actions";
+export { maskIds } from "./holds/patterns";
 export type { NodeFacts } from "./incidents/node-troubles";
 export { IncidentWatch } from "./incidents/watch";
 export { Inventory } from "./inventory";
@@ -13,6 +15,5 @@ export { findDataKeys } from "./key-search/find-data-keys";
 export { searchKeys } from "./key-search/search-keys";
 export type { LockDifference } from "./publisher";
 export { isPatternWithin, LockRules } from "./rules";
-export { entriesByLock } from "./timeline/operator-actions";
 export { waitAtMost } from "./timing";
 export { readTopology, type Topology } from "./topology";

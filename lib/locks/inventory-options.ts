@@ -5,7 +5,6 @@ import type { Layouts } from "@/lib/masters/layouts";
 import type { ViewContext } from "./context";
 import type { IncidentWatch } from "./incidents/watch";
 import type { LockRules } from "./rules";
-import type { HoldTimes } from "./timeline/usual-times";
 
 /** What the locks of an inventory are judged by. */
 export interface LockStoreOptions {
@@ -19,8 +18,6 @@ export interface LockStoreOptions {
   readonly maxTtlMs: number | null;
   /** Gets every reading; null when incidents are not watched for. */
   readonly incidents: IncidentWatch | null;
-  /** Gets how long each lock was held. */
-  readonly holdTimes?: HoldTimes;
   /** What admins have declared about name patterns. */
   readonly rules?: LockRules;
 }

@@ -3,16 +3,21 @@ import {
   type ClientDetail,
   type ClientList,
   type Cluster,
+  type HoldChanges,
+  type HoldRecord,
+  type IssuePeriod,
   type LockDetail,
   type LockList,
   type LockState,
   type LocksQuery,
   maySeeKey,
   maySeeLock,
+  mergeHolds,
   type Reader,
   type Scan,
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
+  shiftHold,
 } from "@/lib/contract";
 import type { NodeId } from "@/lib/engine/core";
 import { advise } from "./assess/advice";
@@ -20,9 +25,11 @@ import type { Client } from "./clients/client";
 import type { HolderFacts } from "./clients/directory";
 import { describeClient, listClients } from "./clients/listing";
 import type { ClientRegistry } from "./clients/registry";
+import { epochOffsetOf } from "./context";
 import { detailOf } from "./detail/detail";
 import { describeForcedLeftovers } from "./detail/hints";
 import { addWaitingClients } from "./detail/waiters";
+import { entriesByLock } from "./holds/operator-actions";
 import type { InventoryOptions } from "./inventory-options";
 import { Causes, type CausesNow } from "./issues/issues";
 import { PageFeed, type PageView, pageOf } from "./list/page";
@@ -32,7 +39,6 @@ import { earliestEnd, type NodeKeyState, withoutContent } from "./mirror/key-sta
 import type { Mirror } from "./mirror/mirror";
 import { CLIENTS_MS_MAX, Monitor } from "./monitor";
 import type { LockDifference } from "./publisher";
-import { entriesByLock } from "./timeline/operator-actions";
 import { waitAtMost } from "./timing";
 import { buildBlockingTree } from "./waits/blocking";
 
@@ -43,6 +49,7 @@ const SETTLE_MS_MAX = 1000;
 /** A list checks so often whether to go on waiting, milliseconds. */
 const STEP_MS = 100;
 const READ_KEYS_MAX = 500;
+const NO_HOLDS: Promise<readonly HoldRecord[]> = Promise.resolve([]);
 
 /** What the rest of the console may ask about locks. The monitor keeps the answers current. */
 export class Inventory {
@@ -133,8 +140,12 @@ export class Inventory {
     return new PageFeed(this.#store, view, { context: () => this.#monitor.context(), scan: () => this.scan() });
   }
 
-  /** One lock, read from every node now; also when it is free. */
-  async detail(resource: string, reader?: Reader): Promise<LockDetail> {
+  /** One lock, read from every node now; also when it is free. @param stored its holds in the database, for the timeline */
+  async detail(
+    resource: string,
+    reader?: Reader,
+    stored: Promise<readonly HoldRecord[]> = NO_HOLDS,
+  ): Promise<LockDetail> {
     this.noteRequest();
     const monitor = this.#monitor;
     let states = await this.#readLock(resource);
@@ -145,6 +156,7 @@ export class Inventory {
       // That can take seconds, in which the lock may have been renewed or released.
       if (this.clients.records.clients.size > 0) states = await this.#readLock(resource);
     }
+    const earlier = await stored;
     if (monitor.isOpen && this.#mirror.patterns.keeps(resource, false)) monitor.publisher.publish([resource]);
     if (this.#options.waitsForStatus) monitor.updateWaits();
     const context = monitor.context();
@@ -155,7 +167,8 @@ export class Inventory {
     const statusReason = this.clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
     const notes = mayHaveClient ? [statusReason ?? [], this.clients.listNotes()].flat() : [];
-    const detail = await detailOf(assessed, this.#store.history.timelineOf(resource), context, this.#options);
+    const holds = mergeHolds(earlier, this.#store.listHolds(resource, context));
+    const detail = await detailOf(assessed, holds, context, this.#options);
     return {
       ...detail,
       hints: [...detail.hints, ...describeForcedLeftovers(lock, (token) => this.#store.forced.has(resource, token))],
@@ -246,7 +259,35 @@ export class Inventory {
     if (kept.length > 0) await this.#monitor.refresh(kept, true);
   }
 
-  /** Adds an action of an operator to the timeline and to the incidents. */
+  /** The holds of a confirmed lock that are in memory, oldest first, and the pattern that counts them. */
+  async listHolds(resource: string): Promise<{ readonly holds: readonly HoldRecord[]; readonly pattern: string }> {
+    await this.#freshen();
+    const holds = this.#store.listHolds(resource, this.#monitor.context(), true);
+    return { holds, pattern: holds.at(-1)?.pattern || this.#store.holds.patterns.find(resource) };
+  }
+
+  /** See `HoldLedger.take`. */
+  takeHolds(isLast = false): HoldChanges {
+    const context = this.#monitor.context();
+    if (isLast) this.#store.holds.settle(context.now, true);
+    return this.#store.holds.ledger.take(context.now, epochOffsetOf(context), isLast);
+  }
+
+  /** See `HoldLedger.takePeriods`. */
+  takeIssuePeriods(resources: readonly string[]): IssuePeriod[] {
+    const { holds } = this.#store;
+    const current = resources.flatMap((resource) => holds.findCurrent(resource) ?? []);
+    return holds.ledger.takePeriods(current, epochOffsetOf(this.#monitor.context()));
+  }
+
+  /** Continues from stored holds: their ages, baselines and series. @param holds oldest first */
+  restoreHolds(holds: readonly HoldRecord[]): void {
+    const context = this.#monitor.context();
+    const monotonic = holds.map((hold) => shiftHold(hold, -epochOffsetOf(context)));
+    for (const resource of this.#store.holds.restore(monotonic, context.now)) this.#monitor.reassess(resource);
+  }
+
+  /** Adds an action of an operator to the holds and to the incidents. */
   noteAction(entry: AuditEntry): void {
     this.#noteByLock(entry, (each, epochOffsetMs) => this.#store.noteAction(each, epochOffsetMs));
     this.#causes.noteAction(entry);

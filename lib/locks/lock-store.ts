@@ -1,26 +1,32 @@
-import type { AuditEntry, LockState, Reading, Waiting } from "@/lib/contract";
-import { quorumOf, type Verdict } from "@/lib/engine/core";
+import {
+  type AuditEntry,
+  type DoubleHolder,
+  type HoldRecord,
+  type LockState,
+  type Reading,
+  shiftHold,
+  type Waiting,
+} from "@/lib/contract";
+import { nodeId, quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
-import { assess } from "./assess/assess";
-import { has, type LockFacts } from "./assess/facts";
+import { assess, findRow, listEvidenceKinds } from "./assess/assess";
+import { type Assessment, has, type LockFacts } from "./assess/facts";
 import { isUneven, summarizeExpectation } from "./assess/limits";
 import { Confirmations, type Proof } from "./confirmations";
-import { selectDeciding, toEpoch, type ViewContext } from "./context";
+import { epochOffsetOf, toEpoch, type ViewContext } from "./context";
+import { type Assessed, Holds } from "./holds/holds";
+import { describeDisappearance, observe } from "./holds/observation";
+import { describeOverlap } from "./holds/overlaps";
 import type { LockStoreOptions } from "./inventory-options";
 import { LockRows } from "./list/lock-rows";
 import { LockRow } from "./list/row";
 import { type AssessedLock, toLockState } from "./lock-state";
+import type { ChangeTimes } from "./mirror/column";
 import { earliestEnd, type NodeKeyState } from "./mirror/key-state";
-import { History } from "./timeline/history";
-import type { Observation } from "./timeline/observation";
-import { Placements } from "./timeline/placements";
-import { expiryOf } from "./timeline/renewal-times";
 import { type Claim, claimsAfter, isEnough, type Known } from "./verdict/claims";
 import {
   hasExpiryMoved,
   hasLostKey,
-  hasSameKeys,
-  isExtended,
   type Period,
   promisedBy,
   promisedForMs,
@@ -28,22 +34,24 @@ import {
   unevenPeriod,
 } from "./verdict/compare";
 import { ForcedTokens } from "./verdict/forced-tokens";
+import { Placements } from "./verdict/placements";
 import {
   completeReading,
   type Judged,
   judgedAt,
   keepLastKnown,
-  longestRemaining,
   readingView,
   unifyFingerprints,
   unreadFor,
 } from "./verdict/view";
 import { QueueWatch } from "./waits/queues";
-import { WaitGraph } from "./waits/wait-graph";
+import { isStillWaiting, WaitGraph } from "./waits/wait-graph";
 
 /** Baselines change without a change of the lock, so this many locks are compared with theirs in each interval, in turn. */
 const REVIEWED_LOCKS = 2000;
 const REVIEW_EVERY_MS = 1000;
+/** A sample of the waiters stands for the time since the last one, up to this. */
+const SAMPLE_MS_MAX = 2000;
 
 /** What a reading changed. */
 export type Judgement =
@@ -61,7 +69,7 @@ interface Counted extends Judged {
 
 /** The listed locks. Turns each reading into the current hold and its assessment, without I/O. */
 export class LockStore {
-  readonly history: History;
+  readonly holds: Holds;
   readonly forced = new ForcedTokens();
   readonly rows = new LockRows();
   readonly queues: QueueWatch = new QueueWatch(this.rows.all);
@@ -71,11 +79,12 @@ export class LockStore {
   readonly #placements = new Placements();
   #reviewed: Iterator<LockRow> = this.rows.all.values();
   #reviewedAt = Number.NEGATIVE_INFINITY;
+  #sampledAt = Number.POSITIVE_INFINITY;
 
   constructor(options: LockStoreOptions) {
     this.#options = options;
     this.#confirmations = new Confirmations(options);
-    this.history = new History(options.holdTimes, options.rules);
+    this.holds = new Holds(options.rules);
   }
 
   /**
@@ -88,6 +97,7 @@ export class LockStore {
     asRead: readonly NodeKeyState[],
     context: ViewContext,
     confirmed: string | boolean,
+    times?: ChangeTimes,
   ): Judgement {
     const before = this.rows.all.get(resource);
     const unified = keepLastKnown(unifyFingerprints(asRead, before?.states), before?.states);
@@ -97,24 +107,25 @@ export class LockStore {
     if (!isFollowed && before?.isUntouched(states, context)) return { kind: "same" };
     this.#watchForOverlap(resource, before, states, context, isFollowed);
     if (!states.some(({ key }) => key !== null && earliestEnd(key) > context.now))
-      return this.#remove(before, states, context);
+      return this.#remove(before, states, context, times);
     const counted = this.#count(resource, states, context);
     const { verdict, proof } = counted;
     if (!this.#confirmations.isListed(resource, states, proof, counted.recognition !== null))
-      return this.#remove(before, states, context);
+      return this.#remove(before, states, context, times);
     if (confirmed !== true && isInDoubt(counted)) {
       const finding = `${verdict.kind} ${states.map(({ silent, key }) => (silent === null ? key?.fingerprint : "?"))}`;
       if (finding !== confirmed) return { kind: "unconfirmed", finding };
     }
 
     const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
-    this.history.observe(resource, observe(counted, isExpiryMoved, context));
+    this.holds.observe(resource, observe({ ...counted, isExpiryMoved, times }, context));
     // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
     const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
     const { facts, uneven } = this.#gatherFacts(counted, isNewPeriod ? null : before?.uneven, context);
     const { claims } = counted.known;
     const promised = promisedBy(before, states, verdict);
     const row = new LockRow({ states, facts, assessment: assess(facts), proof, claims, promised, uneven }, context);
+    this.holds.noteAssessment(resource, summarizeForHold(facts, row.assessment));
     this.#placements.observe(resource, before, row);
     const isSame = before !== undefined && !isExpiryMoved && row.isShownLike(before);
     this.rows.put(row, !isSame);
@@ -129,9 +140,10 @@ export class LockStore {
   #review(now: number): readonly LockRow[] {
     if (now - this.#reviewedAt < REVIEW_EVERY_MS) return [];
     this.#reviewedAt = now;
-    this.history.settle(now);
+    this.holds.settle(now);
     this.rows.keptOrders.expire(now);
-    const due: LockRow[] = [];
+    const due = this.holds.series.takeChanged(now).flatMap((resource) => this.rows.all.get(resource) ?? []);
+    for (const row of due) row.isOutdated = true;
     for (let left = REVIEWED_LOCKS; left > 0; left -= 1) {
       const { value: row, done } = this.#reviewed.next();
       if (done === true) {
@@ -139,7 +151,7 @@ export class LockStore {
         break;
       }
       const isPlacedAnew = this.#options.isShared === true && this.#placements.isOutdated(row.resource, row);
-      if (!isPlacedAnew && row.expectation === summarizeExpectation(this.history.factsOf(row.resource))) continue;
+      if (!isPlacedAnew && row.expectation === summarizeExpectation(this.holds.factsOf(row.resource))) continue;
       row.isOutdated = true;
       due.push(row);
     }
@@ -159,6 +171,61 @@ export class LockStore {
     const proof = before?.states === asRead ? before : counted.proof;
     const { facts } = this.#gatherFacts({ ...counted, proof }, before?.uneven, context);
     return { states, known: counted.known, confirmedBy: proof.confirmedBy, facts, assessment: assess(facts) };
+  }
+
+  /** The holds of a lock that are in memory, oldest first, with Unix times. @param isConfirmed see `Holds.list` */
+  listHolds(resource: string, context: ViewContext, isConfirmed = false): HoldRecord[] {
+    return this.holds
+      .list(resource, isConfirmed)
+      .map((hold) => shiftHold(hold.end === null ? { ...hold, seenAt: context.now } : hold, epochOffsetOf(context)));
+  }
+
+  /** Rows for the locks that are free, and have an issue because of their earlier holds. */
+  listFreeWithIssues(nodes: readonly string[], context: ViewContext): LockRow[] {
+    const states = nodes.map((node) => ({ node: nodeId(node), key: null, silent: null, roundTripMs: null }));
+    return [...this.holds.series.listFlagged()].flatMap((resource) => {
+      if (this.rows.all.has(resource)) return [];
+      const { facts, assessment, confirmedBy } = this.inspect(resource, context, states);
+      const source = { states, facts, assessment, claims: [], promised: states, uneven: null };
+      return assessment.issue === null
+        ? []
+        : new LockRow({ ...source, proof: { confirmedBy, observedBy: null } }, context);
+    });
+  }
+
+  /** Adds the known waiters of this moment to the holds. A fair waiter is both in the queue and in its client's report. */
+  sampleWaiters({ now, clients }: ViewContext): void {
+    const forMs = Math.max(0, Math.min(SAMPLE_MS_MAX, now - this.#sampledAt));
+    this.#sampledAt = now;
+    for (const resource of new Set([...(clients?.listAwaited() ?? []), ...this.queues.listAwaited()])) {
+      if (this.#options.rules?.match(resource)?.kind === "not_locks") continue;
+      const reported = (clients?.listWaiters(resource) ?? []).filter(isStillWaiting);
+      const waiters = reported.map(({ id, name, host, pid, waitingMs }) => ({
+        client: { id, name, host, pid },
+        count: 1,
+        waitingMs,
+      }));
+      const row = this.rows.all.get(resource);
+      const { count = 0, longestMs = 0 } = (row && this.queues.measure(resource, row)) ?? {};
+      const others =
+        count > waiters.length ? [{ client: null, count: count - waiters.length, waitingMs: longestMs }] : [];
+      if (waiters.length + others.length > 0) this.holds.noteWaiting(resource, [...waiters, ...others], now, forMs);
+    }
+  }
+
+  /** See `Holds.noteLateRelease`. */
+  noteLateRelease(resource: string, fingerprint: string, at: number, context: ViewContext): void {
+    const overlap = this.holds.noteLateRelease(resource, fingerprint, at, context.now);
+    if (overlap === null || this.#options.rules?.match(resource)?.intent !== undefined) return;
+    const [first, second] = overlap;
+    const offsetMs = epochOffsetOf(context);
+    const incident = describeOverlap(shiftHold(first, offsetMs), shiftHold(second, offsetMs));
+    this.#options.incidents?.noteOutlasted(incident, first.pattern, context.now);
+  }
+
+  noteIncident({ lock, first, cause }: DoubleHolder, now: number): void {
+    if (["restarted", "flushed", "clock"].includes(cause.kind))
+      this.holds.noteLost(lock.resource, first.fingerprint, now);
   }
 
   /** A listed lock as the API returns it. */
@@ -183,7 +250,7 @@ export class LockStore {
   /** @param epochOffsetMs see `ViewContext` */
   noteAction(entry: AuditEntry, epochOffsetMs: number): void {
     this.forced.note(entry, epochOffsetMs);
-    this.history.noteAction({ ...entry, at: entry.at - epochOffsetMs });
+    this.holds.noteAction({ ...entry, at: entry.at - epochOffsetMs });
     this.#options.incidents?.noteAction(entry);
   }
 
@@ -193,7 +260,9 @@ export class LockStore {
     const known = this.#known(resource, before, mergeClaims(claimsAfter(before, states, context), audited));
     const { verdict, recognition } = judgedAt(states, context, known);
     const hasWaiters = before !== undefined && this.#measureWaiting(resource, before) !== null;
-    const proof = this.#confirmations.prove(resource, states, before, context, hasWaiters, audited.length > 0);
+    // Only a confirmed lock has a series.
+    const actsAsLock = hasWaiters || (verdict.kind === "free" && this.holds.series.find(resource) !== null);
+    const proof = this.#confirmations.prove(resource, states, before, context, actsAsLock, audited.length > 0);
     return { resource, states, before, known, verdict, recognition, proof };
   }
 
@@ -205,13 +274,15 @@ export class LockStore {
     const { now } = context;
     const { fingerprint } = verdict;
     const { rules, maxTtlMs } = this.#options;
-    const hold = this.history.factsOf(resource);
+    const hold = this.holds.factsOf(resource);
     const { firstSeenAt } = hold;
     const isRevoked = recognition?.id === REVOKED_LAYOUT_ID;
     const spreadMs = spreadOf(states, fingerprint, now);
     const uneven = isUneven(spreadMs, hold.fullMs)
       ? unevenPeriod(states, fingerprint, context, unevenBefore ?? null)
       : null;
+    const holder = context.clients?.findHolder(fingerprint, states) ?? null;
+    const rule = rules?.match(resource) ?? null;
     let readings: readonly Reading[] | undefined;
     const nodes = (): readonly Reading[] => {
       readings ??= states.map((state) => readingView(state, context, known));
@@ -236,11 +307,13 @@ export class LockStore {
       spreadMs,
       unevenForMs: uneven && uneven.until - uneven.since,
       maxTtlMs,
-      holder: context.clients?.findHolder(fingerprint, states) ?? null,
+      holder,
+      intent: holder?.holding.intent ?? rule?.intent ?? null,
+      series: rule?.kind === "not_locks" ? null : this.holds.series.find(resource),
       waiting: this.#measureWaiting(resource, { fingerprint, firstSeenAt }),
       deadlock: this.waits.findDeadlock(resource, fingerprint),
       isForceExpireUnfinished: this.forced.isUnfinished({ resource, verdict, nodes, now, hold }),
-      rule: rules?.match(resource) ?? null,
+      rule,
       areRulesLoaded: rules?.isLoaded !== false,
       previous: before?.firstSeenAt === firstSeenAt ? before.assessment : null,
     };
@@ -255,21 +328,21 @@ export class LockStore {
     return { count: Math.max(queued.count, reported.count), longestMs: Math.max(queued.longestMs, reported.longestMs) };
   }
 
-  #remove(before: LockRow | undefined, states: readonly NodeKeyState[], context: ViewContext): Judgement {
+  #remove(
+    before: LockRow | undefined,
+    states: readonly NodeKeyState[],
+    context: ViewContext,
+    times?: ChangeTimes,
+  ): Judgement {
     if (before === undefined) return { kind: "same" };
     const { resource } = before;
     this.rows.remove(resource);
-    // The mirror drops a key at its earliest end, up to a round trip before the node does.
-    const isEnded = before.states.every(({ key }) => key === null || earliestEnd(key) <= context.now + 1);
-    const deciding = selectDeciding(states, context);
-    const isKnown = deciding.filter(({ silent }) => silent === null).length >= quorumOf(deciding.length);
     // A key that is still there was hidden by a rule, or overwritten with data: nobody released it.
-    const isHidden = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
-    const early = mayBeLost(before.states, context) ? "missing" : "released";
-    const going = !isKnown ? "unknown" : isEnded ? "expired" : early;
-    this.#confirmations.noteEnd(before, isHidden ? "unknown" : going, this.history.factsOf(resource));
+    const remains = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
     const isRuledOut = this.#options.rules?.match(resource)?.kind === "not_locks";
-    this.history.end(resource, { at: context.now, going: isRuledOut ? "hidden" : going });
+    const facts = this.holds.factsOf(resource);
+    const end = this.holds.remove(resource, describeDisappearance(before.states, states, context, times), isRuledOut);
+    this.#confirmations.noteEnd(before, remains ? "unknown" : end, facts);
     return { kind: "removed" };
   }
 
@@ -312,38 +385,26 @@ function mergeClaims(read: readonly Claim[], audited: readonly Claim[]): readonl
   return claims;
 }
 
-function observe(
-  { states, before, verdict, recognition }: Counted,
-  isExpiryMoved: boolean,
-  context: ViewContext,
-): Observation {
-  const { now, clients } = context;
-  const { fingerprint } = verdict;
-  return {
-    at: now,
-    verdict: verdict.kind,
-    fingerprint,
-    votes: verdict.votes,
-    membership: states.length,
-    remainingMs: longestRemaining(states, now),
-    isRenewed: isExpiryMoved && isExtended(before?.states ?? [], states, fingerprint),
-    expiry: expiryOf(states, fingerprint, context.readUntil),
-    isPartlyUnknown:
-      before !== undefined &&
-      (states.some(({ silent }) => silent !== null) || hasSameKeys(before, { states, at: now })),
-    isFound: states.every(({ key }) => key?.isFound !== false),
-    isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
-    findClientName: states.some(({ key }) => key?.clientTag)
-      ? () => clients?.findClient(fingerprint, states)?.name
-      : null,
+function summarizeForHold(facts: LockFacts, assessment: Assessment): Assessed {
+  const { now, holder, isInOutage, verdict } = facts;
+  const { issue, status, conditions } = assessment;
+  const isOwn = (condition: Assessment["conditions"][number]): boolean => {
+    const { followsNodes, isOfSeries } = findRow(condition);
+    return condition.severity !== null && condition.explainedBy === null && !followsNodes && !isOfSeries;
   };
-}
-
-/** Whether a failover or restart can explain why all these keys are gone. */
-function mayBeLost(states: readonly NodeKeyState[], { serverChangedAt, singleServer }: ViewContext): boolean {
-  if (!serverChangedAt?.size) return false;
-  // Replicas lose what their primary loses.
-  return states.every(
-    ({ node, key }) => key === null || key.sentAt < (serverChangedAt.get(singleServer ?? node) ?? key.sentAt),
-  );
+  return {
+    now,
+    holder,
+    isInOutage,
+    isConfirmed: facts.certainty === "confirmed",
+    label: facts.layout?.holderProcess ?? facts.layout?.holderLabel ?? null,
+    isHolderAbsent: has(conditions, "holder_disconnected"),
+    condition: issue && {
+      evidence: listEvidenceKinds(assessment, verdict.votes),
+      verdict: verdict.kind,
+      status,
+      severity: issue.severity,
+    },
+    isNotable: issue !== null && conditions.some(isOwn),
+  };
 }

@@ -7,10 +7,10 @@ import type { InventoryOptions } from "./inventory-options";
 import type { LockRow } from "./list/row";
 import { LockStore } from "./lock-store";
 import { Mirror } from "./mirror/mirror";
+import { ServerChanges } from "./mirror/server-changes";
 import type { NodeWatch } from "./mirror/watch";
 import { IDLE_CHECK_MS, Pace } from "./pace";
 import { Publisher } from "./publisher";
-import { ServerChanges } from "./timeline/server-changes";
 import { coalesce, sleep, waitAtMost } from "./timing";
 import type { QueueReader } from "./waits/queues";
 
@@ -46,6 +46,7 @@ export class Monitor {
   #nodeStates = "";
   #epochOffsetMs = Number.NEGATIVE_INFINITY;
   #hasListed = false;
+  #stall: ViewContext["stall"];
   /** Since when the backlog has been longer than one slice. */
   #slicingSince = Number.POSITIVE_INFINITY;
 
@@ -61,7 +62,10 @@ export class Monitor {
       ...options,
       pace: this.pace,
       listener: {
-        keyChanged: add,
+        keyChanged: (resource, times) => {
+          if (times !== undefined) this.publisher.noteChange(resource, times);
+          add(resource);
+        },
         keySkipped: (key) => this.clients.records.noteKey(key),
         reachabilityChanged: () => this.#backlog.addAll(),
       },
@@ -84,6 +88,7 @@ export class Monitor {
       isVisible: (resource) => mirror.patterns.keeps(resource, false),
       readLocks: (resources) => mirror.readNow(resources),
       onChange: (resource) => this.reassess(resource),
+      onLateRelease: (...release) => store.noteLateRelease(...release, this.context()),
     });
     this.publisher = new Publisher({
       clock,
@@ -93,6 +98,8 @@ export class Monitor {
       scan: () => this.scan(),
       postpone: add,
     });
+    if (options.incidents !== null)
+      this.#unsubscribes.push(options.incidents.onIncident((incident) => store.noteIncident(incident, clock.now())));
     if (options.rules !== undefined) this.#unsubscribes.push(options.rules.onChange(() => this.#applyRules()));
   }
 
@@ -147,7 +154,10 @@ export class Monitor {
     const now = this.#options.clock.now();
     if (now - this.#statusAt < this.pace.intervalMs("status") - TURN_MS / 2) return;
     this.#statusAt = now;
-    this.#statusRead = this.clients.poll().then(() => this.updateWaits());
+    this.#statusRead = this.clients.poll().then(() => {
+      this.updateWaits();
+      this.store.sampleWaiters(this.context());
+    });
     void this.store.queues.poll(this.#queueReader, now).then((resources) => {
       for (const resource of resources) this.reassess(resource);
     });
@@ -194,8 +204,10 @@ export class Monitor {
   #scheduleTurn(delayMs: number): void {
     const { clock } = this.#options;
     if (this.#state === "stopped") return;
+    const dueAt = clock.now() + delayMs;
     this.#cancelTurn = clock.schedule(delayMs, () => {
       const startedAt = clock.now();
+      if (startedAt - dueAt > TURN_MS) this.#stall = { from: dueAt - delayMs, until: startedAt };
       void this.#turn().finally(() => this.#scheduleTurn(Math.max(0, startedAt + TURN_MS - clock.now())));
     });
   }
@@ -288,6 +300,7 @@ export class Monitor {
       epochOffsetMs: this.#epochOffsetMs,
       ownerOf,
       readUntil: (node) => asOf.get(node) ?? Number.NEGATIVE_INFINITY,
+      stall: this.#stall,
       serverChangedAt: this.#serverChanges.changedAt,
       clients: this.clients,
     };

@@ -2,6 +2,7 @@ import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { ViewContext } from "./context";
 import type { LockStore } from "./lock-store";
+import type { ChangeTimes } from "./mirror/column";
 import type { Mirror } from "./mirror/mirror";
 import { scanSignature } from "./mirror/scan-reasons";
 import { coalesce, sleep } from "./timing";
@@ -30,6 +31,8 @@ export class Publisher {
   readonly #listeners = new Set<(difference: LockDifference) => void>();
   /** The findings that wait for a second reading, by resource. */
   readonly #doubts = new Map<string, { readonly finding: string; readonly readings: number }>();
+  /** The earliest reports of the changes that are not judged yet. */
+  readonly #times = new Map<string, ChangeTimes>();
   #publishedScan = "";
   #isStopped = false;
 
@@ -45,6 +48,14 @@ export class Publisher {
   subscribe(listener: (difference: LockDifference) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  noteChange(resource: string, times: ChangeTimes): void {
+    const { changedAt, writtenAt } = this.#times.get(resource) ?? times;
+    this.#times.set(resource, {
+      changedAt: Math.min(changedAt, times.changedAt),
+      writtenAt: Math.min(writtenAt, times.writtenAt),
+    });
   }
 
   stop(): void {
@@ -72,12 +83,16 @@ export class Publisher {
       // Before, for the limits; after, to drop the keys of a lock that left the list.
       mirror.admission.review(resource);
       const states = mirror.columns.map((column, index) => column.stateOf(resource, roundTripsMs[index] ?? null));
-      const judgement = store.judge(resource, states, context, confirm(resource));
+      const judgement = store.judge(resource, states, context, confirm(resource), this.#times.get(resource));
       mirror.admission.review(resource);
       if (judgement.kind === "changed") changed.push(resource);
       else if (judgement.kind === "removed") removed.push(resourceIdOf(resource));
-      if (judgement.kind !== "unconfirmed") this.#doubts.delete(resource);
-      else this.#doubts.set(resource, { ...judgement, readings: (this.#doubts.get(resource)?.readings ?? 0) + 1 });
+      if (judgement.kind === "unconfirmed") {
+        this.#doubts.set(resource, { ...judgement, readings: (this.#doubts.get(resource)?.readings ?? 0) + 1 });
+        continue;
+      }
+      this.#doubts.delete(resource);
+      this.#times.delete(resource);
     }
     this.#notify(context, changed, removed);
   }

@@ -7,7 +7,7 @@ import { Notes } from "@/lib/database";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
 import { type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
 import { EngineIdentity, type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
-import { HoldTimes } from "@/lib/history";
+import { HoldRecorder } from "@/lib/history";
 import { Demonstration } from "@/lib/lab";
 import { entriesByLock } from "@/lib/locks";
 import { createMasters, type Master } from "@/lib/masters";
@@ -18,9 +18,9 @@ import { BootError, type ClusterConfig, type Config } from "./env";
 import { EventHub } from "./events/hub";
 import { admitOwnCluster, announceAddresses, announceGuard, guardOf } from "./guard";
 import { startMeasuring } from "./measuring";
-import { loadPastForceExpires } from "./past-force-expires";
 import { discoveryOf, incidentsOf, inventoryOf, patternsRead } from "./readings";
 import type { OpenRecord } from "./record";
+import { loadStoredPast } from "./stored-past";
 import { log } from "./telemetry/log";
 import { Tally } from "./telemetry/tally";
 import type { Tracing } from "./telemetry/tracing";
@@ -57,7 +57,7 @@ export function openCluster(
   const { masters, guard } = connect(urls, config, embedded);
   announceAddresses(masters);
   const maxTtlMs = config.refusesLongerTtl ? config.maxTtlMs : TTL_MS_MAX;
-  const [incidents, holdTimes] = [incidentsOf(masters), new HoldTimes()];
+  const [incidents, recorder] = [incidentsOf(masters), new HoldRecorder(store)];
   const tally = new Tally(incidents);
   const identity = new EngineIdentity(clientName);
   const engine = console.tracing.engineOf(identity.announceOn(masters), {
@@ -74,7 +74,6 @@ export function openCluster(
     holdings,
     incidents,
     layouts,
-    holdTimes,
     rules,
     waitsForStatus: !measures,
   });
@@ -88,13 +87,13 @@ export function openCluster(
   storedRules.follow(console.stopping);
   let stopMeasuring = async (): Promise<void> => undefined;
   const begin = async (): Promise<void> => {
-    await Promise.all([connected(masters), loadPastForceExpires({ store, audit }, inventory)]);
+    await Promise.all([connected(masters), loadStoredPast({ store, audit }, inventory)]);
     announceGuard(guard, config);
     if (embedded !== null && guard.mode !== "off") await admitOwnCluster(masters);
     if (readsAll) await inventory.start();
     if (!measures || console.stopping.aborted) return;
     alerts.start();
-    stopMeasuring = startMeasuring({ store, inventory, incidents, holdTimes, cluster, onClusterChange, config });
+    stopMeasuring = startMeasuring({ store, inventory, incidents, recorder, cluster, onClusterChange, config });
   };
   return {
     config,
@@ -103,6 +102,7 @@ export function openCluster(
     layouts,
     inventory,
     incidents,
+    recorder,
     audit,
     store,
     holdings,

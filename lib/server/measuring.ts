@@ -2,8 +2,6 @@ import { assessAvailability } from "@/lib/contract";
 import {
   BUCKET_MS,
   HistorySpool,
-  HOLDS_BUCKET_MS,
-  type HoldTimes,
   Measurements,
   RetentionClock,
   trimHistory,
@@ -20,12 +18,14 @@ const PROBLEMS = { q: "is:problem", sort: "attention", offset: 0, limit: PROBLEM
 /** Changes of several nodes within this time are written together, milliseconds. */
 const SETTLE_MS = 500;
 const SLOW_WRITE_MS = 1000;
+/** Holds are collected at this interval, and written with every fifth collection. */
+const COLLECT_EVERY_MS = 1000;
+const COLLECTIONS_PER_WRITE = 5;
 const TRIM_EVERY_MS = 60 * 60 * 1000;
 const MEGABYTE = 1024 * 1024;
 
-interface MeasuringParts extends Pick<ClusterRuntime, "store" | "inventory" | "incidents" | "config"> {
+interface MeasuringParts extends Pick<ClusterRuntime, "store" | "inventory" | "incidents" | "recorder" | "config"> {
   readonly cluster: ClusterRuntime["status"];
-  readonly holdTimes: HoldTimes;
   /** @returns unsubscribes */
   readonly onClusterChange: (listener: () => void) => () => void;
 }
@@ -84,19 +84,23 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       await measurements.flush();
       await spool.flush();
       await writeAdvice();
+      await parts.recorder.flush();
     });
+  };
+  const write = (): void => {
+    flush();
+    void saveUnlessWritten(writing);
   };
   const measure = (): void => {
     try {
-      const measurement = measurementOf(parts);
+      const { problemLocks, ...measurement } = measurementOf(parts);
       measurements.observe(measurement);
-      const advised = measurement.problemLocks.map((lock) => ({ lock, advice: parts.inventory.adviseListed(lock) }));
+      const advised = problemLocks.map((lock) => ({ lock, advice: parts.inventory.adviseListed(lock) }));
       writeAdvice = () => writeCurrentAdvice(parts.store, measurement.at, advised);
     } catch (error) {
       log("error", "A measurement for the history failed.", {}, error);
     }
-    flush();
-    void saveUnlessWritten(writing);
+    write();
   };
   const trim = () => attempt(() => notePause().then(() => trimmed(parts, clock.measureLead())));
 
@@ -112,15 +116,21 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     parts.incidents.onIncident(measureSoon),
     parts.store.onAvailable(flush),
   ];
-  let holdsSince = Date.now();
-  const writeHolds = () =>
-    attempt(async () => {
-      await parts.holdTimes.write(parts.store, holdsSince);
-      holdsSince = Date.now();
-    });
+  let [collections, collectedAt] = [0, performance.now()];
+  const collectHolds = (isLast = false): void => {
+    const changes = parts.inventory.takeHolds(isLast);
+    for (const { hold, isNotable } of changes.stored) if (isNotable) measurements.addHold(hold);
+    // Nothing was observed while the machine slept.
+    const observedMs = Math.round(Math.min(BUCKET_MS, performance.now() - collectedAt));
+    collectedAt = performance.now();
+    const isPolled = parts.inventory.scan().nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
+    parts.recorder.add(changes, Date.now(), { observedMs, polledMs: isPolled ? observedMs : 0 });
+    collections += 1;
+    if (collections % COLLECTIONS_PER_WRITE === 0 && !isLast) write();
+  };
   const timers = [
     setInterval(measure, BUCKET_MS),
-    setInterval(writeHolds, HOLDS_BUCKET_MS),
+    setInterval(() => collectHolds(), COLLECT_EVERY_MS),
     setInterval(trim, TRIM_EVERY_MS),
   ];
   trim();
@@ -129,8 +139,9 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     for (const unsubscribe of unsubscribes) unsubscribe();
     clearTimeout(settling);
     for (const timer of timers) clearInterval(timer);
-    writeHolds();
+    collectHolds(true);
     await saveUnlessWritten(measurements.end(Date.now()));
+    attempt(() => parts.recorder.flush(true));
     await writing;
   };
 }
@@ -144,6 +155,7 @@ function measurementOf({ inventory, cluster, incidents }: MeasuringParts) {
     at: Date.now(),
     nodes: status.nodes.map(({ id, condition }) => ({ node: id, state: condition })),
     ...{ voting, n, counts: page?.confirmedCounts ?? none, problems: page?.problems ?? 0, problemLocks: locks },
+    periods: inventory.takeIssuePeriods(locks.map(({ resource }) => resource)),
     doubleHolders: incidents.list(),
   };
 }

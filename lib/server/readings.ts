@@ -1,7 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import { isPossibleOverlap } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
-import type { HoldTimes } from "@/lib/history";
 import { Discovery, IncidentWatch, Inventory, type LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
@@ -10,7 +9,6 @@ import type { Config } from "./env";
 import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts" | "rules"> & {
-  readonly holdTimes: HoldTimes;
   readonly waitsForStatus: boolean;
 };
 
@@ -41,7 +39,6 @@ export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
     incidents: parts.incidents,
     idleCheckMs: config.idleCheckMs,
     waitsForStatus: parts.waitsForStatus,
-    holdTimes: parts.holdTimes,
     rules: parts.rules,
   });
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import type { AuditEntry, LockState } from "@/lib/contract";
+import type { AuditEntry, IssuePeriod } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { ActionRecord, Measurements, readHistory } from "@/lib/history";
 import { heapBytes } from "../bench/support/bench";
@@ -22,15 +22,10 @@ const folder = mkdtempSync(join(tmpdir(), "redlock-history-soak-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const counts = { held: 500, at_risk: 0, possibly_held: 0, split: 0, leftover: 0, free: 0 };
-const lock = (index: number) =>
-  ({
-    resource: `orders:${index}`,
-    holder: null,
-    verdict: "held",
-    status: "no_expiry",
-    severity: "critical",
-    evidence: [{ kind: "no_expiry" }],
-  }) as unknown as LockState;
+const lock = (index: number): IssuePeriod => ({
+  ...{ resource: `orders:${index}`, fingerprint: null, client: null, from: Date.now(), until: null },
+  ...{ verdict: "held", status: "no_expiry", severity: "critical", evidence: ["no_expiry"] },
+});
 
 test(
   `the store of a console needs no more memory after ${MINUTES} minutes of 200 writes a second`,
@@ -52,7 +47,7 @@ test(
         await record.append(entry(before + index));
         if (index % (10 * WRITES_PER_SECOND) !== 0) return;
         const nodes = [{ node: "a", state: index % 3 === 0 ? "unreachable" : "admitted" }];
-        const problemLocks = Array.from({ length: 100 }, (_, each) => lock(written + each));
+        const periods = Array.from({ length: 100 }, (_, each) => lock(written + each));
         await writeMeasurement(measurements, {
           at: Date.now(),
           nodes,
@@ -60,7 +55,7 @@ test(
           n: 1,
           counts,
           problems: 100,
-          problemLocks,
+          periods,
           doubleHolders: [],
         });
         await readHistory(store, { from: Date.now() - 60 * MINUTE_MS, to: Date.now(), tz: "UTC" });

@@ -3,7 +3,7 @@ import type { AuditEntry, Cluster, ClusterSummary, Person } from "@/lib/contract
 import type { Notes, Store, StoredRules } from "@/lib/database";
 import type { EmbeddedCluster } from "@/lib/embedded";
 import type { RedlockEngine } from "@/lib/engine/core";
-import type { AuditLog } from "@/lib/history";
+import type { AuditLog, HoldRecorder } from "@/lib/history";
 import type { Demonstration, Lab } from "@/lib/lab";
 import type { Discovery, IncidentWatch, Inventory, LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
@@ -60,6 +60,7 @@ export interface ClusterServices {
   readonly inventory: Inventory;
   readonly discovery: Discovery;
   readonly incidents: IncidentWatch;
+  readonly recorder: HoldRecorder;
   readonly audit: AuditLog;
   /** With the measurements. */
   readonly store: Store;

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
 import {
   auditListSchema,
@@ -12,6 +13,8 @@ import {
   historyMomentSchema,
   historyQuerySchema,
   historySchema,
+  holdListSchema,
+  holdsQuerySchema,
   holdTrendSchema,
   type IncidentList,
   incidentListSchema,
@@ -21,13 +24,29 @@ import {
   mayUse,
   momentQuerySchema,
   namePatternOf,
+  statsQuerySchema,
+  statsSchema,
 } from "@/lib/contract";
 import { isDatabaseFailure } from "@/lib/database";
-import { readHistory, readHolds, readIncidents, readMoment } from "@/lib/history";
+import {
+  readHistory,
+  readHolds,
+  readHoldsOf,
+  readHoldTrend,
+  readIncidents,
+  readMoment,
+  readStats,
+} from "@/lib/history";
+import { maskIds } from "@/lib/locks";
 import type { ActionContext, ConsoleContext } from "./context";
 import { lockParamsSchema } from "./input";
 
 // Endpoints that only read.
+
+/** A lock's state is live data, and must not wait for a slow database. */
+const STORED_WAIT_MS = 250;
+const TIMELINE_HOLDS_MAX = 25;
+const HOUR_MS = 60 * 60 * 1000;
 
 export const listClusters = endpoint("GET /clusters", {
   summary: "List clusters",
@@ -55,8 +74,35 @@ export const readLock = endpoint("GET /locks/{id}", {
   summary: "Get the per-node state of a lock, even if it is free",
   params: lockParamsSchema,
   answer: lockDetailSchema,
-  run: async ({ params }, { cluster, caller }: ActionContext) =>
-    cluster.inventory.detail(params.resource, caller.person),
+  run({ params: { resource } }, { cluster: { inventory, store, wallClock }, caller }: ActionContext) {
+    const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
+    const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
+    return inventory.detail(resource, caller.person, inTime);
+  },
+});
+
+export const listHolds = endpoint("GET /locks/{id}/holds", {
+  summary: "List the recorded holds of a lock, newest first, even if it is free",
+  params: lockParamsSchema,
+  query: holdsQuerySchema,
+  answer: holdListSchema,
+  async run({ params: { resource }, query }, { cluster: { inventory, store, wallClock } }: ActionContext) {
+    const recent = await inventory.listHolds(resource);
+    return readHolds(store, { ...query, ...recent, resource }, Math.round(wallClock()));
+  },
+});
+
+export const listStats = endpoint("GET /stats", {
+  summary: "Get holds, expiries and waiting by name pattern for a time range",
+  query: statsQuerySchema,
+  answer: statsSchema,
+  async run({ query }, { cluster: { store, recorder, wallClock } }: ActionContext) {
+    // A database that refuses writes can still be read.
+    await recorder.flush().catch(() => undefined);
+    const now = Math.round(wallClock());
+    const { to = now } = query;
+    return readStats(store, { from: Math.min(query.from ?? Math.max(0, to - HOUR_MS), to), to }, now, query.pattern);
+  },
 });
 
 export const listClients = endpoint("GET /clients", {
@@ -76,10 +122,8 @@ export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
   summary: "Get hold times of similarly named locks over the last seven days",
   params: lockParamsSchema,
   answer: holdTrendSchema,
-  async run({ params }, { cluster: { store, wallClock } }: ActionContext) {
-    const name = namePatternOf(params.resource);
-    return name === null ? { name, times: [] } : readHolds(store, name, Math.round(wallClock()));
-  },
+  run: ({ params: { resource } }, { cluster: { store, wallClock } }: ActionContext) =>
+    readHoldTrend(store, maskIds(resource), namePatternOf(resource), Math.round(wallClock())),
 });
 
 export const listIncidents = endpoint("GET /incidents", {
@@ -119,7 +163,7 @@ export const listActions = endpoint("GET /audit", {
   },
 });
 
-const DAY_MS = 24 * 60 * 60 * 1000;
+const DAY_MS = 24 * HOUR_MS;
 
 export const listHistory = endpoint("GET /history", {
   summary: "Get quorum, node states, lock counts and events for a time range",

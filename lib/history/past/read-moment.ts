@@ -16,7 +16,7 @@ export async function readMoment(store: Store, at: number): Promise<HistoryMomen
   const { quorum, nodes } = await lanesIn(store, range);
   const locks = await database
     .selectFrom("problem_holds")
-    .select(["resource", "fingerprint", "verdict", "evidence", "status", "severity", "since", "until"])
+    .select(["resource", "fingerprint", "verdict", "evidence", "status", "severity", "client", "since", "until"])
     .where("cluster", "=", owner.cluster)
     .where("since", "<=", at)
     .where("until", ">=", at)
@@ -43,7 +43,8 @@ export async function readMoment(store: Store, at: number): Promise<HistoryMomen
         since: last === undefined || last.at === range.from ? null : last.at,
       };
     }),
-    locks: locks
+    // Each console has its own rows.
+    locks: [...new Map(locks.map((lock) => [lock.resource, lock])).values()]
       .map(decodeProblem)
       .map(({ isInferred: _, ...lock }) => ({ ...lock, fingerprint: lock.fingerprint || null })),
     doubleHolders: doubleHolders.filter((each) => each.overlapMs === null || each.at + each.overlapMs > at),

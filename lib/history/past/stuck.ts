@@ -27,7 +27,7 @@ interface Hold extends Range, RecordedState {
 /**
  * Locks that were stuck or had an unusual TTL, newest first.
  *
- * The store has the 500 worst problems of each measurement, each with its last signs only. When a lock was acquired, and by whom, it does not know.
+ * The store has the conditions of the 500 worst locks of each measurement, and of up to 500 that ended in between.
  *
  * @param outages times without a quorum
  */
@@ -40,7 +40,17 @@ export async function stuckIn(
   const { database, owner } = store;
   const rows = await database
     .selectFrom("problem_holds")
-    .select(["resource", "fingerprint", "since as from", "until as to", "verdict", "evidence", "status", "severity"])
+    .select([
+      "resource",
+      "fingerprint",
+      "since as from",
+      "until as to",
+      "verdict",
+      "evidence",
+      "status",
+      "severity",
+      "client",
+    ])
     .where("cluster", "=", owner.cluster)
     .where("until", ">=", range.from)
     .where("since", "<=", range.to)
@@ -68,7 +78,7 @@ export async function stuckIn(
 /** One hold has several rows when several consoles saw it, or when its severity changed or the console was restarted meanwhile. */
 function joined(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
   const isWatched = (from: number, to: number) => runs.some(({ since, until }) => since < to && until > from);
-  const byLock = groupedBy(holds, ({ resource, fingerprint }) => JSON.stringify([resource, fingerprint]));
+  const byLock = groupedBy(holds, (hold) => JSON.stringify([hold.resource, hold.fingerprint, findAbsence(hold)]));
   const found = [...byLock.values()].flatMap((rows) => {
     const whole: Hold[] = [];
     for (const row of rows) {
@@ -84,6 +94,11 @@ function joined(holds: readonly Hold[], runs: readonly Run[]): readonly Hold[] {
   return found.toSorted((a, b) => a.from - b.from);
 }
 
+/** A holder that was paused and then died has an event for each. */
+function findAbsence({ evidence }: Hold): string | undefined {
+  return evidence.find((kind) => kind === "holder_disconnected" || kind === "holder_unresponsive");
+}
+
 function findWorstSeverity(holds: readonly Hold[]): Hold["severity"] {
   return holds.some(({ severity }) => severity === "critical") ? "critical" : "warning";
 }
@@ -93,7 +108,7 @@ function together(holds: readonly Hold[]): readonly (readonly Hold[])[] {
   const groups: Hold[][] = [];
   const latest = new Map<string, Hold[]>();
   for (const hold of holds) {
-    const name = namePatternOf(hold.resource) ?? hold.resource;
+    const name = `${findAbsence(hold)} ${namePatternOf(hold.resource) ?? hold.resource}`;
     const group = latest.get(name);
     if (group !== undefined && hold.from - (group[0]?.from ?? 0) <= TOGETHER_MS) {
       group.push(hold);
@@ -119,6 +134,7 @@ function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from, t
     locks: resources.length,
     severity: findWorstSeverity(holds),
     evidence: [...new Set(holds.flatMap(({ evidence }) => evidence))],
+    client: holds.every(({ client }) => client?.id === holds[0]?.client?.id) ? holds[0]?.client : undefined,
   };
   const unresolved = holds.flatMap((hold) => (hold.to >= Math.min(lastAt, to) ? hold.resource : []));
   return { event, resources, unresolved };

@@ -2,8 +2,9 @@ import type { Transaction } from "kysely";
 import * as z from "zod";
 import type { Store, StoreOwner, Tables } from "@/lib/database";
 import { addRows, isCausedByRow } from "@/lib/database";
+import { lockHolds, writeHolds } from "../holds/hold-rows";
 
-const ROWS_PER_TRANSACTION = 1000;
+const ROWS_PER_TRANSACTION = 500;
 const [number, text] = [z.number(), z.string()];
 
 /** The start of the run that measured a row. Missing in files of earlier versions. */
@@ -25,6 +26,16 @@ export const historyRowSchema = z.discriminatedUnion("kind", [
     evidence: text,
     status: text.nullable().default(null),
     severity: text.nullable().default(null),
+    client: text.nullable().default(null),
+  }),
+  z.object({
+    kind: z.literal("hold"),
+    resource_hash: number,
+    started_at: number,
+    until: number,
+    resource: text,
+    pattern: text,
+    details: text,
   }),
   z.object({
     kind: z.literal("counts"),
@@ -41,7 +52,7 @@ export type HistoryRow = z.infer<typeof historyRowSchema>;
 type Row<Kind> = Extract<HistoryRow, { kind: Kind }>;
 
 /** A run says that all changes during it are known, so it is written after them. */
-const WRITE_ORDER: readonly HistoryRow["kind"][] = ["quorum", "node", "incident", "run", "problem", "counts"];
+const WRITE_ORDER: readonly HistoryRow["kind"][] = ["quorum", "node", "incident", "run", "hold", "problem", "counts"];
 
 /** Each run has its own name in the column `console`: after the clock has stepped back, two runs of one console cover the same times. */
 function nameRun(console: string, since: number | undefined): string {
@@ -86,13 +97,16 @@ async function addBatch(
   await addRows(transaction, "node_states", ofRuns(select("node", owner)));
   await addRows(transaction, "double_holders", select("incident", owner));
   await addRows(transaction, "lock_counts", select("counts", { cluster }));
+  const holds = select("hold", {});
+  if (holds.length > 0) await lockHolds(transaction, cluster);
+  await writeHolds(transaction, cluster, holds);
   // Not an upsert: the unique index differs between the two databases.
   const problems = select("problem", { cluster });
   await addRows(transaction, "problem_holds", problems);
-  for (const { resource, fingerprint, since, until, verdict, evidence } of problems) {
+  for (const { resource, fingerprint, since, until } of problems) {
     await transaction
       .updateTable("problem_holds")
-      .set({ until, verdict, evidence })
+      .set({ until })
       .where((build) => build.and({ cluster, resource, fingerprint, since }))
       .where("until", "<=", until)
       .execute();

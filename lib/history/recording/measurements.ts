@@ -1,5 +1,6 @@
-import type { DoubleHolder, LockState } from "@/lib/contract";
+import type { DoubleHolder, HoldRecord, IssuePeriod, LockState } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { encodeHold } from "../holds/hold-rows";
 import { type HistoryRow, writeHistoryRows } from "./history-rows";
 
 /** The cluster and its locks at one time. */
@@ -11,9 +12,10 @@ export interface Measurement {
   readonly n: number;
   /** Locks by verdict. */
   readonly counts: Readonly<Record<LockState["verdict"], number>>;
-  /** Locks that need attention: all of them, and the worst ones. */
+  /** Locks that need attention. */
   readonly problems: number;
-  readonly problemLocks: readonly LockState[];
+  /** The lasting conditions of the worst ones, and those that have ended since the last measurement. */
+  readonly periods: readonly IssuePeriod[];
   /** Those that are known: each is written once. */
   readonly doubleHolders: readonly DoubleHolder[];
 }
@@ -33,8 +35,6 @@ export class Measurements {
   readonly #store: Store;
   readonly #nodeStates = new Map<string, string>();
   #quorum = "";
-  /** The rows of the last measurement, by resource and holder. */
-  #problems = new Map<string, Extract<HistoryRow, { kind: "problem" }>>();
   #knownIncidents = new Set<string>();
   /** Unwritten rows by their key in the database, oldest first. */
   readonly #pending = new Map<string, HistoryRow>();
@@ -50,7 +50,7 @@ export class Measurements {
   }
 
   /** Queues the rows of a measurement, without using the database. */
-  observe({ at, nodes, voting, n, counts, problems, problemLocks, doubleHolders }: Measurement): void {
+  observe({ at, nodes, voting, n, counts, problems, periods, doubleHolders }: Measurement): void {
     // Changes alone fill the queue. Dropping one would extend the state before it, so the history gets a gap instead.
     const isFull = this.#pending.size > PENDING_ROWS_MAX;
     if (isFull || !this.#continuesRun(at)) this.#beginAnew();
@@ -67,30 +67,13 @@ export class Measurements {
     const { held, at_risk, possibly_held, split, leftover } = counts;
     this.#queue(bucket, { kind: "counts", at: bucket, held, at_risk, possibly_held, split, leftover, problems });
 
-    const before = this.#problems;
-    this.#problems = new Map();
-    for (const lock of problemLocks) {
-      const { resource, verdict, status, severity } = lock;
-      const fingerprint = lock.holder?.fingerprint ?? "";
-      const key = `${fingerprint} ${resource}`;
-      const last = before.get(key);
-      // Each status has its own row, so that History shows it at its time.
-      const since = last?.status === status && last.severity === severity ? last.since : at;
-      if (last !== undefined && last.since !== since) this.#queue(`${last.since} ${key}`, { ...last, until: at - 1 });
-      const evidence = JSON.stringify(lock.evidence.map(({ kind }) => kind));
-      const row = {
-        kind: "problem",
-        resource,
-        fingerprint,
-        since,
-        until: at,
-        verdict,
-        evidence,
-        status,
-        severity,
-      } as const;
-      this.#problems.set(key, row);
-      this.#queue(`${since} ${key}`, row);
+    for (const { resource, fingerprint, from, until, verdict, status, severity, evidence, client } of periods) {
+      this.#queue(`${from} ${fingerprint} ${resource}`, {
+        ...{ kind: "problem", resource, fingerprint: fingerprint ?? "", verdict, status, severity },
+        // A period ends where the next one begins, and each moment has one state.
+        ...{ since: from, until: until === null ? Math.max(from, at) : Math.max(from, until - 1) },
+        ...{ evidence: JSON.stringify(evidence), client: client && JSON.stringify(client) },
+      });
     }
 
     for (const each of doubleHolders.filter(({ id }) => !this.#knownIncidents.has(id))) {
@@ -99,6 +82,12 @@ export class Measurements {
     }
     this.#knownIncidents = new Set(doubleHolders.map(({ id }) => id));
     this.#extendRun(at);
+    this.#dropSamples();
+  }
+
+  /** Queues a notable hold. Every console writes those, and keeps them through an outage like the other rows. */
+  addHold(hold: HoldRecord): void {
+    this.#queue(`${hold.startedAt} ${hold.resource}`, { kind: "hold", ...encodeHold(hold) });
     this.#dropSamples();
   }
 
@@ -129,7 +118,7 @@ export class Measurements {
   }
 
   #dropSamples(): void {
-    for (const kind of ["counts", "problem"]) {
+    for (const kind of ["counts", "problem", "hold"]) {
       for (const [key, row] of this.#pending) {
         if (this.#pending.size <= PENDING_ROWS_MAX) return;
         if (row.kind === kind) this.#pending.delete(key);
@@ -142,6 +131,5 @@ export class Measurements {
     this.#run = null;
     this.#nodeStates.clear();
     this.#quorum = "";
-    this.#problems.clear();
   }
 }

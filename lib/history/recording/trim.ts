@@ -1,5 +1,6 @@
 import { sql } from "kysely";
 import type { Store } from "@/lib/database";
+import { MINUTES_KEPT_MS, STEPS_MS } from "../holds/stats-rows";
 
 /** What bounds the store. */
 export interface StoreLimits {
@@ -13,34 +14,80 @@ export interface StoreLimits {
 const KEPT_MS = 60 * 60 * 1000;
 /** The part of the oldest actions that is deleted at once. */
 const ACTIONS_DELETED = 0.1;
-/** Actions per transaction. */
+/** Actions or holds per transaction. */
 const DELETED_AT_ONCE = 10_000;
 /** How much of a table of PostgreSQL is read to estimate its size. */
 const SAMPLE_BYTES = 16 * 1024 * 1024;
 /** Those that grow. The index of the actions' resources is not counted. */
-const TABLES = ["actions", "notes", "node_states", "quorum", "lock_counts", "problem_holds"] as const;
+const TABLES = [
+  "actions",
+  "notes",
+  "node_states",
+  "quorum",
+  "lock_counts",
+  "problem_holds",
+  "holds",
+  "hold_stats",
+] as const;
 
 /**
- * Deletes measurements that are older than the limit. While the store is too large, half of the remaining time goes as well, and then the oldest actions:
- * an action is kept as long as there is room.
+ * Deletes measurements that are older than the limit. While the store is too large, half of the remaining time goes as well: first of the single
+ * holds, then of the rest. Only then do the oldest actions go.
  *
  * @returns number of deleted actions
  * @throws WriteFailure
  */
 export async function trimStore(store: Store, now: number, { retentionMs, maxBytes }: StoreLimits): Promise<number> {
-  let keptMs = retentionMs;
-  await deleteMeasurements(store, now - keptMs);
+  await deleteHolds(store, now - retentionMs);
+  await deleteMeasurements(store, now - retentionMs, now - MINUTES_KEPT_MS);
   if (maxBytes === null) return 0;
-  while (keptMs > KEPT_MS && (await usedBytes(store)) > maxBytes) {
-    keptMs = Math.max(KEPT_MS, keptMs / 2);
-    await deleteMeasurements(store, now - keptMs);
+  for (const [deleteBefore, keptMsMin] of [
+    [deleteHoldsThatCount, 0],
+    [deleteMeasurements, KEPT_MS],
+  ] as const) {
+    for (let keptMs = retentionMs; keptMs > keptMsMin && (await usedBytes(store)) > maxBytes; ) {
+      keptMs = keptMs < KEPT_MS ? keptMsMin : Math.max(keptMsMin, keptMs / 2);
+      await deleteBefore(store, Math.round(now - keptMs));
+    }
   }
   return (await usedBytes(store)) > maxBytes ? deleteOldestActions(store) : 0;
 }
 
-async function deleteMeasurements(store: Store, before: number): Promise<void> {
+/** All clusters share the limit of a file, so the holds of one must not displace the actions of another. */
+async function deleteHoldsThatCount(store: Store, before: number): Promise<void> {
+  const others = store.isFile ? await store.database.selectFrom("runs").select("cluster").distinct().execute() : [];
+  for (const cluster of new Set([store.owner.cluster, ...others.map((run) => run.cluster)]))
+    await deleteHolds(store.forCluster(cluster), before);
+}
+
+async function deleteHolds(store: Store, before: number): Promise<void> {
+  const { cluster } = store.owner;
+  const old = store.database
+    .selectFrom("holds")
+    .select("until")
+    .where("cluster", "=", cluster)
+    .where("until", "<", before);
+  for (let isDone = false; !isDone; ) {
+    const last = await old.orderBy("until").offset(DELETED_AT_ONCE).limit(1).executeTakeFirst();
+    const until = last?.until ?? before - 1;
+    await store.write(async (transaction) => {
+      await transaction.deleteFrom("holds").where("cluster", "=", cluster).where("until", "<=", until).execute();
+    });
+    isDone = last === undefined;
+  }
+}
+
+async function deleteMeasurements(store: Store, before: number, minutesBefore = before): Promise<void> {
   const { cluster } = store.owner;
   await store.write(async (transaction) => {
+    for (const step of STEPS_MS) {
+      const until = step === STEPS_MS[0] ? Math.max(before, minutesBefore) : before;
+      const stats = transaction.deleteFrom("hold_stats").where("cluster", "=", cluster);
+      await stats
+        .where("step", "=", step)
+        .where("at", "<", until - step)
+        .execute();
+    }
     await transaction.deleteFrom("lock_counts").where("cluster", "=", cluster).where("at", "<", before).execute();
     await transaction.deleteFrom("problem_holds").where("cluster", "=", cluster).where("until", "<", before).execute();
     // The last row before the limit says how it was at the limit, as seen by its console.

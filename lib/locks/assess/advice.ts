@@ -23,7 +23,10 @@ const CLEANUP_MS = 10_000;
 
 export function advise(facts: LockFacts, { conditions, issue }: Assessment): Advice {
   const active = conditions.filter(({ explainedBy }) => explainedBy === null);
-  const worst = active.find(({ kind, severity }) => severity !== null && kind !== "force_expire_unfinished");
+  const raised = active.filter(({ kind, severity }) => severity !== null && kind !== "force_expire_unfinished");
+  const series = raised.find((condition) => findRow(condition).isOfSeries);
+  // What is wrong with the current hold comes before what was wrong with earlier ones, and that before a node's failure.
+  const worst = raised.find((each) => !findRow(each).isOfSeries && !(series && findRow(each).followsNodes));
   const adviseOn = (condition: Pick<Condition, "kind">): SafeAdvice => findRow(condition).advice(facts, conditions);
   if (issue?.isForceExpireUnfinished) return adviseOn({ kind: "force_expire_unfinished" });
   if (isUndecided(facts))
@@ -32,6 +35,7 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
         ? "The server cannot be read, so the holder is unknown. Restore the connection first."
         : "Too few nodes are available to tell who holds the lock. Restore the nodes first.",
     );
+  if (series !== undefined && worst === undefined && !facts.isRevoked) return adviseOn(series);
   if (facts.verdict.kind === "free") return none("The lock is free.");
   if (facts.isRevoked && !facts.verdict.noExpiry)
     return wait("The lock was revoked. The old holder may consider it valid until it expires.");
@@ -77,7 +81,7 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
   const { holder } = facts;
   if (facts.isInOutage)
     return wait("Too few nodes accept writes for the holder to renew or release the lock. Restore the nodes first.");
-  if (holder?.holding.intent === "expire") return none("The lock is left to expire on purpose.");
+  if (facts.intent === "expire") return none("The lock is left to expire on purpose.");
   if (isSilent(facts) && expiresSoon(facts))
     return wait("The holder cannot be reached. The lock expires soon unless it is renewed.");
   const isUnverified =
@@ -86,7 +90,7 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
     return investigate(
       `The holder cannot be reached, possibly only for a moment. Check whether ${nameHolder(facts)} is still running.`,
     );
-  if (holder?.holding.intent === "leader")
+  if (facts.intent === "leader")
     return none("The holder is a leader: it is expected to keep the lock while others wait.");
   if (!facts.areRulesLoaded) return none("Rules are not loaded, so the expected hold time is unknown.");
   if (findHoldLimitMs(facts.hold) !== null) return none("No sign of a stuck lock was observed.");

@@ -1,4 +1,4 @@
-import { EVIDENCE_KINDS, type Evidence, type LockStatusKind, namePatternOf } from "@/lib/contract";
+import { EVIDENCE_KINDS, type Evidence, type LockStatusKind, namePatternOf, OTHER_PATTERNS } from "@/lib/contract";
 import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
 import { type Assessment, type Condition, type Explanation, has, type LockFacts, type LockIssue } from "./facts";
 import { hasLongTtl } from "./limits";
@@ -16,7 +16,7 @@ export function findRow({ kind }: Pick<Condition, "kind">): ConditionRow {
 
 /** The only place that decides a lock's status, severity and issue. */
 export function assess(facts: LockFacts): Assessment {
-  if (facts.verdict.kind === "free") return { ...HEALTHY, status: "free" };
+  if (facts.verdict.kind === "free" && facts.series === null) return { ...HEALTHY, status: "free" };
   const { conditions, reassessAt } = findConditions(facts);
   const active = conditions.filter(({ explainedBy }) => explainedBy === null);
   const status = chooseStatus(facts, active);
@@ -29,6 +29,7 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
   const found: Pick<Condition, "kind" | "explainedBy">[] = [];
   let dueInMs = NEVER;
   for (const row of CONDITIONS) {
+    if (facts.verdict.kind === "free" && row.isOfSeries !== true) continue;
     const result = row.detect(facts, found);
     if (result === false) continue;
     if (result !== true && result > 0) dueInMs = Math.min(dueInMs, result);
@@ -49,17 +50,18 @@ function explains(
   facts: LockFacts,
   found: readonly Pick<Condition, "kind" | "explainedBy">[],
 ): boolean {
-  const { holder, hold } = facts;
+  const { holder, hold, intent } = facts;
   switch (why) {
     case "outage":
       return facts.isInOutage;
     case "leader":
-      return holder?.holding.intent === "leader" && !has(found, ...ABANDONED);
+      return intent === "leader" && !has(found, ...ABANDONED);
     case "expire": {
       // A single extension may just set the final expiry.
       const hasStopped = hold.unrenewed !== null && hold.unrenewed.forMs >= hold.unrenewed.limitMs;
-      const keepsRenewing = holder?.client.status === "responsive" && hold.renewals > 1 && !hasStopped;
-      return holder?.holding.intent === "expire" && !keepsRenewing;
+      const keepsRenewing =
+        (holder?.client.status ?? "responsive") === "responsive" && hold.renewals > 1 && !hasStopped;
+      return intent === "expire" && !keepsRenewing;
     }
     case "long_ttl":
       return hasLongTtl(hold);
@@ -69,6 +71,7 @@ function explains(
 }
 
 function chooseStatus({ certainty, verdict, isRevoked }: LockFacts, active: readonly Condition[]): LockStatusKind {
+  if (verdict.kind === "free") return "free";
   if (certainty === "possible") return verdict.kind === "possibly_held" ? "possibly_held" : "possible";
   return active.find(({ status }) => status !== null)?.status ?? (isRevoked ? "revoked" : "held");
 }
@@ -95,8 +98,9 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
 
 function findGroupKey(
   { kind, severity, isForceExpireUnfinished }: Pick<LockIssue, "kind" | "severity" | "isForceExpireUnfinished">,
-  { resource, holder, layout, deadlock, verdict }: LockFacts,
+  { resource, holder, layout, deadlock, verdict, series }: LockFacts,
 ): string {
+  if (kind === "expiring" || kind === "crash_loop") return `${kind}\0${describeSeries(resource, series)}`;
   if (kind === "deadlock") return `deadlock\0${deadlock?.key}`;
   // A deployment ends many processes of one service, and is one warning.
   if (kind === "client")
@@ -105,6 +109,11 @@ function findGroupKey(
   // A TTL or a missing key is a matter of the code or the nodes, not of one process.
   const clientId = kind === "stuck" || isForceExpireUnfinished ? holder?.client.id : undefined;
   return `${isForceExpireUnfinished ? "unfinished " : ""}${kind}\0${namePatternOf(resource) ?? resource}\0${clientId ?? holderProcess ?? ""}`;
+}
+
+/** The pattern by which the issues of a series are grouped. */
+function describeSeries(resource: string, series: LockFacts["series"]): string {
+  return series === null || series.pattern === OTHER_PATTERNS ? resource : series.pattern;
 }
 
 /** The conditions that a declared intent does not explain. */

@@ -49,6 +49,8 @@ export interface ConditionRow {
   readonly issue: IssueKind;
   /** A node failure can cause it. */
   readonly followsNodes?: true;
+  /** It is about earlier holds, so it also applies while the lock is free. */
+  readonly isOfSeries?: true;
   evidence?(facts: LockFacts, found: Found): Evidence | null;
   /** Without times or counts, so that it also fits a group of locks and stays true in a notification. */
   advice(facts: LockFacts, found: Found): SafeAdvice;
@@ -116,6 +118,25 @@ export const CONDITIONS: readonly ConditionRow[] = [
           : "The remaining keys block no client and will expire.",
       );
     },
+  },
+  {
+    kind: "crash_loop",
+    isOfSeries: true,
+    detect: ({ series, intent }) => series?.crashLoop != null && intent !== "expire",
+    rating: ({ series }, found) => ({
+      status: has(found, ...ABANDONED, "held_long", "queue_stalled") ? null : "crash_loop",
+      severity: series?.crashLoop?.hadWaiters ? "critical" : "warning",
+    }),
+    issue: "crash_loop",
+    evidence({ series }) {
+      const { crashes = 0, clientName = "" } = series?.crashLoop ?? {};
+      const text = `${crashes} holders (${clientName}) disconnected without a release, each within five minutes of its start.`;
+      return { kind: "crash_loop", text, numbers: { crashes } };
+    },
+    advice: () =>
+      investigate(
+        "The holders of this lock keep dying soon after they start. Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
+      ),
   },
   {
     kind: "holder_disconnected",
@@ -288,6 +309,29 @@ export const CONDITIONS: readonly ConditionRow[] = [
       return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
     },
     advice: () => investigate("The TTL exceeds REDLOCK_MAX_TTL_MS. Lower the client's TTL or raise the setting."),
+  },
+  {
+    kind: "expiring",
+    isOfSeries: true,
+    detect: ({ series, intent }) => series?.expiries != null && intent !== "expire",
+    rating: { status: "expiring", severity: "warning" },
+    issue: "expiring",
+    evidence({ series, resource }) {
+      if (series?.expiries == null) return null;
+      const { name, expired, holds, releasedLate, ttlMs } = series.expiries;
+      const text = [
+        `${expired} of the last ${holds} holds${name === resource ? "" : ` of ${readableKey(name)}`} expired without a release.`,
+        ttlMs === null ? [] : `TTL ${formatDuration(ttlMs)}.`,
+        releasedLate === 0 ? [] : `The holders of ${releasedLate} released afterwards.`,
+      ];
+      return { kind: "expiring", text: text.flat().join(" "), numbers: { expired, holds, releasedLate } };
+    },
+    advice: ({ series }) =>
+      investigate(
+        series?.expiries?.releasedLate
+          ? "The TTL is too short: holders were still working when their locks expired. Raise it, or renew the lock while the work runs."
+          : "Either the TTL is too short for the work, so that two holders can overlap, or the lock is left to expire on purpose. Compare the TTL with the time that the work takes.",
+      ),
   },
   {
     kind: "possibly_held",

@@ -2,7 +2,8 @@ import type { Certainty, IssueKind, LockStatusKind, Reading, Rule, Severity, Wai
 import type { Verdict } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
-import type { ResourceFacts } from "../timeline/history";
+import type { ResourceFacts } from "../holds/holds";
+import type { SeriesFacts } from "../holds/series";
 import type { Deadlock } from "../waits/wait-graph";
 
 /** Everything that is known about one lock at one moment. Times are monotonic milliseconds. */
@@ -20,6 +21,10 @@ export interface LockFacts {
   readonly isInOutage: boolean;
   /** The current hold, and what is usual for its name. */
   readonly hold: ResourceFacts;
+  /** Null unless its earlier holds show something. */
+  readonly series: SeriesFacts | null;
+  /** As its holder or a rule declares it. */
+  readonly intent: "leader" | "expire" | null;
   /** Null unless the lock is or may be held by a client. */
   readonly heldMs: number | null;
   /** Age of the oldest change on a reachable node that may be unread. It could be a renewal or a release. */

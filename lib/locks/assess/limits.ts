@@ -1,7 +1,7 @@
 // When a hold departs from what is usual for its name.
 
 import type { Usual } from "@/lib/contract";
-import type { ResourceFacts } from "../timeline/history";
+import type { ResourceFacts } from "../holds/holds";
 
 /** A hold is long from this multiple of the 99th percentile on, and a first renewal late from this one. Both by at least `MARGIN_MS`. */
 const LONG_HOLD_FACTOR = 2;

@@ -76,6 +76,13 @@ export class Client {
     return this.absentSince !== null && [...this.records.values()].some(({ closedAt }) => closedAt !== null);
   }
 
+  /** See `HolderFacts.loss`. */
+  findLoss(now: number): { readonly at: number; readonly processAgeMs: number } | null {
+    const at = this.absentSince;
+    if (at === null || this.view.status !== "disconnected" || this.isClosed) return null;
+    return { at, processAgeMs: this.#wallClock() - (now - at) - this.info.startedAt };
+  }
+
   noteReport(now: number): void {
     this.reportedAt = now;
     this.absentSince = null;

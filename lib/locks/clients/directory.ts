@@ -9,6 +9,8 @@ export interface HolderFacts {
   readonly statusForMs: number;
   readonly heldMs: number | null;
   readonly releaseRequestedMsAgo: number | null;
+  /** Set if it is disconnected without having closed its connections: since when, and how long its process had run by then. */
+  readonly loss: { readonly at: number; readonly processAgeMs: number } | null;
 }
 
 /** What is known about clients. Every method answers from memory. */

@@ -8,6 +8,7 @@ import {
   type ReleaseReply,
   ROLL_CALL_CHANNEL,
 } from "@/lib/engine/redis";
+import { RecentMap } from "../recent-map";
 import { waitAtMost } from "../timing";
 import type { ClientNode } from "./records";
 
@@ -22,7 +23,8 @@ export type SendResult =
   | { readonly kind: "sent"; readonly outcome?: ReleaseReply["outcome"] | undefined }
   | { readonly kind: "not_delivered"; readonly reason: string };
 
-type ReportListener = (report: ClientReport, node: ClientNode, isPartial: boolean) => void;
+/** @param askedAt when the request was sent, monotonic milliseconds; undefined for a very late reply */
+type ReportListener = (report: ClientReport, node: ClientNode, isPartial: boolean, askedAt?: number) => void;
 
 interface Exchange {
   /** By channel; null where it was not published. */
@@ -36,6 +38,7 @@ export class Messenger {
   readonly #clock: Clock;
   readonly #onReport: ReportListener;
   readonly #pending = new Map<string, (reply: ClientReply) => void>();
+  readonly #sentAt = new RecentMap<number>(100);
 
   constructor(nodes: readonly ClientNode[], clock: Clock, onReport: ReportListener) {
     this.#nodes = nodes;
@@ -94,7 +97,8 @@ export class Messenger {
 
   #listen(node: ClientNode): Promise<boolean> {
     return node.clients.listen((reply) => {
-      if (reply.kind === "report") this.#onReport(reply, node, reply.id.startsWith(PARTIAL));
+      if (reply.kind === "report")
+        this.#onReport(reply, node, reply.id.startsWith(PARTIAL), this.#sentAt.get(reply.id));
       this.#pending.get(reply.id)?.(reply);
     });
   }
@@ -108,6 +112,7 @@ export class Messenger {
   ): Promise<Exchange> {
     const id = (command.kind === "report" && command.resource !== undefined ? PARTIAL : "") + randomUUID();
     const message = JSON.stringify({ ...command, id, replyTo: node.clients.replyTo });
+    this.#sentAt.set(id, this.#clock.now());
     let lastReply: ClientReply | undefined;
     let missing = 0;
     const replied = new Promise<void>((resolve) => {

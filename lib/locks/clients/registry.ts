@@ -53,6 +53,8 @@ interface RegistrySetup {
   readLocks(resources: readonly string[]): Promise<ReadonlyMap<string, readonly NodeKeyState[]>>;
   /** The holder or the waiters of a listed lock have changed. */
   onChange(resource: string): void;
+  /** A holder released after its validity, at this monotonic time or later. It is reported several times. */
+  onLateRelease(resource: string, fingerprint: string, at: number): void;
 }
 
 /** Joins the engine's clients to the listed locks. One poll per second serves every reader. */
@@ -113,7 +115,8 @@ export class ClientRegistry implements ClientDirectory {
       canRequestRelease: hold?.canRequestRelease === true && client.view.status === "responsive",
       releaseRequestedAt: toTime(releaseRequestedMsAgo),
     };
-    return { client: client.view, holding, statusForMs: now - (client.statusAt ?? now), heldMs, releaseRequestedMsAgo };
+    const statusForMs = now - (client.statusAt ?? now);
+    return { client: client.view, holding, statusForMs, heldMs, releaseRequestedMsAgo, loss: client.findLoss(now) };
   }
 
   listWaiters(resource: string): readonly WaitingClient[] {
@@ -326,7 +329,7 @@ export class ClientRegistry implements ClientDirectory {
     }
   }
 
-  #noteReport(report: ClientReport, { database }: ClientNode, isPartial: boolean): void {
+  #noteReport(report: ClientReport, { database }: ClientNode, isPartial: boolean, askedAt?: number): void {
     // Channels are shared by all databases of a server.
     const keyspace = report.keyspaces.find((one) => one.database === database);
     const client = keyspace
@@ -339,6 +342,11 @@ export class ClientRegistry implements ClientDirectory {
     for (const hold of report.holds) {
       if (hold.database === database)
         setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), reportedAt }, 2 * ENTRIES_MAX);
+    }
+    for (const release of report.lateReleases ?? []) {
+      if (askedAt === undefined || release.database !== database) continue;
+      for (const resource of release.resources)
+        this.#setup.onLateRelease(resource, release.fingerprint, askedAt - release.releasedMsAgo);
     }
     if (isPartial) {
       // Its last full report may still have it waiting for the lock that it now holds.

@@ -1,12 +1,12 @@
-import type { LockDetail, LockState } from "@/lib/contract";
+import type { HoldRecord, LockDetail, LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { boundValidityMs } from "../assess/actions";
 import { advise } from "../assess/advice";
 import { findHoldLimitMs } from "../assess/limits";
 import { selectDeciding, toEpoch, type ViewContext } from "../context";
+import { describeTimeline } from "../holds/timeline";
 import type { InventoryOptions } from "../inventory-options";
 import { type AssessedLock, toLockState } from "../lock-state";
-import { type TimelineEvent, toLockEvent } from "../timeline/observation";
 import { readTopology } from "../topology";
 import { hintsOf } from "./hints";
 import { nextChanceOf, obstaclesOf } from "./obstacles";
@@ -15,7 +15,7 @@ import { waitersOf } from "./waiters";
 /** A lock with everything its own page shows. Reads its waiters from the nodes. */
 export async function detailOf(
   assessed: AssessedLock,
-  timeline: readonly TimelineEvent[],
+  holds: readonly HoldRecord[],
   context: ViewContext,
   { masters, layouts, ownedByConsole }: Pick<InventoryOptions, "masters" | "layouts" | "ownedByConsole">,
 ): Promise<LockDetail> {
@@ -42,7 +42,7 @@ export async function detailOf(
     nextChance: nextChanceOf([...selectDeciding(obstacles, topology)]),
     quorum: quorumOf(deciding.nodes.length),
     n: deciding.nodes.length,
-    timeline: timeline.map((event) => ({ ...toLockEvent(event), at: toEpoch(event.at, context) })),
+    timeline: describeTimeline(holds, context.readAt),
     usual: { ...usual, expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) } },
     waiters: await waitersOf(lock, { masters, layouts }),
     ownedByConsole: ownedByConsole(lock.resource),

@@ -1,5 +1,5 @@
 import type { AuditEntry } from "@/lib/contract";
-import { isTakeAway, readTakeAway } from "../timeline/operator-actions";
+import { isTakeAway, readTakeAway } from "../holds/operator-actions";
 
 /** An operator's force-expire or revoke. */
 export interface ForcedAction {

@@ -1,6 +1,6 @@
 import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
-import { RecentMap } from "../timeline/recent-map";
+import { RecentMap } from "../recent-map";
 import { type Causes, fatesOf, isUnreleased, leadingCause } from "./fates";
 import { type ForcedAction, forcedActionOf, listActionsOnToken } from "./forced-actions";
 import { heldKeysIn, isActiveAfterTakeover, type Look, majorityIn } from "./look";
@@ -27,6 +27,9 @@ const GIVE_UP_MS_MAX = 60_000;
 /** A node reports a new token within this time, which may be after the token was read, milliseconds. */
 const OWN_CHANGE_MS = 250;
 
+/** Work that outlasts its TTL tends to do so every time. The holds have each case, so few per pattern and minute become incidents. */
+const OUTLASTED_PER_MINUTE_MAX = 3;
+
 interface IncidentWatchOptions {
   /** The known facts about the nodes. Sends no request. */
   readonly nodes: () => readonly NodeFacts[];
@@ -50,6 +53,8 @@ export class IncidentWatch {
   /** Possible overlaps among `#incidents` whose old holder may still show activity, by resource. */
   readonly #openOverlaps = new Map<string, readonly DoubleHolder[]>();
   readonly #listeners = new Set<(incident: DoubleHolder) => void>();
+  /** The times of the latest incidents with the cause `outlasted_ttl`, by pattern. */
+  readonly #outlastedAt = new RecentMap<readonly number[]>(ACTED_ON_MAX);
   #checkedAt = Number.NEGATIVE_INFINITY;
   #count = 0;
 
@@ -78,6 +83,14 @@ export class IncidentWatch {
     if (action === null) return;
     const before = this.#actions.get(entry.target) ?? [];
     this.#actions.set(entry.target, [...before, action].slice(-ACTIONS_MAX));
+  }
+
+  /** Adds an overlap that a holder has reported. @param now monotonic ms */
+  noteOutlasted(incident: DoubleHolder, pattern: string, now: number): void {
+    const recent = (this.#outlastedAt.get(pattern) ?? []).filter((at) => now - at < 60_000);
+    if (recent.length >= OUTLASTED_PER_MINUTE_MAX) return;
+    this.#outlastedAt.set(pattern, [...recent, now]);
+    this.#raise(incident);
   }
 
   /** Whether `observe` needs every reading of this resource, even without a change. */

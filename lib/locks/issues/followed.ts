@@ -1,6 +1,5 @@
-import type { AuditEntry, Followed } from "@/lib/contract";
-import type { TimelineEvent } from "../timeline/observation";
-import { entriesByLock, isTakeAway, readTakeAway } from "../timeline/operator-actions";
+import type { AuditEntry, Followed, HoldRecord } from "@/lib/contract";
+import { entriesByLock, isTakeAway, readTakeAway } from "../holds/operator-actions";
 
 /** How long it is shown what followed an action, milliseconds. */
 const SHOWN_MS = 60_000;
@@ -11,7 +10,7 @@ const RECORD_LATE_MS = 5000;
 interface Taken {
   readonly entry: AuditEntry & { readonly action: Followed["action"] };
   readonly locks: readonly { readonly resource: string; readonly fingerprints: readonly (string | null)[] }[];
-  /** When each lock was next acquired; null = at an unknown time, or before the action. Kept here because timelines drop old events. */
+  /** When each lock was next acquired; null = at an unknown time, or before the action. Kept here because old holds leave the memory. */
   readonly acquiredAt: Map<string, number | null>;
 }
 
@@ -30,16 +29,16 @@ export class FollowedActions {
       this.#actions = [{ entry, locks, acquiredAt: new Map() }, ...this.#actions].slice(0, ACTIONS_MAX);
   }
 
-  /** Newest first. @param now epoch milliseconds */
-  list(now: number, timelineOf: (resource: string) => readonly TimelineEvent[]): Followed[] {
+  /** Newest first. @param now epoch milliseconds, as in the holds */
+  list(now: number, holdsOf: (resource: string) => readonly HoldRecord[]): Followed[] {
     this.#actions = this.#actions.filter(({ entry }) => now - entry.at < SHOWN_MS);
     return this.#actions.map(({ entry, locks, acquiredAt }) => {
       const { id, at, action, actor, reason } = entry;
       for (const { resource, fingerprints } of locks) {
         if (acquiredAt.has(resource)) continue;
-        const events = timelineOf(resource);
-        const next = nextHolderAt(events, fingerprints, at);
-        const coversAction = events.some((event) => event.at <= at);
+        const holds = holdsOf(resource);
+        const next = nextHolderAt(holds, fingerprints, at);
+        const coversAction = holds.some(({ startedAt }) => startedAt <= at);
         if (next !== null) acquiredAt.set(resource, coversAction && next > at - RECORD_LATE_MS ? next : null);
       }
       const takenAt = [...acquiredAt.values()].filter((time) => time !== null);
@@ -54,16 +53,10 @@ export class FollowedActions {
 }
 
 /** When another client got the lock, epoch milliseconds; null when none has. @param old tokens from before, and of the console */
-function nextHolderAt(
-  events: readonly TimelineEvent[],
-  old: readonly (string | null)[],
-  actionAt: number,
-): number | null {
-  const isOld = ({ fingerprint }: TimelineEvent): boolean => fingerprint !== null && old.includes(fingerprint);
+function nextHolderAt(holds: readonly HoldRecord[], old: readonly (string | null)[], actionAt: number): number | null {
+  const isOld = ({ fingerprint }: HoldRecord): boolean => fingerprint !== null && old.includes(fingerprint);
   // A waiter can acquire before the action is recorded, and an old token can return with its nodes long after.
-  const last = events.findLastIndex(
-    (event) => isOld(event) && event.at <= actionAt && event.kind !== "forced" && event.kind !== "revoked",
-  );
-  const later = last === -1 ? events.filter(({ at }) => at >= actionAt) : events.slice(last + 1);
-  return later.find((event) => event.isAcquisition && event.fingerprint !== null && !isOld(event))?.at ?? null;
+  const last = holds.findLastIndex((hold) => isOld(hold) && hold.kind !== "unseen" && hold.startedAt <= actionAt);
+  const later = last === -1 ? holds.filter(({ startedAt }) => startedAt >= actionAt) : holds.slice(last + 1);
+  return later.find((hold) => hold.kind === "hold" && hold.fingerprint !== null && !isOld(hold))?.startedAt ?? null;
 }

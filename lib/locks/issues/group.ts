@@ -94,7 +94,8 @@ function createGroup(
   { resource }: LockRow,
   { kind, severity, groupKey, since, isForceExpireUnfinished }: LockIssue,
 ): Group {
-  const pattern = kind in LEADING_ACTIONS ? null : (namePatternOf(resource) ?? resource);
+  const ofSeries = kind === "expiring" || kind === "crash_loop" ? groupKey.slice(kind.length + 1) : null;
+  const pattern = kind in LEADING_ACTIONS ? null : (ofSeries ?? namePatternOf(resource) ?? resource);
   const forceExpireUnfinished = isForceExpireUnfinished || undefined;
   return {
     key: groupKey,
@@ -220,7 +221,7 @@ function listNames(locks: readonly LockRow[]): string {
 function describeSearch({ kind, pattern }: Group, counts: Cause["counts"]): string {
   if (kind === "deadlock") return "evidence:deadlock";
   if (pattern === null) return "is:problem";
-  const name = quote(pattern.replace(/\*$/, ""));
+  const name = quote(pattern.replace(/\*.*/s, ""));
   const verdicts = `verdict:${VERDICTS.filter((verdict) => counts[verdict] > 0).join()}`;
   const flag = { split: verdicts, leftover: verdicts, no_expiry: "no-expiry" }[kind as string];
   return `${flag ?? "is:problem"}${name === '""' ? "" : ` ${name}`}`;

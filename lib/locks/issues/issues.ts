@@ -40,13 +40,15 @@ export class Causes {
     const locks = store.rows.list(PROBLEMS, context);
     // Callers may wait for the database before they group, and a lock that has ended by then has no facts.
     const isListed = ({ isCurrent, resource }: LockRow): boolean => isCurrent || store.rows.all.has(resource);
-    const group = (): Issue[] =>
-      listIssues(locks.filter(isListed), cluster, {
+    const nodes = cluster.nodes.map(({ id }) => id);
+    const group = (): Issue[] => {
+      const free = new Map(store.listFreeWithIssues(nodes, context).map((row) => [row.resource, row]));
+      return listIssues([...locks.filter(isListed), ...free.values()], cluster, {
         now,
         began: this.#began,
         toEpoch: (at) => toEpoch(at, context),
         adviseLock(resource) {
-          const { facts, assessment } = store.inspect(resource, context);
+          const { facts, assessment } = store.inspect(resource, context, free.get(resource)?.states);
           return advise(facts, assessment);
         },
         countWaiting: ({ resource, waiting, fingerprint, states, client }) =>
@@ -55,14 +57,13 @@ export class Causes {
             context,
           ),
       });
+    };
     return {
       /** Every issue, most urgent first. */
       all: group,
       list: (): CauseList => {
         const { causes, total } = this.#grouped(locks.length, now, group);
-        const followed = this.#followed.list(readAt, (resource) =>
-          store.history.timelineOf(resource).map((event) => ({ ...event, at: toEpoch(event.at, context) })),
-        );
+        const followed = this.#followed.list(readAt, (resource) => store.listHolds(resource, context));
         const { confirmed, possible } = store.rows.counters();
         return { readAt, causes, total, confirmed, possible, followed };
       },

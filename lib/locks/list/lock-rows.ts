@@ -215,8 +215,9 @@ const rankCertainty = ({ confirmedBy, noExpiry }: LockRow): number =>
   confirmedBy === null ? (noExpiry ? 2 : 4) * LAST : 0;
 
 const rankSeverity = ({ severity }: LockRow): number => (severity === "critical" ? 0 : severity === "warning" ? 1 : 2);
-/** Below every monotonic time. */
-const rankIssue = (row: LockRow): number => SEVERITY.length * (rankSeverity(row) - 2) + SEVERITY.indexOf(row.verdict);
+/** Below every monotonic time, which is negative for a hold from before the start. */
+const rankIssue = (row: LockRow): number =>
+  -LAST / 2 + SEVERITY.length * rankSeverity(row) + SEVERITY.indexOf(row.verdict);
 
 const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
   // Within a verdict, locks with issues come first, so that a stuck lock is not buried among held ones.

@@ -44,6 +44,7 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly observedBy: Confirmation | null;
   readonly fingerprint: string | null;
   readonly client: HolderClient | null;
+  readonly intent: LockFacts["intent"];
   readonly votes: number;
   readonly noExpiry: boolean;
   readonly freeFromMs: number | null;
@@ -89,6 +90,7 @@ export class LockRow implements Searched<Moment>, Proof {
     this.fingerprint = verdict.fingerprint;
     this.client = facts.holder?.client ?? null;
     this.#activity = context.clients?.summarizeActivity(this.resource, this.fingerprint, this.client) ?? 0;
+    this.intent = facts.intent;
     this.votes = verdict.votes;
     this.noExpiry = verdict.noExpiry;
     this.freeFromMs = verdict.freeFromMs;

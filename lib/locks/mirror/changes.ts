@@ -16,14 +16,21 @@ export const MOMENT_MS = 250;
 const PUT_OFF_MAX = 10_000;
 /** When someone waits, fewer short locks than this do not pay for the round trip that shows them to be gone. */
 const PAIRED_MIN = 100;
-const PAIRED = Number.POSITIVE_INFINITY;
+
+/** The reports about one key since it was last read. Times are monotonic milliseconds. */
+export interface Reports {
+  readonly firstAt: number;
+  lastAt: number;
+  /** There is an even number of them, as for a short lock. */
+  isPaired: boolean;
+}
 
 export interface ChangeQueueSetup {
   readonly clock: Clock;
   /** Lowers `WAITING_MAX` where memory is short. */
   readonly waitingMax?: number | undefined;
   /** Reads keys and stores the result. Never rejects. */
-  read(resources: readonly string[]): Promise<ReadAnswer>;
+  read(resources: readonly string[], reports: ReadonlyMap<string, Reports>): Promise<ReadAnswer>;
   isStored(resource: string): boolean;
   /** See `Master.areGone`. */
   areGone(resources: readonly string[]): Promise<boolean>;
@@ -34,10 +41,9 @@ export interface ChangeQueueSetup {
 /** Keys of one node that changed and wait to be read: each once, in batches, one batch at a time. */
 export class ChangeQueue {
   readonly #setup: ChangeQueueSetup;
-  /** The time of each key's last report, or `PAIRED` after an even number of them. */
-  #waiting = new Map<string, number>();
+  #waiting = new Map<string, Reports>();
   /** A key that changed again meanwhile waits as well. */
-  #underWay = new Map<string, number>();
+  #underWay = new Map<string, Reports>();
   #wantsAll = false;
   #wantsPaired = false;
   #batchMax = BATCH_MAX;
@@ -48,8 +54,14 @@ export class ChangeQueue {
 
   add(resources: readonly string[]): void {
     const now = this.#setup.clock.now();
-    for (const resource of resources)
-      this.#waiting.set(resource, (this.#waiting.get(resource) ?? PAIRED) === PAIRED ? now : PAIRED);
+    for (const resource of resources) {
+      const reports = this.#waiting.get(resource);
+      if (reports === undefined) this.#waiting.set(resource, { firstAt: now, lastAt: now, isPaired: false });
+      else {
+        reports.lastAt = now;
+        reports.isPaired = !reports.isPaired;
+      }
+    }
     if (this.#waiting.size <= (this.#setup.waitingMax ?? WAITING_MAX)) return;
     this.clear();
     this.#setup.onOverflow();
@@ -95,7 +107,7 @@ export class ChangeQueue {
     if (this.#underWay !== wanted) return false;
     for (const names = [...wanted.keys()]; names.length > 0; ) {
       const batch = names.splice(0, this.#batchMax);
-      const { kind } = await this.#setup.read(batch);
+      const { kind } = await this.#setup.read(batch, wanted);
       if (this.#underWay !== wanted) return false;
       if (kind !== "readings") {
         this.#batchMax = Math.max(BATCH_MIN, Math.round(this.#batchMax / 2));
@@ -109,8 +121,8 @@ export class ChangeQueue {
     return true;
   });
 
-  async #dropGone(wanted: Map<string, number>, pairedMin: number): Promise<void> {
-    const paired = [...wanted.keys()].filter((name) => wanted.get(name) === PAIRED && !this.#setup.isStored(name));
+  async #dropGone(wanted: Map<string, Reports>, pairedMin: number): Promise<void> {
+    const paired = [...wanted.keys()].filter((name) => wanted.get(name)?.isPaired && !this.#setup.isStored(name));
     while (paired.length >= pairedMin) {
       const batch = paired.splice(0, PUT_OFF_MAX);
       if (!(await this.#setup.areGone(batch))) return;
@@ -118,7 +130,7 @@ export class ChangeQueue {
     }
   }
 
-  #takeWanted(): Map<string, number> {
+  #takeWanted(): Map<string, Reports> {
     const waiting = this.#waiting;
     const wantsPaired = this.#wantsPaired || waiting.size > PUT_OFF_MAX;
     this.#wantsPaired = false;
@@ -128,11 +140,11 @@ export class ChangeQueue {
       return waiting;
     }
     const reportedBefore = this.#setup.clock.now() - MOMENT_MS;
-    const wanted = new Map<string, number>();
-    for (const [resource, at] of waiting) {
-      const isDue = at === PAIRED ? wantsPaired : at <= reportedBefore;
+    const wanted = new Map<string, Reports>();
+    for (const [resource, reports] of waiting) {
+      const isDue = reports.isPaired ? wantsPaired : reports.lastAt <= reportedBefore;
       if (!isDue && !this.#setup.isStored(resource)) continue;
-      wanted.set(resource, at);
+      wanted.set(resource, reports);
       waiting.delete(resource);
     }
     return wanted;

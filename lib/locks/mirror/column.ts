@@ -4,6 +4,7 @@ import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } fro
 import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
 import { UnreadShards } from "../unread-shards";
 import type { Admission } from "./admission";
+import type { Reports } from "./changes";
 import {
   FORBIDDEN,
   isChanged,
@@ -34,12 +35,18 @@ const NOT_READ = "not read yet";
 /** How far a node has been read. */
 export type ColumnScan = Pick<Scan["nodes"][number], "state" | "reason" | "problem">;
 
+/** When a node reported that its earlier key had changed, and that its present one was written; infinite without such a key. */
+export interface ChangeTimes {
+  readonly changedAt: number;
+  readonly writtenAt: number;
+}
+
 /** Told when what is known of a node changes: see `Monitor`. */
 export interface ColumnListener {
   /** A key that is not mirrored was found or has changed. */
   keySkipped?(key: string): void;
   /** The key differs from the last reading by more than the time that passed. */
-  keyChanged(resource: string): void;
+  keyChanged(resource: string, times?: ChangeTimes): void;
   /** The node became unreachable or reachable. */
   reachabilityChanged(): void;
 }
@@ -309,7 +316,7 @@ export class NodeColumn {
   }
 
   /** Reads some keys and stores them. Never rejects. */
-  async read(resources: readonly string[]): Promise<ReadAnswer> {
+  async read(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
     const { clock, table, layouts } = this.#setup;
     const sentAt = clock.now();
     const overtaken = this.#overtaken;
@@ -328,7 +335,7 @@ export class NodeColumn {
       const row = table.find(resource);
       if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
       if (this.#belongs(resource, type, row)) {
-        this.#put(reading, row, storedKeyOf(reading, times, layouts, row?.content));
+        this.#put(reading, row, storedKeyOf(reading, times, layouts, row?.content), reports?.get(resource));
       } else if (row !== undefined) this.#put(reading, row, null);
     }
     return answer;
@@ -373,7 +380,7 @@ export class NodeColumn {
   }
 
   /** @param known what is known of it so far @returns its row, if it has one */
-  #put(reading: KeyReading, known: Row | undefined, key: StoredKey | null): Row | undefined {
+  #put(reading: KeyReading, known: Row | undefined, key: StoredKey | null, reports?: Reports): Row | undefined {
     const { table, nodeIndex, listener, admission } = this.#setup;
     const { resource } = reading;
     const before = known?.seen[nodeIndex] ?? null;
@@ -389,7 +396,10 @@ export class NodeColumn {
     else table.put(row, nodeIndex, keepFoundFlag(before, key));
     const needsReview = known === undefined && admission.filter !== undefined;
     // When an unreachable node comes back, all its locks are judged again.
-    if (needsReview || (this.#silent === null && isChanged(before, key))) listener.keyChanged(resource);
+    if (!needsReview && (this.#silent !== null || !isChanged(before, key))) return row;
+    const never = Number.POSITIVE_INFINITY;
+    const times = reports && { changedAt: before ? reports.firstAt : never, writtenAt: key ? reports.lastAt : never };
+    listener.keyChanged(resource, times);
     return row;
   }
 

@@ -308,7 +308,7 @@ export class Follower {
     this.#master = setup.column.master;
     this.queue = new ChangeQueue({
       ...setup,
-      read: (resources) => setup.column.read(resources),
+      read: (resources, reports) => setup.column.read(resources, reports),
       areGone: (resources) => setup.column.areGone(resources),
       onOverflow: () => setup.onStale("keys changed faster than they could be read", "again"),
     });

@@ -4,7 +4,7 @@ import { quorumOf } from "@/lib/engine/core";
 import type { LockFacts } from "../assess/facts";
 import type { ViewContext } from "../context";
 import type { NodeKeyState } from "../mirror/key-state";
-import { RecentMap } from "../timeline/recent-map";
+import { RecentMap } from "../recent-map";
 import type { Claim } from "./claims";
 
 const RESOURCES_MAX = 10_000;

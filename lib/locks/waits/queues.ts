@@ -48,6 +48,11 @@ export class QueueWatch {
     }
   }
 
+  /** The locks that have a queue. */
+  listAwaited(): Iterable<string> {
+    return this.#queues.keys();
+  }
+
   measure(resource: string, hold: Pick<LockRow, "fingerprint" | "firstSeenAt">): Waiting | null {
     const queue = this.#queues.get(resource);
     if (queue === undefined || !isSameHold(queue, hold)) return null;

@@ -16,7 +16,7 @@ interface Wait {
   readonly calls: number;
 }
 
-interface AwaitedHold extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
+interface AwaitedHold extends Pick<LockRow, "fingerprint" | "firstSeenAt" | "intent"> {
   readonly holder: HolderFacts | null;
   /** By client ID. */
   readonly waits: Map<string, Wait>;
@@ -90,13 +90,13 @@ export class WaitGraph {
       waits.set(id, { since, seenAt: now, calls: calls.get(id) ?? 1 });
     }
     for (const [id, { seenAt }] of waits) if (now - seenAt > RETRY_GAP_MS) waits.delete(id);
-    return waits.size === 0 ? null : { fingerprint, firstSeenAt, holder, waits };
+    return waits.size === 0 ? null : { fingerprint, firstSeenAt, intent: row.intent, holder, waits };
   }
 
   #findCycles(): void {
-    const edges = [...this.#holds].flatMap(([resource, { holder, waits }]) => {
+    const edges = [...this.#holds].flatMap(([resource, { holder, waits, intent }]) => {
       // A standby expects to wait for its leader, and a lock that is left to expire ends without its holder.
-      if (holder?.client.status !== "responsive" || holder.holding.intent !== null) return [];
+      if (holder?.client.status !== "responsive" || intent !== null) return [];
       const to = holder.client.id;
       // A client that waits for its own lock has several tasks queueing for it.
       return [...waits]

@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import type { Evidence } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { startEmbeddedCluster } from "@/lib/embedded";
 import { fingerprintOf } from "@/lib/engine/redis";
@@ -68,19 +69,18 @@ describe("one reading is no all-clear", () => {
       { cluster: "main", console: "test" },
     );
     const measurements = new Measurements(store);
-    const flag = (at: number, ...kinds: readonly string[]) => {
-      const problemLocks =
-        kinds.length === 0
-          ? []
-          : [{ ...lock, status: "stuck", severity: "critical", evidence: kinds.map((kind) => ({ kind })) }];
+    const flag = (at: number, ...kinds: readonly Evidence["kind"][]) => {
+      const holder = { resource: lock.resource, fingerprint: lock.holder.fingerprint, client: null };
+      const state = { verdict: lock.verdict, status: "stuck", severity: "critical" } as const;
+      const periods = kinds.length === 0 ? [] : [{ ...holder, ...state, evidence: [...kinds], from: at, until: null }];
       return writeMeasurement(measurements, {
         at,
         nodes: [],
         voting: 3,
         n: 3,
         counts,
-        problems: problemLocks.length,
-        problemLocks,
+        problems: periods.length,
+        periods,
         doubleHolders: [],
       });
     };

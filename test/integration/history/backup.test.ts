@@ -14,11 +14,11 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { expect, test } from "vitest";
-import type { DoubleHolder, Rule } from "@/lib/contract";
+import { createHold, type DoubleHolder, type Rule } from "@/lib/contract";
 import { createBackup, Notes, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
 import { withConnection } from "@/lib/database/database";
 import { readSchemaVersion } from "@/lib/database/migrator";
-import { ActionRecord, HoldTimes, Measurements, readHolds } from "@/lib/history";
+import { ActionRecord, HoldRecorder, Measurements, readHoldsOf, readStats } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 import { postgresPrograms } from "../../support/servers/postgres";
@@ -44,7 +44,7 @@ async function withStore<Result>(
 }
 
 async function fill(store: Store, audit: ActionRecord): Promise<void> {
-  const holds = new HoldTimes();
+  const recorder = new HoldRecorder(store);
   for (const [index, name] of NAMES.entries()) {
     const id = String(index);
     await audit.append({
@@ -55,13 +55,21 @@ async function fill(store: Store, audit: ActionRecord): Promise<void> {
       details: { resources: [`2:${name}`] },
     });
     await new Notes(store).add({ id, at: NOW, person: name, resource: name, text: name });
-    holds.note(name, 1.5);
+    const hold = {
+      ...createHold(name, "0a1b2c3d", NOW - 5),
+      pattern: name,
+      end: "released",
+      endedAt: NOW,
+      seenAt: NOW,
+    } as const;
+    const changes = { ended: [{ hold, isStored: true, areWaitersKnown: false }], stored: [{ hold, isNotable: false }] };
+    recorder.add({ ...changes, waitedMs: new Map() }, NOW, { observedMs: 1000, polledMs: 0 });
   }
-  await holds.write(store, NOW);
-  const problemLocks = NAMES.map((resource) => ({ ...stuck, resource }));
-  const doubleHolders = problemLocks.map((lock) => ({ id: lock.resource, at: NOW, lock }) as unknown as DoubleHolder);
+  await recorder.flush();
+  const periods = NAMES.map((resource) => ({ ...stuck, resource }));
+  const doubleHolders = periods.map((lock) => ({ id: lock.resource, at: NOW, lock }) as unknown as DoubleHolder);
   const nodes = NAMES.map((node) => ({ node, state: "admitted" }));
-  await writeMeasurement(new Measurements(store), measurement(NOW, { problemLocks, doubleHolders, nodes }));
+  await writeMeasurement(new Measurements(store), measurement(NOW, { periods, doubleHolders, nodes }));
   await audit.problem();
 }
 
@@ -116,7 +124,9 @@ describeStores("stored data", (newPlace) => {
         for (const filter of [{ q: name }, { actor: name }, { resource: `2:${name}` }]) {
           expect(await audit.list({ ...filter, limit: 9 })).toMatchObject([{ target: name }]);
         }
-        expect((await readHolds(store, name, NOW)).times).toMatchObject([{ holds: 1 }]);
+        expect(await readHoldsOf(store, name, { from: 0, to: NOW, limit: 9 })).toMatchObject([{ end: "released" }]);
+        const { patterns } = await readStats(store, { from: NOW, to: NOW }, NOW, name);
+        expect(patterns).toMatchObject([{ pattern: name, holds: 1 }]);
       }
     });
   });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Store } from "@/lib/database";
-import { ActionRecord, HoldTimes, Measurements, readHistory, readHolds, readMoment, trimHistory } from "@/lib/history";
+import { ActionRecord, Measurements, readHistory, readMoment } from "@/lib/history";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
@@ -97,7 +97,7 @@ describeStores("the past", (newPlace) => {
     const more = { correlationId: "2", actor: "ben", target: "50%_off", reason: "Deploy", details: {} };
     await record.append({ ...entry("1"), action: "lock.force_expired" });
     await record.append({ ...entry("2"), ...more, phase: "intent", outcome: null });
-    const run = { problems: 1, problemLocks: [stuck] };
+    const run = { problems: 1, periods: [stuck] };
     for (let second = 0; second <= 60; second += 10)
       await writeMeasurement(new Measurements(store), measurement(NOW + 1000 * second, run));
     const find = async (filter: object) => {
@@ -115,31 +115,14 @@ describeStores("the past", (newPlace) => {
     await record.close();
   });
 
-  test("keeps how long locks of similar names were held", async () => {
-    const store = await Store.open(await newPlace(), OWNER);
-    const holdTimes = new HoldTimes();
-    for (let heldMs = 1; heldMs <= 100; heldMs += 1) holdTimes.note("orders:*", heldMs);
-    await holdTimes.write(store, NOW);
-    // What was written is not written again.
-    await holdTimes.write(store, NOW + 1);
-    holdTimes.note("orders:*", 5);
-    await holdTimes.write(store, NOW - 1000);
-    await trimHistory(store, NOW);
-    expect(await readHolds(store, "orders:*", NOW + 2)).toEqual({
-      name: "orders:*",
-      times: [{ at: NOW, holds: 100, p50: 50, p99: 99 }],
-    });
-    await store.close();
-  });
-
   test("shows nodes and problem locks as they were", async () => {
     const store = await Store.open(await newPlace(), OWNER);
     const measurements = new Measurements(store);
     const nodes = [{ node: "a", state: "unreachable" }];
-    await writeMeasurement(measurements, measurement(NOW, { problems: 1, problemLocks: [stuck] }));
+    await writeMeasurement(measurements, measurement(NOW, { problems: 1, periods: [stuck] }));
     await writeMeasurement(
       measurements,
-      measurement(NOW + 10_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }),
+      measurement(NOW + 10_000, { nodes, voting: 2, problems: 1, periods: [stuck] }),
     );
     await writeMeasurement(measurements, measurement(NOW + 20_000, { nodes, voting: 2 }));
     const { voting, nodes: states, problems, locks } = await readMoment(store, NOW + 10_000);

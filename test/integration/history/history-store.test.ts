@@ -12,11 +12,14 @@ describeStores("the store", (newPlace) => {
     const store = await Store.open(await newPlace(), OWNER);
     const measurements = new Measurements(store);
     await writeMeasurement(measurements, measurement(NOW));
-    await writeMeasurement(measurements, measurement(NOW + 4000, { problems: 1, problemLocks: [stuck] }));
+    await writeMeasurement(
+      measurements,
+      measurement(NOW + 4000, { problems: 1, periods: [{ ...stuck, from: NOW + 4000 }] }),
+    );
     const nodes = [{ node: "a", state: "unreachable" }];
     await writeMeasurement(
       measurements,
-      measurement(NOW + 12_000, { nodes, voting: 2, problems: 1, problemLocks: [stuck] }),
+      measurement(NOW + 12_000, { nodes, voting: 2, problems: 1, periods: [{ ...stuck, from: NOW + 4000 }] }),
     );
 
     const { database } = store;
@@ -47,10 +50,13 @@ describeStores("the store", (newPlace) => {
       { status: "blocking", severity: "warning" },
       { status: "stuck", severity: "critical" },
     ] as const;
-    for (const [index, rating] of ratings.entries()) {
-      const problemLocks = [{ ...stuck, ...rating }];
-      await writeMeasurement(measurements, measurement(NOW + index * 10_000, { problems: 1, problemLocks }));
-    }
+    const [first, second] = ratings.map((rating) => ({ ...stuck, ...rating })) as [typeof stuck, typeof stuck];
+    await writeMeasurement(measurements, measurement(NOW, { problems: 1, periods: [first] }));
+    const periods = [
+      { ...first, until: NOW + 10_000 },
+      { ...second, from: NOW + 10_000 },
+    ];
+    await writeMeasurement(measurements, measurement(NOW + 15_000, { problems: 1, periods }));
     const moments = [await readMoment(store, NOW + 9000), await readMoment(store, NOW + 10_000)];
     expect(moments.map(({ locks }) => locks)).toMatchObject(ratings.map((rating) => [rating]));
     await store.close();

@@ -3,8 +3,8 @@ import { type Detail, type Issue, isAboutNodes, type Lock, type Pages } from "./
 
 /** The kinds of issue to which a lock with this status must belong. */
 const ISSUE_KINDS: Partial<Record<string, readonly Issue["kind"][]>> = {
-  stuck: ["stuck", "client", "deadlock"],
-  blocking: ["stuck"],
+  stuck: ["stuck", "client", "deadlock", "crash_loop"],
+  blocking: ["stuck", "crash_loop"],
   no_expiry: ["no_expiry"],
 };
 
@@ -50,6 +50,8 @@ function* compareWithIssues(detail: Detail, issues: readonly Issue[]): Generator
   if (kinds && !candidates.some(({ kind }) => kinds.includes(kind)))
     yield `status is ${status}, but its issue is ${issue?.kind ?? "missing"}`;
   if (issue === undefined || isAboutNodes(issue)) return;
+  // These also last while the lock is free or held normally.
+  if (issue.kind === "expiring" || issue.kind === "crash_loop") return;
   const needsStatus = Object.values(ISSUE_KINDS).some((each) => each?.includes(issue.kind));
   if (!kinds && (needsStatus || status === "free")) yield `its issue is ${issue.kind}, but its status is ${status}`;
   if (status === "blocking" && issue.locks === 1 && issue.severity !== "warning")

@@ -28,13 +28,24 @@ export async function play(world: World, setup: Setup): Promise<string[]> {
   if (setup.nodes === "two of five down") simulation.stopNodes("de");
   simulation.at(0, () => world.story(simulation));
   if (setup.start === "late") await simulation.advanceTo(world.lateStart ?? 0);
-  const inventory = await simulation.startConsole();
-  if (setup.page === "open") inventory.subscribe(() => {});
+  const start = async (): Promise<Inventory> => {
+    const started = await simulation.startConsole();
+    if (setup.page === "open") started.subscribe(() => {});
+    return started;
+  };
+  let inventory = await start();
 
   const errors = new Map<string, number>();
   const issueIds = new Map<string, string>();
   try {
     for (const moment of listMoments(world, setup, simulation.now)) {
+      const { restartAt = Number.POSITIVE_INFINITY } = world;
+      if (simulation.now < restartAt && restartAt < moment.time) {
+        await simulation.advanceTo(restartAt);
+        simulation.stopConsole();
+        await simulation.advanceTo(restartAt + 5);
+        inventory = await start();
+      }
       await simulation.advanceTo(moment.time);
       for (const error of await check(moment, simulation, inventory, issueIds))
         errors.set(error, errors.get(error) ?? moment.time);

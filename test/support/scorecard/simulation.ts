@@ -1,7 +1,8 @@
-import type { AuditEntry, Rule } from "@/lib/contract";
+import type { AuditEntry, HoldRecord, Rule } from "@/lib/contract";
 import { clientChannel, fingerprintOf, parseToken } from "@/lib/engine/redis";
 import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
-import { Inventory, LockRules } from "@/lib/locks";
+import { decodeHold, encodeHold } from "@/lib/history/holds/hold-rows";
+import { IncidentWatch, Inventory, LockRules } from "@/lib/locks";
 import { KNOWN_LAYOUTS, revokedValue } from "@/lib/masters/layouts";
 import { SimulatedMaster } from "./simulated-master";
 import { type Library, Worker, type WorkerOptions } from "./worker";
@@ -13,8 +14,8 @@ export const LEAD_TIME = 2;
 /** Times are seconds. */
 export interface Settings {
   readonly maxTtl?: number;
-  /** Expected hold times by pattern. */
-  readonly rules?: Readonly<Record<string, number>>;
+  /** Expected hold times or intents by pattern. */
+  readonly rules?: Readonly<Record<string, number | "leader" | "expire">>;
   /** False for servers such as Dragonfly and Kvrocks. */
   readonly hasRunId?: boolean;
 }
@@ -33,7 +34,9 @@ export class Simulation {
   // A tick that a microtask has queued runs after all promise reactions, however long their chain is.
   readonly clock = new VirtualClock((next) => queueMicrotask(() => process.nextTick(next)));
   readonly masters: readonly SimulatedMaster[];
+  readonly incidents = new IncidentWatch({ nodes: () => [], since: EPOCH_MS });
   readonly #setup: SimulationSetup;
+  readonly #storedHolds = new Map<string, HoldRecord>();
   readonly #random: SeededRandom;
   readonly #workers: Worker[] = [];
   readonly #forceExpires: AuditEntry[] = [];
@@ -72,14 +75,22 @@ export class Simulation {
       listsEverything: false,
       isShared: true,
       rules: new LockRules(Object.entries(rules).map(([pattern, hold]) => createRule(pattern, hold))),
-      incidents: null,
+      incidents: this.incidents,
       maxTtlMs: maxTtl === undefined ? null : 1000 * maxTtl,
       ownedByConsole: () => null,
     });
     this.#inventory = inventory;
     for (const entry of this.#forceExpires) inventory.noteForceExpire(entry);
+    inventory.restoreHolds([...this.#storedHolds.values()].sort((a, b) => a.startedAt - b.startedAt));
     await this.clock.until(inventory.start());
     return inventory;
+  }
+
+  /** The next console starts from what this one has stored. */
+  stopConsole(): void {
+    this.#inventory?.stop();
+    for (const { hold } of this.#inventory?.takeHolds(true).stored ?? [])
+      this.#storedHolds.set(`${hold.startedAt} ${hold.resource}`, decodeHold(encodeHold(hold)));
   }
 
   readonly at = (time: number, event: () => void): void => {
@@ -206,7 +217,9 @@ export class Simulation {
   }
 }
 
-function createRule(pattern: string, hold: number): Rule {
+function createRule(pattern: string, hold: number | "leader" | "expire"): Rule {
   const rule = { id: pattern, pattern, kind: "locks", runbookUrl: null, author: "admin", time: EPOCH_MS } as const;
-  return { ...rule, expectedHoldMs: 1000 * hold };
+  return typeof hold === "number"
+    ? { ...rule, expectedHoldMs: 1000 * hold }
+    : { ...rule, expectedHoldMs: null, intent: hold };
 }

@@ -30,10 +30,12 @@ export interface LockOptions {
   /** Infinite for a key without a TTL. */
   readonly ttl: number;
   readonly renewEvery?: number;
-  /** Without it, the worker never releases by itself. */
+  /** Without it, the worker never releases by itself. It may exceed the TTL. */
   readonly releaseAfter?: number;
   /** Waits for the lock again after each release. */
   readonly repeats?: boolean;
+  /** Sets the remaining TTL to this instead of deleting the key, as ShedLock does. */
+  readonly releasesToTtl?: number;
   readonly intent?: "leader" | "expire";
   /** Without it, the holder cannot be asked. */
   readonly onReleaseRequest?: "release" | "ignore";
@@ -41,6 +43,8 @@ export interface LockOptions {
 
 export interface WorkerOptions {
   readonly pid?: number;
+  /** Its process starts now. */
+  readonly isNew?: boolean;
   /** Seconds from the start of a node to the worker's new subscription. */
   readonly reconnectAfter?: number;
 }
@@ -72,12 +76,13 @@ export class Worker {
   readonly #holds = new Map<string, Call>();
   readonly #waits = new Map<string, Call>();
   readonly #subscribers = new Map<SimulatedMaster, (message: string) => void>();
+  readonly #lateReleases: Call[] = [];
   #cutOffFrom = "";
   #state: "running" | "paused" | "ended" = "running";
   #recordExpiresAt = 0;
 
   constructor(name: string, library: Library, options: WorkerOptions & { readonly pid: number }, world: Surroundings) {
-    const [id, startedAt] = [world.randomHex(12), world.trueTime() - AGE_MS];
+    const [id, startedAt] = [world.randomHex(12), world.trueTime() - (options.isNew ? 0 : AGE_MS)];
     this.info = { id, name, host: "app.test", pid: options.pid, startedAt, version: PROTOCOL_VERSION };
     this.#isIdentified = library === "engine";
     this.#reconnectMs = 1000 * (options.reconnectAfter ?? 0.2);
@@ -115,7 +120,10 @@ export class Worker {
     const hold = this.#holds.get(resource);
     if (hold === undefined) return;
     this.#holds.delete(resource);
-    for (const master of this.#findKeys(hold)) master.delete(resource);
+    const { releasesToTtl } = hold.options;
+    for (const master of this.#findKeys(hold))
+      if (releasesToTtl === undefined) master.delete(resource);
+      else master.set(resource, hold.token, 1000 * releasesToTtl);
     if (hold.options.repeats) this.wait(resource, hold.options);
   }
 
@@ -207,8 +215,18 @@ export class Worker {
     this.#holds.set(resource, hold);
     this.#schedule(hold, options.renewEvery, () => this.#renew(hold));
     this.#schedule(hold, options.releaseAfter, () => this.release(resource));
-    if (options.renewEvery === undefined) this.#schedule(hold, options.ttl, () => this.#holds.delete(resource));
+    if (options.renewEvery === undefined) this.#schedule(hold, options.ttl, () => this.#expire(hold));
     return true;
+  }
+
+  #expire(hold: Call): void {
+    const { resource, options } = hold;
+    this.#holds.delete(resource);
+    if (options.releaseAfter === undefined) return;
+    this.#clock.schedule(1000 * (options.releaseAfter - options.ttl), () => {
+      this.#lateReleases.push({ ...hold, since: this.#now });
+      if (options.repeats) this.wait(resource, options);
+    });
   }
 
   /** A renewal without a quorum still extends the keys that it reaches, and is the last one. */
@@ -320,6 +338,9 @@ export class Worker {
       isFair: false,
     }));
     const keyspaces = [{ database: 0, keyPrefix: "" }];
-    return { keyspaces, holds, waits, holdCount: holds.length, waitCount: waits.length };
+    const lateReleases = this.#lateReleases
+      .filter(({ since }) => msAgo(since) < 60_000)
+      .map((call) => ({ ...toEntry(call), fingerprint: fingerprintOf(call.token), releasedMsAgo: msAgo(call.since) }));
+    return { keyspaces, holds, waits, lateReleases, holdCount: holds.length, waitCount: waits.length };
   }
 }

@@ -45,6 +45,8 @@ export interface World extends Settings {
   readonly only?: SetupFilter;
   /** When a console starts that missed the beginning. Left out where the judgement needs the past. */
   readonly lateStart?: number;
+  /** When the console is stopped, and started again five seconds later. */
+  readonly restartAt?: number;
   readonly story: (simulation: Simulation) => void;
   readonly expected: readonly Expectation[];
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe } from "vitest";
-import type { AuditEntry, LockState } from "@/lib/contract";
+import type { AuditEntry, IssuePeriod } from "@/lib/contract";
 import type { StorePlace } from "@/lib/database";
 import type { Measurement } from "@/lib/history";
 import { postgresPrograms, startPostgres, type TestPostgres } from "./postgres";
@@ -38,20 +38,16 @@ export function measurement(at: number, more: Partial<Measurement> = {}): Measur
     n: 3,
     counts: { ...NO_LOCKS, held: 5 },
     problems: 0,
-    problemLocks: [],
+    periods: [],
     doubleHolders: [],
     ...more,
   };
 }
 
-export const stuck = {
-  resource: "job",
-  holder: { fingerprint: "0a1b2c3d", label: null },
-  verdict: "held",
-  status: "no_expiry",
-  severity: "critical",
-  evidence: [{ kind: "no_expiry" }],
-} as unknown as LockState;
+export const stuck: IssuePeriod = {
+  ...{ resource: "job", fingerprint: "0a1b2c3d", client: null, from: NOW, until: null },
+  ...{ verdict: "held", status: "no_expiry", severity: "critical", evidence: ["no_expiry"] },
+};
 
 export const entry = (id: string): AuditEntry => ({
   ...{ id, correlationId: "c", at: NOW, phase: "outcome", actor: "ann", action: "lock.acquired", target: "a" },

@@ -93,9 +93,9 @@ test("summarizes stuck locks and release requests, whatever the event filter", a
   const lock = {
     ...stuck,
     status: "stuck" as const,
-    evidence: [{ kind: "stopped_renewing" as const, text: "", numbers: {} }],
+    evidence: ["stopped_renewing" as const],
   };
-  await writeMeasurement(new Measurements(store), measurement(NOW, { problems: 1, problemLocks: [lock] }));
+  await writeMeasurement(new Measurements(store), measurement(NOW, { problems: 1, periods: [lock] }));
   const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "gap" });
   expect(summary).toContain(
     `1 stuck lock: ${stuck.resource}. Still stuck at the last sample: ${stuck.resource}. 2 release requests by ann (1 confirmed released).`,

@@ -31,6 +31,7 @@ function holderWith(status: ClientStatus, holding: Partial<LockHolding> = {}, mo
     statusForMs: 60_000,
     heldMs: null,
     releaseRequestedMsAgo: null,
+    loss: null,
     ...more,
   };
 }

@@ -120,17 +120,17 @@ describe.each(["majority", "either"] as const)("a renewal on a minority, layout 
   ])("neither holds the lock nor counts when %s", (_, first, later, expected) => {
     read(first, locksOn);
     for (const end of ["25000", "30000"]) expect(read(later.replaceAll("N", end), locksOn)).toBe(expected);
-    expect(store.history.factsOf("r")).toMatchObject({ renewals: 0, lastRenewedAt: null });
+    expect(store.holds.factsOf("r")).toMatchObject({ renewals: 0, lastRenewedAt: null });
   });
 
   test("counts once, when it reaches a quorum", () => {
     read(ALL, locksOn);
     read("t@30000 t@30000 t@20000 t@20000 t@20000", locksOn);
-    expect(store.history.factsOf("r").renewals).toBe(0);
+    expect(store.holds.factsOf("r").renewals).toBe(0);
     read("t@30000 t@30000 t@30000 t@20000 t@20000", locksOn);
     const renewedAt = now;
     read("t@30000 t@30000 t@30000 t@30000 t@30000", locksOn);
-    expect(store.history.factsOf("r")).toMatchObject({ renewals: 1, lastRenewedAt: renewedAt });
+    expect(store.holds.factsOf("r")).toMatchObject({ renewals: 1, lastRenewedAt: renewedAt });
   });
 });
 

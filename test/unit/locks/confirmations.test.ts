@@ -28,7 +28,7 @@ function watch(resource: string, options: Partial<LockStoreOptions> = {}, extra:
     const row = store.rows.all.get(resource);
     return row === undefined ? "unlisted" : (row.confirmedBy ?? "possible");
   };
-  return Object.assign(read, { timeline: () => store.history.timelineOf(resource) });
+  return Object.assign(read, { holds: () => store.holds.list(resource) });
 }
 
 test.each([
@@ -114,5 +114,5 @@ test("a rule confirms or hides a key until it is deleted", () => {
     return read([A]);
   };
   expect([under("locks"), under(), under("not_locks"), under()]).toEqual(["rule", "possible", "unlisted", "possible"]);
-  expect(read.timeline().map(({ kind }) => kind)).not.toContain("released");
+  expect(read.holds().map(({ end }) => end)).not.toContain("released");
 });

@@ -19,6 +19,7 @@ export function factsOf(text: string, changes: FactChanges = {}): LockFacts {
     ...facts,
     certainty: "confirmed",
     previous: null,
+    intent: changes.holder?.holding.intent ?? null,
     ...changes,
     heldMs: facts.heldMs === null || changes.isRevoked ? null : (changes.heldMs ?? 0),
     hold: { ...facts.hold, ...changes.hold },

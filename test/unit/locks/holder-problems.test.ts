@@ -50,6 +50,7 @@ function watch(holders: Record<string, string>, waiters: Record<string, string> 
         statusForMs: readAt - client(id).statusSince,
         heldMs: null,
         releaseRequestedMsAgo: askedAt === undefined ? null : readAt - askedAt,
+        loss: null,
       };
     },
     listWaiters: (resource) => [...(waiters[resource] ?? "")].map((id) => ({ ...client(id), waitingMs: now })),

@@ -79,10 +79,12 @@ describe("what is usual for a lock", () => {
     lockAll();
     await inventory.start();
     await releaseFive();
+    inventory.takeHolds(true);
     expect(await usualOfLast()).toBeNull();
     lockAll();
     await until(async () => (await inventory.list(EVERYTHING)).total === 6, "five new ones");
     await releaseFive();
+    inventory.takeHolds(true);
     expect(await usualOfLast()).not.toBeNull();
   });
 
@@ -94,6 +96,7 @@ describe("what is usual for a lock", () => {
     for (const master of masters) master.fault = null;
     await until(async () => (await inventory.list(EVERYTHING)).total === 6, "the locks to be found");
     await releaseFive();
+    inventory.takeHolds(true);
     expect(await usualOfLast()).toBeNull();
   });
 });

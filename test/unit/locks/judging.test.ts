@@ -5,8 +5,8 @@ import { locksQuerySchema } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import { systemClock } from "@/lib/engine/redis";
 import type { Inventory } from "@/lib/locks";
+import { Holds } from "@/lib/locks/holds/holds";
 import { LockStore } from "@/lib/locks/lock-store";
-import { History } from "@/lib/locks/timeline/history";
 import { type FakeMaster, fakeMasters } from "../../support/fakes/fake-master";
 import { inventoryOver } from "../../support/locks/inventory-over";
 import { until } from "../../support/until";
@@ -59,7 +59,7 @@ describe("a node whose state changes", () => {
   test("has every lock judged once when it votes no longer, and once when it does again, however often it flaps", async () => {
     await start();
     await untilLooked();
-    const observe = vi.spyOn(History.prototype, "observe");
+    const observe = vi.spyOn(Holds.prototype, "observe");
     firstMaster()?.say({ condition: "quarantined" });
     await untilLooked();
     expect(observe).toHaveBeenCalledTimes(LOCKS);

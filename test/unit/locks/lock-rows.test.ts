@@ -92,6 +92,7 @@ test("a lock becomes a problem by waiting alone, in its own list and in the coun
     store.judge("r:2", statesAt(at, onAll("t@300000")), contextAt(at), true);
     store.judge("r:2", statesAt(at, onAll("-")), contextAt(at + 100), true);
   }
+  store.holds.settle(1000, true);
   store.judge("r:1", statesAt(1000, onAll("t@300000")), contextAt(1000), true);
   const page = (now: number, q: string) => {
     reassessAll(store, contextAt(now));

@@ -1,5 +1,6 @@
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import type { ViewContext } from "@/lib/locks/context";
+import { describeTimeline } from "@/lib/locks/holds/timeline";
 import { toLockState } from "@/lib/locks/lock-state";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
@@ -59,4 +60,8 @@ export function viewOf(store: LockStore, resource: string, states: readonly Node
 /** Assesses every listed lock again from its last reading, as the loop does when time passes. */
 export function reassessAll(store: LockStore, context: ViewContext): void {
   for (const { resource, states } of [...store.rows.all.values()]) store.judge(resource, states, context, true);
+}
+
+export function timelineOf(store: LockStore, now: number, resource = "r") {
+  return describeTimeline(store.holds.list(resource), now);
 }

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { LockStore } from "@/lib/locks/lock-store";
-import { contextAt, judged, newLockStore, onAll, statesAt } from "./lock-store-rig";
+import { contextAt, judged, newLockStore, onAll, statesAt, timelineOf } from "./lock-store-rig";
 
 let store: LockStore;
 let now: number;
@@ -46,6 +46,7 @@ describe("what only time shows", () => {
       now += ms;
       judge(onAll("-"), "r:2");
     }
+    store.holds.settle(now, true);
   }
   const long = onAll("u@9000000");
   const dueSoon = () => {
@@ -116,7 +117,7 @@ describe("what only time shows", () => {
 });
 
 describe("a lock whose time is over while most nodes are silent", () => {
-  const kinds = () => store.history.timelineOf("r").map(({ kind }) => kind);
+  const kinds = () => timelineOf(store, now).map(({ kind }) => kind);
   const seenAt = 6000;
   beforeEach(() => {
     judge(onAll("t@9000"));
@@ -128,7 +129,7 @@ describe("a lock whose time is over while most nodes are silent", () => {
 
   test("is not said to have ended: its holder may have renewed it where nobody can look", () => {
     expect(kinds()).not.toContain("expired");
-    expect(store.history.timelineOf("r").at(-1)?.text).toMatch(/^State unknown/);
+    expect(timelineOf(store, now).at(-1)?.text).toMatch(/^State unknown/);
   });
 
   test("is the one it was when the nodes still have it, held since it was seen first", () => {

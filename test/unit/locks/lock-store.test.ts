@@ -4,7 +4,7 @@ import { IncidentWatch } from "@/lib/locks";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
-import { contextAt, judged, newLockStore, onAll, statesAt } from "./lock-store-rig";
+import { contextAt, judged, newLockStore, onAll, statesAt, timelineOf } from "./lock-store-rig";
 
 let store: LockStore;
 let now: number;
@@ -39,7 +39,7 @@ describe("what is published", () => {
     now += 1000;
     expect(judge("t@8000 t@8000 t@5000 t@5000 t@5000")).toMatchObject({ kind: "changed", view: { renewals: 0 } });
     expect(judge("t@8000 t@8001 t@8002 t@8000 t@8000")).toMatchObject({ kind: "changed", view: { renewals: 1 } });
-    expect(store.history.timelineOf("r").map(({ kind }) => kind)).toEqual(["seen", "renewed"]);
+    expect(timelineOf(store, now).map(({ kind }) => kind)).toEqual(["seen", "renewed"]);
   });
 
   test("an acquire that reaches one node after another, which is no renewal", () => {
@@ -57,7 +57,7 @@ describe("what is published", () => {
     now += 500;
     const next = judge(onAll("u@9000"));
     expect(next).toMatchObject({ kind: "changed", view: { firstSeenAt: 5000 + now, renewals: 0 } });
-    expect(store.history.timelineOf("r").at(-1)?.kind).toBe("handed_over");
+    expect(timelineOf(store, now).at(-1)?.kind).toBe("handed_over");
   });
 
   test("an alarming verdict only when a second look agrees", () => {
@@ -90,11 +90,11 @@ describe("what is published", () => {
   test("the end: released before its time, or over", () => {
     judge(onAll("t@9000"));
     expect(judge(onAll("-"))).toEqual({ kind: "removed" });
-    expect(store.history.timelineOf("r").at(-1)?.text).toContain("Released or deleted");
+    expect(timelineOf(store, now).at(-1)?.text).toContain("Released or deleted");
     judge(onAll("u@9000"));
     now = 9001;
     judge(onAll("-"));
-    expect(store.history.timelineOf("r").at(-1)?.text).toContain("Expired");
+    expect(timelineOf(store, now).at(-1)?.text).toContain("Expired");
   });
 
   test("an expiry as such, although the TTL came in a slow reply", () => {
@@ -105,7 +105,7 @@ describe("what is published", () => {
     judgeAgain(slow);
     now = 9001;
     judge(onAll("-"));
-    expect(store.history.timelineOf("r").map(({ kind }) => kind)).toEqual(["seen", "expired"]);
+    expect(timelineOf(store, now).map(({ kind }) => kind)).toEqual(["seen", "expired"]);
   });
 
   test("a moment's silence of most nodes at once, but not in the timeline; a key that is gone is there", () => {
@@ -121,7 +121,7 @@ describe("what is published", () => {
     now += 2500;
     expect(store.takeDue(now)).toEqual([]);
     judge("t@9000 t@9000 t@9000 - -", true);
-    const texts = store.history.timelineOf("r").map(({ text }) => text);
+    const texts = timelineOf(store, now).map(({ text }) => text);
     expect(texts).toEqual(["First seen, held on 5 of 5 nodes.", "Changed from held to at risk on 3 of 5 nodes."]);
   });
 
@@ -129,7 +129,7 @@ describe("what is published", () => {
     judge("t@9000 t@9000 t@9000 t@4000 t@4000");
     now = 4500;
     judge("t@9000 t@9000 t@9000 t@4000 t@4000", true);
-    expect(store.history.timelineOf("r").at(-1)?.text).toBe("Changed from held to at risk on 3 of 5 nodes.");
+    expect(timelineOf(store, now).at(-1)?.text).toBe("Changed from held to at risk on 3 of 5 nodes.");
   });
 
   test("nothing that does not look like a lock, unless everything is to be listed", () => {
@@ -152,7 +152,7 @@ describe("what nobody touched", () => {
   });
 
   test("is not judged again, however often its nodes' states change", () => {
-    const observe = vi.spyOn(store.history, "observe");
+    const observe = vi.spyOn(store.holds, "observe");
     for (let look = 0; look < 10; look += 1) {
       now += 100;
       const again = known.map((state) => ({ ...state, roundTripMs: look }));
@@ -190,6 +190,7 @@ describe("what nobody touched", () => {
       now += 100;
       judge(onAll("-"), true, "r:1");
     }
+    store.holds.settle(now, true);
     const long = statesAt(now, onAll("u@900000"));
     judgeAgain(long, {}, true, "r:1");
     now += 1100;

@@ -1,4 +1,5 @@
 import { EVIDENCE_WORLDS, PRESENCE_WORLDS } from "./evidence-worlds";
+import { SERIES_WORLDS } from "./series-worlds";
 import { SCORECARD } from "./worlds";
 
-export const WORLDS = [...SCORECARD, ...EVIDENCE_WORLDS, ...PRESENCE_WORLDS];
+export const WORLDS = [...SCORECARD, ...EVIDENCE_WORLDS, ...PRESENCE_WORLDS, ...SERIES_WORLDS];

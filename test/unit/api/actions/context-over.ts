@@ -23,6 +23,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
     incidents: new IncidentWatch({ nodes: () => [], since: 0 }),
     audit: recordInMemory(),
     store: undefined as never, // No test over this context reads it.
+    recorder: undefined as never,
     alerts: undefined as never,
     storedRules: undefined as never,
     rules: new LockRules(),

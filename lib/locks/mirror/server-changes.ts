@@ -1,4 +1,4 @@
-import type { NodeColumn } from "../mirror/column";
+import type { NodeColumn } from "./column";
 
 /** Notices failovers and restarts. A key that the next scan misses may have been lost instead of released. */
 export class ServerChanges {

@@ -1,7 +1,7 @@
 import { namePatternOf } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../mirror/key-state";
-import { RecentMap } from "./recent-map";
+import { RecentMap } from "../recent-map";
 import { type Quantiles, Sample } from "./sample";
 
 /** Intervals between renewals that are kept per lock, and how many are needed to expect the next one. */

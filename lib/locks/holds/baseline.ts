@@ -1,7 +1,6 @@
-import type { Usual } from "@/lib/contract";
-import { namePatternOf } from "@/lib/contract";
+import { type HoldRecord, namePatternOf, type Usual } from "@/lib/contract";
+import { RecentMap } from "../recent-map";
 import type { LockRules } from "../rules";
-import { RecentMap } from "./recent-map";
 import { type Quantiles, Sample } from "./sample";
 
 /** Names and patterns whose figures are kept; the least recently used is removed first. */
@@ -24,19 +23,6 @@ const RULE_SHARE = 0.8;
 /** Of a lock from before the console's start only the remaining time is known. Its full time is taken to be this many times as long. */
 const FOUND_FACTOR = 10;
 
-/** Receives the duration of each ended hold. */
-export interface HoldTimes {
-  note(pattern: string, heldMs: number): void;
-}
-
-/** A hold that has ended. */
-export interface Hold {
-  readonly heldMs: number;
-  readonly renewals: number;
-  /** How much of its time had passed at its first renewal, per cent; null when it was never renewed. */
-  readonly renewedAtPercent: number | null;
-}
-
 /** When locks of a name are renewed for the first time, if most of them are renewed. */
 export interface Renewing {
   readonly name: string;
@@ -51,7 +37,7 @@ class Figures {
   readonly #heldMs: Sample;
   readonly #renewals: Sample;
   readonly #renewedAtPercent: Sample;
-  /** Cached until a hold is added or removed. */
+  /** Cached until a hold is added. */
   #usual: Usual | null = null;
   #renewing: Renewing | null = null;
   #areOnlyShort = false;
@@ -63,18 +49,12 @@ class Figures {
     this.#renewedAtPercent = new Sample(holdsMax);
   }
 
-  add({ heldMs, renewals, renewedAtPercent }: Hold): void {
-    this.#forget();
-    this.#heldMs.add(heldMs);
+  add({ startedAt, seenAt, renewals, renewedAtPercent }: HoldRecord): void {
+    this.#usual = null;
+    this.#renewing = null;
+    this.#heldMs.add(Math.round(seenAt - startedAt));
     this.#renewals.add(renewals);
     if (renewedAtPercent !== null) this.#renewedAtPercent.add(renewedAtPercent);
-  }
-
-  takeBack({ heldMs, renewals, renewedAtPercent }: Hold): void {
-    this.#forget();
-    this.#heldMs.takeBack(heldMs);
-    this.#renewals.takeBack(renewals);
-    if (renewedAtPercent !== null) this.#renewedAtPercent.takeBack(renewedAtPercent);
   }
 
   /** Compares ended holds with present ones. @param since when each present one began */
@@ -99,11 +79,6 @@ class Figures {
     if (holds < HOLDS_MIN || this.#renewals.quantiles().p50 === 0) return null;
     this.#renewing ??= { name: this.#name, holds, atPercent: this.#renewedAtPercent.quantiles() };
     return this.#renewing;
-  }
-
-  #forget(): void {
-    this.#usual = null;
-    this.#renewing = null;
   }
 }
 
@@ -134,31 +109,31 @@ interface TtlSamples {
 }
 
 /** How long locks are held and how often they are renewed, per name and per pattern of names. */
-export class UsualTimes {
+export class Baselines {
   readonly #resources = new RecentMap<Figures>(RESOURCES_MAX);
   readonly #patterns = new RecentMap<Figures>(PATTERNS_MAX);
   /** By pattern: present holds, and when each began. */
   readonly #lasting = new Map<string, Map<string, number>>();
   /** By pattern: remaining times of its locks when they were seen first. */
   readonly #lengths = new RecentMap<TtlSamples>(PATTERNS_MAX);
-  readonly #holdTimes: HoldTimes | undefined;
   readonly #rules: LockRules | undefined;
 
-  /** @param holdTimes gets the holds of each pattern as well */
-  constructor(holdTimes?: HoldTimes, rules?: LockRules) {
+  constructor(rules?: LockRules) {
     this.#rules = rules;
-    this.#holdTimes = holdTimes;
   }
 
-  /** @param lengthMs remaining time, milliseconds; null = it never expires @param isFound the lock is older than the console's start */
-  begin(resource: string, at: number, lengthMs: number | null = null, isFound = false): void {
+  /** @param ttlMs null = it never expires @param isFound only the remaining time of an older lock is known */
+  noteTtl(resource: string, ttlMs: number | null, isFound: boolean): void {
+    const pattern = namePatternOf(resource);
+    if (pattern === null || ttlMs === null) return;
+    const { observed, baseline } = this.#lengthsOf(pattern);
+    observed.add(ttlMs);
+    baseline.add(isFound ? FOUND_FACTOR * ttlMs : ttlMs);
+  }
+
+  begin(resource: string, at: number): void {
     const pattern = namePatternOf(resource);
     if (pattern === null) return;
-    if (lengthMs !== null) {
-      const { observed, baseline } = this.#lengthsOf(pattern);
-      observed.add(lengthMs);
-      baseline.add(isFound ? FOUND_FACTOR * lengthMs : lengthMs);
-    }
     const holds = this.#lasting.get(pattern);
     if (holds === undefined) this.#lasting.set(pattern, new Map([[resource, at]]));
     else holds.set(resource, at);
@@ -177,18 +152,13 @@ export class UsualTimes {
     for (const [pattern, figures] of this.#patterns.entries()) figures.compare(this.#lasting.get(pattern), at);
   }
 
-  note(resource: string, hold: Hold): void {
+  /** Only a hold that was seen from its start to its release says how long the work takes. */
+  learn(hold: HoldRecord): void {
+    const { resource, end, isStartExact, actions } = hold;
+    if (end !== "released" || !isStartExact || actions.length > 0) return;
     figuresOf(this.#resources, resource, RESOURCE_HOLDS_MAX).add(hold);
     const pattern = namePatternOf(resource);
-    if (pattern === null) return;
-    figuresOf(this.#patterns, pattern, PATTERN_HOLDS_MAX).add(hold);
-    this.#holdTimes?.note(pattern, hold.heldMs);
-  }
-
-  /** Removes a hold that an operator ended: it says nothing about usual durations. */
-  takeBack(resource: string, hold: Hold): void {
-    this.#resources.get(resource)?.takeBack(hold);
-    this.#patterns.get(namePatternOf(resource) ?? "")?.takeBack(hold);
+    if (pattern !== null) figuresOf(this.#patterns, pattern, PATTERN_HOLDS_MAX).add(hold);
   }
 
   of(resource: string): UsualFor {

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { readRecentHolds } from "@/lib/history";
 import type { Inventory } from "@/lib/locks";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
@@ -8,8 +9,8 @@ const PERIOD_MS = 7 * 24 * 3_600_000;
 const ENTRIES_MAX = 500;
 const WAIT_MS_MAX = 1500;
 
-/** Tells the inventory of force-expires from before this process started. With a slow or unavailable database, they follow later. */
-export async function loadPastForceExpires(
+/** Tells the inventory of the holds and force-expires from before this process started. With a slow or unavailable database, they follow later. */
+export async function loadStoredPast(
   { store, audit }: Pick<OpenRecord, "store" | "audit">,
   inventory: Inventory,
 ): Promise<void> {
@@ -18,9 +19,10 @@ export async function loadPastForceExpires(
     try {
       const filter = { action: "lock.force_expired", from: Date.now() - PERIOD_MS, limit: ENTRIES_MAX };
       for (const entry of [...(await audit.list(filter))].reverse()) inventory.noteForceExpire(entry);
+      inventory.restoreHolds(await readRecentHolds(store));
       unsubscribe();
     } catch (error) {
-      log("warn", "Earlier force-expires could not be read from the audit log.", {}, error);
+      log("warn", "Earlier holds and force-expires could not be read from the database.", {}, error);
     }
   };
   const unsubscribe = store.onChange(() => void load());

@@ -1,6 +1,6 @@
 import { namePatternOf } from "@/lib/contract";
 import type { LockRow } from "../list/row";
-import { RecentMap } from "./recent-map";
+import { RecentMap } from "../recent-map";
 
 /** What is used of a lock. */
 type Judged = Pick<LockRow, "verdict" | "fingerprint" | "votes" | "recognition" | "claims">;

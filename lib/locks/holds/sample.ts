@@ -22,13 +22,6 @@ export class Sample {
     this.#sorted.splice(this.#placeOf(oldest), 1);
   }
 
-  /** Removes the latest value if it is this one. */
-  takeBack(value: number): void {
-    if (this.#values.at(-1) !== value) return;
-    this.#values.pop();
-    this.#sorted.splice(this.#placeOf(value), 1);
-  }
-
   /** The 50th and the 99th percentile; zeros when there are no values. */
   quantiles(): Quantiles {
     // With fewer than a hundred values the 99th percentile is the largest.

@@ -1,13 +1,14 @@
 import { expect, test } from "vitest";
-import { UsualTimes } from "@/lib/locks/timeline/usual-times";
+import { createHold } from "@/lib/contract";
+import { Baselines } from "@/lib/locks/holds/baseline";
 
 const LONG = ["jobs:a", "jobs:b", "jobs:c", "jobs:d"];
 
 test("short holds say nothing of what is usual while as many long ones still last", () => {
-  const times = new UsualTimes();
+  const times = new Baselines();
   for (const name of LONG) times.begin(name, 0);
   for (let index = 1; index <= 10; index += 1) {
-    times.note("jobs:short", { heldMs: 6000 * index, renewals: 0, renewedAtPercent: null });
+    times.learn({ ...createHold("jobs:short", "t", 0), seenAt: 6000 * index, end: "released" });
   }
   const usual = () => times.of("jobs:a").usual.pattern;
   times.compare(60_000);
@@ -21,8 +22,8 @@ test("short holds say nothing of what is usual while as many long ones still las
 });
 
 test("the typical TTL is an observed one, also for locks that predate the console", () => {
-  const times = new UsualTimes();
+  const times = new Baselines();
   for (const [index, seconds] of [8, 8, 8, 8, 8, 30, 240, 240].entries())
-    times.begin(`lock:${index}`, 0, seconds * 1000, true);
+    times.noteTtl(`lock:${index}`, seconds * 1000, true);
   expect(times.of("lock:0").length).toMatchObject({ locks: 8, ms: 240_000, baselineMs: 2_400_000 });
 });

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import type { AuditEntry, Followed } from "@/lib/contract";
+import type { AuditEntry, Followed, Hold } from "@/lib/contract";
 
 /** What the record says of a lock that was taken from its holder. */
 const detailsSchema = z
@@ -18,10 +18,32 @@ export function isTakeAway(entry: AuditEntry): entry is TakeAway {
   return entry.phase === "outcome" && (entry.action === "lock.force_expired" || entry.action === "lock.revoked");
 }
 
-/** With its details, and in words. @param where after the name of the operator */
+type Action = Hold["actions"][number];
+
+const ACTIONS: Readonly<Record<string, Action["action"]>> = {
+  "lock.force_expired": "force_expire",
+  "lock.revoked": "revoke",
+  "lock.release_requested": "request_release",
+};
+const VERBS = { force_expire: "Force-expired", revoke: "Revoked", request_release: "Release requested" } as const;
+
+/** @param where after the name of the operator */
+export function describeAction({ action, actor, reason }: Omit<Action, "at">, where = ""): string {
+  return `${VERBS[action]} by ${actor}${where}${reason === null ? "" : `: “${reason}”`}.`;
+}
+
+/** What an entry did to one token; null if it did nothing. */
+export function readAction(entry: AuditEntry): (Action & { readonly fingerprint: string | null }) | null {
+  const { phase, outcome, at, actor, reason, details } = entry;
+  const action = ACTIONS[entry.action];
+  if (action === undefined || phase !== "outcome" || outcome === null) return null;
+  if (/^(none|failed|refused|not_delivered)/.test(outcome)) return null;
+  return { action, at, actor, reason, fingerprint: detailsSchema.parse(details).fingerprint };
+}
+
+/** With its details, and in words. */
 export function readTakeAway({ action, actor, reason, details }: TakeAway, where = "") {
-  const why = reason === null ? "" : `: “${reason}”`;
-  const text = `${action === "lock.revoked" ? "Revoked" : "Force-expired"} by ${actor}${where}${why}.`;
+  const text = describeAction({ action: action === "lock.revoked" ? "revoke" : "force_expire", actor, reason }, where);
   return { ...detailsSchema.parse(details), text };
 }
 

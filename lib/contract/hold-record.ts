@@ -1,0 +1,169 @@
+// What lib/locks records of a hold, and lib/history stores.
+
+import type { VerdictKind } from "@/lib/engine/core";
+import type { ClientIdentity } from "./clients";
+import type { Hold } from "./holds";
+
+/** A change of the verdict. `isOutage`: perhaps only the set of reachable nodes has changed. */
+export interface VerdictChange {
+  readonly at: number;
+  readonly verdict: VerdictKind;
+  readonly votes: number;
+  readonly isOutage: boolean;
+}
+
+/**
+ * Everything that is recorded about one token of a lock. Times are monotonic milliseconds in lib/locks and Unix time outside. Lists are replaced,
+ * never changed, since most holds share the empty ones. This is a stored format: see `encodeHold`.
+ */
+export interface HoldRecord extends Hold {
+  resource: string;
+  /** Only `hold` had a holder. `keys` never had a quorum, `marker` is what a revoke wrote, and `unseen` is only known from an action. */
+  kind: "hold" | "keys" | "marker" | "unseen";
+  /** See `HoldPatterns`. Empty until the hold is counted or stored. */
+  pattern: string;
+  /** When it was first assessed, which is up to one reading after its start. */
+  firstSeenAt: number;
+  /** When it was last known to exist. */
+  seenAt: number;
+  /** When its quorum expires; null = never. */
+  expiresAt: number | null;
+  nodeCount: number;
+  firstVerdict: VerdictKind;
+  firstVotes: number;
+  /** The latest ones after the first. */
+  verdicts: readonly VerdictChange[];
+  /** The latest renewals, with the TTL that each set. */
+  renewedAt: readonly { readonly at: number; readonly ttlMs: number | null }[];
+  /** How much of its TTL had passed at its first renewal. */
+  renewedAtPercent: number | null;
+  /** It replaced another token, without a reading in between that found the lock free. */
+  isHandedOver: boolean;
+  /** It left the list because of a rule. */
+  isHidden: boolean;
+  /** Its holder declared an intent, or an outage kept it from renewing or releasing. */
+  isExcused: boolean;
+  /** Its holder died soon after its process had started. */
+  isCrash: boolean;
+  /** Its pattern had the issue `expiring` when it ended. */
+  isInExpiringPattern: boolean;
+}
+
+const NONE: never[] = [];
+
+/** Written out, since a spread takes ten times as long and this runs for every new lock. */
+export function createHold(resource: string, fingerprint: string | null, at: number): HoldRecord {
+  return {
+    resource,
+    fingerprint,
+    kind: "hold",
+    pattern: "",
+    client: null,
+    label: null,
+    startedAt: at,
+    isStartExact: true,
+    firstSeenAt: at,
+    seenAt: at,
+    expiresAt: null,
+    endedAt: null,
+    end: null,
+    ttlMs: null,
+    renewals: 0,
+    renewedAt: NONE,
+    renewedAtPercent: null,
+    releasedAt: null,
+    holderLostAt: null,
+    nodeCount: 1,
+    firstVerdict: "held",
+    firstVotes: 1,
+    verdicts: NONE,
+    waits: NONE,
+    conditions: NONE,
+    actions: NONE,
+    isHandedOver: false,
+    isHidden: false,
+    isExcused: false,
+    isCrash: false,
+    isInExpiringPattern: false,
+  };
+}
+
+/** A copy on another clock, in whole milliseconds. */
+export function shiftHold(hold: HoldRecord, byMs: number): HoldRecord {
+  const shift = (at: number): number => Math.round(at + byMs);
+  const shiftAny = (at: number | null): number | null => (at === null ? null : shift(at));
+  const shiftEvent = <Event extends { readonly at: number }>(event: Event): Event => ({
+    ...event,
+    at: shift(event.at),
+  });
+  return {
+    ...hold,
+    startedAt: shift(hold.startedAt),
+    firstSeenAt: shift(hold.firstSeenAt),
+    seenAt: shift(hold.seenAt),
+    expiresAt: shiftAny(hold.expiresAt),
+    endedAt: shiftAny(hold.endedAt),
+    releasedAt: shiftAny(hold.releasedAt),
+    holderLostAt: shiftAny(hold.holderLostAt),
+    verdicts: hold.verdicts.map(shiftEvent),
+    renewedAt: hold.renewedAt.map(shiftEvent),
+    actions: hold.actions.map(shiftEvent),
+    waits: hold.waits.map((wait) => ({ ...wait, from: shift(wait.from), until: shift(wait.until) })),
+    conditions: hold.conditions.map((each) => ({ ...each, from: shift(each.from), until: shiftAny(each.until) })),
+  };
+}
+
+/** A hold that no console follows any more may have ended at any time after it was last seen. */
+export function closeAsUnknown(hold: HoldRecord): HoldRecord {
+  if (hold.end !== null) return hold;
+  const conditions = hold.conditions.map((each) => ({ ...each, until: each.until ?? hold.seenAt }));
+  return { ...hold, conditions, end: "unknown", endedAt: hold.seenAt };
+}
+
+type Span = Pick<HoldRecord, "fingerprint" | "startedAt" | "seenAt">;
+
+/** Two consoles time one hold slightly differently, and some libraries use one token for all holds. So the middle of one must lie in the other. */
+export function isSameHold(one: Span, other: Span): boolean {
+  const isWithin = (inner: Span, outer: Span): boolean => {
+    const middle = (inner.startedAt + inner.seenAt) / 2;
+    return outer.startedAt <= middle && middle <= outer.seenAt;
+  };
+  return one.fingerprint === other.fingerprint && (isWithin(one, other) || isWithin(other, one));
+}
+
+/** The stored holds of a lock together with those in memory, which are more recent. Oldest first. */
+export function mergeHolds(stored: readonly HoldRecord[], recent: readonly HoldRecord[]): HoldRecord[] {
+  const older = stored.filter((hold) => !recent.some((other) => isSameHold(hold, other))).map(closeAsUnknown);
+  return [...older, ...recent].sort((a, b) => a.startedAt - b.startedAt);
+}
+
+/** The fields that the API returns. */
+export function toApiHold(hold: HoldRecord): Hold {
+  const { fingerprint, client, label, startedAt, isStartExact, endedAt, end, ttlMs, renewals } = hold;
+  const { releasedAt, holderLostAt, waits, conditions, actions } = hold;
+  return {
+    ...{ fingerprint, client, label, startedAt, isStartExact, endedAt, end, ttlMs, renewals },
+    ...{ releasedAt, holderLostAt, waits, conditions, actions },
+  };
+}
+
+/** What has happened to confirmed locks since the last call, with Unix times. */
+export interface HoldChanges {
+  /** Every hold that has ended, once. */
+  readonly ended: readonly {
+    readonly hold: HoldRecord;
+    readonly isStored: boolean;
+    readonly areWaitersKnown: boolean;
+  }[];
+  /** Holds to store, or to store again. */
+  readonly stored: readonly { readonly hold: HoldRecord; readonly isNotable: boolean }[];
+  /** Known waiting by pattern. */
+  readonly waitedMs: ReadonlyMap<string, number>;
+}
+
+/** A time in which a lock had an issue. */
+export type IssuePeriod = Hold["conditions"][number] & {
+  readonly resource: string;
+  readonly fingerprint: string | null;
+  readonly client: ClientIdentity | null;
+};

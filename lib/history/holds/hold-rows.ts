@@ -1,0 +1,138 @@
+// The table `holds`: one row for each stored hold.
+
+import { hash } from "node:crypto";
+import type { Transaction } from "kysely";
+import { createHold, type HoldRecord, isSameHold, shiftHold } from "@/lib/contract";
+import { addRows, type Store, type Tables } from "@/lib/database";
+
+/** Two consoles date the start of one hold within this time, unless one of them found it later. */
+const START_TOLERANCE_MS = 2000;
+/** For baselines and series, the latest holds of each pattern are read at the start. */
+const PATTERNS_READ_MAX = 400;
+const HOLDS_PER_PATTERN = 100;
+/** Holds that lasted were written at most this long before the last one. */
+const LASTING_WITHIN_MS = 3 * 60_000;
+const LASTING_MAX = 10_000;
+
+const DEFAULTS = new Map(Object.entries(createHold("", null, 0)).map(([name, value]) => [name, JSON.stringify(value)]));
+
+export type HoldRow = Omit<Tables["holds"], "cluster">;
+
+/** `details` has the other fields that differ from those of `createHold`, with times counted from the start. */
+export function encodeHold(hold: HoldRecord): HoldRow {
+  const { resource, pattern, startedAt: _, seenAt: __, ...rest } = shiftHold(hold, -hold.startedAt);
+  const details = Object.entries(rest).filter(([name, value]) => JSON.stringify(value) !== DEFAULTS.get(name));
+  return {
+    resource_hash: hashResource(resource),
+    started_at: hold.startedAt,
+    until: hold.seenAt,
+    resource,
+    pattern,
+    details: JSON.stringify(Object.fromEntries(details)),
+  };
+}
+
+export function decodeHold({ resource, pattern, started_at, until, details }: HoldRow): HoldRecord {
+  const hold = { ...createHold(resource, null, 0), ...JSON.parse(details), pattern, seenAt: until - started_at };
+  return shiftHold(hold, started_at);
+}
+
+/** A name may be too long for an index, and a number keeps the index small. */
+function hashResource(resource: string): number {
+  return hash("sha1", Buffer.from(resource, "utf16le"), "buffer").readUIntBE(0, 6);
+}
+
+/** Makes the consoles take turns until the end of the transaction. @returns the value of the row */
+export async function lockHolds(transaction: Transaction<Tables>, cluster: string): Promise<string> {
+  const name = `holds ${cluster}`;
+  const row = await transaction
+    .insertInto("store_values")
+    .values({ name, value: "null" })
+    .onConflict((conflict) => conflict.column("name").doUpdateSet({ name }))
+    .returning("value")
+    .executeTakeFirstOrThrow();
+  return row.value;
+}
+
+/** Adds holds, or replaces what any console has stored of them, unless that is more recent. Needs `lockHolds`. */
+export async function writeHolds(
+  transaction: Transaction<Tables>,
+  cluster: string,
+  rows: readonly HoldRow[],
+): Promise<void> {
+  for (const row of rows) {
+    const hold = decodeHold(row);
+    const ofLock = { cluster, resource_hash: row.resource_hash };
+    const near = await transaction
+      .selectFrom("holds")
+      .selectAll()
+      .where((build) => build.and(ofLock))
+      .where("started_at", "<=", Math.max(row.until, row.started_at + START_TOLERANCE_MS))
+      .orderBy("started_at", "desc")
+      .limit(20)
+      .execute();
+    const same = near.map(decodeHold).filter((other) => other.startedAt === hold.startedAt || isSameHold(hold, other));
+    if (same.some((other) => rank(other) > rank(hold) || (hold.end === null && other.seenAt > hold.seenAt))) continue;
+    if (same.length > 0)
+      await transaction
+        .deleteFrom("holds")
+        .where((build) => build.and(ofLock))
+        .where(
+          "started_at",
+          "in",
+          same.map(({ startedAt }) => startedAt),
+        )
+        .execute();
+    await addRows(transaction, "holds", [{ ...row, cluster }]);
+  }
+}
+
+/** A version that knows more replaces one that knows less. */
+function rank({ end, releasedAt, actions }: HoldRecord): number {
+  return end === null || end === "unknown" ? 0 : 1 + actions.length + (releasedAt === null ? 0 : 1);
+}
+
+/** The stored holds of a lock that began before `to`, newest first, back to the last one that began before `from`. */
+export async function readHoldsOf(
+  { database, owner }: Store,
+  resource: string,
+  { from, to, limit }: { readonly from: number; readonly to: number; readonly limit: number },
+): Promise<HoldRecord[]> {
+  const latest = database
+    .selectFrom("holds")
+    .selectAll()
+    .where("cluster", "=", owner.cluster)
+    .where("resource_hash", "=", hashResource(resource))
+    .orderBy("started_at", "desc");
+  const within = await latest.where("started_at", "<=", to).where("started_at", ">=", from).limit(limit).execute();
+  const before =
+    within.length < limit && from > 0 ? await latest.where("started_at", "<", from).limit(1).execute() : [];
+  return [...within, ...before].filter((row) => row.resource === resource).map(decodeHold);
+}
+
+/** What a console continues from: the holds that lasted when the last one stopped, and the latest of each pattern. Oldest first. */
+export async function readRecentHolds({ database, owner }: Store): Promise<HoldRecord[]> {
+  const holds = database.selectFrom("holds").where("cluster", "=", owner.cluster);
+  const latest = holds.selectAll().orderBy("until", "desc");
+  const [last] = await latest.limit(1).execute();
+  if (last === undefined) return [];
+  const rows = await latest
+    .where("until", ">=", last.until - LASTING_WITHIN_MS)
+    .where("details", "not like", '%"endedAt":%')
+    .limit(LASTING_MAX)
+    .execute();
+  // One step in the index for each pattern: DISTINCT would read all rows.
+  for (let [pattern, count] = ["", 0]; count < PATTERNS_READ_MAX; count += 1) {
+    const next = await holds
+      .select("pattern")
+      .where("pattern", ">", pattern)
+      .orderBy("pattern")
+      .limit(1)
+      .executeTakeFirst();
+    if (next === undefined) break;
+    pattern = next.pattern;
+    rows.push(...(await latest.where("pattern", "=", pattern).limit(HOLDS_PER_PATTERN).execute()));
+  }
+  const unique = new Map(rows.map((row) => [`${row.resource_hash} ${row.started_at}`, row]));
+  return [...unique.values()].map(decodeHold).sort((a, b) => a.startedAt - b.startedAt);
+}

@@ -1,0 +1,47 @@
+import { type HoldList, type HoldRecord, mergeHolds, toApiHold } from "@/lib/contract";
+import { isDatabaseFailure, type Store } from "@/lib/database";
+import { type Range, runsIn } from "../past/timelines";
+import { readHoldsOf } from "./hold-rows";
+import { readCoverage } from "./read-stats";
+
+interface Asked {
+  readonly resource: string;
+  readonly pattern: string;
+  /** What this process has in memory, oldest first. */
+  readonly holds: readonly HoldRecord[];
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+  readonly limit: number;
+}
+
+/** A lock's holds. Without the database, only those in memory. */
+export async function readHolds(store: Store, asked: Asked, now: number): Promise<HoldList> {
+  const { resource, pattern, from = 0, to = now, limit } = asked;
+  const select = (stored: readonly HoldRecord[]) => {
+    const all = mergeHolds(stored, asked.holds).filter(
+      ({ kind, startedAt, seenAt, releasedAt }) => kind === "hold" && startedAt <= to && (releasedAt ?? seenAt) >= from,
+    );
+    return { readAt: now, pattern, holds: all.slice(-limit).reverse().map(toApiHold), hasMore: all.length > limit };
+  };
+  try {
+    const list = select(await readHoldsOf(store, resource, { from, to, limit: limit + 1 }));
+    const oldestAt = list.holds.at(-1)?.startedAt ?? to;
+    const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
+    return { ...list, gaps: await findGaps(store, range), ...(await readCoverage(store, range, pattern)) };
+  } catch (error) {
+    if (!isDatabaseFailure(error)) throw error;
+    const notes = ["The database cannot be read, so only the latest holds that this console has observed are listed."];
+    return { ...select([]), gaps: [], sampled: true, notes };
+  }
+}
+
+async function findGaps(store: Store, range: Range): Promise<HoldList["gaps"]> {
+  const gaps: HoldList["gaps"] = [];
+  let { from } = range;
+  const runs = (await runsIn(store, range)).toSorted((a, b) => a.since - b.since);
+  for (const { since, until } of [...runs, { since: range.to, until: range.to }]) {
+    if (since > from) gaps.push({ from, until: since });
+    from = Math.max(from, until);
+  }
+  return gaps;
+}

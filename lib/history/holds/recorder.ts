@@ -1,0 +1,164 @@
+import { randomUUID } from "node:crypto";
+import { type HoldChanges, OTHER_PATTERNS } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import { addFigures, addHold, createFigures, type Figures } from "./figures";
+import { encodeHold, type HoldRow, lockHolds, writeHolds } from "./hold-rows";
+import { addSlice, createSlice, type Slice, writeSlices } from "./stats-rows";
+
+/** Another console takes over when the one that counts has not written for this long. */
+const TAKE_OVER_MS = 15_000;
+/** During an outage, later batches are added to one another by the minute. The oldest go when they hold too many patterns and holds. */
+const BATCHES_APART_MAX = 60;
+const PENDING_MAX = 50_000;
+/** Per transaction, which may only take a few seconds. */
+const ENTRIES_PER_WRITE = 500;
+const TOTALS_MAX = 50;
+
+/** What one call of `add` brought. */
+interface Batch {
+  readonly number: number;
+  /** Unix time. */
+  until: number;
+  /** By minute. */
+  readonly slices: Map<number, Slice>;
+  readonly holds: HoldRow[];
+}
+
+/** Stored beside the statistics: who counts, and what it has written. */
+interface Writer {
+  /** Null after it has stopped. */
+  readonly id: string | null;
+  readonly number: number;
+  readonly until: number;
+}
+
+/**
+ * Writes the statistics of the holds, and the ordinary holds. Of several consoles on one database only one does: the others keep what they have
+ * observed until that one has written the same time, and take over when it stops.
+ */
+export class HoldRecorder {
+  /** What this process has observed, by pattern. A pattern never leaves, and later ones count as `OTHER_PATTERNS`. */
+  readonly totals = new Map<string, Figures>();
+  readonly #store: Store;
+  readonly #id = randomUUID();
+  #pending: Batch[] = [];
+  #added = 0;
+  /** Batches up to this number may be in the database, so they must not change. */
+  #sent = 0;
+  #flushing: Promise<unknown> = Promise.resolve();
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  /** @param coverage since the last call, which was at most a few seconds ago */
+  add({ ended, stored, waitedMs }: HoldChanges, now: number, coverage: Pick<Slice, "observedMs" | "polledMs">): void {
+    const slices = new Map<number, Slice>();
+    const sliceAt = (at: number): Slice => {
+      const minute = Math.floor(at / 60_000) * 60_000;
+      const slice = slices.get(minute) ?? createSlice(minute);
+      slices.set(minute, slice);
+      return slice;
+    };
+    const figuresAt = (at: number, pattern: string): Figures => {
+      const { figures } = sliceAt(at);
+      if (!figures.has(pattern)) figures.set(pattern, createFigures());
+      return figures.get(pattern) as Figures;
+    };
+    Object.assign(sliceAt(now), coverage);
+    for (const [pattern, ms] of waitedMs) figuresAt(now, pattern).waitMs = Math.round(ms);
+    for (const { hold, isStored, areWaitersKnown } of ended) {
+      const figures = figuresAt(hold.seenAt, hold.pattern);
+      addHold(figures, hold, isStored);
+      if (areWaitersKnown) figures.waitMs ??= 0;
+    }
+    for (const { figures } of slices.values()) for (const [pattern, each] of figures) this.#addToTotals(pattern, each);
+    this.#added += 1;
+    const holds = stored.flatMap(({ hold, isNotable }) => (isNotable ? [] : encodeHold(hold)));
+    this.#queue({ number: this.#added, until: now, slices, holds });
+  }
+
+  /** @param isLast lets another console take over at once @throws WriteFailure; the batches then stay queued */
+  flush(isLast = false): Promise<void> {
+    const flushed = this.#flushing.then(async () => {
+      for (const last = this.#added; (this.#pending[0]?.number ?? last + 1) <= last; )
+        if (!(await this.#write(isLast))) return;
+    });
+    this.#flushing = flushed.catch(() => undefined);
+    return flushed;
+  }
+
+  /** @returns whether this console is the one that counts */
+  async #write(isLast: boolean): Promise<boolean> {
+    let size = 0;
+    const batches = this.#pending.filter((batch, index) => {
+      size += measure(batch);
+      return index === 0 || size <= ENTRIES_PER_WRITE;
+    });
+    const last = batches.at(-1) as Batch;
+    const isFinal = isLast && last === this.#pending.at(-1);
+    this.#sent = Math.max(this.#sent, last.number);
+    let [isDone, isWriter] = [(batch: Batch): boolean => batch.number <= last.number, true];
+    await this.#store.write(async (transaction) => {
+      const { cluster } = this.#store.owner;
+      const writer: Writer | null = JSON.parse(await lockHolds(transaction, cluster));
+      const ageMs = Date.now() - (writer?.until ?? 0);
+      // A time in the future was written before the clock stepped back.
+      const isWritten = (batch: Batch): boolean =>
+        writer?.id === this.#id
+          ? batch.number <= writer.number
+          : ageMs > -TAKE_OVER_MS && batch.until <= (writer?.until ?? 0);
+      isWriter = writer === null || writer.id === null || writer.id === this.#id || Math.abs(ageMs) > TAKE_OVER_MS;
+      if (!isWriter) {
+        isDone = isWritten;
+        return;
+      }
+      const unwritten = batches.filter((batch) => !isWritten(batch));
+      await writeHolds(
+        transaction,
+        cluster,
+        unwritten.flatMap(({ holds }) => holds),
+      );
+      await writeSlices(
+        transaction,
+        cluster,
+        unwritten.flatMap(({ slices }) => [...slices.values()]),
+      );
+      if (unwritten.length === 0) return;
+      const value = JSON.stringify({
+        id: isFinal ? null : this.#id,
+        number: last.number,
+        until: last.until,
+      } satisfies Writer);
+      await transaction.updateTable("store_values").set({ value }).where("name", "=", `holds ${cluster}`).execute();
+    });
+    this.#pending = this.#pending.filter((batch) => !isDone(batch));
+    return isWriter;
+  }
+
+  #queue(batch: Batch): void {
+    const last = this.#pending.at(-1);
+    const isSameMinute = last !== undefined && Math.floor(last.until / 60_000) === Math.floor(batch.until / 60_000);
+    if (!isSameMinute || this.#pending.length < BATCHES_APART_MAX || last.number <= this.#sent)
+      this.#pending.push(batch);
+    else {
+      for (const [at, slice] of batch.slices)
+        last.slices.set(at, addSlice(last.slices.get(at) ?? createSlice(at), slice));
+      last.holds.push(...batch.holds);
+      last.until = batch.until;
+    }
+    let size = this.#pending.reduce((sum, each) => sum + measure(each), 0);
+    while (size > PENDING_MAX) size -= measure(this.#pending.shift() as Batch);
+  }
+
+  #addToTotals(pattern: string, figures: Figures): void {
+    const label = this.totals.has(pattern) || this.totals.size < TOTALS_MAX ? pattern : OTHER_PATTERNS;
+    this.totals.set(label, addFigures(this.totals.get(label) ?? createFigures(), figures, 1));
+  }
+}
+
+function measure({ slices, holds }: Batch): number {
+  let size = holds.length;
+  for (const { figures } of slices.values()) size += 1 + figures.size;
+  return size;
+}

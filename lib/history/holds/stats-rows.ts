@@ -1,0 +1,74 @@
+// The table `hold_stats`: the figures of each pattern, in steps of several lengths, so that a week is read as quickly as an hour.
+
+import type { Transaction } from "kysely";
+import { groupedBy } from "@/lib/contract";
+import { addRows, type Tables } from "@/lib/database";
+import { addFigures, createFigures, type Figures } from "./figures";
+
+const MINUTE_MS = 60_000;
+export const STEPS_MS = [MINUTE_MS, 10 * MINUTE_MS, 30 * MINUTE_MS, 180 * MINUTE_MS] as const;
+/** The shortest steps are deleted after this time. */
+export const MINUTES_KEPT_MS = 26 * 60 * MINUTE_MS;
+/** In place of a pattern, for the row that says how a step was observed. */
+export const COVERAGE = "";
+const EXAMPLES_PER_ROW = 3;
+
+/** How long a console was reading the nodes, and for how much of that it polled one of them. */
+export interface Coverage {
+  observedMs: number;
+  polledMs: number;
+}
+
+/** What was observed in a short time that begins at `at`. */
+export interface Slice extends Coverage {
+  readonly at: number;
+  readonly figures: Map<string, Figures>;
+}
+
+/** Adds `other` to `slice`. */
+export function addSlice(slice: Slice, other: Slice): Slice {
+  slice.observedMs += other.observedMs;
+  slice.polledMs += other.polledMs;
+  for (const [pattern, figures] of other.figures)
+    slice.figures.set(pattern, addFigures(slice.figures.get(pattern) ?? createFigures(), figures, EXAMPLES_PER_ROW));
+  return slice;
+}
+
+export function createSlice(at: number): Slice {
+  return { at, observedMs: 0, polledMs: 0, figures: new Map() };
+}
+
+/** Adds slices to the stored steps. Needs `lockHolds`. */
+export async function writeSlices(
+  transaction: Transaction<Tables>,
+  cluster: string,
+  slices: readonly Slice[],
+): Promise<void> {
+  for (const step of STEPS_MS) {
+    for (const [at, parts] of groupedBy(slices, (slice) => Math.floor(slice.at / step) * step)) {
+      const sum = parts.reduce(addSlice, createSlice(at));
+      const stored = await transaction
+        .deleteFrom("hold_stats")
+        .where((build) => build.and({ cluster, step, at }))
+        .where("pattern", "in", [COVERAGE, ...sum.figures.keys()])
+        .returning(["pattern", "figures"])
+        .execute();
+      const { observedMs, polledMs, figures } = addSlice(sum, decodeStep(at, stored));
+      const rows = [[COVERAGE, { observedMs, polledMs }] as const, ...figures];
+      await addRows(
+        transaction,
+        "hold_stats",
+        rows.map(([pattern, each]) => ({ cluster, step, at, pattern, figures: JSON.stringify(each) })),
+      );
+    }
+  }
+}
+
+export function decodeStep(at: number, rows: readonly { readonly pattern: string; readonly figures: string }[]): Slice {
+  const slice = createSlice(at);
+  for (const { pattern, figures } of rows) {
+    if (pattern === COVERAGE) Object.assign(slice, JSON.parse(figures));
+    else slice.figures.set(pattern, JSON.parse(figures));
+  }
+  return slice;
+}

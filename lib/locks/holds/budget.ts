@@ -1,0 +1,42 @@
+/** `notable`: with a condition of its own, a crash, a late release or an operator's action. */
+export type HoldClass = "notable" | "expired" | "ordinary";
+
+const MINUTE_MS = 60_000;
+/** Holds of one pattern and class that are stored in a minute. */
+const PER_PATTERN: Readonly<Record<HoldClass, number>> = { notable: 600, expired: 120, ordinary: 120 };
+/** The patterns that exceeded that in the minute before share this many. A week of them takes about 150 MB. */
+const SHARED_BY_BUSY = 50;
+/** Of all patterns together: once for notable holds, and once for the others. */
+const TOTAL = 2000;
+
+/** Decides which holds are stored one by one. A quiet pattern keeps all of them, and a busy one cannot crowd it out. */
+export class HoldBudget {
+  #minute = Number.NEGATIVE_INFINITY;
+  /** By class and pattern. */
+  #offered = new Map<string, number>();
+  #busy = new Set<string>();
+  #stored = { notable: 0, others: 0 };
+
+  /** @param now monotonic milliseconds */
+  admit(pattern: string, kind: HoldClass, now: number): boolean {
+    const minute = Math.floor(now / MINUTE_MS);
+    if (minute !== this.#minute) this.#begin(minute);
+    const key = `${kind} ${pattern}`;
+    const offered = (this.#offered.get(key) ?? 0) + 1;
+    this.#offered.set(key, offered);
+    const limit = this.#busy.has(key) ? Math.max(1, SHARED_BY_BUSY / this.#busy.size) : PER_PATTERN[kind];
+    const total = kind === "notable" ? kind : "others";
+    if (offered > limit || this.#stored[total] >= TOTAL) return false;
+    this.#stored[total] += 1;
+    return true;
+  }
+
+  #begin(minute: number): void {
+    const before = minute === this.#minute + 1 ? [...this.#offered] : [];
+    const isBusy = ([key, count]: [string, number]): boolean => count > PER_PATTERN[key.split(" ", 1)[0] as HoldClass];
+    this.#busy = new Set(before.filter(isBusy).map(([key]) => key));
+    this.#minute = minute;
+    this.#offered = new Map();
+    this.#stored = { notable: 0, others: 0 };
+  }
+}

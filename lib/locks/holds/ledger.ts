@@ -1,0 +1,95 @@
+import { type Hold, type HoldChanges, type HoldRecord, type IssuePeriod, shiftHold } from "@/lib/contract";
+import { HoldBudget, type HoldClass } from "./budget";
+
+/** What may wait for the next `take`, which a command never calls. */
+const ENDED_MAX = 50_000;
+const CHANGED_MAX = 10_000;
+const PERIODS_MAX = 500;
+/** A stored hold that lasts is written again at this interval. */
+const REFRESH_MS = 60_000;
+
+type Condition = Hold["conditions"][number];
+
+/** Collects what the holds owe to the database, within the budget. */
+export class HoldLedger {
+  readonly #budget = new HoldBudget();
+  /** The class in which each hold was last offered; `stored` or `notable stored` once it was admitted. */
+  readonly #offers = new WeakMap<HoldRecord, HoldClass | "stored" | "notable stored">();
+  /** Stored holds that last, with the time of their last write. */
+  readonly #lasting = new Map<HoldRecord, number>();
+  readonly #changed = new Set<HoldRecord>();
+  #ended: { readonly hold: HoldRecord; readonly areWaitersKnown: boolean }[] = [];
+  #waitedMs = new Map<string, number>();
+  /** Conditions that History has been given while they lasted. */
+  readonly #told = new WeakSet<Condition>();
+  #closed: (readonly [HoldRecord, Condition])[] = [];
+
+  /** A hold has lasted, ended or changed. */
+  offer(hold: HoldRecord, isNotable: boolean, now: number): void {
+    const before = this.#offers.get(hold);
+    const kind = isNotable ? "notable" : hold.end === "expired" ? "expired" : "ordinary";
+    if (before === kind || (this.#changed.size >= CHANGED_MAX && !isNotable)) return;
+    const isStored = this.#isStored(hold) || this.#budget.admit(hold.pattern, kind, now);
+    this.#offers.set(hold, isStored ? (isNotable ? "notable stored" : "stored") : kind);
+    if (isStored && this.#changed.size < 2 * CHANGED_MAX) this.#changed.add(hold);
+  }
+
+  /** It was read from the database. */
+  noteStored(hold: HoldRecord): void {
+    this.#offers.set(hold, "stored");
+  }
+
+  count(hold: HoldRecord, areWaitersKnown: boolean): void {
+    if (this.#ended.length < ENDED_MAX) this.#ended.push({ hold, areWaitersKnown });
+  }
+
+  noteWaiting(pattern: string, ms: number): void {
+    this.#waitedMs.set(pattern, (this.#waitedMs.get(pattern) ?? 0) + ms);
+  }
+
+  /** In an outage every short hold has a condition, so others than notable ones count only if History has their beginning. */
+  closeCondition(hold: HoldRecord, condition: Condition, isNotable: boolean): void {
+    if (this.#told.has(condition) || (isNotable && this.#closed.length < PERIODS_MAX))
+      this.#closed.push([hold, condition]);
+  }
+
+  /** @param epochOffsetMs see `ViewContext` @param isLast also every stored hold that lasts */
+  take(now: number, epochOffsetMs: number, isLast = false): HoldChanges {
+    for (const [hold, writtenAt] of this.#lasting) if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(hold);
+    const stored = [...this.#changed].map((hold) => {
+      if (hold.end === null && (this.#lasting.has(hold) || this.#lasting.size < CHANGED_MAX))
+        this.#lasting.set(hold, now);
+      else this.#lasting.delete(hold);
+      const isNotable = this.#offers.get(hold) === "notable stored";
+      return { hold: shiftHold(hold.end === null ? { ...hold, seenAt: now } : hold, epochOffsetMs), isNotable };
+    });
+    const ended = this.#ended.map(({ hold, areWaitersKnown }) => ({
+      hold: shiftHold(hold, epochOffsetMs),
+      isStored: this.#isStored(hold),
+      areWaitersKnown,
+    }));
+    const waitedMs = this.#waitedMs;
+    this.#changed.clear();
+    this.#ended = [];
+    this.#waitedMs = new Map();
+    return { ended, stored, waitedMs };
+  }
+
+  /** The conditions that have ended since the last call, and the lasting ones of these holds. */
+  takePeriods(current: readonly HoldRecord[], epochOffsetMs: number): IssuePeriod[] {
+    const lasting = current.flatMap((hold) => {
+      const condition = hold.conditions.at(-1);
+      return condition?.until === null ? [[hold, condition] as const] : [];
+    });
+    for (const [, condition] of lasting) this.#told.add(condition);
+    return [...this.#closed.splice(0), ...lasting].map(([{ resource, fingerprint, client }, condition]) => ({
+      ...{ ...condition, resource, fingerprint, client },
+      from: Math.round(condition.from + epochOffsetMs),
+      until: condition.until === null ? null : Math.round(condition.until + epochOffsetMs),
+    }));
+  }
+
+  #isStored(hold: HoldRecord): boolean {
+    return this.#offers.get(hold)?.endsWith("stored") === true;
+  }
+}

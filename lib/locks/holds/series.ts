@@ -1,0 +1,176 @@
+import { type HoldRecord, OTHER_PATTERNS } from "@/lib/contract";
+import { RecentMap } from "../recent-map";
+
+/** So many expiries or crashes make a series, which lasts until this time has passed without another one. */
+const SERIES_MIN = 3;
+const LASTS_MS = 15 * 60_000;
+/** The latest holds that are compared, of one name and of one pattern. */
+const NAME_HOLDS = 10;
+const PATTERN_HOLDS = 100;
+const EXPIRED_SHARE_MIN = 0.05;
+/** A name that is taken again within its TTL and within this time after an expiry is no time slot. */
+const SOON_MS_MAX = 30_000;
+/** The expired locks that stand for a pattern. */
+const EXAMPLES_MAX = 12;
+const FLAGGED_MAX = 1000;
+const CRASHED_NAMES_MAX = 2000;
+const CRASHES_MAX = 50;
+
+/** Holds that keep expiring without a release. */
+export interface Expiries {
+  /** The lock or its pattern. */
+  readonly name: string;
+  /** Of the latest holds: how many there are, how many expired, and how many of those were released afterwards. */
+  readonly holds: number;
+  readonly expired: number;
+  readonly releasedLate: number;
+  readonly ttlMs: number | null;
+  readonly until: number;
+}
+
+export interface CrashLoop {
+  readonly crashes: number;
+  readonly clientName: string;
+  readonly hadWaiters: boolean;
+  readonly until: number;
+}
+
+/** What the series of a lock's holds shows. Times are monotonic milliseconds. */
+export interface SeriesFacts {
+  readonly pattern: string;
+  readonly expiries: Expiries | null;
+  readonly crashLoop: CrashLoop | null;
+}
+
+interface PatternHolds {
+  readonly latest: HoldRecord[];
+  expiries: Expiries | null;
+  examples: readonly string[];
+}
+
+/** Finds the locks whose holds keep expiring, or whose holders keep crashing. */
+export class Series {
+  readonly #flagged = new Map<string, SeriesFacts>();
+  readonly #byName = new Map<string, Expiries>();
+  readonly #patterns = new RecentMap<PatternHolds>(1000);
+  readonly #crashes = new RecentMap<readonly HoldRecord[]>(CRASHED_NAMES_MAX);
+  readonly #changed = new Set<string>();
+
+  find(resource: string): SeriesFacts | null {
+    return this.#flagged.get(resource) ?? null;
+  }
+
+  listFlagged(): Iterable<string> {
+    return this.#flagged.keys();
+  }
+
+  /**
+   * Learns from a hold that has ended, or more about it.
+   *
+   * @param ofName the lock's holds, oldest first
+   * @param isStored stored holds are a sample that favors expired ones, so their shares say nothing about a pattern
+   */
+  noteEnd(hold: HoldRecord, ofName: readonly HoldRecord[], now: number, isStored = false): void {
+    const { resource, pattern } = hold;
+    if (isExpired(hold) || this.#byName.has(resource)) {
+      const latest = ofName.filter(({ kind, end }) => kind === "hold" && end !== null).slice(-NAME_HOLDS);
+      const isSeries = isExpired(hold) && latest.filter(isUnintended).length >= SERIES_MIN;
+      if (isSeries && this.#byName.size < FLAGGED_MAX) this.#byName.set(resource, summarize(resource, latest, hold));
+      else if (!latest.some(isExpired)) this.#byName.delete(resource);
+      this.#update(resource, pattern, now);
+    }
+    if (pattern !== OTHER_PATTERNS) this.#addToPattern(hold, now, isStored);
+  }
+
+  /** The hold has become a crash, is no longer one, or has got waiters. */
+  noteCrash(hold: HoldRecord, now: number): void {
+    const others = (this.#crashes.get(hold.resource) ?? []).filter((each) => each !== hold);
+    this.#crashes.set(hold.resource, hold.isCrash ? [...others, hold].slice(-CRASHES_MAX) : others);
+    this.#update(hold.resource, hold.pattern, now);
+  }
+
+  /** The locks whose facts have changed since the last call. */
+  takeChanged(now: number): readonly string[] {
+    for (const [resource, { pattern, expiries, crashLoop }] of this.#flagged)
+      if ((expiries?.until ?? now) < now || (crashLoop?.until ?? now) < now) this.#update(resource, pattern, now);
+    const changed = [...this.#changed];
+    this.#changed.clear();
+    return changed;
+  }
+
+  #addToPattern(hold: HoldRecord, now: number, isStored: boolean): void {
+    const { pattern } = hold;
+    const known = this.#patterns.get(pattern) ?? { latest: [], expiries: null, examples: [] };
+    this.#patterns.set(pattern, known);
+    const { latest, examples: before } = known;
+    if (hold.releasedAt === null || !latest.includes(hold)) latest.push(hold);
+    if (latest.length > PATTERN_HOLDS) latest.shift();
+    if (isExpired(hold) && (isStored ? hold.isInExpiringPattern : isPatternExpiring(latest))) {
+      hold.isInExpiringPattern = true;
+      known.expiries = summarize(pattern, latest, hold);
+      known.examples = [...new Set(latest.filter(isExpired).map(({ resource }) => resource))].slice(-EXAMPLES_MAX);
+    } else if (known.expiries !== null && !latest.some(isExpired)) {
+      known.expiries = null;
+      known.examples = [];
+    } else return;
+    for (const resource of new Set([...before, ...known.examples])) this.#update(resource, pattern, now);
+  }
+
+  #update(resource: string, pattern: string, now: number): void {
+    if ((this.#byName.get(resource)?.until ?? now) < now) this.#byName.delete(resource);
+    const shared = this.#patterns.get(pattern);
+    const ofPattern = shared?.examples.includes(resource) ? shared.expiries : null;
+    const expiries = this.#byName.get(resource) ?? (ofPattern !== null && ofPattern.until >= now ? ofPattern : null);
+    const crashLoop = findCrashLoop(this.#crashes.get(resource) ?? [], now);
+    const wasFlagged = this.#flagged.delete(resource);
+    const isFlagged = (expiries ?? crashLoop) !== null && this.#flagged.size < 2 * FLAGGED_MAX;
+    // In a loop over the map, a new entry would be visited again: it is then current, and left alone.
+    if (isFlagged) this.#flagged.set(resource, { pattern, expiries, crashLoop });
+    if (wasFlagged || isFlagged) this.#changed.add(resource);
+  }
+}
+
+/** An expiry that nothing else explains. */
+function isExpired({ end, isExcused, holderLostAt, actions }: HoldRecord): boolean {
+  return end === "expired" && !isExcused && holderLostAt === null && actions.length === 0;
+}
+
+/** Nobody renews or releases a time slot, and it is not taken again at once. @param holds of one name, oldest first */
+function isUnintended(hold: HoldRecord, index: number, holds: readonly HoldRecord[]): boolean {
+  const isTakenSoon = (before: HoldRecord | undefined, after: HoldRecord | undefined): boolean =>
+    before?.end === "expired" &&
+    after !== undefined &&
+    after.startedAt - (before.endedAt ?? 0) <= Math.min(SOON_MS_MAX, before.ttlMs ?? 0);
+  if (!isExpired(hold)) return false;
+  if (hold.renewals > 0 || hold.releasedAt !== null) return true;
+  return isTakenSoon(holds[index - 1], hold) || isTakenSoon(hold, holds[index + 1]);
+}
+
+/** Names that are used once and left to expire are normal, so most of them must be released, in time or late. */
+function isPatternExpiring(holds: readonly HoldRecord[]): boolean {
+  const expired = holds.filter(isExpired).length;
+  const released = holds.filter(({ end, releasedAt }) => end === "released" || releasedAt !== null).length;
+  return expired >= Math.max(SERIES_MIN, EXPIRED_SHARE_MIN * holds.length) && released > holds.length / 2;
+}
+
+function summarize(name: string, holds: readonly HoldRecord[], { ttlMs, seenAt }: HoldRecord): Expiries {
+  const expired = holds.filter(isExpired);
+  const releasedLate = expired.filter(({ releasedAt }) => releasedAt !== null).length;
+  // With a long TTL the next expiry takes longer.
+  const until = seenAt + Math.max(LASTS_MS, 2 * (ttlMs ?? 0));
+  return { name, holds: holds.length, expired: expired.length, releasedLate, ttlMs, until };
+}
+
+/** @param holds whose holders crashed, oldest first */
+function findCrashLoop(holds: readonly HoldRecord[], now: number): CrashLoop | null {
+  const times = holds.map(({ holderLostAt }) => holderLostAt ?? now);
+  const until = (times.at(-1) ?? Number.NEGATIVE_INFINITY) + LASTS_MS;
+  const first = 1 + times.findLastIndex((at, index) => (times[index + 1] ?? at) - at > LASTS_MS);
+  const isDense = (at: number, index: number): boolean =>
+    index >= first && (times[index + SERIES_MIN - 1] ?? Number.POSITIVE_INFINITY) - at <= LASTS_MS;
+  const crashes = holds.slice(first);
+  if (until < now || !times.some(isDense) || new Set(crashes.map(({ client }) => client?.id)).size < SERIES_MIN)
+    return null;
+  const hadWaiters = crashes.some(({ waits }) => waits.length > 0);
+  return { crashes: crashes.length, clientName: crashes.at(-1)?.client?.name ?? "", hadWaiters, until };
+}

@@ -1,0 +1,90 @@
+import {
+  formatDuration,
+  type HoldRecord,
+  LOCK_STATUS_LABELS,
+  type LockEvent,
+  type VerdictChange,
+} from "@/lib/contract";
+import { describeAction } from "./operator-actions";
+
+const EVENTS_MAX = 50;
+/** A verdict that lasts less is left out if nodes were unreachable: a busy machine receives replies that late. An acquire reaches all nodes within it. */
+export const MOMENT_MS = 2000;
+
+type Event = Omit<LockEvent, "fingerprint">;
+
+/** The other ends have the event of their action. */
+const ENDS: Partial<Record<NonNullable<HoldRecord["end"]>, Omit<Event, "at">>> = {
+  expired: { kind: "expired", text: "Expired." },
+  released: { kind: "released", text: "Released or deleted before expiry." },
+  unknown: { kind: "verdict", text: "State unknown: how it ended was not observed." },
+  lost: {
+    kind: "verdict",
+    text: "Missing after a failover or restart: released or lost. Its holder may still be running.",
+  },
+};
+const HIDDEN: Omit<Event, "at"> = { kind: "verdict", text: "No longer listed: a rule marks it as not a lock." };
+const ACTION_KINDS = { force_expire: "forced", revoke: "revoked", request_release: "verdict" } as const;
+
+/** The latest events of a lock as text. @param holds oldest first, on the same clock as `now` */
+export function describeTimeline(holds: readonly HoldRecord[], now: number): LockEvent[] {
+  const tokens = new Set<string | null>();
+  const events = holds.slice(-EVENTS_MAX).flatMap((hold) => {
+    const { fingerprint } = hold;
+    const arrival = describeArrival(hold, fingerprint !== null && tokens.has(fingerprint));
+    tokens.add(fingerprint);
+    return [...arrival, ...describeCourse(hold, now), ...describeEnd(hold)].map((event) => ({ ...event, fingerprint }));
+  });
+  return events.sort((a, b) => a.at - b.at).slice(-EVENTS_MAX);
+}
+
+/** @param isRepeated some clients write the same value at every acquire */
+function describeArrival(hold: HoldRecord, isRepeated: boolean): Event[] {
+  if (hold.kind === "unseen") return [];
+  const isHeld = hold.firstVerdict === "held" || hold.firstVerdict === "at_risk";
+  const kind = isHeld && hold.kind === "hold" && hold.isHandedOver ? "handed_over" : "seen";
+  const share = describeShare(hold, hold.firstVotes);
+  const state = `${LOCK_STATUS_LABELS[hold.firstVerdict]}${share}`;
+  let text = `First seen, ${state}.`;
+  if (hold.kind === "marker") text = `Revoke marker${share}${isHeld ? ": blocks other clients" : ""}.`;
+  else if (isRepeated && (hold.isHandedOver || !isHeld)) text = `Earlier token seen again, ${state}.`;
+  else if (kind === "handed_over") text = `New holder ${hold.fingerprint}${share}.`;
+  return [{ at: hold.firstSeenAt, kind, text: hold.client ? `${text} Client: ${hold.client.name}.` : text }];
+}
+
+function describeCourse(hold: HoldRecord, now: number): Event[] {
+  const events = hold.renewedAt.map(({ at, ttlMs }): Event => {
+    if (ttlMs === null) return { at, kind: "verdict", text: "TTL removed: the key never expires." };
+    return { at, kind: "renewed", text: `Renewed, TTL ${formatDuration(ttlMs)}.` };
+  });
+  const hasLasted = ({ at, isOutage }: VerdictChange, index: number): boolean =>
+    !isOutage || (hold.verdicts[index + 1]?.at ?? now) - at >= MOMENT_MS;
+  let was = hold.firstVerdict;
+  for (const { at, verdict, votes } of hold.verdicts.filter(hasLasted)) {
+    const text = `Changed from ${LOCK_STATUS_LABELS[was]} to ${LOCK_STATUS_LABELS[verdict]}${describeShare(hold, votes)}.`;
+    if (verdict !== was && verdict !== "free") events.push({ at, kind: "verdict", text });
+    was = verdict;
+  }
+  return events;
+}
+
+function describeEnd(hold: HoldRecord): Event[] {
+  const { end, endedAt, releasedAt } = hold;
+  // An action is recorded after its effect, when a waiter may have acquired the lock already.
+  const endAt = Math.max(hold.firstSeenAt, endedAt ?? 0);
+  const isCause = ({ action, at }: HoldRecord["actions"][number]): boolean =>
+    action === "force_expire" && end === "force_expired" && at - endAt < MOMENT_MS;
+  const events = hold.actions.map((action): Event => {
+    const at = isCause(action) ? Math.min(action.at, endAt) : action.at;
+    return { at, kind: ACTION_KINDS[action.action], text: describeAction(action) };
+  });
+  const ending = hold.isHidden ? HIDDEN : end && hold.kind !== "unseen" && ENDS[end];
+  if (ending) events.push({ at: Math.max(endAt, end === "unknown" ? (hold.verdicts.at(-1)?.at ?? 0) : 0), ...ending });
+  if (releasedAt === null || endedAt === null) return events;
+  const text = `Its holder released ${formatDuration(Math.max(0, releasedAt - endedAt))} after the lock had ended.`;
+  return [...events, { at: releasedAt, kind: "verdict", text }];
+}
+
+function describeShare({ fingerprint, nodeCount }: HoldRecord, votes: number): string {
+  return fingerprint === null || nodeCount === 1 ? "" : ` on ${votes} of ${nodeCount} nodes`;
+}
