@@ -15,7 +15,7 @@ export function maskIds(resource: string): string {
     .slice(0, 4 * LENGTH_MAX)
     .replace(ID, "*")
     .replace(/\*(?:[-_.:]\*)+/g, "*");
-  return masked.length > LENGTH_MAX ? `${masked.slice(0, LENGTH_MAX)}*` : masked;
+  return masked.length > LENGTH_MAX || masked === "" ? `${masked.slice(0, LENGTH_MAX)}*` : masked;
 }
 
 /** Assigns locks to a bounded number of name patterns. */

@@ -18,7 +18,16 @@ import { createHold, type DoubleHolder, type Rule } from "@/lib/contract";
 import { createBackup, Notes, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
 import { withConnection } from "@/lib/database/database";
 import { readSchemaVersion } from "@/lib/database/migrator";
-import { ActionRecord, HoldRecorder, Measurements, readHoldsOf, readStats } from "@/lib/history";
+import {
+  ActionRecord,
+  HoldRecorder,
+  Measurements,
+  readHoldsOf,
+  readHoldTrend,
+  readMoment,
+  readStats,
+} from "@/lib/history";
+import { maskIds } from "@/lib/locks";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 import { postgresPrograms } from "../../support/servers/postgres";
@@ -57,7 +66,7 @@ async function fill(store: Store, audit: ActionRecord): Promise<void> {
     await new Notes(store).add({ id, at: NOW, person: name, resource: name, text: name });
     const hold = {
       ...createHold(name, "0a1b2c3d", NOW - 5),
-      pattern: name,
+      pattern: maskIds(name),
       end: "released",
       endedAt: NOW,
       seenAt: NOW,
@@ -106,7 +115,7 @@ describeStores("stored data", (newPlace) => {
       expect(await createBackup(source, backup)).toBe(NAMES.length);
       return tables;
     });
-    expect(Object.keys(expected)).toHaveLength(11);
+    expect(Object.keys(expected)).toHaveLength(12);
     expect(statSync(backup).mode & 0o777).toBe(0o600);
     copyFileSync(backup, moved);
     const target = await newPlace();
@@ -125,8 +134,8 @@ describeStores("stored data", (newPlace) => {
           expect(await audit.list({ ...filter, limit: 9 })).toMatchObject([{ target: name }]);
         }
         expect(await readHoldsOf(store, name, { from: 0, to: NOW, limit: 9 })).toMatchObject([{ end: "released" }]);
-        const { patterns } = await readStats(store, { from: NOW, to: NOW }, NOW, name);
-        expect(patterns).toMatchObject([{ pattern: name, holds: 1 }]);
+        const { patterns } = await readStats(store, { from: NOW, to: NOW }, NOW, maskIds(name));
+        expect(patterns).toMatchObject([{ pattern: maskIds(name) }]);
       }
     });
   });
@@ -142,6 +151,24 @@ describeStores("stored data", (newPlace) => {
       expect(await withConnection(each, "raw", readSchemaVersion)).toBe("0003_history");
     await restoreBackup(backup.path, target);
     for (const each of [place, target]) await expectNames(each, RELEASED.slice(0, place.kind === "file" ? 4 : 3));
+  });
+
+  test("a released database of migration 0005 still shows its stuck locks and hold times", async () => {
+    const place = await newPlace();
+    const input = readSample(place.kind === "file" ? "console.db" : "postgres.sql", "961c706c");
+    if (place.kind === "file") writeFileSync(place.path, input);
+    else execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input });
+    expect(await withConnection(place, "raw", readSchemaVersion)).toBe("0005_problem_status");
+    await withStore(place, async (store, audit) => {
+      expect(await audit.list({ limit: 9 })).toMatchObject([{ id: "1", outcome: "acquired" }]);
+      expect((await readMoment(store, NOW + 5000)).locks).toMatchObject([
+        { resource: "job", status: "blocking", severity: "warning", evidence: ["queue_stalled"] },
+      ]);
+      expect(await readHoldTrend(store, "orders:*", "orders:*", NOW)).toEqual({
+        name: "orders:*",
+        times: [{ at: NOW, holds: 100, p50: 50, p99: 99 }],
+      });
+    });
   });
 
   test("a released database of migration 0004 opens whole, and is backed up with the rules added to it", async () => {
@@ -165,7 +192,7 @@ describeStores("stored data", (newPlace) => {
     await withStore(place, async (store) => {
       const released: Record<string, string[]> = JSON.parse(readSample("rows.json", "f8b98465").toString());
       const problem_holds = released.problem_holds?.map((row) =>
-        JSON.stringify({ ...JSON.parse(row), status: null, severity: null }),
+        JSON.stringify({ ...JSON.parse(row), status: null, severity: null, client: null }),
       );
       expect(await readTables(store)).toMatchObject({ ...released, problem_holds });
       await Promise.all(rules.map((rule) => new StoredRules(store, () => {}).save(rule)));
