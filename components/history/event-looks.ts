@@ -8,8 +8,15 @@ import {
   UserRound,
   UsersRound,
 } from "lucide-react";
-import { type DoubleHolder, formatDuration, type HistoryEvent, isPossibleOverlap, readableKey } from "@/lib/contract";
-import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
+import {
+  type DoubleHolder,
+  describeClient,
+  formatDuration,
+  type HistoryEvent,
+  isPossibleOverlap,
+  readableKey,
+} from "@/lib/contract";
+import { EVIDENCE_WORDS, isAboutSeries } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 import { describeAction, describeTarget } from "./action-words";
 
@@ -39,7 +46,11 @@ export function getIncidentLook(incident: DoubleHolder): EventLook {
 
 export function getEventLook(event: HistoryEvent): EventLook {
   if (event.kind === "ttl" && event.evidence.includes("no_expiry")) return NO_TTL;
-  if (event.kind === "stuck") return { ...EVENT_LOOKS.stuck, color: SEVERITY_COLORS[event.severity].text };
+  if (event.kind === "stuck") {
+    const series = event.evidence.every((kind) => isAboutSeries({ kind })) ? event.evidence[0] : undefined;
+    const look = series === "expiring" || series === "crash_loop" ? LOCK_STATUS_LOOKS[series] : EVENT_LOOKS.stuck;
+    return { ...look, color: SEVERITY_COLORS[event.severity].text };
+  }
   return event.kind === "double_holder" ? getIncidentLook(event.incident) : EVENT_LOOKS[event.kind];
 }
 
@@ -80,7 +91,11 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
         .map((sign) => (sign === "no_expiry" ? "never expires" : EVIDENCE_WORDS[sign]))
         .join(", ");
       const name = readableKey(event.name);
-      return { subject: event.locks === 1 ? name : `${event.locks.toLocaleString("en-US")} × ${name}`, text: signs };
+      const holder = event.client && `held by ${describeClient(event.client)}`;
+      return {
+        subject: event.locks === 1 ? name : `${event.locks.toLocaleString("en-US")} × ${name}`,
+        text: [holder, signs].filter(Boolean).join(": "),
+      };
     }
     case "gap":
       return { subject: "", text: "No console was recording" };

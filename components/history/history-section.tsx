@@ -31,7 +31,7 @@ export function HistorySection() {
             <Duration ms={range.to - range.from} />)
           </p>
         )}
-        <RangeButtons />
+        <RangeButtons labels={{ auto: "Auto", "1h": "1h", "8h": "8h", night: "Last night", "7d": "7d" }} />
         {range !== null && (
           <>
             <CustomRange range={range} />

@@ -7,10 +7,13 @@ import { CopyButton } from "../ui/copy-button";
 import { Link } from "../ui/link";
 import { CAUSE_LOOKS, FATE_WORDS, overlapWords } from "./cause-words";
 import { getIncidentLook } from "./event-looks";
+import { getLockPathAt } from "./use-range";
 
 /** Two clients that held a lock at the same time: for how long, why, and what to do. */
 export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }) {
   const { lock, cause, overlapMs } = incident;
+  // The first holder itself reported the time of its release.
+  const isFact = cause.kind === "outlasted_ttl";
   const { icon: Icon, word } = CAUSE_LOOKS[cause.kind];
   return (
     <>
@@ -19,21 +22,22 @@ export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }
           <Icon aria-hidden className="size-3.5" />
           {word}
         </Badge>
-        <Link href={`/locks/${lock.id}`} prefetch={false} className="text-[13px] text-accent underline">
+        <Link href={getLockPathAt(lock.id, incident.at)} prefetch={false} className="text-[13px] text-accent underline">
           View lock
         </Link>
       </p>
       <p>
         <Token fingerprint={incident.second.fingerprint} label={incident.second.label} /> acquired the lock while{" "}
-        <Token fingerprint={incident.first.fingerprint} label={incident.first.label} /> may still have been using it.
-        Maximum overlap: <b className="whitespace-nowrap">{overlapWords(overlapMs)}</b>.
+        <Token fingerprint={incident.first.fingerprint} label={incident.first.label} />{" "}
+        {isFact ? "had not released it. Overlap" : "may still have been using it. Maximum overlap"}:{" "}
+        <b className="whitespace-nowrap">{overlapWords(overlapMs)}</b>.
       </p>
       {isPossibleOverlap(incident) && (
         <p>No activity from the previous holder was observed. If it had already exited, there was no overlap.</p>
       )}
       <IncidentPicture incident={incident} />
       <p>
-        <b>Probable cause:</b> {cause.text}
+        <b>{isFact ? "Cause" : "Probable cause"}:</b> {cause.text}
       </p>
       <p>
         <b>Next step:</b> {cause.nextStep}
@@ -57,15 +61,17 @@ function WhatWasSeen({ incident }: { readonly incident: DoubleHolder }) {
   return (
     <details>
       <summary className="w-fit rounded text-accent underline-offset-4 hover:underline">Evidence</summary>
-      <ul aria-label={`Token ${first.fingerprint} per node`} className="mt-2 flex flex-wrap gap-1.5">
-        {nodes.map(({ node, fate }) => (
-          <li key={node}>
-            <Badge tone={fate === "kept" ? "ok" : "plain"} isSmall>
-              <b>{node}</b> {FATE_WORDS[fate]}
-            </Badge>
-          </li>
-        ))}
-      </ul>
+      {nodes.length > 0 && (
+        <ul aria-label={`Token ${first.fingerprint} per node`} className="mt-2 flex flex-wrap gap-1.5">
+          {nodes.map(({ node, fate }) => (
+            <li key={node}>
+              <Badge tone={fate === "kept" ? "ok" : "plain"} isSmall>
+                <b>{node}</b> {FATE_WORDS[fate]}
+              </Badge>
+            </li>
+          ))}
+        </ul>
+      )}
       <ol className="mt-2 grid gap-1.5">
         {timeline.map(({ at, text }) => (
           <li key={`${at} ${text}`} className="grid gap-x-3 sm:grid-cols-[10rem_minmax(0,1fr)]">

@@ -25,15 +25,22 @@ export function Lane({ label, note, className, children }: Props) {
   );
 }
 
-type BarProps = { readonly scale: TimeScale; readonly span: Span<object>; readonly className: string };
+type BarProps = {
+  readonly scale: TimeScale;
+  readonly span: Span<object>;
+  readonly className: string;
+  readonly children?: ReactNode;
+};
 
 /** A part of a lane. A short one keeps a width that can be seen. */
-export function Bar({ scale, span: { from, until }, className }: BarProps) {
+export function Bar({ scale, span: { from, until }, className, children }: BarProps) {
   const left = scale.shareOf(from);
   return (
     <i
       className={clsx("absolute min-w-[3px]", className)}
       style={{ left: `${left}%`, width: `${scale.shareOf(until) - left}%` }}
-    />
+    >
+      {children}
+    </i>
   );
 }

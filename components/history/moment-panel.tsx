@@ -1,4 +1,4 @@
-import { type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
+import { describeClient, type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { getLockLook } from "../locks/verdicts";
@@ -8,6 +8,7 @@ import { PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Duration } from "../ui/time-left";
 import { getIncidentLook, STATE_WORDS } from "./event-looks";
+import { getLockPathAt } from "./use-range";
 
 const GROUPS_MAX = 12;
 
@@ -98,13 +99,18 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
             <Icon aria-hidden className={`mr-1.5 inline size-4 ${text}`} />
             <b className={text}>{word}</b> {group.length > 1 && `${group.length} × `}
             <Link
-              href={`/locks/${resourceIdOf(lock.resource)}`}
+              href={getLockPathAt(resourceIdOf(lock.resource), at)}
               prefetch={false}
               className="font-mono underline-offset-4 hover:underline"
             >
               <ResourceName name={group.length > 1 ? (namePatternOf(lock.resource) ?? lock.resource) : lock.resource} />
             </Link>{" "}
             <span className="text-mute">
+              {lock.client && group.every(({ client }) => client?.id === lock.client?.id) && (
+                <>
+                  held by <bdi>{describeClient(lock.client)}</bdi>,{" "}
+                </>
+              )}
               {signs !== "" && `${signs}, `}for <Duration ms={at - lock.since} />
             </span>
           </li>

@@ -4,18 +4,33 @@ import { readMoment } from "@/lib/contract";
 import { formatInput, useZone } from "@/lib/web";
 import { Button } from "../ui/button";
 import { inputLook } from "../ui/field";
+import { Segments } from "../ui/segments";
 import { Problem } from "../ui/states";
-import { RANGES, type RangeName, type TimeRange, zoomed } from "./range";
+import { type RangeName, type TimeRange, zoomed } from "./range";
 import { useRange } from "./use-range";
 
-/** Two times in the reader's zone. */
-export function CustomRange({ range }: { readonly range: TimeRange }) {
+export function CustomRange({ range }: { readonly range: TimeRange }): ReactNode {
   const { chooseOwn } = useRange();
+  const choose = ([from = 0, to = 0]: readonly number[]): string | undefined =>
+    from < to ? void chooseOwn({ from, to }) : "The end must be after the start.";
+  return <TimeForm label="Custom range" times={{ From: range.from, To: range.to }} onChoose={choose} />;
+}
+
+type TimeFormProps = {
+  readonly label: string;
+  /** Initial values by label, epoch milliseconds. */
+  readonly times: Readonly<Record<string, number>>;
+  /** @returns why the times are refused */
+  readonly onChoose: (times: readonly number[]) => string | undefined;
+};
+
+/** A button that opens a form for times in the reader's zone. */
+export function TimeForm({ label, times, onChoose }: TimeFormProps): ReactNode {
   const zone = useZone();
   const [problem, setProblem] = useState<string | null>(null);
   const button = useRef<HTMLButtonElement>(null);
   // Fixed while the form is open: a relative range advances, which would overwrite what is being typed.
-  const [initial, setInitial] = useState<TimeRange | null>(null);
+  const [initial, setInitial] = useState<TimeFormProps["times"] | null>(null);
   const close = (): void => {
     setInitial(null);
     setProblem(null);
@@ -24,16 +39,14 @@ export function CustomRange({ range }: { readonly range: TimeRange }) {
   const choose = (event: FormEvent<HTMLFormElement>) => {
     event.preventDefault();
     const given = new FormData(event.currentTarget);
-    const [from, to] = ["from", "to"].map((name) => {
+    const chosen = Object.keys(times).map((name) => {
       const text = String(given.get(name));
       const read = zone === "utc" ? readMoment(`${text}Z`) : { at: new Date(text).getTime() };
       return "at" in read ? read.at : Number.NaN;
     });
-    const isRange = from !== undefined && to !== undefined && from < to;
-    setProblem(isRange ? null : "The end must be after the start.");
-    if (!isRange) return;
-    chooseOwn({ from, to });
-    close();
+    const refusal = chosen.every((at) => at >= 0) ? onChoose(chosen) : "Enter a valid time after 1970.";
+    if (refusal === undefined) close();
+    else setProblem(refusal);
   };
   return (
     <>
@@ -41,9 +54,9 @@ export function CustomRange({ range }: { readonly range: TimeRange }) {
         ref={button}
         size="small"
         aria-expanded={initial !== null}
-        onClick={() => (initial === null ? setInitial(range) : close())}
+        onClick={() => (initial === null ? setInitial(times) : close())}
       >
-        Custom range
+        {label}
       </Button>
       {initial !== null && (
         <form
@@ -52,14 +65,14 @@ export function CustomRange({ range }: { readonly range: TimeRange }) {
           onKeyDown={({ key }) => key === "Escape" && close()}
           className="absolute top-full z-20 mt-1 grid w-72 gap-2 rounded-xl border border-line bg-raised p-3 shadow-float sm:right-0"
         >
-          {(["from", "to"] as const).map((name) => (
+          {Object.entries(initial).map(([name, at]) => (
             <label key={name} className="grid gap-1 text-[13px]">
-              {name === "from" ? "From" : "To"}
+              {name}
               <input
                 type="datetime-local"
                 name={name}
                 required
-                defaultValue={formatInput(initial[name], zone)}
+                defaultValue={formatInput(at, zone)}
                 className={inputLook()}
               />
             </label>
@@ -74,7 +87,7 @@ export function CustomRange({ range }: { readonly range: TimeRange }) {
   );
 }
 
-export function ZoomButtons({ range }: { readonly range: TimeRange }): ReactNode {
+export function ZoomButtons({ range, minMs }: { readonly range: TimeRange; readonly minMs?: number }): ReactNode {
   const { at, chooseOwn } = useRange();
   return [
     { label: "Zoom in", icon: ZoomIn, factor: 0.25 },
@@ -85,37 +98,17 @@ export function ZoomButtons({ range }: { readonly range: TimeRange }): ReactNode
       size="small"
       aria-label={label}
       title={label}
-      onClick={() => chooseOwn(zoomed(range, at, factor))}
+      onClick={() => chooseOwn(zoomed(range, at, factor, minMs))}
     >
       <Icon aria-hidden className="size-4" />
     </Button>
   ));
 }
 
-const WORDS: Readonly<Record<RangeName | "auto", string>> = {
-  auto: "Auto",
-  "1h": "1h",
-  "8h": "8h",
-  night: "Last night",
-  "7d": "7d",
-};
-
-export function RangeButtons() {
+/** @param labels of the ranges to offer; `auto` is the page's default */
+export function RangeButtons({ labels }: { readonly labels: Partial<Record<RangeName | "auto", string>> }): ReactNode {
   const { name, choose } = useRange();
-  return (
-    <fieldset className="flex rounded-lg border border-line bg-panel p-px max-sm:w-full">
-      <legend className="sr-only">Range</legend>
-      {(["auto", ...RANGES] as const).map((each) => (
-        <button
-          key={each}
-          type="button"
-          aria-pressed={each === name}
-          onClick={() => choose(each)}
-          className="min-h-6 grow rounded-md px-3 text-[13px] max-sm:min-h-8 text-mute hover:bg-hover hover:text-ink aria-pressed:bg-track aria-pressed:font-semibold aria-pressed:text-ink"
-        >
-          {WORDS[each]}
-        </button>
-      ))}
-    </fieldset>
-  );
+  // A link from another page may name the range that is the default here.
+  const chosen = name === labels.auto ? "auto" : name;
+  return <Segments legend="Range" labels={labels} chosen={chosen} onChoose={choose} />;
 }

@@ -6,10 +6,11 @@ export interface TimeRange {
   readonly to: number;
 }
 
-export const RANGES = ["1h", "8h", "night", "7d"] as const;
+export const RANGES = ["5m", "1h", "8h", "24h", "night", "7d"] as const;
 export type RangeName = (typeof RANGES)[number];
 
 const HOUR_MS = 60 * 60 * 1000;
+const LENGTHS_MS = { "5m": 300_000, "1h": HOUR_MS, "8h": 8 * HOUR_MS, "24h": 24 * HOUR_MS, "7d": 7 * 24 * HOUR_MS };
 /** Measurements are ten seconds apart. */
 const RANGE_MS_MIN = 60_000;
 const NIGHT_BEGINS = 22;
@@ -17,15 +18,18 @@ const NIGHT_ENDS = 6;
 
 /** The range of a button. @param now epoch milliseconds */
 export function rangeOf(name: RangeName, now: number, zone: Zone): TimeRange {
-  if (name === "1h") return { from: now - HOUR_MS, to: now };
-  if (name === "8h") return { from: now - 8 * HOUR_MS, to: now };
-  if (name === "7d") return { from: now - 7 * 24 * HOUR_MS, to: now };
+  if (name !== "night") return { from: now - LENGTHS_MS[name], to: now };
   return { from: hourOfDay(now, -1, NIGHT_BEGINS, zone), to: Math.min(now, hourOfDay(now, 0, NIGHT_ENDS, zone)) };
 }
 
 /** A range that is `factor` times as long, around a moment or the middle. */
-export function zoomed({ from, to }: TimeRange, at: number | null, factor: number): TimeRange {
-  const lengthMs = Math.max(RANGE_MS_MIN, (to - from) * factor);
+export function zoomed(
+  { from, to }: TimeRange,
+  at: number | null,
+  factor: number,
+  minMs: number = RANGE_MS_MIN,
+): TimeRange {
+  const lengthMs = Math.max(minMs, (to - from) * factor);
   const middle = at !== null && at >= from && at <= to ? at : (from + to) / 2;
   return { from: Math.max(0, Math.round(middle - lengthMs / 2)), to: Math.round(middle + lengthMs / 2) };
 }

@@ -10,7 +10,7 @@ const DRAG_PX_MIN = 6;
 const STEP = 0.01;
 
 /** Lies over all lanes: a click or the arrow keys choose a moment, a drag chooses a new range. */
-export function TimeCursor({ scale }: { readonly scale: TimeScale }) {
+export function TimeCursor({ scale, label }: { readonly scale: TimeScale; readonly label: string }) {
   const { at, chooseMoment, chooseOwn } = useRange();
   const zone = useZone();
   const [drag, setDrag] = useState<TimeRange | null>(null);
@@ -48,7 +48,7 @@ export function TimeCursor({ scale }: { readonly scale: TimeScale }) {
     <div
       role="slider"
       tabIndex={0}
-      aria-label="Snapshot time"
+      aria-label={label}
       aria-valuemin={from}
       aria-valuemax={to}
       aria-valuenow={now}

@@ -15,7 +15,7 @@ export function Timeline({ history }: { readonly history: History }) {
   return (
     <section aria-label="Timeline" className="relative">
       <Lanes history={history} scale={scale}>
-        <TimeCursor scale={scale} />
+        <TimeCursor scale={scale} label="Snapshot time" />
       </Lanes>
       <div className="sr-only">
         <CountsTable locks={history.locks} />

@@ -1,9 +1,12 @@
-import { parseAsIsoDateTime, parseAsStringLiteral, useQueryStates } from "nuqs";
-import { useDefaultStart, useServerTime, useZone } from "@/lib/web";
+import { createSerializer, parseAsIsoDateTime, parseAsStringLiteral, useQueryStates } from "nuqs";
+import { type RangeRequest, useDefaultStart, useServerTime, useZone } from "@/lib/web";
 import { RANGES, type RangeName, rangeOf, type TimeRange } from "./range";
 
 /** A new measurement is written so often, milliseconds. */
 const STEP_MS = 10_000;
+
+/** A hold at the end of a range may still end or be released late, milliseconds. */
+const SETTLE_MS = 60_000;
 
 const PARAMETERS = {
   range: parseAsStringLiteral(RANGES),
@@ -12,6 +15,25 @@ const PARAMETERS = {
   /** The chosen moment. */
   at: parseAsIsoDateTime,
 };
+
+const serialize = createSerializer(PARAMETERS);
+
+/** The path of a page with a range, and a moment in it. */
+export function withRange(path: string, { from, to }: TimeRange, at: number): string {
+  return serialize(path, { from: new Date(from), to: new Date(to), at: new Date(at) });
+}
+
+/** Shown on each side of a moment on a lock's page, milliseconds. */
+const AROUND_MS = 60_000;
+
+export function rangeAround(at: number): TimeRange {
+  return { from: Math.max(0, at - AROUND_MS), to: at + AROUND_MS };
+}
+
+/** The page of a lock, with its holds around a moment. @param id percent-encoded */
+export function getLockPathAt(id: string, at: number): string {
+  return withRange(`/locks/${id}`, rangeAround(at), at);
+}
 
 /** The range in the URL: a name, or two times. */
 export function useRange() {
@@ -26,19 +48,45 @@ export function useRange() {
     chooseMoment: (chosen: number) => void setParameters({ at: new Date(chosen) }, { history: "replace" }),
     choose: (name: RangeName | "auto") =>
       void setParameters({ range: name === "auto" ? null : name, from: null, to: null }),
-    chooseOwn: (chosen: TimeRange) =>
-      void setParameters({ range: null, from: new Date(chosen.from), to: new Date(chosen.to) }),
+    chooseOwn: (chosen: TimeRange, moment?: number) =>
+      void setParameters({
+        range: null,
+        from: new Date(chosen.from),
+        to: new Date(chosen.to),
+        ...(moment !== undefined && { at: new Date(moment) }),
+      }),
+    /** Adds this range to the path of another page. */
+    keepRange: (path: string) => serialize(path, { range, from, to }),
   };
+}
+
+function untilNow(range: TimeRange, now: number): TimeRange {
+  return range.from < now ? { ...range, to: Math.min(range.to, now) } : range;
+}
+
+function useSteppedNow(): number | null {
+  return useServerTime((epochMs) => (epochMs === null ? null : Math.ceil(epochMs / STEP_MS) * STEP_MS));
+}
+
+/** The range in the URL, for an endpoint that has its own default. Null until the server's time is known. */
+export function useRangeRequest(): RangeRequest | null {
+  const { name, custom } = useRange();
+  const zone = useZone();
+  const now = useSteppedNow();
+  if (now === null) return null;
+  if (name === "auto") return { key: name, range: null, isLive: true };
+  if (name !== null) return { key: name, range: rangeOf(name, now, zone), isLive: true };
+  return custom && { key: `${custom.from} ${custom.to}`, range: untilNow(custom, now), isLive: custom.to + SETTLE_MS > now };
 }
 
 /** The times to show; null while they are not known. Without a range in the URL, those that have data. */
 export function useTimeRange(): TimeRange | null {
   const { name, custom } = useRange();
   const zone = useZone();
-  const now = useServerTime((epochMs) => (epochMs === null ? null : Math.ceil(epochMs / STEP_MS) * STEP_MS));
+  const now = useSteppedNow();
   const start = useDefaultStart(name === "auto");
   if (now === null) return custom;
-  if (name === null) return custom !== null && custom.from < now ? { ...custom, to: Math.min(custom.to, now) } : custom;
+  if (name === null) return custom && untilNow(custom, now);
   if (name !== "auto") return rangeOf(name, now, zone);
   if (start === undefined) return null;
   return start === null || start >= now ? rangeOf("1h", now, zone) : { from: start, to: now };

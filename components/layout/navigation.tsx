@@ -1,6 +1,7 @@
 import clsx from "clsx";
 import {
   Bell,
+  ChartColumn,
   Cpu,
   FlaskConical,
   History,
@@ -27,6 +28,7 @@ const ENTRIES: readonly PageLink[] = [
   { href: "/locks", label: "Locks", icon: Lock, subpage: "/discovery" },
   { href: "/clients", label: "Clients", icon: Cpu },
   { href: "/nodes", label: "Nodes", icon: Server },
+  { href: "/insights", label: "Insights", icon: ChartColumn },
   { href: "/history", label: "History", icon: History },
   { href: "/lab", label: "Lab", icon: FlaskConical, subpage: "/stage" },
 ];
@@ -43,14 +45,14 @@ export function Navigation() {
   const section = `/${usePathname().split("/")[1] ?? ""}`;
   const current = ENTRIES.find(({ href, subpage }) => href === section || subpage === section)?.href;
   return (
-    <nav aria-label="Pages" className="-mx-1 flex justify-between max-sm:-mx-3 sm:justify-start">
+    <nav aria-label="Pages" className="-mx-1 flex flex-wrap justify-between max-sm:-mx-3 sm:justify-start">
       {ENTRIES.map(({ href, label }) => (
         <Link
           key={href}
           href={href}
           aria-current={href === current ? "page" : undefined}
           className={clsx(
-            "inline-flex min-h-8 items-center rounded-lg px-1 min-[380px]:px-2 max-sm:text-[13px]",
+            "inline-flex min-h-8 items-center rounded-lg px-0.5 min-[380px]:px-1 min-[440px]:px-2 max-sm:text-[13px]",
             href === current ? "bg-track font-semibold text-ink" : "text-mute hover:bg-hover hover:text-ink",
           )}
         >

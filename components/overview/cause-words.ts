@@ -2,7 +2,7 @@ import { type LucideIcon, RefreshCcw, ServerCrash, Unplug } from "lucide-react";
 import { type Cause, formatDuration, LOCK_STATUS_LABELS, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 import { STATUS_LOOKS } from "../clients/client-status";
-import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
+import { EVIDENCE_WORDS, isAboutSeries } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 
 interface KindLook {
@@ -69,9 +69,20 @@ export function causeTitle(cause: Cause): string {
   return describeBlocking(cause) ?? nameLocks(cause);
 }
 
-function nameLocks({ kind, names, locks }: Cause): string {
+/** The pattern of an issue with the holds of many names; null for any other issue. */
+export function getSeriesPattern(cause: Cause): string | null {
+  const { names, items } = cause;
+  return isAboutSeries(cause) && names?.includes("*") && !items.some(({ resource }) => resource === names)
+    ? names
+    : null;
+}
+
+function nameLocks(cause: Cause): string {
+  const { kind, names, locks } = cause;
   const name = readableKey(names ?? "");
-  return locks === 1 || kind === "deadlock" ? name : `${locks.toLocaleString("en-US")} × ${name}`;
+  return locks === 1 || kind === "deadlock" || isAboutSeries(cause)
+    ? name
+    : `${locks.toLocaleString("en-US")} × ${name}`;
 }
 
 /** What is known of a cause besides its title, without times. */
@@ -79,6 +90,8 @@ export function causeFacts(cause: Cause): string {
   const { kind, trouble, locks, holder, evidence, client, names } = cause;
   if (cause.forceExpireUnfinished) return "unfinished force-expire: keys remain on some nodes";
   if (trouble !== null) return describeAffected(cause);
+  // The holder changes with every hold, and is not the one at fault.
+  if (isAboutSeries(cause)) return NOTHING_MORE[kind];
   const count = locks === 1 ? "1 lock" : `${locks.toLocaleString("en-US")} locks`;
   if (kind === "deadlock") return `${count} whose holders wait for each other`;
   if (kind === "client" && client !== undefined) {
@@ -102,8 +115,8 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   split: "no token has a quorum",
   deadlock: "",
   client: "",
-  crash_loop: "",
-  expiring: "",
+  crash_loop: "holders keep dying soon after they start",
+  expiring: "holds keep expiring without a release",
   stuck: "",
   no_expiry: "never expires",
   unclear: "holder unknown: too few responses",

@@ -3,6 +3,7 @@ import { StickyNote } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useState } from "react";
 import { ADVICE_LABELS, CAUSE_KINDS, type Cause, type CauseList } from "@/lib/contract";
 import { ageOf, formatCountdown, type Timed, useTicking } from "@/lib/web";
+import { isAboutSeries } from "../locks/detail/evidence-words";
 import { ResourceName } from "../ui/resource-name";
 import { Timer } from "../ui/time-left";
 import { causeFacts, causeTitle, getAdvisedLock, getCauseLook } from "./cause-words";
@@ -115,11 +116,15 @@ function Card({ cause, takenAt, isSelected, onOpen }: CardProps): ReactNode {
           <Icon aria-hidden className="size-3.5 shrink-0" />
           {word}
         </span>
-        {trouble === null && cause.kind !== "deadlock" && freeFromMs !== null && freeFromMs > 0 && (
-          <span className="whitespace-nowrap text-mute">
-            <Ttl label={cause.service ? "clears in" : "TTL"} remainingMs={freeFromMs} takenAt={takenAt} />
-          </span>
-        )}
+        {trouble === null &&
+          cause.kind !== "deadlock" &&
+          !isAboutSeries(cause) &&
+          freeFromMs !== null &&
+          freeFromMs > 0 && (
+            <span className="whitespace-nowrap text-mute">
+              <Ttl label={cause.service ? "clears in" : "TTL"} remainingMs={freeFromMs} takenAt={takenAt} />
+            </span>
+          )}
       </span>
       <span className={clsx("wrap-anywhere font-semibold text-[14px]", trouble === null && "line-clamp-3 font-mono")}>
         {causeTitle(cause)}

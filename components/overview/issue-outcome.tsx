@@ -28,7 +28,10 @@ export function assessLockIssue(state: Loadable<LockDetail>, items: Cause["items
   const mayHideOthers = (cause: Cause): boolean =>
     cause.counts.possibly_held > 0 &&
     (cause.locks > cause.items.length || cause.items.some(({ id }) => id !== shownId && ids.has(id)));
-  if (["stuck", "blocking", "no_expiry"].includes(status) || (ids.size > 1 && causes.some(mayHideOthers)))
+  if (
+    ["stuck", "blocking", "no_expiry", "expiring", "crash_loop"].includes(status) ||
+    (ids.size > 1 && causes.some(mayHideOthers))
+  )
     return "unlisted";
   return revoked ? "revoked" : "resolved";
 }

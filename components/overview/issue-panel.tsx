@@ -11,10 +11,11 @@ import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
-import { getAdvisedLock } from "./cause-words";
+import { getAdvisedLock, getSeriesPattern } from "./cause-words";
 import { FollowedList } from "./followed-list";
 import { assessLockIssue, IssueOutcome } from "./issue-outcome";
 import { NodePanel } from "./node-panel";
+import { PatternPanel } from "./pattern-panel";
 import type { Selection } from "./use-chosen";
 
 type Item = Cause["items"][number];
@@ -24,6 +25,11 @@ type Props = { readonly selection: Selection; readonly list: CauseList; readonly
 export function IssuePanel({ selection, list, cluster }: Props): ReactNode {
   const { cause, isOver, choose } = selection;
   const first = cause?.items[0];
+  const pattern = cause && getSeriesPattern(cause);
+  if (cause !== null && pattern !== null) {
+    if (!isOver) return <PatternPanel cause={cause} pattern={pattern} />;
+    return <IssueOutcome outcome="unlisted" next={list.causes[0]} onChoose={choose} />;
+  }
   if (cause?.trouble === null && first !== undefined) {
     return <LockIssue key={cause.id} cause={cause} first={first} selection={selection} list={list} />;
   }

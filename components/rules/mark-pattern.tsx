@@ -6,7 +6,7 @@ import { formatPossibleCount } from "../locks/possible-locks";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
 import { RuleDialog } from "./rule-dialog";
-import { RULE_LABELS } from "./rule-form";
+import { INTENTS, type Intent, RULE_LABELS } from "./rule-form";
 
 const RESULT_OPTIONS = { duration: 20_000, closeButton: true } as const;
 
@@ -39,6 +39,37 @@ export async function markPattern(pattern: string, kind: Rule["kind"]): Promise<
   }
 }
 
+/**
+ * Saves an intent at once, unless the preview of a new rule needs a review.
+ *
+ * @param applying the rule that applies now: only the most specific rule counts, so a new one takes over its settings
+ */
+export async function declareIntent(pattern: string, intent: Intent, applying: Rule | null): Promise<void> {
+  const preview = await loadRulePreview(pattern, "locks");
+  const replaced = preview?.replaces ?? null;
+  const { expectedHoldMs = null, runbookUrl = null } = replaced ?? applying ?? {};
+  const body = { pattern, kind: "locks", intent, expectedHoldMs, runbookUrl } as const;
+  if (preview === undefined || (replaced === null ? preview.warnings.length > 0 : replaced.kind !== "locks")) {
+    openOverlay(<RuleDialog draft={body} />);
+    return;
+  }
+  try {
+    const rule = (await saveRule(body)).rules.find((each) => each.pattern === pattern);
+    toast(
+      <div className="grid gap-1.5">
+        <p className="wrap-anywhere line-clamp-4">
+          {INTENTS[intent].label}: <code>{readableKey(pattern)}</code>
+        </p>
+        <p className="font-normal">{INTENTS[intent].effect}</p>
+        {rule !== undefined && <ResultActions rule={rule} replaced={replaced} />}
+      </div>,
+      { ...RESULT_OPTIONS, ...(rule !== undefined && { id: rule.id }) },
+    );
+  } catch (cause) {
+    showFailure("Saving the rule failed.", cause);
+  }
+}
+
 function describeEffect(kind: Rule["kind"], { confirmed, possible }: RulePreview): string {
   if (confirmed + possible === 0) return "No listed lock matches now. The rule also applies to future keys.";
   if (kind === "not_locks") return `${formatPossibleCount(possible)} hidden. No key was changed.`;
@@ -46,13 +77,18 @@ function describeEffect(kind: Rule["kind"], { confirmed, possible }: RulePreview
   return `${formatPossibleCount(possible)} confirmed${unchanged}.`;
 }
 
-function ResultActions({ rule }: { readonly rule: Rule }): ReactNode {
+function ResultActions({ rule, replaced = null }: { readonly rule: Rule; readonly replaced?: Rule | null }): ReactNode {
   const undo = async (): Promise<void> => {
     toast.dismiss(rule.id);
     try {
-      // By ID, so that a rule that has replaced this one stays.
-      await deleteRule(rule.id);
-      toast(`Rule removed: ${readableKey(rule.pattern)}`);
+      if (replaced === null) {
+        // By ID, so that a rule that has replaced this one stays.
+        await deleteRule(rule.id);
+      } else {
+        const { id, author, time, ...body } = replaced;
+        await saveRule(body);
+      }
+      toast(`Rule ${replaced === null ? "removed" : "restored"}: ${readableKey(rule.pattern)}`);
     } catch (cause) {
       showFailure("Undo failed. Check the rule under Locks > Discovery.", cause);
     }
@@ -67,7 +103,7 @@ function ResultActions({ rule }: { readonly rule: Rule }): ReactNode {
         Undo
       </Button>
       <Button size="small" onClick={edit}>
-        {rule.kind === "locks" ? "Add hold time or runbook…" : "Change pattern…"}
+        {rule.kind === "locks" && rule.intent === undefined ? "Add hold time or runbook…" : "Change pattern…"}
       </Button>
     </div>
   );

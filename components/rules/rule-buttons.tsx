@@ -1,11 +1,13 @@
+import { BookmarkCheck } from "lucide-react";
+import type { ReactNode } from "react";
 import { type Rule, readableKey } from "@/lib/contract";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
 import { useAct } from "../ui/use-act";
-import { markPattern } from "./mark-pattern";
+import { declareIntent, markPattern } from "./mark-pattern";
 import { RuleDialog } from "./rule-dialog";
-import { RULE_LABELS } from "./rule-form";
+import { INTENTS, type Intent, RULE_LABELS } from "./rule-form";
 
 export function MarkButtons({ pattern }: { readonly pattern: string }) {
   const { isBusy, act } = useAct();
@@ -27,6 +29,29 @@ export function MarkButtons({ pattern }: { readonly pattern: string }) {
         </Button>
       ))}
     </span>
+  );
+}
+
+type IntentProps = {
+  readonly intent: Intent;
+  readonly pattern: string;
+  /** The only lock that the pattern matches. */
+  readonly lock?: { readonly resource: string; readonly rule?: Rule | null };
+};
+
+/** Answers a warning with a rule which says that the behavior is intended. */
+export function IntentButton({ intent, pattern, lock }: IntentProps): ReactNode {
+  const { isBusy, act } = useAct();
+  const blocked = useBlockedReason(lock?.resource, "admin") ?? (isBusy ? "saving" : null);
+  return (
+    <Button
+      title={`Saves a rule for ${readableKey(pattern)}. ${INTENTS[intent].effect}`}
+      disabledReason={blocked}
+      onClick={() => act(() => declareIntent(pattern, intent, lock?.rule ?? null))}
+    >
+      <BookmarkCheck aria-hidden className="size-4" />
+      {INTENTS[intent].label}
+    </Button>
   );
 }
 

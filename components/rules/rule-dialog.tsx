@@ -11,7 +11,7 @@ import { PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
-import { formatHoldTime, parseRuleForm, RULE_LABELS, type RuleForm } from "./rule-form";
+import { formatHoldTime, INTENTS, type Intent, parseRuleForm, RULE_LABELS, type RuleForm } from "./rule-form";
 
 /** A preview compares the pattern with every listed lock, so it waits for a pause in typing. */
 const PREVIEW_DELAY_MS = 250;
@@ -26,6 +26,7 @@ export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "
   const [form, setForm] = useState<RuleForm>({
     pattern: draft.pattern,
     kind: draft.kind,
+    intent: draft.intent,
     hold: draft.expectedHoldMs == null ? "" : formatHoldTime(draft.expectedHoldMs),
     runbook: draft.runbookUrl ?? "",
   });
@@ -88,6 +89,21 @@ export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "
         </SelectField>
         {form.kind === "locks" && (
           <div className="grid gap-3 sm:grid-cols-2">
+            <div className="sm:col-span-2">
+              <SelectField
+                label="Intent (optional)"
+                hint={form.intent && INTENTS[form.intent].effect}
+                value={form.intent ?? ""}
+                onChange={(intent) => setForm({ ...form, intent: intent === "" ? undefined : (intent as Intent) })}
+              >
+                <option value="">None: released after each use</option>
+                {Object.entries(INTENTS).map(([intent, { label }]) => (
+                  <option key={intent} value={intent}>
+                    {label}
+                  </option>
+                ))}
+              </SelectField>
+            </div>
             <TextField
               label="Expected hold time (optional)"
               hint="For example 5m. Overrides the statistics."

@@ -3,7 +3,6 @@
 import type { Rule, RuleList } from "@/lib/contract";
 import { deleteRule, useRules } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
-import { Badge } from "../ui/badge";
 import { Button } from "../ui/button";
 import { TimeAgo } from "../ui/clock-time";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
@@ -13,8 +12,7 @@ import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 import { AddRuleButton, EditRuleButton } from "./rule-buttons";
-import { formatHoldTime, RULE_LABELS } from "./rule-form";
-import { RunbookLink } from "./runbook-link";
+import { RuleSettings } from "./rule-settings";
 
 export function RulesPanel() {
   const state = useRules();
@@ -36,10 +34,7 @@ function Rules({ list: { rules, warning } }: { readonly list: RuleList }) {
       <ul className="divide-y divide-line">
         {rules.map((rule) => (
           <li key={rule.id} className="flex flex-wrap items-center gap-x-3 gap-y-1 py-2">
-            <ResourceName name={rule.pattern} />
-            <Badge>{RULE_LABELS[rule.kind]}</Badge>
-            {rule.expectedHoldMs !== null && <span>Expected hold time: {formatHoldTime(rule.expectedHoldMs)}</span>}
-            <RunbookLink url={rule.runbookUrl} />
+            <RuleSettings rule={rule} />
             <span className="wrap-anywhere text-[13px] text-mute sm:ml-auto">
               {rule.author}, <TimeAgo at={rule.time} />
             </span>

@@ -101,6 +101,7 @@ export function suggestPattern(resource: string): string {
   return pattern.join("");
 }
 
-function escapeGlob(text: string): string {
+/** The pattern that matches only this text. */
+export function escapeGlob(text: string): string {
   return text.replace(/[*?[\]\\]/g, "\\$&");
 }

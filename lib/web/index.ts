@@ -55,7 +55,8 @@ export {
 } from "./use-cluster";
 export type { Loadable } from "./use-data";
 export { type DiscoveryState, useDiscovery } from "./use-discovery";
-export { type EventFilter, useDefaultStart, useHistory, useHoldTimes, useLastDay, useMoment } from "./use-history";
+export { type EventFilter, useDefaultStart, useHistory, useLastDay, useMoment } from "./use-history";
+export { type RangeRequest, useHolds, useStats } from "./use-holds";
 export { useKeySearch } from "./use-key-search";
 export { commandLabRun, isRunOn, startLabRun, stopLabRun, takeOverLabRun, useKeptRun, useLab } from "./use-lab";
 export { useIssueLock, useLock } from "./use-lock";

@@ -12,7 +12,8 @@ export const keys = {
   /** @param id percent-encoded, as in `LockState` */
   lock: (id: string) => `${BASE}/locks/${id}`,
   notes: (id: string) => `${BASE}/locks/${id}/notes`,
-  holdTimes: (id: string) => `${BASE}/locks/${id}/hold-times`,
+  holds: (id: string) => `${BASE}/locks/${id}/holds`,
+  stats: `${BASE}/stats`,
   clients: `${BASE}/clients`,
   causes: `${BASE}/causes`,
   audit: `${BASE}/audit`,

@@ -1,6 +1,6 @@
 import { useEffect } from "react";
 import useSWR from "swr";
-import type { History, HistoryKind, HistoryMoment, HoldTrend } from "@/lib/contract";
+import type { History, HistoryKind, HistoryMoment } from "@/lib/contract";
 import { useZone } from "./choices";
 import { useConnection } from "./connection";
 import { keys } from "./keys";
@@ -49,11 +49,6 @@ export function useHistory(range: TimeRange | null, filter: Partial<EventFilter>
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new action is the reason to read again
   useEffect(() => void read(), [latest, read]);
   return loadable(answer, useConnection().staleBecause);
-}
-
-/** How long locks with names like this one were held in the last days. @param id percent-encoded, as in `LockState` */
-export function useHoldTimes(id: string): HoldTrend | null {
-  return useData(keys.holdTimes(id), () => call("GET /locks/{id}/hold-times", { params: { id } })).data ?? null;
 }
 
 /** Nodes and problem locks as they were. @param at epoch milliseconds; null = no moment is chosen */

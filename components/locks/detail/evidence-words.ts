@@ -17,3 +17,8 @@ export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   crash_loop: "crash loop",
   expiring: "holds expire",
 };
+
+/** These kinds of evidence and of issue are about a series of holds, so they also apply while the lock is free. */
+export function isAboutSeries({ kind }: { readonly kind: string }): boolean {
+  return kind === "expiring" || kind === "crash_loop";
+}

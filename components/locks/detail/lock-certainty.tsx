@@ -1,4 +1,5 @@
 import { CONFIRMATION_TEXTS, type LockDetail, suggestPattern } from "@/lib/contract";
+import { INTENT_LABELS } from "../../clients/client-identity";
 import { AddRuleButton, EditRuleButton, MarkButtons } from "../../rules/rule-buttons";
 import { formatHoldTime, RULE_LABELS } from "../../rules/rule-form";
 import { ResourceName } from "../../ui/resource-name";
@@ -20,6 +21,7 @@ export function LockCertainty({ lock }: { readonly lock: LockDetail }) {
             A rule by {rule.author} marks <ResourceName name={rule.pattern} /> as {RULE_LABELS[rule.kind].toLowerCase()}
             .
           </p>
+          {rule.intent !== undefined && <p>{INTENT_LABELS[rule.intent]}</p>}
           {rule.expectedHoldMs !== null && <p>Expected hold time: {formatHoldTime(rule.expectedHoldMs)}</p>}
           <EditRuleButton rule={rule} />
         </>

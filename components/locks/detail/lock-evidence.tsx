@@ -3,6 +3,7 @@ import type { ReactNode } from "react";
 import { type Evidence, type LockDetail, readableKey, seenForMs, type Usual } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { Duration, TextWithDurations, TimeSince } from "../../ui/time-left";
+import { isAboutSeries } from "./evidence-words";
 import { Facts } from "./facts";
 
 type Props = { readonly lock: Timed<LockDetail> };
@@ -107,8 +108,8 @@ function Finding({ lock, evidence: { kind, numbers, text } }: Props & { readonly
 /** What the server found unusual. Finding nothing is an all-clear only with a baseline and no other advice. */
 function EvidenceList({ lock }: Props): ReactNode {
   const { verdict, evidence, hasBaseline, advice } = lock;
-  if (verdict === "free") return null;
   if (evidence.length === 0) {
+    if (verdict === "free") return null;
     if (advice.action !== "none") return null;
     if (!hasBaseline) {
       return (
@@ -125,8 +126,20 @@ function EvidenceList({ lock }: Props): ReactNode {
       </p>
     );
   }
+  return <Findings lock={lock} label="Evidence" evidence={evidence.filter((each) => !isAboutSeries(each))} />;
+}
+
+/** What is wrong with the lock's recent holds. It leads the page, because the current state does not show it. */
+export function SeriesEvidence({ lock }: Props): ReactNode {
+  return <Findings lock={lock} label="Recent holds" evidence={lock.evidence.filter(isAboutSeries)} />;
+}
+
+type FindingsProps = Props & { readonly label: string; readonly evidence: readonly Evidence[] };
+
+function Findings({ lock, label, evidence }: FindingsProps): ReactNode {
+  if (evidence.length === 0) return null;
   return (
-    <ul aria-label="Evidence" className="grid gap-1.5">
+    <ul aria-label={label} className="grid gap-1.5">
       {evidence.map((finding) => (
         <li key={finding.kind} className="grid grid-cols-[1rem_minmax(0,1fr)] items-baseline gap-x-2">
           <TriangleAlert aria-hidden className="size-4 translate-y-0.5 text-risk" />

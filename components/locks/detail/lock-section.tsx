@@ -2,7 +2,7 @@
 
 import type { ReactNode } from "react";
 import { BackLink } from "../../ui/back-link";
-import { HoldTrend } from "./hold-trend";
+import { LockHolds } from "../holds/lock-holds";
 import { LockView } from "./lock-view";
 
 /** The page of one lock, also if it is free. */
@@ -10,8 +10,9 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
   return (
     <div className="grid gap-3">
       <BackLink href="/locks">All locks</BackLink>
-      <LockView key={id} id={id} resource={resource} variant="page" />
-      <HoldTrend id={id} />
+      <LockView key={id} id={id} resource={resource} variant="page">
+        <LockHolds id={id} />
+      </LockView>
     </div>
   );
 }

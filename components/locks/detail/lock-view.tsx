@@ -1,8 +1,9 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import { type LockDetail, readableKey } from "@/lib/contract";
+import { escapeGlob, type LockDetail, readableKey } from "@/lib/contract";
 import { type Timed, useLock } from "@/lib/web";
 import { SilenceButton } from "../../alerts/silence-button";
+import { IntentButton } from "../../rules/rule-buttons";
 import { RunbookLink } from "../../rules/runbook-link";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { PanelLink } from "../../ui/panel";
@@ -17,7 +18,7 @@ import { LockHolder, OldHolderWarning } from "./holder-facts";
 import { LockActions } from "./lock-actions";
 import { LockAdvice } from "./lock-advice";
 import { LockCertainty } from "./lock-certainty";
-import { LockEvidence } from "./lock-evidence";
+import { LockEvidence, SeriesEvidence } from "./lock-evidence";
 import { LockNotes } from "./lock-notes";
 import { LockValidity } from "./lock-validity";
 import { LockWaiters } from "./lock-waiters";
@@ -77,14 +78,19 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
               )}
               <OldHolderWarning lock={lock} />
               {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
-              {lock.verdict !== "free" && <LockAdvice lock={lock} />}
-              <LockActions lock={lock}>{lock.verdict !== "free" && <SilenceButton resource={resource} />}</LockActions>
+              <SeriesEvidence lock={lock} />
+              {isAssessed(lock) && <LockAdvice lock={lock} />}
+              <div className="flex flex-wrap items-start justify-between gap-2">
+                <LockActions lock={lock}>{isAssessed(lock) && <SilenceButton resource={resource} />}</LockActions>
+                {/* At the far end, because the actions change each time the lock is acquired or expires. */}
+                <WarningAnswer lock={lock} />
+              </div>
             </div>
-            {children}
             {/* A name that was never seen may be misspelled or lack its prefix. */}
-            {isPage && lock.verdict === "free" && lock.timeline.every(({ fingerprint }) => fingerprint === null) && (
+            {isPage && !isAssessed(lock) && lock.timeline.every(({ fingerprint }) => fingerprint === null) && (
               <KeySearch text={resource} />
             )}
+            {children}
             {isPossibleLock(lock) && <LockCertainty lock={lock} />}
             <Details lock={lock} heading={isPage ? "h2" : "h3"} />
             {!isPossibleLock(lock) && <LockCertainty lock={lock} />}
@@ -93,6 +99,19 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
       </Loaded>
     </article>
   );
+}
+
+/** A free lock has advice only while it has an issue. */
+function isAssessed({ verdict, severity }: LockDetail): boolean {
+  return verdict !== "free" || severity !== null;
+}
+
+/** Offers the intent that would explain the lock's issue. A leader's standbys make it `stuck` after a while. */
+function WarningAnswer({ lock }: { readonly lock: LockDetail }): ReactNode {
+  const kinds = lock.evidence.map(({ kind }) => kind);
+  const isBlocking = lock.status === "blocking" || (kinds.length === 1 && kinds[0] === "queue_stalled");
+  const intent = kinds.includes("expiring") ? "expire" : isBlocking ? "leader" : null;
+  return intent && <IntentButton intent={intent} pattern={escapeGlob(lock.resource)} lock={lock} />;
 }
 
 type DetailsProps = { readonly lock: Timed<LockDetail>; readonly heading: "h2" | "h3" };

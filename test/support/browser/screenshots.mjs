@@ -10,6 +10,8 @@ import { chromium } from "@playwright/test";
 const PORT = process.env.PORT ?? "3987";
 const URL = `http://127.0.0.1:${PORT}`;
 const FOLDER = new globalThis.URL("../../../public/screenshots/", import.meta.url).pathname;
+/** How long the demonstration runs on, so that Insights has a trend to show. */
+const TREND_MS = 240_000;
 const ARGS = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"];
 
 async function send(method, path, body) {
@@ -101,6 +103,8 @@ try {
   await photograph(tab, "dialog-light", "/locks", openForceExpire);
   await photograph(tab, "lock-light", `/locks/${stuck}`);
   await photograph(tab, "clients-light", "/clients");
+  await wait(TREND_MS);
+  await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   await send("POST", "/api/v1/demonstration", { running: false });
   await photograph(tab, "present-light", "/stage", showContention);
   await browser.close();

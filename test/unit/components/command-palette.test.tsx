@@ -87,6 +87,7 @@ describe("the command palette", () => {
       "Locks",
       "Clients",
       "Nodes",
+      "Insights",
       "History",
       "Lab",
       "Alerts",

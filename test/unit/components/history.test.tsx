@@ -53,6 +53,13 @@ const lastQuery = (requests: readonly SeenRequest[]) => requests.findLast(({ pat
 const rows = () => within(screen.getByRole("list", { name: "Events" })).getAllByRole("listitem");
 
 describe("the history page", () => {
+  it("names the process that held a stuck lock", async () => {
+    const client = { id: "c", name: "billing", host: "web-1", pid: 7 };
+    const lasting = { at: AT - 60_000, until: AT, name: "orders:42", locks: 1 };
+    open([{ ...lasting, kind: "stuck", severity: "critical", evidence: ["holder_disconnected"], client }]);
+    await screen.findByText("held by billing (PID 7 on web-1): holder disconnected");
+  });
+
   it("opens where the data starts, and shows another range as soon as its button is pressed", async () => {
     const requests = open([]);
     await screen.findByText("One hour without a quorum.");

@@ -1,0 +1,108 @@
+"use client";
+
+import { ChartColumn } from "lucide-react";
+import { useQueryStates } from "nuqs";
+import type { ReactNode } from "react";
+import { OTHER_PATTERNS, type Stats } from "@/lib/contract";
+import { useStats } from "@/lib/web";
+import { CustomRange, RangeButtons } from "../history/range-choice";
+import { useRange, useRangeRequest } from "../history/use-range";
+import { BackLink } from "../ui/back-link";
+import { ButtonLink } from "../ui/link";
+import { Segments } from "../ui/segments";
+import { EmptyState, Loaded } from "../ui/states";
+import { LoadChart } from "./load-chart";
+import { formatPattern, METRIC_NAMES, METRICS, type MetricName } from "./metrics";
+import { getInsightsPath, INSIGHTS_PARAMETERS } from "./paths";
+import { PatternDetails } from "./pattern-details";
+import { PatternTable } from "./pattern-table";
+
+const CARD = "rounded-xl border border-line bg-panel";
+const METRIC_LABELS = Object.fromEntries(METRIC_NAMES.map((name) => [name, METRICS[name].label]));
+
+/** Which locks cost time, and whether their TTLs fit: all patterns, or the one in the URL. */
+export function InsightsSection(): ReactNode {
+  const [{ by, pattern }] = useQueryStates(INSIGHTS_PARAMETERS);
+  const { keepRange } = useRange();
+  // A new key, so that the figures of one pattern are not shown as those of all while they load.
+  return (
+    <div key={pattern} className="grid grid-cols-1 gap-3">
+      {pattern !== null && <BackLink href={keepRange(getInsightsPath({ by }))}>All patterns</BackLink>}
+      <Insights pattern={pattern} />
+    </div>
+  );
+}
+
+function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
+  const state = useStats(useRangeRequest(), pattern);
+  const isName = pattern !== null && pattern !== OTHER_PATTERNS;
+  return (
+    <>
+      <div className="relative flex flex-wrap items-center gap-2">
+        <h1 className="wrap-anywhere mr-auto line-clamp-3 font-semibold text-[20px]">
+          <span className={isName ? "font-mono" : undefined}>
+            {pattern === null ? "Insights" : formatPattern(pattern)}
+          </span>
+        </h1>
+        <RangeButtons labels={{ auto: "1h", "8h": "8h", "24h": "24h", "7d": "7d" }} />
+        {state.kind === "ready" && <CustomRange range={state.data} />}
+      </div>
+      <Loaded state={state} what="statistics" className="grid grid-cols-1 gap-3">
+        {(stats) => (
+          <>
+            {stats.patterns.length === 0 ? <Empty stats={stats} /> : <Figures stats={stats} isOne={pattern !== null} />}
+            {stats.notes.length > 0 && <p className="text-[13px] text-mute">{stats.notes.join(" ")}</p>}
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function Figures({ stats, isOne }: { readonly stats: Stats; readonly isOne: boolean }): ReactNode {
+  const [{ by }, setParameters] = useQueryStates(INSIGHTS_PARAMETERS);
+  const { keepRange } = useRange();
+  const { patterns } = stats;
+  const metric = by ?? (patterns.some(({ waitMs }) => (waitMs ?? 0) > 0) ? "waiting" : "holds");
+  const choose = (name: MetricName): void => void setParameters({ by: name });
+  return (
+    <>
+      <section aria-label="Trend" className={`${CARD} grid grid-cols-1 gap-3 px-4 py-3`}>
+        <div className="flex items-center justify-between gap-3">
+          <Segments legend="Metric" labels={METRIC_LABELS} chosen={metric} onChoose={choose} />
+          <span aria-hidden className="text-[12px] text-mute max-md:hidden">
+            Drag to zoom, click for values
+          </span>
+        </div>
+        <LoadChart stats={stats} metric={metric} />
+      </section>
+      {isOne && patterns[0] !== undefined ? (
+        <PatternDetails stats={patterns[0]} />
+      ) : (
+        <div className={`${CARD} md:px-1.5`}>
+          <PatternTable
+            patterns={patterns}
+            metric={metric}
+            onRank={choose}
+            getPath={(pattern) => keepRange(getInsightsPath({ by, pattern }))}
+          />
+        </div>
+      )}
+    </>
+  );
+}
+
+function Empty({ stats }: { readonly stats: Stats }): ReactNode {
+  return (
+    <div className={CARD}>
+      <EmptyState
+        icon={<ChartColumn aria-hidden />}
+        title={stats.observed.length === 0 ? "Nothing recorded in this range" : "No holds in this range"}
+        actions={<ButtonLink href="/discovery">Open Discovery</ButtonLink>}
+      >
+        Insights counts the holds of confirmed locks while a console runs. If your locks are listed as possible locks,
+        mark their pattern as locks under Discovery. Locks taken with this engine are confirmed automatically.
+      </EmptyState>
+    </div>
+  );
+}

@@ -1,0 +1,129 @@
+import { scaleLinear } from "@visx/scale";
+import type { ReactNode } from "react";
+import type { Stats } from "@/lib/contract";
+import { useZone } from "@/lib/web";
+import { Bar } from "../history/lane";
+import { spansOf } from "../history/spans";
+import { TimeAxis, timeScaleOf } from "../history/time-axis";
+import { TimeCursor } from "../history/time-cursor";
+import { useRange } from "../history/use-range";
+import { ClockTime } from "../ui/clock-time";
+import { Duration } from "../ui/time-left";
+import { useIsNarrow } from "../ui/use-media";
+import { buildChart, formatValue, METRICS, type MetricName, type Series, sum } from "./metrics";
+
+/** Lightness, chroma and hue. Green, amber and red are reserved for states. */
+const COLORS = ["0.55 0.17 265", "0.76 0.11 215", "0.62 0.16 335", "0.78 0.1 295", "0.52 0.08 215"];
+
+/** By name, not by rank, so that two patterns keep their colors when one overtakes the other. */
+function getColor({ pattern }: Series, all: readonly Series[]): string {
+  if (pattern === null) return "var(--edge)";
+  return `oklch(${COLORS[all.filter((other) => other.pattern !== null && other.pattern < pattern).length]})`;
+}
+
+/** One stacked column per step. The legend has the values of the whole range, or of the chosen step. */
+export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly metric: MetricName }): ReactNode {
+  const { at } = useRange();
+  const isNarrow = useIsNarrow();
+  const { stepMs, to, patterns } = stats;
+  const { series, columns } = buildChart(stats, metric);
+  const scale = timeScaleOf({ from: columns[0]?.at ?? stats.from, to }, useZone());
+  const highest = Math.max(0, ...columns.map(({ values }) => sum(values ?? [])));
+  const height = scaleLinear({ domain: [0, highest || 1], range: [0, 100] }).nice(3);
+  const ticks = height.ticks(3).filter((tick) => metric !== "expired" || Number.isInteger(tick));
+  const chosen = columns.find((column) => at !== null && column.at <= at && at < column.at + stepMs);
+  const unknown = patterns.filter((pattern) => METRICS[metric].amount(pattern) === null).length;
+  const isUnknown = unknown > 0 && unknown === patterns.length;
+  return (
+    <div className="grid gap-x-6 gap-y-2 lg:grid-cols-[minmax(0,1fr)_17rem]">
+      <div className="relative ml-9 h-40">
+        <div aria-hidden>
+          <TimeAxis scale={scale} count={Math.min(isNarrow ? 3 : 8, Math.max(2, columns.length))} />
+        </div>
+        <div className="absolute inset-x-0 top-6 bottom-1">
+          <div aria-hidden>
+            {(series.length === 0 ? [] : ticks).map((tick) => (
+              <span
+                key={tick}
+                className="absolute inset-x-0 border-line border-t"
+                style={{ bottom: `${height(tick)}%` }}
+              >
+                <span className="absolute right-full -translate-y-1/2 pr-1.5 text-[12px] text-mute tabular-nums">
+                  {tick.toLocaleString("en-US", { notation: "compact", maximumSignificantDigits: 3 })}
+                </span>
+              </span>
+            ))}
+            {/* One bar for adjacent steps, or the hatching would start again in each. */}
+            {spansOf(
+              columns.filter(({ values }, index) => values !== null || columns[index - 1]?.values !== null),
+              to,
+            ).map(({ from, until, values }) =>
+              values === null ? (
+                <Bar key={from} scale={scale} span={{ from, until }} className="hatch inset-y-0 opacity-60" />
+              ) : (
+                <span
+                  key={from}
+                  className="absolute inset-y-0 flex flex-col-reverse"
+                  style={{ left: `${scale.shareOf(from) + 8 / columns.length}%`, width: `${84 / columns.length}%` }}
+                >
+                  {series.map((each, index) => (
+                    <i
+                      key={each.pattern}
+                      style={{ height: `${height(values[index] ?? 0)}%`, background: getColor(each, series) }}
+                    />
+                  ))}
+                </span>
+              ),
+            )}
+          </div>
+          {series.length === 0 && (
+            <p className="absolute inset-0 m-auto size-fit rounded bg-panel px-2 py-1 text-center text-mute">
+              {isUnknown ? "Unknown: these locks' clients do not report that they wait" : METRICS[metric].none}
+            </p>
+          )}
+          <TimeCursor scale={scale} label="Time in the chart" />
+        </div>
+      </div>
+      <section aria-label="Legend" className="min-w-0 text-[13px]">
+        <p className="text-mute">
+          {chosen === undefined ? (
+            <>
+              {metric === "expired" ? "Total" : "Average"} since <ClockTime at={scale.from} />
+            </>
+          ) : (
+            <>
+              <Duration ms={stepMs} /> from <ClockTime at={chosen.at} />
+            </>
+          )}
+        </p>
+        <ul>
+          {series.map((each, index) => {
+            const value = chosen === undefined ? each.value : chosen.values?.[index];
+            return (
+              <li key={each.pattern} className="flex items-center gap-1.5">
+                <i
+                  aria-hidden
+                  className="size-2.5 shrink-0 rounded-xs"
+                  style={{ background: getColor(each, series) }}
+                />
+                <span title={each.name} className={each.pattern === null ? "truncate" : "truncate font-mono"}>
+                  {each.name}
+                </span>{" "}
+                <span className="ml-auto tabular-nums">{value === undefined ? "unknown" : formatValue(value)}</span>
+              </li>
+            );
+          })}
+          {columns.some(({ values }) => values === null) && (
+            <li className="flex items-center gap-1.5 text-mute">
+              <i aria-hidden className="hatch size-2.5" />
+              not observed
+            </li>
+          )}
+        </ul>
+        {unknown > 0 && !isUnknown && (
+          <p className="text-mute">Unknown for {unknown === 1 ? "1 pattern" : `${unknown} patterns`}</p>
+        )}
+      </section>
+    </div>
+  );
+}

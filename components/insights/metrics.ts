@@ -1,0 +1,103 @@
+import { OTHER_PATTERNS, type PatternStats, readableKey, type Stats } from "@/lib/contract";
+
+export const METRIC_NAMES = ["waiting", "holds", "expired"] as const;
+export type MetricName = (typeof METRIC_NAMES)[number];
+
+interface Metric {
+  readonly label: string;
+  /** Of a pattern or one of its steps; null where it is unknown. */
+  amount(counts: Pick<PatternStats, "holds" | "expired" | "waitMs">): number | null;
+  /** The value in the chart. */
+  value(amount: number, observedMs: number): number;
+  /** Shown when every value is zero. */
+  readonly none: string;
+}
+
+export const METRICS: Readonly<Record<MetricName, Metric>> = {
+  waiting: {
+    label: "Waiting clients",
+    amount: ({ waitMs }) => waitMs,
+    value: (waitMs, observedMs) => waitMs / observedMs,
+    none: "No known client waited",
+  },
+  holds: {
+    label: "Holds per second",
+    amount: ({ holds }) => holds,
+    value: (holds, observedMs) => (1000 * holds) / observedMs,
+    none: "No hold ended",
+  },
+  expired: { label: "Expired", amount: ({ expired }) => expired, value: (expired) => expired, none: "No hold expired" },
+};
+
+/** Highest first; unknown comes after zero. */
+export function rankPatterns(patterns: readonly PatternStats[], name: MetricName): PatternStats[] {
+  const { amount } = METRICS[name];
+  return patterns.toSorted((a, b) => (amount(b) ?? -1) - (amount(a) ?? -1) || b.holds - a.holds);
+}
+
+export interface Series {
+  readonly name: string;
+  /** Null for the series that sums several patterns. */
+  readonly pattern: string | null;
+  /** Over the whole range. */
+  readonly value: number;
+}
+
+export interface Column {
+  readonly at: number;
+  /** One for each series; null if the step was not observed, or its value is unknown. */
+  readonly values: readonly number[] | null;
+}
+
+const SERIES_MAX = 5;
+
+/** The leading patterns and the sum of the others, for each step from the first observed one. */
+export function buildChart(stats: Stats, name: MetricName): { series: Series[]; columns: Column[] } {
+  const { amount, value } = METRICS[name];
+  const observed = new Map(stats.observed.filter(({ ms }) => ms > 0).map(({ at, ms }) => [at, ms]));
+  const ranked = rankPatterns(stats.patterns, name).filter((pattern) => (amount(pattern) ?? 0) > 0);
+  const leading = ranked.filter(({ pattern }) => pattern !== OTHER_PATTERNS).slice(0, SERIES_MAX);
+  const rest = ranked.filter((pattern) => !leading.includes(pattern));
+  const groups = [...leading.map((pattern) => [pattern]), ...(rest.length > 0 ? [rest] : [])];
+  const sums = groups.map((group) => {
+    const byStep = new Map<number, number>();
+    for (const step of group.flatMap(({ steps }) => steps))
+      byStep.set(step.at, (byStep.get(step.at) ?? 0) + (amount(step) ?? 0));
+    return byStep;
+  });
+  const isKnown = new Map<number, boolean>();
+  for (const step of stats.patterns.flatMap(({ steps }) => steps))
+    isKnown.set(step.at, isKnown.get(step.at) === true || amount(step) !== null);
+  const columns: Column[] = [];
+  for (let at = Math.min(...observed.keys()); at < stats.to && stats.stepMs > 0; at += stats.stepMs) {
+    const ms = isKnown.get(at) === false ? undefined : observed.get(at);
+    columns.push({ at, values: ms === undefined ? null : sums.map((byStep) => value(byStep.get(at) ?? 0, ms)) });
+  }
+  const totalMs = Math.max(1, sum([...observed.values()]));
+  const series = groups.map((group, index) => {
+    const pattern = leading[index]?.pattern ?? null;
+    const total = sum(group.map((each) => amount(each) ?? 0));
+    return { name: formatPattern(pattern ?? OTHER_PATTERNS), pattern, value: value(total, totalMs) };
+  });
+  return { series, columns };
+}
+
+export function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
+export function formatPattern(pattern: string): string {
+  return pattern === OTHER_PATTERNS ? "Other patterns" : readableKey(pattern);
+}
+
+/** A small value keeps two digits, so that it does not read as zero. */
+export function formatValue(value: number): string {
+  return value.toLocaleString("en-US", value < 10 ? { maximumSignificantDigits: 2 } : { maximumFractionDigits: 0 });
+}
+
+/** Rounds neither a few to 0% nor most to 100%. */
+export function formatShare(part: number, whole: number): string {
+  if (part >= whole) return part === 0 ? "0%" : "100%";
+  const percent = (100 * part) / whole;
+  return percent > 0 && percent < 1 ? "<1%" : `${Math.min(99, Math.round(percent))}%`;
+}

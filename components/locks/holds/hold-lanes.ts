@@ -1,0 +1,85 @@
+import type { ClientIdentity, Hold, HoldList } from "@/lib/contract";
+import type { TimeRange } from "../../history/range";
+import type { Span } from "../../history/spans";
+
+/** `late`: from the end of the validity to the release. `overlap`: the part of that time in which another hold had begun. */
+export type MarkKind = "waiting" | "held" | "expired" | "late" | "overlap";
+/** Ends other than a release or an expiry, and the loss of the holder. */
+export type PinKind = Exclude<NonNullable<Hold["end"]>, "released" | "expired"> | "disconnected";
+
+export interface HolderLane {
+  readonly key: string;
+  readonly name: string;
+  readonly client: ClientIdentity | null;
+  readonly marks: Span<{ readonly kind: MarkKind }>[];
+  readonly pins: { readonly kind: PinKind; readonly at: number }[];
+}
+
+export const UNIDENTIFIED = "Unidentified";
+/** Shortest default range, milliseconds. */
+const SPAN_MS_MIN = 10_000;
+
+/** One lane for each client, else for each label, and one for all other holders. Sorted by name, so that lanes keep their places. */
+export function buildLanes({ holds, readAt }: Pick<HoldList, "holds" | "readAt">): HolderLane[] {
+  const lanes = new Map<string, HolderLane>();
+  const getLane = (client: ClientIdentity | null, label: string | null): HolderLane => {
+    const key = client === null ? `label ${label ?? ""}` : `client ${client.id}`;
+    const lane = lanes.get(key) ?? { key, name: client?.name ?? label ?? UNIDENTIFIED, client, marks: [], pins: [] };
+    lanes.set(key, lane);
+    return lane;
+  };
+  for (const hold of holds) {
+    const { startedAt, endedAt, end, releasedAt, holderLostAt } = hold;
+    const { marks, pins } = getLane(hold.client, hold.label);
+    marks.push({ kind: end === "expired" ? "expired" : "held", from: startedAt, until: endedAt ?? readAt });
+    if (holderLostAt !== null) pins.push({ kind: "disconnected", at: holderLostAt });
+    if (endedAt !== null && end !== null && end !== "released" && end !== "expired")
+      pins.push({ kind: end, at: endedAt });
+    if (endedAt !== null && releasedAt !== null) {
+      marks.push({ kind: "late", from: endedAt, until: releasedAt });
+      for (const next of holds.filter((other) => other.startedAt > startedAt && other.startedAt < releasedAt))
+        marks.push({ kind: "overlap", from: next.startedAt, until: Math.min(releasedAt, next.endedAt ?? readAt) });
+    }
+    for (const { client, from, until } of hold.waits)
+      getLane(client, client === null ? "Queue" : null).marks.push({ kind: "waiting", from, until });
+  }
+  return [...lanes.values()].sort(
+    (a, b) => a.name.localeCompare(b.name, "en", { numeric: true }) || (a.client?.pid ?? 0) - (b.client?.pid ?? 0),
+  );
+}
+
+/** At most `max` lanes: the most recent holders keep their own, and the others share the last one. */
+export function foldLanes(lanes: readonly HolderLane[], max: number): readonly HolderLane[] {
+  if (lanes.length <= max) return lanes;
+  const lastHeld = ({ marks }: HolderLane): number => marks.find(({ kind }) => kind !== "waiting")?.from ?? 0;
+  const rest = lanes.toSorted((a, b) => lastHeld(b) - lastHeld(a)).slice(max - 1);
+  const shared: HolderLane = {
+    key: "others",
+    name: `${rest.length} others`,
+    client: null,
+    marks: rest.flatMap(({ marks }) => marks),
+    pins: rest.flatMap(({ pins }) => pins),
+  };
+  return [...lanes.filter((lane) => !rest.includes(lane)), shared];
+}
+
+/** The times to draw. They leave out the part of the range whose holds were not listed, which would look free. */
+export function getDrawnRange({ holds, hasMore, readAt }: HoldList, requested: TimeRange | null): TimeRange {
+  const first = holds.at(-1)?.startedAt ?? readAt;
+  if (requested !== null) {
+    const from = hasMore ? Math.max(requested.from, first) : requested.from;
+    return { from, to: Math.max(from + 1, from < readAt ? Math.min(requested.to, readAt) : requested.to) };
+  }
+  const last = Math.max(first, ...holds.map(({ releasedAt, endedAt }) => releasedAt ?? endedAt ?? readAt));
+  const spanMs = Math.max(SPAN_MS_MIN, last - first);
+  // A long idle time would squeeze the holds into a sliver.
+  const to = readAt - last <= spanMs ? readAt : Math.round(last + spanMs / 20);
+  return { from: hasMore && first < to ? first : Math.min(Math.round(first - spanMs / 50), to - SPAN_MS_MIN), to };
+}
+
+/** The holds whose holder had the lock at a moment, or had not yet released it. */
+export function findHoldsAt({ holds, readAt }: HoldList, at: number): Hold[] {
+  return holds.filter(
+    ({ startedAt, endedAt, releasedAt }) => startedAt <= at && at <= (releasedAt ?? endedAt ?? readAt),
+  );
+}

@@ -1,0 +1,84 @@
+import type { ReactNode } from "react";
+import { describeClient, escapeInvisible, formatDuration, formatLockStatus, type Hold } from "@/lib/contract";
+import { ClockTime } from "../../ui/clock-time";
+import { Duration } from "../../ui/time-left";
+import { EVIDENCE_WORDS } from "../detail/evidence-words";
+import { SEVERITY_COLORS } from "../verdicts";
+import { UNIDENTIFIED } from "./hold-lanes";
+import { ACTION_LOOKS, PIN_LOOKS } from "./hold-looks";
+
+type Props = { readonly label: string; readonly holds: readonly Hold[]; readonly readAt: number };
+
+/** Everything that is recorded about each hold, as text. */
+export function HoldRows({ label, holds, readAt }: Props): ReactNode {
+  return (
+    <ol aria-label={label} className="wrap-anywhere divide-y divide-line text-[13px]">
+      {holds.map((hold) => (
+        <HoldRow key={`${hold.startedAt} ${hold.fingerprint}`} hold={hold} readAt={readAt} />
+      ))}
+    </ol>
+  );
+}
+
+function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: number }): ReactNode {
+  const { client, label, fingerprint, startedAt, isStartExact, endedAt, end, ttlMs, renewals, releasedAt } = hold;
+  return (
+    <li className="grid gap-x-4 py-1.5 md:grid-cols-[11rem_minmax(0,1fr)_minmax(0,1.5fr)]">
+      <span className="text-mute">
+        {!isStartExact && "before "}
+        <ClockTime at={startedAt} />
+      </span>
+      <span>
+        <bdi className="font-semibold">
+          {escapeInvisible(client ? describeClient(client) : (label ?? UNIDENTIFIED))}
+        </bdi>{" "}
+        <code className="text-mute">{fingerprint}</code>
+      </span>
+      <div>
+        <p>
+          {end === null || end === "released" || end === "expired" ? (
+            <b className={end === "expired" ? "font-semibold text-risk" : "font-semibold"}>{end ?? "still held"}</b>
+          ) : (
+            <b className={`font-semibold ${PIN_LOOKS[end].color}`}>{PIN_LOOKS[end].word}</b>
+          )}{" "}
+          after {(!isStartExact || end === "unknown") && "at least "}
+          <Duration ms={(endedAt ?? readAt) - startedAt} />
+          <span className="text-mute">
+            {" "}
+            · {ttlMs === null ? "no TTL" : `TTL ${formatDuration(ttlMs)}`}
+            {renewals > 0 && ` · ${renewals.toLocaleString("en-US")} ${renewals === 1 ? "renewal" : "renewals"}`}
+          </span>
+        </p>
+        {releasedAt !== null && endedAt !== null && (
+          <p className="text-risk">
+            Holder released <Duration ms={releasedAt - endedAt} /> later, at <ClockTime at={releasedAt} />
+          </p>
+        )}
+        {hold.holderLostAt !== null && (
+          <p className="text-bad">
+            Holder disconnected at <ClockTime at={hold.holderLostAt} />
+          </p>
+        )}
+        {hold.conditions.map((condition) => (
+          <p key={condition.from}>
+            <span className={SEVERITY_COLORS[condition.severity].text}>{formatLockStatus(condition)}</span> from{" "}
+            <ClockTime at={condition.from} /> for <Duration ms={(condition.until ?? readAt) - condition.from} />
+            {condition.evidence.length > 0 && `: ${condition.evidence.map((kind) => EVIDENCE_WORDS[kind]).join(", ")}`}
+          </p>
+        ))}
+        {hold.actions.map(({ action, at, actor, reason }) => (
+          <p key={`${at} ${action}`}>
+            {ACTION_LOOKS[action].word} by <bdi>{actor}</bdi> at <ClockTime at={at} />
+            {reason !== null && <bdi> “{reason}”</bdi>}
+          </p>
+        ))}
+        {hold.waits.length > 0 && <p className="text-mute">Waiting: {hold.waits.map(describeWait).join(", ")}</p>}
+      </div>
+    </li>
+  );
+}
+
+function describeWait({ client, count, from, until }: Hold["waits"][number]): string {
+  const who = client === null ? `${count} in the queue` : `${count > 1 ? `${count} × ` : ""}${describeClient(client)}`;
+  return `${escapeInvisible(who)} ${until > from ? `for ${formatDuration(until - from)}` : "in one sample"}`;
+}

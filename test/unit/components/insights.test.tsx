@@ -1,0 +1,105 @@
+import { screen, within } from "@testing-library/react";
+import userEvent from "@testing-library/user-event";
+import { afterEach, describe, expect, it } from "vitest";
+import { binDurations } from "@/components/insights/hold-times";
+import { InsightsSection } from "@/components/insights/insights-section";
+import { buildChart, formatShare } from "@/components/insights/metrics";
+import type { Stats } from "@/lib/contract";
+import { clearBrowser, type SeenRequest, show, stubApi } from "../../support/browser/browser-rig";
+import { NOW, patternOf, statsOf } from "../../support/fakes/hold-fixtures";
+import { clusterOf } from "../../support/fakes/view-fixtures";
+
+afterEach(clearBrowser);
+
+const minute = (ago: number): number => NOW - ago * 60_000;
+
+describe("the chart of Insights", () => {
+  it("starts at the first observed step, divides by the observed time, and has no value for what is unknown", () => {
+    const steps = [
+      { at: minute(4), holds: 30, expired: 0, waitMs: 60_000 },
+      { at: minute(1), holds: 6, expired: 0, waitMs: null },
+    ];
+    const observed = [4, 2, 1].map((ago) => ({ at: minute(ago), ms: ago === 4 ? 30_000 : 60_000 }));
+    const stats = statsOf([patternOf("orders:*", { waitMs: 60_000, steps })], { observed });
+    expect(buildChart(stats, "waiting").columns.map(({ values }) => values)).toEqual([[2], null, [0], null]);
+    expect(buildChart(stats, "holds").columns.map(({ values }) => values)).toEqual([[1], null, [0], [0.1]]);
+  });
+
+  it("sums the patterns beyond the first five with the row for all others", () => {
+    const names = ["*", "a", "b", "c", "d", "e", "f"];
+    const { series } = buildChart(statsOf(names.map((name) => patternOf(name, { expired: 1 }))), "expired");
+    expect(series.map(({ name, value }) => `${name} ${value}`)).toEqual([
+      "a 1",
+      "b 1",
+      "c 1",
+      "d 1",
+      "e 1",
+      "Other patterns 2",
+    ]);
+  });
+});
+
+it("draws a hold that lasted its TTL before the TTL's line, and a renewed one after it", () => {
+  const durations = [
+    { upToMs: 3158, holds: 9 },
+    { upToMs: 100_000, holds: 1 },
+  ];
+  expect(binDurations({ ttlMs: 3000, durations }).filter(({ holds }) => holds > 0)).toEqual([
+    { fromMs: 2750, toMs: 3000, holds: 9 },
+    { fromMs: 24_000, toMs: null, holds: 1 },
+  ]);
+});
+
+it("rounds no share to none or all", () => {
+  expect([0, 1, 110, 999, 1000].map((part) => formatShare(part, 1000))).toEqual(["0%", "<1%", "11%", "99%", "100%"]);
+});
+
+describe("the Insights page", () => {
+  function open(stats: Stats, query = ""): readonly SeenRequest[] {
+    const rule = {
+      id: "r",
+      pattern: "invoice:*",
+      kind: "locks",
+      intent: "expire",
+      expectedHoldMs: null,
+      runbookUrl: null,
+    };
+    const requests = stubApi({
+      "GET /cluster": () => [clusterOf()],
+      "GET /stats": () => [stats],
+      "GET /rules": () => [{ rules: [rule], warning: null }],
+    });
+    show(<InsightsSection />, { query });
+    return requests;
+  }
+  const listPatterns = (): unknown[] => screen.getAllByRole("rowheader").map(({ textContent }) => textContent);
+
+  it("ranks by waiting or another column, and shows unknown waiting as unknown", async () => {
+    const invoices = patternOf("invoice:*", { expired: 11, waitMs: 5000, holders: [{ name: "billing", holds: 79 }] });
+    open(statsOf([patternOf("*", { holds: 500 }), patternOf("orders:*", { waitMs: 0 }), invoices]), "?range=8h");
+    const row = await screen.findByRole("row", { name: /invoice/ });
+    expect(listPatterns()).toEqual(["invoice:*", "orders:*", "Other patterns"]);
+    expect(row.textContent).toMatch(/11% \(11\)5sbilling 79%/);
+    expect(within(row).getByRole("link").getAttribute("href")).toBe("/insights?pattern=invoice:*&range=8h");
+    expect(within(screen.getByRole("row", { name: /Other/ })).getAllByRole("cell")[6]?.textContent).toBe("unknown");
+    await userEvent.click(screen.getByRole("button", { name: "Holds" }));
+    expect(listPatterns()[0]).toBe("Other patterns");
+  });
+
+  it("shows a pattern's rule, and links an expired hold to its lock at that time", async () => {
+    const example = { id: "invoice%3A7", resource: "invoice:7", startedAt: minute(5), heldMs: 3000 };
+    const stats = statsOf([patternOf("invoice:*", { examples: { longest: [], expired: [example] } })]);
+    const requests = open(stats, "?pattern=invoice:*");
+    const link = await screen.findByRole("link", { name: /invoice:7/ });
+    const { pathname, searchParams } = new URL(link.getAttribute("href") ?? "", "http://localhost");
+    expect([pathname, Date.parse(searchParams.get("at") ?? "")]).toEqual(["/locks/invoice%3A7", minute(5) + 1500]);
+    expect(requests.find(({ path }) => path === "/stats")?.query.get("pattern")).toBe("invoice:*");
+    await within(screen.getByRole("region", { name: "Rule" })).findByText("Left to expire on purpose");
+  });
+
+  it("says how to confirm locks when nothing was counted", async () => {
+    open(statsOf([]));
+    await screen.findByText(/holds of confirmed locks/);
+    expect(screen.getByRole("link", { name: "Open Discovery" })).toBeTruthy();
+  });
+});

@@ -1,0 +1,91 @@
+import { screen, waitFor } from "@testing-library/react";
+import userEvent from "@testing-library/user-event";
+import { Toaster, toast } from "sonner";
+import { afterEach, expect, it } from "vitest";
+import { LockView } from "@/components/locks/detail/lock-view";
+import { getSeriesPattern } from "@/components/overview/cause-words";
+import { PatternPanel } from "@/components/overview/pattern-panel";
+import { EditRuleButton } from "@/components/rules/rule-buttons";
+import type { LockDetail, Rule, RulePreview } from "@/lib/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { causeOf, clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
+
+afterEach(clearBrowser);
+afterEach(() => void toast.dismiss());
+
+const SETTINGS = { kind: "locks", expectedHoldMs: 5000, runbookUrl: "https://wiki.example.com/jobs" } as const;
+const RULE: Rule = { id: "r1", pattern: "jobs:*", author: "ann", time: 1, ...SETTINGS };
+const EXPIRING = causeOf({ kind: "expiring", severity: "warning", names: "jobs:*", locks: 0, items: [] });
+
+/** @returns the bodies of the saved rules */
+function serve(preview: Partial<RulePreview>, lock?: LockDetail): () => unknown[] {
+  const requests = stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "GET /locks/job": () => [lock],
+    "GET /rules/preview": () => [
+      { confirmed: 1, possible: 0, examples: [], replaces: null, warnings: [], notes: [], ...preview },
+    ],
+    "POST /rules": ({ body }) => [{ rules: [{ ...RULE, ...body }], warning: null }],
+  });
+  return () => requests.filter(({ method }) => method === "POST").map(({ body }) => body);
+}
+
+it("a free lock shows why it is expiring, and one click saves a rule for its exact name that keeps the wider rule's settings", async () => {
+  const lock = lockDetail(lockView("free", ["-", "-", "-", "-", "-"], { resource: "jobs:[1]" }), {
+    ...{ status: "expiring", severity: "warning", rule: RULE },
+    evidence: [{ kind: "expiring", text: "9 of the last 10 holds expired.", numbers: {} }],
+    advice: { action: "investigate", reason: "The TTL may be too short.", check: null },
+  });
+  const listSaved = serve({}, lock);
+  show(<LockView id="job" resource={lock.resource} variant="page" />);
+  await screen.findByText("9 of the last 10 holds expired.");
+  expect(screen.getByRole("region", { name: "Advice" }).textContent).toContain("The TTL may be too short.");
+  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:\\[1\\]", intent: "expire", ...SETTINGS }]));
+});
+
+it("a blocking lock can be declared a leader's", async () => {
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), {
+    status: "blocking",
+    severity: "warning",
+  });
+  const listSaved = serve({}, lock);
+  show(<LockView id="job" resource="job" variant="panel" />);
+  await userEvent.click(await screen.findByRole("button", { name: "Leader" }));
+  await waitFor(() => expect(listSaved()).toMatchObject([{ pattern: "job", intent: "leader" }]));
+});
+
+it("the answer to a pattern's issue merges into its rule, and Undo restores that rule", async () => {
+  const listSaved = serve({ replaces: RULE });
+  expect(getSeriesPattern(EXPIRING)).toBe("jobs:*");
+  show(
+    <>
+      <PatternPanel cause={EXPIRING} pattern="jobs:*" />
+      <Toaster />
+    </>,
+  );
+  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  await userEvent.click(await screen.findByRole("button", { name: "Undo" }));
+  await screen.findByText("Rule restored: jobs:*");
+  expect(listSaved()).toEqual([
+    { pattern: "jobs:*", intent: "expire", ...SETTINGS },
+    { pattern: "jobs:*", ...SETTINGS },
+  ]);
+});
+
+it("a new rule whose preview warns is not saved before a review", async () => {
+  const listSaved = serve({ warnings: ["Matches keys that do not look like locks."] });
+  show(<PatternPanel cause={EXPIRING} pattern="jobs:*" />);
+  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  await screen.findByText("Matches keys that do not look like locks.");
+  expect(screen.getByLabelText<HTMLSelectElement>("Intent (optional)").value).toBe("expire");
+  expect(listSaved()).toEqual([]);
+});
+
+it("editing a rule keeps its intent", async () => {
+  const listSaved = serve({ replaces: RULE });
+  show(<EditRuleButton rule={{ ...RULE, intent: "leader" }} />);
+  await userEvent.click(await screen.findByRole("button", { name: "Edit rule…" }));
+  await userEvent.click(await screen.findByRole("button", { name: "Save rule" }));
+  await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:*", intent: "leader", ...SETTINGS }]));
+});

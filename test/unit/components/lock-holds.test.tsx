@@ -1,0 +1,102 @@
+import { fireEvent, screen, waitFor, within } from "@testing-library/react";
+import userEvent from "@testing-library/user-event";
+import { afterEach, describe, expect, it } from "vitest";
+import { buildLanes, foldLanes, getDrawnRange } from "@/components/locks/holds/hold-lanes";
+import { LockHolds } from "@/components/locks/holds/lock-holds";
+import type { HoldList } from "@/lib/contract";
+import { formatInput } from "@/lib/web";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { holdListOf, holdOf, NOW, workerOf } from "../../support/fakes/hold-fixtures";
+import { clusterOf } from "../../support/fakes/view-fixtures";
+
+afterEach(clearBrowser);
+
+const ago = (seconds: number): number => NOW - seconds * 1000;
+const OVERLAPPING = holdListOf([
+  holdOf(20, 17, {
+    ...{ client: workerOf(1), end: "expired", releasedAt: ago(15) },
+    waits: [{ client: workerOf(2), count: 1, from: ago(19), until: ago(17) }],
+  }),
+  holdOf(16, 14, {
+    ...{ client: workerOf(2), end: "force_expired" },
+    actions: [{ action: "force_expire", at: ago(14), actor: "ann", reason: "<b>hung</b>" }],
+  }),
+]);
+
+describe("the lanes of a lock", () => {
+  it("show a wait in the waiter's lane, and an overlap only from the next acquire to the late release", () => {
+    const [first, second] = buildLanes(OVERLAPPING);
+    expect(first?.marks).toEqual([
+      { kind: "expired", from: ago(20), until: ago(17) },
+      { kind: "late", from: ago(17), until: ago(15) },
+      { kind: "overlap", from: ago(16), until: ago(15) },
+    ]);
+    expect(second?.marks).toContainEqual({ kind: "waiting", from: ago(19), until: ago(17) });
+  });
+
+  it("are one per label without a client, and one for all unidentified holders", () => {
+    const holds = [holdOf(9, 8), holdOf(7, 6, { label: "web-2" }), holdOf(5, 4), holdOf(3, 2, { label: "web-2" })];
+    expect(buildLanes(holdListOf(holds)).map(({ name, marks }) => [name, marks.length])).toEqual([
+      ["Unidentified", 2],
+      ["web-2", 2],
+    ]);
+  });
+
+  it("keep the latest holders apart when there are many, and lose no hold", () => {
+    const holds = Array.from({ length: 50 }, (_, pid) => holdOf(100 - pid, 99 - pid, { client: workerOf(pid) }));
+    const lanes = foldLanes(buildLanes(holdListOf(holds)), 3);
+    expect(lanes.map(({ client, name }) => client?.pid ?? name)).toEqual([48, 49, "48 others"]);
+    expect(lanes.flatMap(({ marks }) => marks)).toHaveLength(50);
+  });
+
+  it("do not draw the time whose holds were not listed, nor a long idle time after the latest", () => {
+    const cut = holdListOf([holdOf(20, 10)], { hasMore: true });
+    expect(getDrawnRange(cut, { from: ago(3600), to: NOW })).toEqual({ from: ago(20), to: NOW });
+    expect(getDrawnRange(holdListOf([holdOf(7200, 7180)]), null).to).toBe(ago(7179));
+  });
+});
+
+describe("the holds on a lock's page", () => {
+  function open(list: HoldList, at?: number): () => Record<string, string> {
+    const requests = stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/settle/holds": () => [list] });
+    show(<LockHolds id="settle" />, { query: at === undefined ? "" : `?at=${new Date(at).toISOString()}` });
+    return () => Object.fromEntries(requests.findLast(({ path }) => path.endsWith("/holds"))?.query ?? []);
+  }
+
+  it("are all available as text, and lead to their pattern in Insights", async () => {
+    open(OVERLAPPING);
+    await userEvent.click(await screen.findByRole("button", { name: "2 holds, 1 expired" }));
+    const [forced, expired] = within(screen.getByRole("list", { name: "Holds, newest first" })).getAllByRole(
+      "listitem",
+    );
+    expect(forced?.textContent).toMatch(/PID 2 on web-1.*force-expired by ann at .*“<b>hung<\/b>”/);
+    expect(expired?.textContent).toMatch(
+      /expired after 3s · TTL 3s.*released 2s later.*Waiting: worker \(PID 2.* for 2s/,
+    );
+    expect(screen.getByRole("link", { name: /Insights/ }).getAttribute("href")).toBe("/insights?pattern=orders:*");
+  });
+
+  it.each([
+    [18, /: held\..*PID 1 on/],
+    [15.5, /: 2 holders\./],
+    [12, /: no hold recorded\. The previous hold:.*PID 2 on/],
+    [5, /: unknown, because no console was running\./],
+  ])("say who held it %d seconds ago", async (seconds, text) => {
+    open(
+      { ...OVERLAPPING, holds: [holdOf(1, 0), ...OVERLAPPING.holds], gaps: [{ from: ago(8), until: ago(2) }] },
+      ago(seconds),
+    );
+    expect((await screen.findByRole("region", { name: "Chosen time" })).textContent).toMatch(text);
+  });
+
+  it("are read around an entered time, and then for the time before", async () => {
+    const getQuery = open(OVERLAPPING);
+    await userEvent.click(await screen.findByRole("button", { name: "Go to time" }));
+    fireEvent.change(screen.getByLabelText("Time"), { target: { value: formatInput(ago(3600), "local") } });
+    fireEvent.submit(screen.getByLabelText("Time"));
+    await screen.findByRole("region", { name: "Chosen time" });
+    expect(getQuery()).toEqual({ from: String(ago(3660)), to: String(ago(3540)) });
+    await userEvent.click(screen.getByRole("button", { name: "Earlier" }));
+    await waitFor(() => expect(getQuery()).toEqual({ from: String(ago(3780)), to: String(ago(3660)) }));
+  });
+});
