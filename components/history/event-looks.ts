@@ -75,7 +75,10 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
     case "double_holder": {
       const { lock, cause, overlapMs } = event.incident;
       const length = overlapMs === null ? "Any overlap has no known end" : `Overlap up to ${formatDuration(overlapMs)}`;
-      return { subject: readableKey(lock.resource), text: `${length}. ${cause.text}` };
+      return {
+        subject: readableKey(lock.resource),
+        text: cause.kind === "outlasted_ttl" ? cause.text : `${length}. ${cause.text}`,
+      };
     }
     case "outage":
       return {

@@ -76,7 +76,9 @@ export function useRangeRequest(): RangeRequest | null {
   if (now === null) return null;
   if (name === "auto") return { key: name, range: null, isLive: true };
   if (name !== null) return { key: name, range: rangeOf(name, now, zone), isLive: true };
-  return custom && { key: `${custom.from} ${custom.to}`, range: untilNow(custom, now), isLive: custom.to + SETTLE_MS > now };
+  return (
+    custom && { key: `${custom.from} ${custom.to}`, range: untilNow(custom, now), isLive: custom.to + SETTLE_MS > now }
+  );
 }
 
 /** The times to show; null while they are not known. Without a range in the URL, those that have data. */

@@ -48,7 +48,7 @@ export function HoldTimes({
 }): ReactNode {
   const bins = binDurations(stats);
   const most = Math.max(...bins.map(({ holds }) => holds));
-  if (most === 0) return <span className="text-mute">unknown</span>;
+  if (most === 0) return <span className="text-mute">{stats.holds === 0 ? "no hold has ended" : "unknown"}</span>;
   const ttlAt = `${(100 * BINS) / bins.length}%`;
   const fullMs = bins[BINS - 1]?.toMs ?? 0;
   return (

@@ -7,7 +7,7 @@ import { toRulePattern } from "../rules/rule-form";
 import { RuleSettings } from "../rules/rule-settings";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
-import { Panel, PanelWaiting } from "../ui/panel";
+import { Panel, PanelLink, PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Duration } from "../ui/time-left";
 import { HoldTimes } from "./hold-times";
@@ -18,6 +18,8 @@ import { getPatternFacts, HolderShare } from "./pattern-facts";
 export function PatternDetails({ stats }: { readonly stats: PatternStats }): ReactNode {
   const { "Top holder": _, ...facts } = getPatternFacts(stats);
   const { pattern, holders, holds, expired, examples } = stats;
+  // A search has no wildcards, and no escape for quotes.
+  const prefix = pattern.replace(/[*"].*/s, "");
   return (
     <div className="grid grid-cols-1 gap-3 md:grid-cols-2">
       <Panel title="Hold time against TTL">
@@ -27,8 +29,13 @@ export function PatternDetails({ stats }: { readonly stats: PatternStats }): Rea
         </div>
       </Panel>
       <div className="grid min-w-0 grid-cols-1 gap-3">
-        <Panel title="Holders">
-          {holders.length === 0 && <p className="text-mute">Unknown: no identified client ended a hold.</p>}
+        <Panel
+          title="Holders"
+          aside={
+            prefix !== "" && <PanelLink href={`/locks?q=${encodeURIComponent(`"${prefix}"`)}`}>Current locks</PanelLink>
+          }
+        >
+          {holders.length === 0 && <p className="text-mute">No hold of an identified client has ended.</p>}
           <ol>
             {holders.map((holder) => (
               <li key={holder.name}>

@@ -12,15 +12,16 @@ function formatTime(ms: number | null): ReactNode {
 
 /** A pattern's figures by their labels, for its row, its card and its page. */
 export function getPatternFacts({ holds, expired, holdMs, ttlMs, waitMs, holders: [top] }: PatternStats) {
+  // Not unknown: without an ended hold, there is nothing to measure.
+  const ofHolds = (figure: ReactNode): ReactNode => (holds === 0 ? <span className="text-mute">–</span> : figure);
   return {
     Holds: holds.toLocaleString("en-US"),
-    p50: formatTime(holdMs.p50),
-    p99: formatTime(holdMs.p99),
-    // Until a hold has ended, null does not mean that the lock has no TTL.
-    TTL: ttlMs === null && holds > 0 ? "none" : formatTime(ttlMs),
+    p50: ofHolds(formatTime(holdMs.p50)),
+    p99: ofHolds(formatTime(holdMs.p99)),
+    TTL: ofHolds(ttlMs === null ? "none" : formatTime(ttlMs)),
     Expired:
       expired === 0 ? (
-        <span className="text-mute">{holds === 0 ? "–" : "0%"}</span>
+        ofHolds(<span className="text-mute">0%</span>)
       ) : (
         <>
           <b className="font-semibold text-risk">{formatShare(expired, holds)}</b>{" "}
@@ -28,7 +29,7 @@ export function getPatternFacts({ holds, expired, holdMs, ttlMs, waitMs, holders
         </>
       ),
     Waiting: formatTime(waitMs),
-    "Top holder": top === undefined ? UNKNOWN : <HolderShare holder={top} holds={holds} />,
+    "Top holder": top === undefined ? ofHolds(UNKNOWN) : <HolderShare holder={top} holds={holds} />,
   } satisfies Record<string, ReactNode>;
 }
 

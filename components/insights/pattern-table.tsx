@@ -44,7 +44,7 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
       <li key={stats.pattern} className="grid grid-cols-1 gap-1 px-4 py-2.5 text-[13px]">
         <div className="flex items-center justify-between gap-3 text-[14px]">
           {renderName(stats)}
-          {stats.durations.length > 0 && <HoldTimes stats={stats} />}
+          {(stats.durations.length > 0 || stats.holds === 0) && <HoldTimes stats={stats} />}
         </div>
         <Facts
           facts={{

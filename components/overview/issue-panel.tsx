@@ -26,8 +26,8 @@ export function IssuePanel({ selection, list, cluster }: Props): ReactNode {
   const { cause, isOver, choose } = selection;
   const first = cause?.items[0];
   const pattern = cause && getSeriesPattern(cause);
-  if (cause !== null && pattern !== null) {
-    if (!isOver) return <PatternPanel cause={cause} pattern={pattern} />;
+  if (cause !== null && pattern !== null && first !== undefined) {
+    if (!isOver) return <PatternPanel cause={cause} pattern={pattern} example={first} />;
     return <IssueOutcome outcome="unlisted" next={list.causes[0]} onChoose={choose} />;
   }
   if (cause?.trouble === null && first !== undefined) {

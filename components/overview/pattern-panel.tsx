@@ -1,21 +1,27 @@
 import type { ReactNode } from "react";
 import { ADVICE_LABELS, type Cause, readableKey } from "@/lib/contract";
+import { useLock } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
 import { getInsightsPath } from "../insights/paths";
 import { AdviceText } from "../locks/detail/lock-advice";
+import { SeriesEvidence } from "../locks/detail/lock-evidence";
 import { IntentButton } from "../rules/rule-buttons";
 import { toRulePattern } from "../rules/rule-form";
 import { RunbookLink } from "../rules/runbook-link";
 import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
-import { causeFacts, getCauseLook } from "./cause-words";
+import { getCauseLook } from "./cause-words";
 
 const LOCKS_MAX = 10;
 
+type Props = { readonly cause: Cause; readonly pattern: string; readonly example: Cause["items"][number] };
+
 /** An issue with the holds of a whole pattern. Its locks may all be free, so it offers no action on them. */
-export function PatternPanel({ cause, pattern }: { readonly cause: Cause; readonly pattern: string }): ReactNode {
+export function PatternPanel({ cause, pattern, example }: Props): ReactNode {
   const { icon: Icon, word, color } = getCauseLook(cause);
   const { kind, advice, items, runbookUrl } = cause;
+  // Each of its locks has the figures of the whole pattern.
+  const lock = useLock(example.id).data;
   return (
     <article
       aria-label={readableKey(pattern)}
@@ -35,18 +41,15 @@ export function PatternPanel({ cause, pattern }: { readonly cause: Cause; readon
         </PanelLink>
       </header>
       <div className="grid justify-items-start gap-2 border-line border-t px-4 py-3">
-        <p className="font-semibold first-letter:uppercase">{causeFacts(cause)}</p>
+        {lock !== undefined && <SeriesEvidence lock={lock} />}
         {advice !== null && <AdviceText advice={advice} label={ADVICE_LABELS[advice.action]} />}
-        {kind === "expiring" && <IntentButton intent="expire" pattern={toRulePattern(pattern)} />}
-        {items.length > 0 && (
-          <ul aria-label="Locks in this issue" className="flex flex-wrap gap-x-4">
-            {items.slice(0, LOCKS_MAX).map((lock) => (
-              <li key={lock.id}>
-                <LockLink lock={lock} />
-              </li>
-            ))}
-          </ul>
-        )}
+        {kind === "expiring" && <IntentButton intent="expire" pattern={toRulePattern(pattern)} lock={lock} />}
+        <div className="flex flex-wrap items-baseline gap-x-4">
+          <h3 className="text-mute">Recent examples</h3>
+          {items.slice(0, LOCKS_MAX).map((item) => (
+            <LockLink key={item.id} lock={item} />
+          ))}
+        </div>
       </div>
     </article>
   );

@@ -35,7 +35,7 @@ export function MarkButtons({ pattern }: { readonly pattern: string }) {
 type IntentProps = {
   readonly intent: Intent;
   readonly pattern: string;
-  /** The only lock that the pattern matches. */
+  /** A lock that the pattern matches. */
   readonly lock?: { readonly resource: string; readonly rule?: Rule | null };
 };
 

@@ -1,9 +1,8 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import { escapeGlob, type LockDetail, readableKey } from "@/lib/contract";
+import { type LockDetail, readableKey } from "@/lib/contract";
 import { type Timed, useLock } from "@/lib/web";
 import { SilenceButton } from "../../alerts/silence-button";
-import { IntentButton } from "../../rules/rule-buttons";
 import { RunbookLink } from "../../rules/runbook-link";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { PanelLink } from "../../ui/panel";
@@ -24,6 +23,7 @@ import { LockValidity } from "./lock-validity";
 import { LockWaiters } from "./lock-waiters";
 import { NodeMatrix } from "./node-matrix";
 import { Timeline } from "./timeline";
+import { WarningAnswer } from "./warning-answer";
 
 type Props = {
   readonly id: string;
@@ -78,13 +78,17 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
               )}
               <OldHolderWarning lock={lock} />
               {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
-              <SeriesEvidence lock={lock} />
-              {isAssessed(lock) && <LockAdvice lock={lock} />}
-              <div className="flex flex-wrap items-start justify-between gap-2">
-                <LockActions lock={lock}>{isAssessed(lock) && <SilenceButton resource={resource} />}</LockActions>
-                {/* At the far end, because the actions change each time the lock is acquired or expires. */}
-                <WarningAnswer lock={lock} />
-              </div>
+              {isAssessed(lock) && (
+                <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
+                  <div className="grid grow basis-80 gap-1.5">
+                    <SeriesEvidence lock={lock} />
+                    <LockAdvice lock={lock} />
+                  </div>
+                  {/* Apart from the actions, which change each time the lock is acquired or expires. */}
+                  <WarningAnswer lock={lock} />
+                </div>
+              )}
+              <LockActions lock={lock}>{isAssessed(lock) && <SilenceButton resource={resource} />}</LockActions>
             </div>
             {/* A name that was never seen may be misspelled or lack its prefix. */}
             {isPage && !isAssessed(lock) && lock.timeline.every(({ fingerprint }) => fingerprint === null) && (
@@ -104,14 +108,6 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
 /** A free lock has advice only while it has an issue. */
 function isAssessed({ verdict, severity }: LockDetail): boolean {
   return verdict !== "free" || severity !== null;
-}
-
-/** Offers the intent that would explain the lock's issue. A leader's standbys make it `stuck` after a while. */
-function WarningAnswer({ lock }: { readonly lock: LockDetail }): ReactNode {
-  const kinds = lock.evidence.map(({ kind }) => kind);
-  const isBlocking = lock.status === "blocking" || (kinds.length === 1 && kinds[0] === "queue_stalled");
-  const intent = kinds.includes("expiring") ? "expire" : isBlocking ? "leader" : null;
-  return intent && <IntentButton intent={intent} pattern={escapeGlob(lock.resource)} lock={lock} />;
 }
 
 type DetailsProps = { readonly lock: Timed<LockDetail>; readonly heading: "h2" | "h3" };

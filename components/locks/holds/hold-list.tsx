@@ -63,7 +63,7 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
           <p key={condition.from}>
             <span className={SEVERITY_COLORS[condition.severity].text}>{formatLockStatus(condition)}</span> from{" "}
             <ClockTime at={condition.from} /> for <Duration ms={(condition.until ?? readAt) - condition.from} />
-            {condition.evidence.length > 0 && `: ${condition.evidence.map((kind) => EVIDENCE_WORDS[kind]).join(", ")}`}
+            {describeEvidence(condition)}
           </p>
         ))}
         {hold.actions.map(({ action, at, actor, reason }) => (
@@ -76,6 +76,11 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
       </div>
     </li>
   );
+}
+
+function describeEvidence({ evidence, status }: Hold["conditions"][number]): string {
+  const words = evidence.filter((kind) => kind !== status).map((kind) => EVIDENCE_WORDS[kind]);
+  return words.length === 0 ? "" : `: ${words.join(", ")}`;
 }
 
 function describeWait({ client, count, from, until }: Hold["waits"][number]): string {

@@ -124,12 +124,13 @@ function Moment({ list, at }: { readonly list: HoldList; readonly at: number }):
   const found = findHoldsAt(list, at);
   const shown = found.length > 0 ? found : list.holds.filter(({ startedAt }) => startedAt <= at).slice(0, 1);
   const isGap = list.gaps.some(({ from, until }) => from <= at && at < until);
+  const presence = at > (found[0]?.endedAt ?? at) ? "ended, but not yet released" : "held";
   const absence = isGap ? "unknown, because no console was running" : "no hold recorded";
   return (
     <section aria-label="Chosen time" className="rounded-lg bg-bg px-3 py-1.5 text-[13px]">
       <p>
         <b className="font-semibold">
-          At <ClockTime at={at} />: {[absence, "held"][found.length] ?? `${found.length} holders`}.
+          At <ClockTime at={at} />: {[absence, presence][found.length] ?? `${found.length} holders`}.
         </b>
         {found.length === 0 && shown.length > 0 && " The previous hold:"}
       </p>

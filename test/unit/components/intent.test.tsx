@@ -8,20 +8,22 @@ import { PatternPanel } from "@/components/overview/pattern-panel";
 import { EditRuleButton } from "@/components/rules/rule-buttons";
 import type { LockDetail, Rule, RulePreview } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
-import { causeOf, clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
+import { causeList, causeOf, clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 afterEach(() => void toast.dismiss());
 
 const SETTINGS = { kind: "locks", expectedHoldMs: 5000, runbookUrl: "https://wiki.example.com/jobs" } as const;
 const RULE: Rule = { id: "r1", pattern: "jobs:*", author: "ann", time: 1, ...SETTINGS };
-const EXPIRING = causeOf({ kind: "expiring", severity: "warning", names: "jobs:*", locks: 0, items: [] });
+const ITEM = { id: "jobs%3A1", resource: "jobs:1", fingerprint: null };
+const EXPIRING = causeOf({ kind: "expiring", severity: "warning", names: "jobs:*", items: [ITEM] });
 
 /** @returns the bodies of the saved rules */
 function serve(preview: Partial<RulePreview>, lock?: LockDetail): () => unknown[] {
   const requests = stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /locks/job": () => [lock],
+    "GET /causes": () => [causeList([EXPIRING])],
     "GET /rules/preview": () => [
       { confirmed: 1, possible: 0, examples: [], replaces: null, warnings: [], notes: [], ...preview },
     ],
@@ -44,6 +46,15 @@ it("a free lock shows why it is expiring, and one click saves a rule for its exa
   await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:\\[1\\]", intent: "expire", ...SETTINGS }]));
 });
 
+it("on a lock whose whole pattern is expiring, the rule is for the pattern", async () => {
+  const evidence = [{ kind: "expiring", text: "9 of the last 90 holds of jobs:* expired.", numbers: {} } as const];
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: ITEM.resource }), { id: ITEM.id, evidence });
+  const listSaved = serve({}, lock);
+  show(<LockView id="job" resource={lock.resource} variant="page" />);
+  await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
+  await waitFor(() => expect(listSaved()).toMatchObject([{ pattern: "jobs:*", intent: "expire" }]));
+});
+
 it("a blocking lock can be declared a leader's", async () => {
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), {
     status: "blocking",
@@ -60,7 +71,7 @@ it("the answer to a pattern's issue merges into its rule, and Undo restores that
   expect(getSeriesPattern(EXPIRING)).toBe("jobs:*");
   show(
     <>
-      <PatternPanel cause={EXPIRING} pattern="jobs:*" />
+      <PatternPanel cause={EXPIRING} pattern="jobs:*" example={ITEM} />
       <Toaster />
     </>,
   );
@@ -75,7 +86,7 @@ it("the answer to a pattern's issue merges into its rule, and Undo restores that
 
 it("a new rule whose preview warns is not saved before a review", async () => {
   const listSaved = serve({ warnings: ["Matches keys that do not look like locks."] });
-  show(<PatternPanel cause={EXPIRING} pattern="jobs:*" />);
+  show(<PatternPanel cause={EXPIRING} pattern="jobs:*" example={ITEM} />);
   await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
   await screen.findByText("Matches keys that do not look like locks.");
   expect(screen.getByLabelText<HTMLSelectElement>("Intent (optional)").value).toBe("expire");

@@ -78,6 +78,7 @@ describe("the holds on a lock's page", () => {
 
   it.each([
     [18, /: held\..*PID 1 on/],
+    [16.5, /: ended, but not yet released\./],
     [15.5, /: 2 holders\./],
     [12, /: no hold recorded\. The previous hold:.*PID 2 on/],
     [5, /: unknown, because no console was running\./],
