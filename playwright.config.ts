@@ -11,10 +11,18 @@ process.env.CHROMIUM_PATH ||= await ensureChromium(import.meta.dirname);
 const LONG_FILES =
   /(bulk|clients|clusters|content-policy|lab|login|many-locks|overview|palette|proxy|shared-record|single-server|single-sign-on)\.spec/;
 
+/** Waits for three minutes, so it starts first, in an additional worker. */
+const WAITING_FILE = "proxy.spec.ts";
+
+/** Tests tagged @soak are longer in `npm run soak`: see test/support/soak.ts. */
+const SOAK_TESTS = [LONG_FILES, /@soak/, /@long/];
+
+/** One more than a build server has cores, since some tests mostly wait. Each has a browser, and a console with five redis-servers. */
+const WORKERS = 3;
+
 export default defineConfig({
   testDir: "test/e2e",
-  // One more than a build server has cores, since some tests mostly wait. Each has a browser, and a console with five redis-servers.
-  workers: 3,
+  workers: WORKERS + 1,
   fullyParallel: false,
   timeout: 330_000,
   // A limit for a busy machine, not a measure of speed.
@@ -27,8 +35,8 @@ export default defineConfig({
     screenshot: "only-on-failure",
   },
   projects: [
-    { name: "browser", grepInvert: [LONG_FILES, /@long/] },
-    // Tests tagged @soak are longer here: see test/support/soak.ts.
-    { name: "soak", grep: [LONG_FILES, /@soak/, /@long/] },
+    { name: "browser", grepInvert: [LONG_FILES, /@long/], workers: WORKERS },
+    { name: "soak-waiting", grep: SOAK_TESTS, testMatch: WAITING_FILE },
+    { name: "soak", grep: SOAK_TESTS, testIgnore: WAITING_FILE, workers: WORKERS },
   ],
 });

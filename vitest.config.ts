@@ -35,16 +35,55 @@ const ISOLATED = [
   "test/unit/engine/redis/silence-watch.test.ts",
 ];
 
+/**
+ * Soak files that keep a core busy, or that fail when others do. Two run at a time, in this order. The first occupies every core for five
+ * minutes, so the next three are files that mostly wait and take as long together. Those that need a quiet machine come last.
+ */
+const HEAVY = [
+  "test/soak/company-load.test.ts",
+  "test/soak/history-memory.test.ts",
+  "test/soak/alerts-clock.test.ts",
+  "test/soak/alerts-nodes.test.ts",
+  "test/soak/random-faults.test.ts",
+  "test/soak/random-inputs.test.ts",
+  "test/soak/scorecard.test.ts",
+  "test/soak/mutants.test.ts",
+  "test/soak/shrinking.test.ts",
+  "test/soak/other-servers.test.ts",
+  "test/soak/package-runtimes.test.ts",
+  "test/unit/setup/package.test.ts",
+  "test/soak/deploy.test.ts",
+  "test/soak/package.test.ts",
+  "test/soak/lab-scenarios.test.ts",
+  "test/soak/alert-storms.test.ts",
+  "test/soak/memory-limits.test.ts",
+  "test/soak/mirror-faults.test.ts",
+  "test/soak/stream-load.test.ts",
+  "test/soak/possible-lock-alerts.test.ts",
+  "test/soak/garbage.test.ts",
+];
+
+/** The other soak files that take about a minute or more, longest first. One that started late would run alone at the end. */
+const LONGEST = [
+  "test/soak/advice-safety.test.ts",
+  "test/soak/parity.test.ts",
+  "test/soak/fault-checker.test.ts",
+  "test/soak/client-status.test.ts",
+];
+
 /** Files that mostly wait for fixed periods of the product. */
 const WAITING = /(api-sentinel|master-hung|alerts|verdict-replica)\.test/;
 
-/** Puts each of these files between some that need the processor. All at once would leave it idle. */
+/** Starts with the files that have an order, and puts each waiting file between some that need the processor. All at once would leave it idle. */
 class Mixed extends BaseSequencer {
   override async sort(files: TestSpecification[]) {
     const sorted = await super.sort(files);
-    const waiting = sorted.filter(({ moduleId }) => WAITING.test(moduleId));
-    const busy = sorted.filter((file) => !waiting.includes(file));
-    return [...busy.flatMap((file, index) => (index % 3 === 0 ? [...waiting.splice(0, 1), file] : file)), ...waiting];
+    const first = [...HEAVY, ...LONGEST].flatMap((path) => sorted.filter(({ moduleId }) => moduleId.endsWith(path)));
+    const rest = sorted.filter((file) => !first.includes(file));
+    const waiting = rest.filter(({ moduleId }) => WAITING.test(moduleId));
+    const busy = rest.filter((file) => !waiting.includes(file));
+    const mixed = busy.flatMap((file, index) => (index % 3 === 0 ? [...waiting.splice(0, 1), file] : file));
+    return [...first, ...mixed, ...waiting];
   }
 }
 
@@ -118,11 +157,25 @@ export default defineConfig({
           // Long tests on real redis-servers, which `npm test` leaves to `npm run soak`.
           name: "soak",
           include: ["test/soak/**/*.test.ts", ...SLOW],
+          exclude: HEAVY,
+          environment: "node",
+          testTimeout: 600_000,
+          hookTimeout: 60_000,
+          // Each uses about a quarter of a core.
+          maxWorkers: 5,
+          sequence: { groupOrder: 3 },
+        },
+      },
+      {
+        resolve: { alias },
+        test: {
+          name: "soak-heavy",
+          include: HEAVY,
           environment: "node",
           testTimeout: 600_000,
           hookTimeout: 60_000,
           maxWorkers: 2,
-          sequence: { groupOrder: 3 },
+          sequence: { groupOrder: 5 },
         },
       },
     ],

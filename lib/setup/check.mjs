@@ -49,8 +49,7 @@ export function runTests(root, prepareBrowser) {
  */
 export function runSoak(root, prepareBrowser) {
   const steps = (tools, problem) => [
-    // `SOAK` also makes the random tests of `unit` long.
-    vitest(tools, "soak", ["unit", "soak"]),
+    vitest(tools, "soak", ["soak", "soak-heavy"]),
     browserTests(tools, "soak", problem),
   ];
   return runWithBrowser(root, prepareBrowser, steps, { SOAK: "1" });
@@ -153,7 +152,7 @@ function browserTests({ node, report }, project, problem) {
     return { name, run, note: problem.split("\n")[0] };
   }
   const run = async () => {
-    const args = ["test", `--project=${project}`, "--reporter=list,json"];
+    const args = ["test", `--project=${project}*`, "--reporter=list,json"];
     const code = await node("@playwright/test/cli.js", args, { PLAYWRIGHT_JSON_OUTPUT_FILE: report("browser") });
     return resultOfPlaywright(readReport(report("browser")), code);
   };

@@ -1,0 +1,5 @@
+// The same properties, with many more random inputs.
+import "../unit/engine/redis/node-url.test";
+import "../unit/locks/advice.test";
+import "../unit/locks/all-pages.test";
+import "../unit/locks/lock-rows.test";
