@@ -131,10 +131,14 @@ export function isSameHold(one: Span, other: Span): boolean {
   return one.fingerprint === other.fingerprint && (isWithin(one, other) || isWithin(other, one));
 }
 
-/** The stored holds of a lock together with those in memory, which are more recent. Oldest first. */
+/** The stored holds of a lock together with those in memory, which are more recent, unless another console saw how one ended. Oldest first. */
 export function mergeHolds(stored: readonly HoldRecord[], recent: readonly HoldRecord[]): HoldRecord[] {
-  const older = stored.filter((hold) => !recent.some((other) => isSameHold(hold, other))).map(closeAsUnknown);
-  return [...older, ...recent].sort((a, b) => a.startedAt - b.startedAt);
+  const isAmong = (hold: HoldRecord, others: readonly HoldRecord[]): boolean =>
+    others.some((other) => isSameHold(hold, other));
+  const ended = stored.filter(({ end }) => end !== null && end !== "unknown");
+  const kept = recent.filter((hold) => hold.end !== "unknown" || !isAmong(hold, ended));
+  const older = stored.filter((hold) => !isAmong(hold, kept)).map(closeAsUnknown);
+  return [...older, ...kept].sort((a, b) => a.startedAt - b.startedAt);
 }
 
 /** The fields that the API returns. */

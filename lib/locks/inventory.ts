@@ -157,6 +157,7 @@ export class Inventory {
       if (this.clients.records.clients.size > 0) states = await this.#readLock(resource);
     }
     const earlier = await stored;
+    this.#resumeStoredHold(resource, states);
     if (monitor.isOpen && this.#mirror.patterns.keeps(resource, false)) monitor.publisher.publish([resource]);
     if (this.#options.waitsForStatus) monitor.updateWaits();
     const context = monitor.context();
@@ -176,6 +177,14 @@ export class Inventory {
       identityNote: notes.join(" ") || null,
       waiters: addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
     };
+  }
+
+  /** A command that reads one lock runs no loop, which would do this. */
+  #resumeStoredHold(resource: string, states: readonly NodeKeyState[]): void {
+    const last = this.#store.holds.list(resource).at(-1);
+    if (this.#monitor.isOpen || last?.end !== "unknown") return;
+    if (states.some(({ key }) => key?.fingerprint === last.fingerprint))
+      this.#store.judge(resource, states, this.#monitor.context(), true);
   }
 
   #mayOpen(reader: Reader, lock: LockState, states: readonly NodeKeyState[]): boolean {
@@ -261,7 +270,8 @@ export class Inventory {
 
   /** The holds of a confirmed lock that are in memory, oldest first, and the pattern that counts them. */
   async listHolds(resource: string): Promise<{ readonly holds: readonly HoldRecord[]; readonly pattern: string }> {
-    await this.#freshen();
+    if (this.#monitor.isOpen) await this.#freshen();
+    else this.#resumeStoredHold(resource, await this.#readLock(resource));
     const holds = this.#store.listHolds(resource, this.#monitor.context(), true);
     return { holds, pattern: holds.at(-1)?.pattern || this.#store.holds.patterns.find(resource) };
   }

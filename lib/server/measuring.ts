@@ -73,7 +73,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       },
     );
   };
-  let writeAdvice = async (): Promise<void> => undefined;
+  let unwrittenAdvice: (() => Promise<void>) | null = null;
   let isFlushQueued = false;
   const flush = (): void => {
     if (isFlushQueued) return;
@@ -83,7 +83,9 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       await notePause();
       await measurements.flush();
       await spool.flush();
-      await writeAdvice();
+      const advice = unwrittenAdvice;
+      await advice?.();
+      if (unwrittenAdvice === advice) unwrittenAdvice = null;
       await parts.recorder.flush();
     });
   };
@@ -96,7 +98,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       const { problemLocks, ...measurement } = measurementOf(parts);
       measurements.observe(measurement);
       const advised = problemLocks.map((lock) => ({ lock, advice: parts.inventory.adviseListed(lock) }));
-      writeAdvice = () => writeCurrentAdvice(parts.store, measurement.at, advised);
+      unwrittenAdvice = () => writeCurrentAdvice(parts.store, measurement.at, advised);
     } catch (error) {
       log("error", "A measurement for the history failed.", {}, error);
     }

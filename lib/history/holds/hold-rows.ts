@@ -1,7 +1,7 @@
 // The table `holds`: one row for each stored hold.
 
 import { hash } from "node:crypto";
-import type { Transaction } from "kysely";
+import { sql, type Transaction } from "kysely";
 import { createHold, type HoldRecord, isSameHold, shiftHold } from "@/lib/contract";
 import { addRows, type Store, type Tables } from "@/lib/database";
 
@@ -122,17 +122,15 @@ export async function readRecentHolds({ database, owner }: Store): Promise<HoldR
     .limit(LASTING_MAX)
     .execute();
   // One step in the index for each pattern: DISTINCT would read all rows.
-  for (let [pattern, count] = ["", 0]; count < PATTERNS_READ_MAX; count += 1) {
-    const next = await holds
-      .select("pattern")
-      .where("pattern", ">", pattern)
-      .orderBy("pattern")
-      .limit(1)
-      .executeTakeFirst();
-    if (next === undefined) break;
-    pattern = next.pattern;
-    rows.push(...(await latest.where("pattern", "=", pattern).limit(HOLDS_PER_PATTERN).execute()));
-  }
+  const first = sql`SELECT min(pattern) FROM ${sql.table("holds")} WHERE cluster = ${owner.cluster}`;
+  const patterns = await sql<{ name: string | null }>`
+    WITH RECURSIVE found(name) AS (
+      ${first} UNION ALL SELECT (${first} AND pattern > found.name) FROM found WHERE found.name IS NOT NULL
+    ) SELECT name FROM found LIMIT ${sql.lit(PATTERNS_READ_MAX)}`.execute(database);
+  const parts = patterns.rows.map(
+    ({ name }) => sql`SELECT * FROM ${latest.where("pattern", "=", name ?? "").limit(HOLDS_PER_PATTERN)} AS part`,
+  );
+  rows.push(...(await sql<Tables["holds"]>`${sql.join(parts, sql` UNION ALL `)}`.execute(database)).rows);
   const unique = new Map(rows.map((row) => [`${row.resource_hash} ${row.started_at}`, row]));
   return [...unique.values()].map(decodeHold).sort((a, b) => a.startedAt - b.startedAt);
 }

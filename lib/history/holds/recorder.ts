@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type HoldChanges, OTHER_PATTERNS } from "@/lib/contract";
-import type { Store } from "@/lib/database";
+import { isCausedByRow, type Store } from "@/lib/database";
 import { addFigures, addHold, createFigures, type Figures } from "./figures";
 import { encodeHold, type HoldRow, lockHolds, writeHolds } from "./hold-rows";
 import { addSlice, createSlice, type Slice, writeSlices } from "./stats-rows";
@@ -99,7 +99,7 @@ export class HoldRecorder {
     const isFinal = isLast && last === this.#pending.at(-1);
     this.#sent = Math.max(this.#sent, last.number);
     let [isDone, isWriter] = [(batch: Batch): boolean => batch.number <= last.number, true];
-    await this.#store.write(async (transaction) => {
+    const written = this.#store.write(async (transaction) => {
       const { cluster } = this.#store.owner;
       const writer: Writer | null = JSON.parse(await lockHolds(transaction, cluster));
       const ageMs = Date.now() - (writer?.until ?? 0);
@@ -132,6 +132,8 @@ export class HoldRecorder {
       } satisfies Writer);
       await transaction.updateTable("store_values").set({ value }).where("name", "=", `holds ${cluster}`).execute();
     });
+    // A row that the database will never accept must not block all later ones.
+    await written.catch((error: unknown) => (isCausedByRow(error) ? undefined : Promise.reject(error)));
     this.#pending = this.#pending.filter((batch) => !isDone(batch));
     return isWriter;
   }

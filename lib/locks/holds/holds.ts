@@ -31,6 +31,7 @@ const ENTRIES_MAX = 10;
 /** A hold is counted this long after its end, when an operator's action and the fate of its holder are known. One that lasts is stored then. */
 const SETTLE_MS = 2500;
 const SETTLING_MAX = 200_000;
+const SETTLED_AT_ONCE = 10_000;
 /** An action is recorded after its effect was read. An end that is further from it has another cause. */
 const RECORD_LATE_MS = 5000;
 /** A holder that dies within this time of its process's start has crashed, rather than been replaced. */
@@ -129,8 +130,7 @@ export class Holds {
       const gone = seen.describeDisappearance();
       // The holder that a scan found may have had the lock for a long time.
       const isKnown = gone.isKnown && (!seen.isFound || gone.mayBeLost) && seen.verdict !== "possibly_held";
-      this.#end(before, { ...gone, isKnown }, seen.isRevoked ? "revoked" : undefined);
-      this.#retire(before);
+      this.#retire(before, { ...gone, isKnown }, seen.isRevoked ? "revoked" : undefined);
     }
     const followed = this.#resume(resource, seen) ?? this.#begin(resource, seen, isHandedOver);
     this.#current.set(resource, followed);
@@ -146,8 +146,7 @@ export class Holds {
     if (gone.now - (hold.verdicts.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < MOMENT_MS)
       hold.verdicts = hold.verdicts.slice(0, -1);
     hold.isHidden = isHidden;
-    this.#end(followed, isHidden ? { ...gone, isKnown: false } : gone);
-    this.#retire(followed);
+    this.#retire(followed, isHidden ? { ...gone, isKnown: false } : gone);
     return hold.end;
   }
 
@@ -244,6 +243,7 @@ export class Holds {
       const current = this.#current.get(resource);
       // Found before the database was available: the next reading resumes the stored hold instead.
       if (stored.end === null && current?.hold.fingerprint === stored.fingerprint && !current.hold.isStartExact) {
+        Object.assign(current.hold, closeAsUnknown(current.hold));
         this.#current.delete(resource);
         due.push(resource);
       } else if (this.list(resource).some((hold) => isSameHold(hold, stored))) continue;
@@ -262,7 +262,7 @@ export class Holds {
 
   /** Counts the holds that have ended a while ago. Call it at intervals. @param isLast also the others */
   settle(now: number, isLast = false): void {
-    const waiting = isLast ? -1 : this.#settling.findIndex(({ at }) => at > now);
+    const waiting = this.#settling.findIndex(({ at }, index) => index === SETTLED_AT_ONCE || (at > now && !isLast));
     for (const { followed } of this.#settling.splice(0, waiting === -1 ? this.#settling.length : waiting)) {
       const { hold } = followed;
       if (hold.endedAt === null) this.#offer(followed, now);
@@ -385,8 +385,9 @@ export class Holds {
       followed.isShortened =
         !isRenewed && (followed.isShortened || (isEarlier && seen.hasSameKeys && verdict === followed.verdict));
       hold.expiresAt = seen.expiresAt;
-      hold.seenAt = at;
+      hold.ttlMs ??= ttlMs;
     }
+    if (hold.end === null && (hasQuorum || isHeld(followed.verdict) || hold.kind !== "hold")) hold.seenAt = at;
     followed.renewalTimes = this.#intervals.after(hold.resource, followed.renewalTimes, { ...seen, isRenewed });
     // An acquire reaches one node after another.
     if (votes > hold.firstVotes && at - hold.firstSeenAt < MOMENT_MS && hold.renewals === 0)
@@ -412,9 +413,11 @@ export class Holds {
     this.#settleLater(followed, gone.now);
   }
 
-  #retire(followed: Followed): void {
+  #retire(followed: Followed, gone: Disappearance, cause?: "revoked"): void {
     const { hold } = followed;
-    this.#closeCondition(followed, Math.max(hold.seenAt, hold.verdicts.at(-1)?.at ?? hold.seenAt));
+    const endsNow = hold.end === null && gone.isKnown;
+    this.#end(followed, gone, cause);
+    this.#closeCondition(followed, endsNow ? hold.seenAt : gone.now);
     this.#current.delete(hold.resource);
     followed.renewalTimes = null;
     this.#addEnded(followed);
