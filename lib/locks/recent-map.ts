@@ -5,11 +5,15 @@
  */
 export class RecentMap<Value> {
   readonly #half: number;
+  readonly #weigh: (value: Value) => number;
   #young = new Map<string, Value>();
+  #youngWeight = 0;
   #old: ReadonlyMap<string, Value> = new Map();
 
-  constructor(max: number) {
+  /** @param weigh how many entries a value counts as */
+  constructor(max: number, weigh: (value: Value) => number = () => 1) {
     this.#half = Math.ceil(max / 2);
+    this.#weigh = weigh;
   }
 
   get(key: string): Value | undefined {
@@ -18,8 +22,11 @@ export class RecentMap<Value> {
 
   /** Also marks the entry as recent. */
   set(key: string, value: Value): void {
+    const before = this.#young.get(key);
     this.#young.set(key, value);
-    if (this.#young.size < this.#half) return;
+    this.#youngWeight += this.#weigh(value) - (before === undefined ? 0 : this.#weigh(before));
+    if (this.#youngWeight < this.#half) return;
+    this.#youngWeight = 0;
     this.#old = this.#young;
     this.#young = new Map();
   }

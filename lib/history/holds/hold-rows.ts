@@ -12,7 +12,7 @@ const PATTERNS_READ_MAX = 400;
 const HOLDS_PER_PATTERN = 100;
 /** Holds that lasted were written at most this long before the last one. */
 const LASTING_WITHIN_MS = 3 * 60_000;
-const LASTING_MAX = 10_000;
+const LASTING_MAX = 2500;
 
 const DEFAULTS = new Map(Object.entries(createHold("", null, 0)).map(([name, value]) => [name, JSON.stringify(value)]));
 

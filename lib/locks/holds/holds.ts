@@ -23,9 +23,10 @@ import { type RenewalTimes, type Unrenewed, UsualIntervals } from "./renewal-tim
 import { Series } from "./series";
 import { MOMENT_MS } from "./timeline";
 
-/** Names whose ended holds stay in memory; the least recently changed is removed first. */
-const NAMES_MAX = 5000;
-const ENDED_PER_NAME_MAX = 25;
+/** Ended holds that stay in memory, of names that were always released and of the others. The least recently changed name goes first. */
+const RELEASED_MAX = 4000;
+const TROUBLED_MAX = 10_000;
+const ENDED_PER_NAME_MAX = 12;
 /** The latest entries of each list in a hold. */
 const ENTRIES_MAX = 10;
 /** A hold is counted this long after its end, when an operator's action and the fate of its holder are known. One that lasts is stored then. */
@@ -89,8 +90,9 @@ export class Holds {
   readonly patterns = new HoldPatterns();
   /** One for each listed lock. It has ended already if only keys without a quorum remain. */
   readonly #current = new Map<string, Followed>();
-  /** Oldest first. */
-  readonly #ended = new RecentMap<readonly Followed[]>(NAMES_MAX);
+  /** Oldest first. Kept apart, so that a stream of ordinary locks does not push out those that a series or a late report is about. */
+  readonly #released = new RecentMap<readonly Followed[]>(RELEASED_MAX, ({ length }) => length);
+  readonly #troubled = new RecentMap<readonly Followed[]>(TROUBLED_MAX, ({ length }) => length + 1);
   readonly #baselines: Baselines;
   readonly #intervals = new UsualIntervals();
   #settling: { readonly followed: Followed; readonly at: number }[] = [];
@@ -238,7 +240,8 @@ export class Holds {
   /** Continues from stored holds. @param holds oldest first @returns the listed locks to assess again */
   restore(holds: readonly HoldRecord[], now: number): string[] {
     const due: string[] = [];
-    for (const stored of holds) {
+    // Those that last come last, since they must stay in memory until their locks are read.
+    for (const stored of holds.toSorted((a, b) => Number(a.end === null) - Number(b.end === null))) {
       const { resource } = stored;
       const current = this.#current.get(resource);
       // Found before the database was available: the next reading resumes the stored hold instead.
@@ -340,7 +343,7 @@ export class Holds {
 
   /** The hold from before an outage or a restart of the console, if the lock still has its token. */
   #resume(resource: string, seen: Observation): Followed | undefined {
-    const ended = this.#ended.get(resource);
+    const ended = this.#troubled.get(resource);
     const followed = ended?.findLast(({ hold }) => hold.kind === "hold" || hold.fingerprint === seen.fingerprint);
     if (ended === undefined || followed === undefined) return undefined;
     const { hold } = followed;
@@ -348,7 +351,7 @@ export class Holds {
     const isSameKey = seen.isUnique || (seen.isFound && Math.abs(movedMs) < MOMENT_MS);
     if (hold.end !== "unknown" || hold.kind === "unseen" || hold.fingerprint !== seen.fingerprint || !isSameKey)
       return undefined;
-    this.#ended.set(
+    this.#troubled.set(
       resource,
       ended.filter((each) => each !== followed),
     );
@@ -435,13 +438,18 @@ export class Holds {
   }
 
   #addEnded(followed: Followed): void {
-    const { resource } = followed.hold;
-    const ended = [...(this.#ended.get(resource) ?? []), followed].sort((a, b) => a.hold.startedAt - b.hold.startedAt);
-    this.#ended.set(resource, ended.slice(-ENDED_PER_NAME_MAX));
+    const { resource, end } = followed.hold;
+    const ended = [...this.#listEnded(resource), followed].sort((a, b) => a.hold.startedAt - b.hold.startedAt);
+    const isTroubled = end !== "released" || this.#troubled.get(resource) !== undefined;
+    (isTroubled ? this.#troubled : this.#released).set(resource, ended.slice(-ENDED_PER_NAME_MAX));
+  }
+
+  #listEnded(resource: string): readonly Followed[] {
+    return this.#troubled.get(resource) ?? this.#released.get(resource) ?? [];
   }
 
   #listFollowed(resource: string): readonly Followed[] {
-    const [ended = [], current] = [this.#ended.get(resource), this.#current.get(resource)];
+    const [ended, current] = [this.#listEnded(resource), this.#current.get(resource)];
     return current === undefined ? ended : [...ended, current];
   }
 }

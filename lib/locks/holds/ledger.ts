@@ -5,8 +5,9 @@ import { HoldBudget, type HoldClass } from "./budget";
 const ENDED_MAX = 50_000;
 const CHANGED_MAX = 10_000;
 const PERIODS_MAX = 500;
-/** A stored hold that lasts is written again at this interval. */
+/** A stored hold that lasts is written again at this interval, up to this many. */
 const REFRESH_MS = 60_000;
+const LASTING_MAX = 2500;
 
 type Condition = Hold["conditions"][number];
 
@@ -57,7 +58,7 @@ export class HoldLedger {
   take(now: number, epochOffsetMs: number, isLast = false): HoldChanges {
     for (const [hold, writtenAt] of this.#lasting) if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(hold);
     const stored = [...this.#changed].map((hold) => {
-      if (hold.end === null && (this.#lasting.has(hold) || this.#lasting.size < CHANGED_MAX))
+      if (hold.end === null && (this.#lasting.has(hold) || this.#lasting.size < LASTING_MAX))
         this.#lasting.set(hold, now);
       else this.#lasting.delete(hold);
       const isNotable = this.#offers.get(hold) === "notable stored";

@@ -1,4 +1,4 @@
-import { type AuditEntry, type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
+import { type AuditEntry, type DoubleHolder, isPossibleOverlap, setBounded } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../recent-map";
 import { type Causes, fatesOf, isUnreleased, leadingCause } from "./fates";
@@ -125,9 +125,7 @@ export class IncidentWatch {
     if (lost.next !== null && isActiveAfterTakeover(lost.fingerprint, before, now.states)) lost.activeAt ??= now.readAt;
     lost.add(now);
     if (lost.isWhole) this.#lostTokens.delete(resource);
-    else this.#lostTokens.set(resource, lost);
-    const [oldest] = this.#lostTokens.keys();
-    if (this.#lostTokens.size > LOST_TOKENS_MAX && oldest !== undefined) this.#lostTokens.delete(oldest);
+    else setBounded(this.#lostTokens, resource, lost, LOST_TOKENS_MAX);
   }
 
   /** Checks the nodes and reports incidents that are certain. @param now, readAt monotonic and epoch ms */

@@ -1,5 +1,6 @@
 import type { Clock, MonotonicMs } from "@/lib/engine/core";
 import type { ScanAnswer } from "@/lib/masters";
+import { sleep } from "../timing";
 import type { NodeColumn } from "./column";
 
 /** ended: every key was read. failed: the node became unreachable. void: the scan must start again. */
@@ -101,7 +102,7 @@ export class Scanner {
       step = cursor === null || restMs > 0 ? null : this.#ask(cursor, startedAt);
       onOthers(this.#column.take(answer.readings, sentAt, answer.skipped));
       if (cursor === null || step !== null) continue;
-      await this.#pause(restMs);
+      await sleep(this.#clock, restMs);
       step = this.#ask(cursor, startedAt);
     }
     if (!(await this.#column.readUnseen(startedAt))) return "failed";
@@ -125,10 +126,6 @@ export class Scanner {
     const seconds = Math.max(1, this.#clock.now() - this.#startedAt) / 1000;
     const keys = total ?? this.#looked;
     this.#keysPerSecond = Math.round(Math.min(this.#looked, Math.max(keys, 1)) / seconds);
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.#clock.schedule(delayMs, resolve));
   }
 }
 

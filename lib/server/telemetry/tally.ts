@@ -1,4 +1,4 @@
-import { type AuditEntry, INCIDENT_CAUSES, isPossibleOverlap } from "@/lib/contract";
+import { type AuditEntry, doubleHolderSchema, isPossibleOverlap } from "@/lib/contract";
 import type { EngineEvent } from "@/lib/engine/core";
 import type { IncidentWatch } from "@/lib/locks";
 import type { Series } from "./exposition";
@@ -29,7 +29,7 @@ export class Tally {
 
   constructor(watch: Pick<IncidentWatch, "onIncident">) {
     // Each series begins with 0: Prometheus computes no increase for the first value of a series.
-    for (const cause of INCIDENT_CAUSES) this.incidents.add({ cause }, 0);
+    for (const cause of doubleHolderSchema.shape.cause.shape.kind.options) this.incidents.add({ cause }, 0);
     for (const outcome of ["extended", "lost", "unknown"]) this.extensions.add({ outcome }, 0);
     this.possibleOverlaps.add({}, 0);
     watch.onIncident((incident) => {
