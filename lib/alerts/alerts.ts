@@ -254,11 +254,11 @@ export class Alerts {
       const snapshot = await this.#row.read();
       const before = snapshot.state;
       const isStored = snapshot.failure === null;
-      if (!isStored) this.#aloneUntil = performance.now() + MISSED_MAX * this.#everyMs;
       this.#latest = before;
       const messages = withResults(before.messages, results, Date.now());
       const state = change({ ...before, messages, mutes: this.#silenceTimers.selectRunning(before.mutes) }, isStored);
       if (!(await this.#row.save(snapshot, state))) continue;
+      if (!isStored) this.#aloneUntil = performance.now() + MISSED_MAX * this.#everyMs;
       if (state === null) return;
       this.#latest = state;
       this.#outbox.forget(results);
