@@ -4,7 +4,8 @@ import { TextWithDurations } from "../../ui/time-left";
 
 /** The server's advice, always with its check. */
 export function LockAdvice({ lock }: { readonly lock: LockDetail }) {
-  return <AdviceText advice={lock.advice} label={labelAdvice(lock.advice, lock)} />;
+  const holding = { intent: lock.holding?.intent ?? lock.rule?.intent };
+  return <AdviceText advice={lock.advice} label={labelAdvice(lock.advice, { ...lock, holding })} />;
 }
 
 export function AdviceText({ advice, label }: { readonly advice: Advice; readonly label: string }): ReactNode {

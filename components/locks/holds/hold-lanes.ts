@@ -63,11 +63,20 @@ export function foldLanes(lanes: readonly HolderLane[], max: number): readonly H
   return [...lanes.filter((lane) => !rest.includes(lane)), shared];
 }
 
-/** The times to draw. They leave out the part of the range whose holds were not listed, which would look free. */
-export function getDrawnRange({ holds, hasMore, readAt }: HoldList, requested: TimeRange | null): TimeRange {
+/**
+ * The times to draw. They leave out the part of the range whose holds were not listed, which would look free.
+ *
+ * @param isRelative a range such as "1h" also leaves out the time before a console ran
+ */
+export function getDrawnRange(
+  { holds, hasMore, gaps, readAt }: HoldList,
+  requested: TimeRange | null,
+  isRelative: boolean = false,
+): TimeRange {
   const first = holds.at(-1)?.startedAt ?? readAt;
   if (requested !== null) {
-    const from = hasMore ? Math.max(requested.from, first) : requested.from;
+    const unrecorded = gaps.find(({ from, until }) => isRelative && from <= requested.from && until <= first);
+    const from = Math.max(requested.from, hasMore ? first : (unrecorded?.until ?? 0));
     return { from, to: Math.max(from + 1, from < readAt ? Math.min(requested.to, readAt) : requested.to) };
   }
   const last = Math.max(first, ...holds.map(({ releasedAt, endedAt }) => releasedAt ?? endedAt ?? readAt));

@@ -64,7 +64,7 @@ export function HoldsChart({ list, range }: Props): ReactNode {
       <div className="relative pt-5 pr-3 [--label:6.5rem] [--note:0rem] md:[--label:12rem]">
         <div aria-hidden className="absolute inset-y-0 right-3 left-0">
           <div className={OVER_ALL_LANES}>
-            <TimeAxis scale={scale} count={isNarrow ? 3 : 8} />
+            <TimeAxis scale={scale} count={isNarrow ? 2 : 8} />
             {gaps.map((span) => (
               <Bar key={span.from} scale={scale} span={span} className="hatch top-5 bottom-0 opacity-60" />
             ))}

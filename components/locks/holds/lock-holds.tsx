@@ -18,8 +18,9 @@ const ZOOM_MS_MIN = 2000;
 
 /** Who held a lock and when, in the range that the URL names. @param id percent-encoded, as in `LockState` */
 export function LockHolds({ id }: { readonly id: string }): ReactNode {
+  const { name } = useRange();
   const state = useHolds(id, useRangeRequest());
-  const range = state.kind === "ready" ? getDrawnRange(state.data, state.data.range) : null;
+  const range = state.kind === "ready" ? getDrawnRange(state.data, state.data.range, name !== null) : null;
   const isEmpty = state.data?.range === null && state.data.holds.length === 0;
   return (
     <section aria-label="Holds" className="grid grid-cols-1 gap-1.5 border-line border-t px-4 py-3">
@@ -39,7 +40,7 @@ export function LockHolds({ id }: { readonly id: string }): ReactNode {
       ) : (
         <>
           {isEmpty || range === null ? (
-            <p className="text-mute">No holds recorded for this name. Only holds of confirmed locks are recorded.</p>
+            <p className="text-mute">No holds recorded for this name.</p>
           ) : (
             <Holds list={state.data} range={range} isCut={state.data.range !== null && state.data.hasMore} />
           )}

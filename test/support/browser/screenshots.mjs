@@ -103,6 +103,7 @@ try {
   await photograph(tab, "dialog-light", "/locks", openForceExpire);
   await photograph(tab, "lock-light", `/locks/${stuck}`);
   await photograph(tab, "clients-light", "/clients");
+  await photograph(tab, "holds-light", "/locks/newsletter%3Aweekly", (page) => page.getByRole("slider").click());
   await wait(TREND_MS);
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   await send("POST", "/api/v1/demonstration", { running: false });

@@ -34,13 +34,14 @@ function serve(preview: Partial<RulePreview>, lock?: LockDetail): () => unknown[
 
 it("a free lock shows why it is expiring, and one click saves a rule for its exact name that keeps the wider rule's settings", async () => {
   const lock = lockDetail(lockView("free", ["-", "-", "-", "-", "-"], { resource: "jobs:[1]" }), {
-    ...{ status: "expiring", severity: "warning", rule: RULE },
+    ...{ status: "free", severity: "warning", rule: RULE },
     evidence: [{ kind: "expiring", text: "9 of the last 10 holds expired.", numbers: {} }],
     advice: { action: "investigate", reason: "The TTL may be too short.", check: null },
   });
   const listSaved = serve({}, lock);
   show(<LockView id="job" resource={lock.resource} variant="page" />);
   await screen.findByText("9 of the last 10 holds expired.");
+  expect(screen.getByRole("region", { name: "Status" }).textContent).toContain("expiring");
   expect(screen.getByRole("region", { name: "Advice" }).textContent).toContain("The TTL may be too short.");
   await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
   await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:\\[1\\]", intent: "expire", ...SETTINGS }]));

@@ -54,6 +54,12 @@ describe("the lanes of a lock", () => {
     expect(getDrawnRange(cut, { from: ago(3600), to: NOW })).toEqual({ from: ago(20), to: NOW });
     expect(getDrawnRange(holdListOf([holdOf(7200, 7180)]), null).to).toBe(ago(7179));
   });
+
+  it("start a relative range where the record starts, and keep an entered one whole", () => {
+    const list = holdListOf([holdOf(20, 10)], { gaps: [{ from: ago(3600), until: ago(60) }] });
+    const hour = { from: ago(3600), to: NOW };
+    expect([true, false].map((isRelative) => getDrawnRange(list, hour, isRelative).from)).toEqual([ago(60), ago(3600)]);
+  });
 });
 
 describe("the holds on a lock's page", () => {
