@@ -57,7 +57,7 @@ test("a force-expired token that returns with its nodes is no new holder, and do
   await dataOf(act("settlement", "force-expire", ACTION), forceExpireAnswerSchema);
 
   const lock = await openClient().acquire(["settlement"], 30_000);
-  await until(async () => (await readTimeline("settlement")).includes("New holder"), "the successor");
+  await until(async () => (await readTimeline("settlement")).includes("Client: mailer"), "the successor");
   await lock.release();
   await untilVerdict("settlement", "free");
   await Promise.all(down.map((node) => node.restart()));
@@ -66,5 +66,5 @@ test("a force-expired token that returns with its nodes is no new holder, and do
   expect.soft(await readFollowUp("settlement")).toMatchObject({ taken: 1, firstAfterMs: expect.any(Number) });
   const timeline = await readTimeline("settlement");
   expect(timeline).not.toContain(`New holder ${FINGERPRINT}`);
-  expect(timeline).toMatch(/Changed from at risk to \w+\.\nEarlier token seen again, leftover/);
+  expect(timeline).toMatch(/Released or deleted before expiry\.\n(Changed from .*\n)?Earlier token seen again, leftover/);
 });

@@ -20,7 +20,7 @@ export interface Disappearance {
 
 /** How and when a hold ended. @param isShortened its holder shortened the TTL, which is how some libraries release */
 export function decideEnd(
-  { expiresAt, seenAt, startedAt }: HoldRecord,
+  { kind, expiresAt, seenAt, startedAt }: HoldRecord,
   { now, reportedAt, watchedUntil, isKnown, mayBeLost }: Disappearance,
   isShortened: boolean,
 ): { readonly end: NonNullable<HoldRecord["end"]>; readonly at: number } {
@@ -28,7 +28,7 @@ export function decideEnd(
   const goneAt = Math.max(startedAt, reportedAt ?? now);
   if (expiresAt === null || goneAt < expiresAt - EXPIRY_SPREAD_MS)
     return { end: mayBeLost ? "lost" : "released", at: goneAt };
-  if (isShortened) return { end: "released", at: expiresAt };
+  if (isShortened && kind === "hold") return { end: "released", at: expiresAt };
   const until = watchedUntil(expiresAt);
   return expiresAt - until > BLIND_MS_MAX
     ? { end: "unknown", at: Math.max(seenAt, until) }
