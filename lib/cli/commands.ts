@@ -3,6 +3,7 @@ import { acquire, extend, release } from "./commands/acquire";
 import { clients } from "./commands/clients";
 import { config } from "./commands/config";
 import { find } from "./commands/find";
+import { holds } from "./commands/holds";
 import { importAudit } from "./commands/import-audit";
 import { list } from "./commands/list";
 import { bootstrap, drain, nodes, undrain } from "./commands/nodes";
@@ -11,6 +12,7 @@ import { requestRelease } from "./commands/request-release";
 import { rules } from "./commands/rules";
 import { run } from "./commands/run";
 import { show, why } from "./commands/show";
+import { stats } from "./commands/stats";
 import { backup, restore } from "./commands/store";
 import { forceExpire, revoke } from "./commands/take-away";
 import { trace } from "./commands/trace";
@@ -23,6 +25,8 @@ export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   show,
   why,
   watch,
+  holds,
+  stats,
   clients,
   trace,
   acquire,

@@ -1,5 +1,5 @@
 import { formatDuration, readDuration } from "@/lib/contract";
-import { UsageError } from "./command";
+import { type Output, UsageError } from "./command";
 
 // What a terminal shows.
 
@@ -21,6 +21,11 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
       .join("  ")
       .trimEnd(),
   );
+}
+
+/** Prints nothing without rows. */
+export function printTable(header: readonly string[], rows: readonly string[][], output: Output): void {
+  if (rows.length > 0) for (const line of table([header, ...rows])) output.print(line);
 }
 
 /** @param ms null = no end known */

@@ -2,7 +2,7 @@ import type { ClientDetail, ClientList } from "@/lib/contract";
 import { formatClient, formatHolding } from "../client-text";
 import { type Command, EXIT, type Output } from "../command";
 import { formatName } from "../resource";
-import { plain, table, time } from "../text";
+import { plain, printTable, time } from "../text";
 import { readingDone, reportGaps } from "./list";
 
 export const clients: Command = {
@@ -44,8 +44,4 @@ function printClient(client: ClientDetail, output: Output): void {
   if (held.length < client.holds) output.note(`${held.length} of ${client.holds} locks`);
   const awaited = client.awaited.map((lock) => [formatName(lock.resource), time(lock.waitingMs), lock.label ?? ""]);
   printTable(["WAITS FOR", "WAITING", "LABEL"], awaited, output);
-}
-
-function printTable(header: readonly string[], rows: readonly string[][], output: Output): void {
-  if (rows.length > 0) for (const line of table([header, ...rows])) output.print(line);
 }

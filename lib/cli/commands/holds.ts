@@ -1,0 +1,59 @@
+import { type Hold, type HoldList, resourceIdOf } from "@/lib/contract";
+import { type Command, EXIT, type Output } from "../command";
+import { resourceOf } from "../resource";
+import { plain, printTable, time } from "../text";
+import { formatMoment, rangeOptions, readRange } from "../time-range";
+
+export const holds: Command = {
+  isRead: true,
+  takes: "NAME",
+  summary: "List who held a lock, for how long, and how each hold ended, as a console has recorded it.",
+  options: {
+    ...rangeOptions("the latest holds"),
+    limit: { type: "string", takes: "N", help: "maximum number of holds (default: 200, at most 1000)" },
+  },
+  async run({ words, values, output }, session) {
+    const answer = await session.call("GET /locks/{id}/holds", {
+      params: { id: resourceIdOf(resourceOf(words[0])) },
+      query: { ...readRange(values), limit: values.limit },
+    });
+    output.answer(answer, () => printHolds(answer, output));
+    for (const note of answer.notes) output.note(plain(note));
+    return answer.holds.length === 0 && answer.gaps.length > 0 ? EXIT.unknown : EXIT.done;
+  },
+};
+
+function printHolds({ holds, hasMore, gaps, readAt }: HoldList, output: Output): void {
+  const rows = holds.map((hold) => [
+    `${hold.isStartExact ? "" : "before "}${formatMoment(hold.startedAt)}`,
+    formatLength(hold, readAt),
+    hold.end === null ? "still held" : hold.end === "force_expired" ? "force-expired" : hold.end,
+    hold.fingerprint ?? "-",
+    hold.client === null ? (hold.label ?? "-") : `${hold.client.name} on ${hold.client.host}, PID ${hold.client.pid}`,
+    `${hold.renewals}`,
+    listEvents(hold).join("; "),
+  ]);
+  printTable(["STARTED", "HELD", "END", "HOLDER", "PROCESS", "RENEWALS", "EVENTS"], rows, output);
+  if (holds.length === 0) output.note("No holds were recorded for this exact name.");
+  if (hasMore) output.note("There are older holds: raise --limit, or set --to.");
+  for (const { from, until } of gaps)
+    output.note(`No console was observing from ${formatMoment(from)} to ${formatMoment(until)}.`);
+}
+
+function formatLength({ startedAt, isStartExact, endedAt, end }: Hold, readAt: number): string {
+  const length = time(Math.max(0, (endedAt ?? readAt) - startedAt));
+  return isStartExact && end !== "unknown" ? length : `at least ${length}`;
+}
+
+function listEvents({ endedAt, releasedAt, holderLostAt, waits, conditions, actions }: Hold): string[] {
+  const lateMs = releasedAt === null || endedAt === null ? null : releasedAt - endedAt;
+  const longestWaitMs = Math.max(0, ...waits.map(({ from, until }) => until - from));
+  const evidence = new Set(conditions.flatMap(({ evidence }) => evidence));
+  return [
+    lateMs !== null && lateMs > 0 && `released ${time(lateMs)} late`,
+    holderLostAt !== null && `holder disconnected at ${formatMoment(holderLostAt)}`,
+    longestWaitMs > 0 && `others waited up to ${time(longestWaitMs)}`,
+    evidence.size > 0 && [...evidence].join(),
+    ...actions.map(({ action, actor }) => `${action.replaceAll("_", "-")} by ${actor}`),
+  ].filter((event) => event !== false);
+}

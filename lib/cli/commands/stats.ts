@@ -1,0 +1,76 @@
+import { type PatternStats, readableKey, type Stats } from "@/lib/contract";
+import { type Command, EXIT, type Output, UsageError } from "../command";
+import { formatName } from "../resource";
+import { plain, printTable, time } from "../text";
+import { formatMoment, rangeOptions, readRange } from "../time-range";
+
+/** Unknown waiting comes after none. */
+const SORTS = new Map<unknown, (row: PatternStats) => number>([
+  ["waiting", ({ waitMs }) => waitMs ?? -1],
+  ["holds", ({ holds }) => holds],
+  ["expired", ({ expired }) => expired],
+]);
+
+export const stats: Command = {
+  isRead: true,
+  summary: "Rank name patterns by waiting, holds or expiries, as a console has recorded them.",
+  options: {
+    ...rangeOptions("1h"),
+    pattern: { type: "string", takes: "PATTERN", help: "one pattern of the table, with its holders and examples" },
+    sort: { type: "string", takes: "COLUMN", help: "waiting, holds or expired (default: waiting)" },
+  },
+  async run({ values, output }, session) {
+    const rank = SORTS.get(values.sort ?? "waiting");
+    if (rank === undefined) throw new UsageError("--sort must be waiting, holds or expired.");
+    const pattern = typeof values.pattern === "string" ? values.pattern : undefined;
+    const found = await session.call("GET /stats", { query: { ...readRange(values), pattern } });
+    const answer = { ...found, patterns: found.patterns.toSorted((a, b) => rank(b) - rank(a)) };
+    output.answer(answer, () => printStats(answer, pattern, output));
+    for (const note of answer.notes) output.note(plain(note));
+    return answer.patterns.length === 0 && answer.observed.length === 0 ? EXIT.unknown : EXIT.done;
+  },
+};
+
+function printStats({ from, to, observed, patterns }: Stats, pattern: string | undefined, output: Output): void {
+  const rows = patterns.map(({ pattern, waitMs, holds, expired, holdMs, ttlMs, holders }) => [
+    readableKey(pattern),
+    time(waitMs),
+    `${holds}`,
+    `${expired}`,
+    time(holdMs.p50),
+    time(holdMs.p99),
+    ttlMs === null ? "-" : time(ttlMs),
+    holders[0]?.name ?? "unknown",
+  ]);
+  printTable(["PATTERN", "WAITING", "HOLDS", "EXPIRED", "P50", "P99", "TTL", "TOP HOLDER"], rows, output);
+  for (const { holders, examples } of patterns) {
+    if (examples === undefined) continue;
+    const tables = [
+      { header: ["HOLDER", "HOLDS"], rows: holders.map(({ name, holds }) => [name, `${holds}`]) },
+      { header: ["LONGEST", "STARTED", "HELD"], rows: examples.longest.map(formatExample) },
+      { header: ["EXPIRED", "STARTED", "HELD"], rows: examples.expired.map(formatExample) },
+    ];
+    for (const { header, rows } of tables.filter(({ rows }) => rows.length > 0)) {
+      output.print("");
+      printTable(header, rows, output);
+    }
+  }
+  const range = `from ${formatMoment(from)} to ${formatMoment(to)}`;
+  const observedMs = observed.reduce((sum, { ms }) => sum + ms, 0);
+  if (observed.length === 0) output.note(`No console that uses this database was observing ${range}.`);
+  else output.note(`Observed for ${time(observedMs)} ${range}.`);
+  if (rows.length > 0 || observed.length === 0) return;
+  output.note(
+    pattern === undefined
+      ? "No holds of confirmed locks were recorded."
+      : "Nothing was recorded for this pattern. Write it exactly as stats lists it.",
+  );
+}
+
+function formatExample({
+  resource,
+  startedAt,
+  heldMs,
+}: NonNullable<PatternStats["examples"]>["longest"][number]): string[] {
+  return [formatName(resource), formatMoment(startedAt), time(heldMs)];
+}
