@@ -1,13 +1,15 @@
 /** One metric with all its series. Names and units follow the rules of Prometheus: seconds, bytes, `_total` for counters. */
 export interface Family {
   readonly name: string;
-  readonly type: "gauge" | "counter";
+  readonly type: "gauge" | "counter" | "histogram";
   readonly help: string;
   readonly series: Iterable<Series>;
 }
 
-/** Labels are closed lists of words and names of nodes, never resources or tokens: their number must stay small. */
+/** Labels are closed lists of words, names of nodes and a bounded set of patterns, never resources or tokens: their number must stay small. */
 export interface Series {
+  /** For the parts of a histogram, such as `_bucket`. */
+  readonly suffix?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
 }
@@ -18,7 +20,10 @@ export function expositionOf(families: readonly Family[]): string {
 }
 
 function textOf({ name, type, help, series }: Family): string {
-  const lines = Array.from(series, ({ labels, value }) => `${name}${labelsOf(labels)} ${value}\n`);
+  const lines = Array.from(
+    series,
+    ({ suffix = "", labels, value }) => `${name}${suffix}${labelsOf(labels)} ${value}\n`,
+  );
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join("")}`;
 }
 

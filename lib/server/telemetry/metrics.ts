@@ -10,6 +10,7 @@ import {
 import type { Inventory } from "@/lib/locks";
 import type { ClusterRuntime } from "../cluster";
 import { expositionOf, type Family, type Series } from "./exposition";
+import { holdFamilies } from "./hold-metrics";
 import type { Tally } from "./tally";
 
 const MS_PER_S = 1000;
@@ -18,7 +19,7 @@ const US_PER_S = 1_000_000;
 const COUNTERS_ONLY = { q: "", sort: "verdict", offset: 0, limit: 0, watch: [] };
 
 /** What the figures of a cluster are taken from. */
-type MetricsParts = Pick<ClusterRuntime, "status" | "inventory" | "tally" | "config" | "alerts">;
+type MetricsParts = Pick<ClusterRuntime, "status" | "inventory" | "tally" | "config" | "alerts" | "recorder">;
 
 /**
  * The text of `GET /metrics`. It needs no request to any node, so a node that hangs cannot delay it. With `REDLOCK_CLUSTERS` each series of a
@@ -33,7 +34,7 @@ export function metricsOf(clusters: readonly MetricsParts[]): string {
   return expositionOf([...families, ...processFamilies()]);
 }
 
-function familiesOf({ status, inventory, tally, config, alerts }: MetricsParts): Family[] {
+function familiesOf({ status, inventory, tally, config, alerts, recorder }: MetricsParts): Family[] {
   const now = status();
   const families = [
     ...quorumFamilies(now),
@@ -47,9 +48,10 @@ function familiesOf({ status, inventory, tally, config, alerts }: MetricsParts):
     ...lockFamilies(inventory),
     ...alertFamilies(alerts.counts()),
     ...countedFamilies(tally),
+    ...holdFamilies(recorder.totals),
   ];
   if (config.clusters === null) return families;
-  const named = ({ labels, value }: Series): Series => ({ labels: { cluster: config.id, ...labels }, value });
+  const named = (series: Series): Series => ({ ...series, labels: { cluster: config.id, ...series.labels } });
   return families.map((family) => ({ ...family, series: Array.from(family.series, named) }));
 }
 

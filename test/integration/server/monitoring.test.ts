@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { metrics } from "@/lib/server";
+import { createFigures } from "@/lib/history/holds/figures";
+import { getCluster, metrics } from "@/lib/server";
 import { apiConsole } from "../../support/console/api-console";
 
 // The alert rules and the dashboard against what the console really answers.
@@ -38,6 +39,7 @@ async function seriesNow(): Promise<ReadonlyMap<string, readonly Readonly<Record
 
 test.each([RULES, DASHBOARD])("%s names only metrics, labels and values that there are", async (path) => {
   await acquire("orders:42");
+  (await getCluster()).recorder.totals.set("orders:*", { ...createFigures(), waitMs: 0 });
   const series = await seriesNow();
   const expressions = expressionsIn(path);
   expect(expressions.length).toBeGreaterThan(8);

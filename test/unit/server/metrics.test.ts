@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
-import type { AuditEntry } from "@/lib/contract";
+import { type AuditEntry, createHold } from "@/lib/contract";
+import { addHold, createFigures } from "@/lib/history/holds/figures";
 import { expositionOf, type Series } from "@/lib/server/telemetry/exposition";
+import { holdFamilies } from "@/lib/server/telemetry/hold-metrics";
 import { Tally } from "@/lib/server/telemetry/tally";
 
 const quiet = { onIncident: () => () => false };
@@ -40,6 +42,37 @@ test("actions and votes are counted by closed lists, never by what somebody type
   expect([...tally.votes.series()]).toEqual([
     { labels: { action: "lock.acquired", node: "a", vote: "granted" }, value: 2 },
     { labels: { action: "lock.acquired", node: "b", vote: "timeout" }, value: 2 },
+  ]);
+});
+
+test("holds are exported by pattern, with exact buckets, and unknown waiting is absent", () => {
+  const [orders, jobs] = [createFigures(), { ...createFigures(), waitMs: 1500 }];
+  const ends = [
+    [1024, "released"],
+    [1025, "released"],
+    [3000, "expired"],
+    [9000, "unknown"],
+  ] as const;
+  for (const [seenAt, end] of ends)
+    addHold(orders, { ...createHold("orders:1", null, 0), seenAt, end, ttlMs: 3000 }, true);
+  const lines = expositionOf(holdFamilies(new Map(Object.entries({ "orders:*": orders, "\udcff:*": jobs })))).split(
+    "\n",
+  );
+  expect(lines).toEqual(
+    expect.arrayContaining([
+      'redlock_holds_total{pattern="orders:*"} 4',
+      'redlock_holds_expired_total{pattern="orders:*"} 1',
+      'redlock_hold_seconds_bucket{pattern="orders:*",le="0.256"} 0',
+      'redlock_hold_seconds_bucket{pattern="orders:*",le="1.024"} 1',
+      'redlock_hold_seconds_bucket{pattern="orders:*",le="2.048"} 2',
+      'redlock_hold_seconds_bucket{pattern="orders:*",le="+Inf"} 3',
+      'redlock_hold_seconds_sum{pattern="orders:*"} 5.049',
+      'redlock_hold_seconds_count{pattern="orders:*"} 3',
+    ]),
+  );
+  expect(lines.filter((line) => /^redlock_(wait|ttl)/.test(line))).toEqual([
+    String.raw`redlock_wait_seconds_total{pattern="\\udcff:*"} 1.5`,
+    'redlock_ttl_seconds{pattern="orders:*"} 3',
   ]);
 });
 
