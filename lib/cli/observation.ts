@@ -1,4 +1,5 @@
-// A command reads the masters once. What only shows over time comes from a running console's database, or is reported as unknown.
+// A command reads the masters once, and continues from the stored holds as a console does. Conditions that take watching, such as stopped renewals,
+// come from a running console's findings, or are reported as unknown.
 
 import {
   type Advice,
@@ -19,7 +20,9 @@ import { plain } from "./text";
 
 /** Every other kind needs observation over time. */
 const INSTANT_EVIDENCE: readonly Evidence["kind"][] = ["no_expiry", "minority"];
-export const READING_LIMITS = "A single snapshot cannot show a lock's age, its renewals, or whether it is stuck.";
+export const READING_LIMITS = "A command knows a lock's age and past only as far as a console has recorded them.";
+
+const TIMELINE_HOLDS_MAX = 25;
 
 /** The search words and sort order that one reading cannot answer, as the user wrote them. */
 export function findHistoryTerms(search: string, sort = ""): readonly string[] {
@@ -94,7 +97,6 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
         numbers: {},
       }),
     );
-  const firstSeenAt = Math.min(found.since, lock.firstSeenAt ?? lock.readAt);
   // A console stores findings only for confirmed locks.
   return {
     ...lock,
@@ -102,7 +104,6 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
     certainty: "confirmed",
     confirmedBy: lock.confirmedBy ?? "behavior",
     resemblance: undefined,
-    firstSeenAt,
     evidence: [...lock.evidence, ...added],
   };
 }
@@ -110,16 +111,19 @@ export function addFindings<Lock extends LockState>(lock: Lock, findings: Findin
 /** `advice` is null where it depends on something that only a console has seen. */
 export type CommandDetail = Omit<LockDetail, "advice"> & { readonly advice: Advice | null };
 
-/** A lock that a console has flagged gets that console's advice, unless the reading has outdated it. */
-export async function completeDetail(
-  reading: LockDetail,
-  session: Pick<Session, "store">,
+/** Reads one lock. If a console has flagged it, it gets that console's advice, unless the reading has outdated that. */
+export async function readDetail(
+  resource: string,
+  session: Pick<Session, "store" | "inventory">,
   output: Output,
 ): Promise<CommandDetail> {
+  const { readCurrentAdvice, readHoldsOf } = await import("@/lib/history");
+  const range = { from: 0, to: Date.now(), limit: TIMELINE_HOLDS_MAX };
+  const holds = session.store.isAvailable ? readHoldsOf(session.store, resource, range).catch(() => []) : undefined;
+  const reading = await session.inventory.detail(resource, undefined, holds);
   const findings = await loadFindings(session, output);
   const found = lookUp(reading, findings);
   if (found === undefined) return reading;
-  const { readCurrentAdvice } = await import("@/lib/history");
   const stored = await readCurrentAdvice(session.store, reading, Date.now()).catch((error: unknown) => {
     output.note(`Warning: the console's advice could not be read: ${plain(String(error))}`);
     return null;
@@ -143,7 +147,7 @@ export async function findConsoleCheck(
 ): Promise<string | null> {
   const findings = await loadFindings(session, output);
   if (!findings.has(findingKey(resource, fingerprint))) return null;
-  const { holder, advice } = await completeDetail(await session.inventory.detail(resource), session, output);
+  const { holder, advice } = await readDetail(resource, session, output);
   return holder?.fingerprint === fingerprint ? (advice?.check ?? null) : null;
 }
 

@@ -13,8 +13,9 @@ export const holds: Command = {
     limit: { type: "string", takes: "N", help: "maximum number of holds (default: 200, at most 1000)" },
   },
   async run({ words, values, output }, session) {
+    const resource = resourceOf(words[0]);
     const answer = await session.call("GET /locks/{id}/holds", {
-      params: { id: resourceIdOf(resourceOf(words[0])) },
+      params: { id: resourceIdOf(resource) },
       query: { ...readRange(values), limit: values.limit },
     });
     output.answer(answer, () => printHolds(answer, output));

@@ -5,10 +5,11 @@ import {
   formatLockStatus,
   labelAdvice,
   readableKey,
+  seenForMs,
 } from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
-import { type CommandDetail, completeDetail, READING_LIMITS, referToConsole } from "../observation";
+import { type CommandDetail, READING_LIMITS, readDetail, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, findSimilarKeys, type SimilarKeys } from "../similar-keys";
@@ -76,14 +77,14 @@ function isHolderWaiting({ holder, resource }: CommandDetail, { inventory: { cli
 }
 
 async function readLock(session: Session, words: readonly string[], output: Output): Promise<CommandDetail> {
-  const lock = await session.inventory.detail(resourceOf(words[0]));
+  const lock = await readDetail(resourceOf(words[0]), session, output);
   if (lock.verdict === "free" && hasEscapes(words[0] ?? "")) {
     throw new UsageError(
       "Escapes in a name are not decoded, so the lock that you mean may be held. Use the ~ID that list prints. " +
         `For the key with literal backslashes, use ${codedIdOf(lock.resource)}.`,
     );
   }
-  return completeDetail(lock, session, output);
+  return lock;
 }
 
 function printAssessment(lock: CommandDetail, scope: Scope | null, output: Output): void {
@@ -95,6 +96,8 @@ function printAssessment(lock: CommandDetail, scope: Scope | null, output: Outpu
   if (rule?.expectedHoldMs) output.print(`Expected hold time: ${time(rule.expectedHoldMs)}`);
   if (rule?.runbookUrl) output.print(`Runbook: ${plain(rule.runbookUrl)}`);
   if (lock.mayNotBeLock && !rule) output.print("Possible lock: nothing confirms that this key is a lock.");
+  const ageMs = lock.holder === null || lock.holding?.acquiredAt ? 0 : seenForMs(lock);
+  if (ageMs >= 1000) output.print(`First seen ${time(ageMs)} ago.`);
   for (const line of describeClients(lock)) output.print(line);
   for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
   const advice = scope?.advice ?? describeAdvice(lock);

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { formatLockStatus, type LockState, resourceOfId } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
-import { findHistoryTerms, referToConsole } from "../observation";
+import { findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
 import { formatName } from "../resource";
 import { plain } from "../text";
 import { holderText, nodesText, readingDone, reportGaps } from "./list";
@@ -22,9 +22,7 @@ export const watch: Command = {
     const feed = inventory.follow({ ...all, q });
     const { locks } = feed.first();
     if (terms.length > 0) {
-      output.note(
-        `Incomplete for ${plain(terms.join(", "))}. Ages and renewals count from now, so a lock that is already stuck may not appear.`,
-      );
+      output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
       output.note(referToConsole(`/locks?${new URLSearchParams({ q })}`));
     } else output.note(`${locks.length} ${locks.length === 1 ? "lock" : "locks"} now.`);
     output.note("Watching for changes. Press Ctrl-C to stop.");

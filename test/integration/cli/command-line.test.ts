@@ -2,12 +2,12 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import type { Evidence } from "@/lib/contract";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { createHold, type Evidence, type HoldRecord } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { startEmbeddedCluster } from "@/lib/embedded";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { Measurements, writeCurrentAdvice } from "@/lib/history";
+import { HoldRecorder, Measurements, writeCurrentAdvice } from "@/lib/history";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { recordIn } from "../../support/console/record";
 import { writeMeasurement } from "../../support/fakes/made-history";
@@ -41,7 +41,7 @@ describe("one reading is no all-clear", () => {
       await lockByOther("orders:1", TOKEN);
       const { code, err } = await run(["list", word]);
       expect(code).toBe(3);
-      expect(err).toMatch(/A single snapshot cannot show.*GET \/api\/v1\/locks/s);
+      expect(err).toMatch(/only as far as a console has recorded.*GET \/api\/v1\/locks/s);
       expect(err).not.toContain("0 locks");
     },
   );
@@ -112,6 +112,62 @@ describe("one reading is no all-clear", () => {
     } finally {
       await store.close();
     }
+  });
+});
+
+describe("recorded holds", () => {
+  test("stats and holds print what a console stored, and show continues the current hold", async () => {
+    expect(await run(["stats"])).toMatchObject({ code: 3, out: "", err: expect.stringContaining("No console") });
+    const fingerprint = await lockByOther("billing:1", TOKEN);
+    const now = Date.now();
+    const base = (resource: string, pattern: string, token: string, ago: number): HoldRecord => ({
+      ...createHold(resource, token, now - ago),
+      pattern,
+    });
+    const end = (hold: HoldRecord, how: HoldRecord["end"]): HoldRecord => {
+      const endedAt = hold.startedAt + 3000;
+      return { ...hold, end: how, endedAt, seenAt: endedAt, ttlMs: 3000 };
+    };
+    const ended = [
+      end(base("billing:1", "billing:*", "00000001", 600_000), "expired"),
+      end(base("mail:1", "mail:*", "00000002", 500_000), "released"),
+      end(base("mail:2", "mail:*", "00000003", 400_000), "released"),
+    ];
+    const current = { ...base("billing:1", "billing:*", fingerprint, 300_000), seenAt: now, expiresAt: now + 60_000 };
+    const store = await Store.open(
+      { kind: "file", path: join(commands.dataDir, "console.db") },
+      { cluster: "main", console: "test" },
+    );
+    onTestFinished(() => store.close());
+    const recorder = new HoldRecorder(store);
+    const changes = {
+      ended: ended.map((hold) => ({ hold, isStored: true, areWaitersKnown: false })),
+      stored: [...ended, current].map((hold) => ({ hold, isNotable: false })),
+      waitedMs: new Map(),
+    };
+    recorder.add(changes, now, { observedMs: 1000, polledMs: 0 });
+    await recorder.flush(true);
+
+    expect((await run(["stats", "--sort", "holds"])).out).toMatch(
+      /mail:\* +unknown +2 +0 .*\nbilling:\* +unknown +1 +1/,
+    );
+    const sorted = JSON.parse((await run(["stats", "--sort", "expired", "--from", "30m", "--json"])).out);
+    expect(sorted.patterns).toMatchObject([{ pattern: "billing:*", waitMs: null }, { pattern: "mail:*" }]);
+    expect((await run(["stats", "--pattern", "billing:*"])).out).toMatch(/^EXPIRED .*\nbilling:1 /m);
+    expect((await run(["holds", "billing:1"])).out).toMatch(/5m.* still held .*\n.* 3s +expired +00000001/);
+    const earlier = JSON.parse((await run(["holds", "billing:1", "--to", "9m", "--json"])).out);
+    expect(earlier.holds).toMatchObject([{ fingerprint: "00000001" }]);
+    expect((await run(["holds", "billing:1", "--limit", "1"])).err).toContain("There are older holds");
+    expect((await run(["show", "billing:1"])).out).toContain("First seen 5m");
+    expect((await run(["list", "age>4m"])).out).toContain("billing:1");
+  });
+
+  test.each([
+    ["stats", "--sort", "name"],
+    ["stats", "--from", "yesterday"],
+    ["holds", "a", "--limit", "0"],
+  ])("%s %s %s is a usage error", async (...words) => {
+    expect(await run(words)).toMatchObject({ code: 2, out: "" });
   });
 });
 
