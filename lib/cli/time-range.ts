@@ -26,7 +26,9 @@ export function readRange(values: Values): { readonly from?: number; readonly to
     if ("ms" in ago) return Math.max(0, Math.round(now - ago.ms));
     throw new UsageError(`--${option} "${plain(given)}": ${moment.problem}, or a duration such as 24h.`);
   };
-  return { from: read("from"), to: read("to") };
+  const [from, to] = [read("from"), read("to")];
+  if (from !== undefined && from > (to ?? now)) throw new UsageError("--from must be before --to, and in the past.");
+  return { from, to };
 }
 
 /** In UTC, to the second, in a form that `--from` accepts. */

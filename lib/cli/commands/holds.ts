@@ -19,6 +19,7 @@ export const holds: Command = {
       query: { ...readRange(values), limit: values.limit },
     });
     output.answer(answer, () => printHolds(answer, output));
+    if (values.to === undefined) output.note("Holds of the last ten seconds may not be stored yet.");
     for (const note of answer.notes) output.note(plain(note));
     return answer.holds.length === 0 && answer.gaps.length > 0 ? EXIT.unknown : EXIT.done;
   },
@@ -53,7 +54,7 @@ function listEvents({ endedAt, releasedAt, holderLostAt, waits, conditions, acti
   return [
     lateMs !== null && lateMs > 0 && `released ${time(lateMs)} late`,
     holderLostAt !== null && `holder disconnected at ${formatMoment(holderLostAt)}`,
-    longestWaitMs > 0 && `others waited up to ${time(longestWaitMs)}`,
+    longestWaitMs > 0 && `a client waited at least ${time(longestWaitMs)}`,
     evidence.size > 0 && [...evidence].join(),
     ...actions.map(({ action, actor }) => `${action.replaceAll("_", "-")} by ${actor}`),
   ].filter((event) => event !== false);

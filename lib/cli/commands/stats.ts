@@ -55,10 +55,8 @@ function printStats({ from, to, observed, patterns }: Stats, pattern: string | u
       printTable(header, rows, output);
     }
   }
-  const range = `from ${formatMoment(from)} to ${formatMoment(to)}`;
   const observedMs = observed.reduce((sum, { ms }) => sum + ms, 0);
-  if (observed.length === 0) output.note(`No console that uses this database was observing ${range}.`);
-  else output.note(`Observed for ${time(observedMs)} ${range}.`);
+  output.note(`Observed for ${time(observedMs)} between ${formatMoment(from)} and ${formatMoment(to)}.`);
   if (rows.length > 0 || observed.length === 0) return;
   output.note(
     pattern === undefined

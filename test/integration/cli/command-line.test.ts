@@ -165,6 +165,7 @@ describe("recorded holds", () => {
   test.each([
     ["stats", "--sort", "name"],
     ["stats", "--from", "yesterday"],
+    ["stats", "--from=1h", "--to=2h"],
     ["holds", "a", "--limit", "0"],
   ])("%s %s %s is a usage error", async (...words) => {
     expect(await run(words)).toMatchObject({ code: 2, out: "" });
