@@ -1,6 +1,13 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { causeListSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
+import {
+  causeListSchema,
+  incidentListSchema,
+  lockDetailSchema,
+  lockListSchema,
+  resourceIdOf,
+  statsSchema,
+} from "@/lib/contract";
 import { bundleDemonstrationClient } from "../../lib/setup/bundle.mjs";
 import { callApi, dataOf } from "../support/console/api";
 import { startConsoleForFile } from "../support/console/api-console";
@@ -57,6 +64,25 @@ test("following the advice resolves the crashed holder, the hung holder and the 
     );
   await expect.poll(listHolders, POLL).toEqual([]);
   await expect.poll(listIssues, POLL).toEqual([]);
+});
+
+test("the short TTL is an issue and an overlap, and healthy work fills the statistics", async () => {
+  await setRunning(true);
+  await expect.poll(listKinds, POLL).toContain("expiring");
+  const listIncidents = async () => (await dataOf(callApi("incidents"), incidentListSchema)).incidents;
+  await expect
+    .poll(async () => (await listIncidents())[0], POLL)
+    .toMatchObject({
+      lock: { resource: "newsletter:weekly" },
+      cause: { kind: "outlasted_ttl" },
+    });
+  const listHealthy = async () => {
+    const { patterns } = await dataOf(callApi("stats"), statsSchema);
+    return patterns.filter(({ holds, expired }) => holds > 0 && expired === 0).map(({ pattern }) => pattern);
+  };
+  await expect
+    .poll(listHealthy, POLL)
+    .toEqual(expect.arrayContaining(["orders:*", "stock:*", "cart:*:lock", "customers:*"]));
 });
 
 test("stopping leaves no process and no lock, including those of the crashed holder", { timeout: 60_000 }, async () => {
