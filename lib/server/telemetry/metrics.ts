@@ -134,7 +134,11 @@ function alertFamilies({ byCause, failed, failuresTotal }: ReturnType<ClusterRun
 
 function countedFamilies({ incidents, possibleOverlaps, actions, votes, extensions }: Tally): Family[] {
   const counters = [
-    ["redlock_incidents_total", "Locks acquired before the previous holder's validity ended, by cause.", incidents],
+    [
+      "redlock_incidents_total",
+      "Locks acquired before the previous holder's validity or work ended, by cause.",
+      incidents,
+    ],
     [
       "redlock_possible_overlaps_total",
       "Locks acquired after a force-expire, with no activity of the old holder.",
