@@ -57,11 +57,16 @@ export const holdSchema = z.strictObject({
 
 const rangeFields = { from: momentSchema.optional(), to: momentSchema.optional() };
 
+const isInOrder = ({ from = 0, to = from }: { from?: number; to?: number }): boolean => from <= to;
+const OUT_OF_ORDER = { path: ["from"], message: "must not be later than to" };
+
 /** Without a range, the latest holds. */
-export const holdsQuerySchema = z.strictObject({
-  ...rangeFields,
-  limit: z.coerce.number().int().min(1).max(1000).default(200),
-});
+export const holdsQuerySchema = z
+  .strictObject({
+    ...rangeFields,
+    limit: z.coerce.number().int().min(1).max(1000).default(200),
+  })
+  .refine(isInOrder, OUT_OF_ORDER);
 
 /** What the figures or the list may lack. */
 const coverageFields = {
@@ -85,7 +90,9 @@ export const holdListSchema = z.strictObject({
 });
 
 /** The last hour by default. With `pattern`, only that one, with its examples. */
-export const statsQuerySchema = z.strictObject({ ...rangeFields, pattern: z.string().max(1000).optional() });
+export const statsQuerySchema = z
+  .strictObject({ ...rangeFields, pattern: z.string().max(1000).optional() })
+  .refine(isInOrder, OUT_OF_ORDER);
 
 /** The row for the locks beyond `PATTERNS_MAX` patterns. */
 export const OTHER_PATTERNS = "*";

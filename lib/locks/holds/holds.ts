@@ -31,6 +31,7 @@ const ENDED_PER_NAME_MAX = 12;
 const ENTRIES_MAX = 10;
 /** A hold is counted this long after its end, when an operator's action and the fate of its holder are known. One that lasts is stored then. */
 const SETTLE_MS = 2500;
+const RESUME_MS = 5000;
 const SETTLING_MAX = 200_000;
 const SETTLED_AT_ONCE = 10_000;
 /** An action is recorded after its effect was read. An end that is further from it has another cause. */
@@ -95,6 +96,8 @@ export class Holds {
   readonly #troubled = new RecentMap<readonly Followed[]>(TROUBLED_MAX, ({ length }) => length + 1);
   readonly #baselines: Baselines;
   readonly #intervals = new UsualIntervals();
+  /** Stored holds that lasted, and until when they are assumed to. */
+  readonly #unresumed = new Map<string, number>();
   #settling: { readonly followed: Followed; readonly at: number }[] = [];
 
   constructor(rules?: LockRules) {
@@ -255,11 +258,17 @@ export class Holds {
       this.#addEnded(followed);
       this.ledger.noteStored(hold);
       if (hold.isCrash) this.series.noteCrash(hold, now);
-      if (stored.end === null) continue;
+      if (stored.end === null) {
+        // A baseline of short holds does not count while many long ones last, so these must be known from the first assessment on.
+        this.#baselines.begin(resource, hold.firstSeenAt);
+        this.#unresumed.set(resource, now + RESUME_MS);
+        continue;
+      }
       this.#baselines.noteTtl(resource, hold.ttlMs, !hold.isStartExact);
       this.#baselines.learn(hold);
       this.series.noteEnd(hold, this.list(resource), now, true);
     }
+    this.#baselines.compare(now);
     return due;
   }
 
@@ -270,6 +279,11 @@ export class Holds {
       const { hold } = followed;
       if (hold.endedAt === null) this.#offer(followed, now);
       else if (isLast || now - hold.endedAt >= SETTLE_MS) this.#count(followed, now);
+    }
+    for (const [resource, until] of this.#unresumed) {
+      if (until > now) break;
+      this.#unresumed.delete(resource);
+      if (this.findCurrent(resource)?.end !== null) this.#baselines.end(resource);
     }
     this.#baselines.compare(now);
   }
@@ -334,8 +348,17 @@ export class Holds {
     hold.nodeCount = seen.nodeCount;
     hold.firstVerdict = seen.verdict;
     hold.firstVotes = seen.votes;
-    hold.ttlMs = remainingMs === null ? null : roundTtl(remainingMs + at - writtenAt);
     hold.expiresAt = seen.expiresAt;
+    // The last report may be that of the end of the hold before, which makes the TTL look longer than that one's.
+    if (remainingMs !== null) {
+      const [ttlMs, usualMs] = [
+        roundTtl(remainingMs + at - writtenAt),
+        this.#listEnded(resource).at(-1)?.hold.ttlMs ?? 0,
+      ];
+      hold.ttlMs = usualMs >= remainingMs ? Math.min(usualMs, ttlMs) : ttlMs;
+    }
+    if (hold.ttlMs !== null && hold.expiresAt !== null && !isFound)
+      hold.startedAt = Math.min(Math.round(at), Math.max(hold.startedAt, hold.expiresAt - hold.ttlMs));
     this.#baselines.begin(resource, at);
     this.#baselines.noteTtl(resource, remainingMs, isFound);
     return { ...follow(hold), verdict: seen.verdict, fullMs: remainingMs, findHolder: seen.findHolder };
@@ -496,6 +519,8 @@ function append<Entry>(entries: readonly Entry[], entry: Entry): Entry[] {
 
 /** A TTL is read a moment after it was set, and applications choose round numbers. */
 function roundTtl(ms: number): number {
-  const step = ms < 10_000 ? 100 : 1000;
-  return ms < step ? Math.round(ms) : Math.round(ms / step) * step;
+  const near = [1000, 500, 100].map((step) => Math.round(ms / step) * step);
+  return (
+    near.find((ttlMs) => ttlMs > 0 && Math.abs(ttlMs - ms) <= Math.min(500, Math.max(50, ms / 20))) ?? Math.round(ms)
+  );
 }
