@@ -25,12 +25,16 @@ interface Observed {
   readonly verdict: string;
   readonly hasBaseline: boolean;
   readonly holding?: { readonly intent?: string | null } | null;
+  readonly rule?: { readonly intent?: string } | null;
 }
 
 /** Without a baseline, `none` for a held lock is not an all-clear. */
-export function labelAdvice({ action }: Advice, { verdict, hasBaseline, holding }: Observed): string {
+export function labelAdvice({ action }: Advice, { verdict, hasBaseline, holding, rule }: Observed): string {
   const isUnknown =
-    action === "none" && !hasBaseline && !holding?.intent && (verdict === "held" || verdict === "at_risk");
+    action === "none" &&
+    !hasBaseline &&
+    !(holding?.intent ?? rule?.intent) &&
+    (verdict === "held" || verdict === "at_risk");
   return isUnknown ? "Unknown" : ADVICE_LABELS[action];
 }
 

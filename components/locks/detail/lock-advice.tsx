@@ -4,8 +4,7 @@ import { TextWithDurations } from "../../ui/time-left";
 
 /** The server's advice, always with its check. */
 export function LockAdvice({ lock }: { readonly lock: LockDetail }) {
-  const holding = { intent: lock.holding?.intent ?? lock.rule?.intent };
-  return <AdviceText advice={lock.advice} label={labelAdvice(lock.advice, { ...lock, holding })} />;
+  return <AdviceText advice={lock.advice} label={labelAdvice(lock.advice, lock)} />;
 }
 
 export function AdviceText({ advice, label }: { readonly advice: Advice; readonly label: string }): ReactNode {

@@ -2,7 +2,10 @@ import { type HoldList, type HoldRecord, mergeHolds, toApiHold } from "@/lib/con
 import { isDatabaseFailure, type Store } from "@/lib/database";
 import { type Range, runsIn } from "../past/timelines";
 import { readHoldsOf } from "./hold-rows";
-import { readCoverage } from "./read-stats";
+import { findRecordStart, readCoverage } from "./read-stats";
+
+/** A console has written its first statistics this long after its start. */
+const FIRST_WRITE_MS = 10_000;
 
 interface Asked {
   readonly resource: string;
@@ -38,7 +41,10 @@ export async function readHolds(store: Store, asked: Asked, now: number): Promis
 async function findGaps(store: Store, range: Range): Promise<HoldList["gaps"]> {
   const gaps: HoldList["gaps"] = [];
   let { from } = range;
-  const runs = (await runsIn(store, range)).toSorted((a, b) => a.since - b.since);
+  const start = (await findRecordStart(store)) ?? Date.now() - FIRST_WRITE_MS;
+  const runs = (await runsIn(store, range))
+    .flatMap(({ since, until }) => (until < start ? [] : { since: Math.max(since, start), until }))
+    .sort((a, b) => a.since - b.since);
   for (const { since, until } of [...runs, { since: range.to, until: range.to }]) {
     if (since > from) gaps.push({ from, until: since });
     from = Math.max(from, until);

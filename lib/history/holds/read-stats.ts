@@ -109,6 +109,21 @@ function describeCoverage(steps: readonly Slice[], rangeMs: number): Pick<Stats,
   return { sampled: polledMs > 0 || skipped > 0, notes: notes.filter((note) => note !== false) };
 }
 
+/** The start of the oldest step; null without one. Before it, a console may have run that recorded no holds. */
+export async function findRecordStart({ database, owner }: Store): Promise<number | null> {
+  const starts: number[] = [];
+  for (const step of STEPS_MS.slice(0, 2)) {
+    const rows = database
+      .selectFrom("hold_stats")
+      .select("at")
+      .where((build) => build.and({ cluster: owner.cluster, step }));
+    starts.push((await rows.orderBy("at").limit(1).executeTakeFirst())?.at ?? Number.POSITIVE_INFINITY);
+  }
+  const [minute = 0, longer = 0] = starts;
+  // The oldest minutes are deleted first.
+  return Number.isFinite(longer) ? (minute < longer + STEPS_MS[1] ? minute : longer) : null;
+}
+
 /** What the stored holds of a pattern lack in a range. */
 export async function readCoverage(
   store: Store,

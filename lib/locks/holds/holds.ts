@@ -189,7 +189,9 @@ export class Holds {
     const { hold } = followed;
     const isFirst = hold.waits.length === 0;
     for (const { client, count, waitingMs } of waiters) {
-      const wait = hold.waits.findLast((each) => each.client?.id === client?.id && now - each.until <= WAIT_GAP_MS);
+      const wait = hold.waits.findLast(
+        (each) => each.client?.id === client?.id && now - each.until <= Math.max(WAIT_GAP_MS, waitingMs),
+      );
       if (wait !== undefined) Object.assign(wait, { until: now, count: Math.max(wait.count, count) });
       else if (hold.waits.length < 2 * ENTRIES_MAX)
         hold.waits = [...hold.waits, { client, count, from: Math.max(hold.startedAt, now - waitingMs), until: now }];

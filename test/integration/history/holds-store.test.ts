@@ -16,7 +16,7 @@ import {
   readStats,
   trimStore,
 } from "@/lib/history";
-import { describeStores, entry, OWNER } from "../../support/servers/both-stores";
+import { describeStores, entry, measurement, OWNER } from "../../support/servers/both-stores";
 
 const HOUR_MS = 3_600_000;
 const ALL = { from: 0, to: Number.MAX_SAFE_INTEGER, limit: 1000 };
@@ -169,6 +169,18 @@ describeStores("holds", (newPlace) => {
       holds: [{ startedAt: now - HOUR_MS }, {}],
       hasMore: true,
     });
+  });
+
+  test("the time of a version that recorded no holds is a gap", async () => {
+    const store = await open(await newPlace());
+    const [recorder, measurements] = [new HoldRecorder(store), new Measurements(store)];
+    const now = Math.floor(Date.now() / 60_000) * 60_000;
+    for (let at = now - 180_000; at <= now; at += 10_000) measurements.observe(measurement(at));
+    await measurements.flush();
+    add(recorder, now - 60_000, []);
+    await recorder.flush();
+    const asked = { resource: "a", pattern: "a", holds: [], limit: 9, from: now - 170_000, to: now };
+    expect((await readHolds(store, asked, now)).gaps).toEqual([{ from: now - 170_000, until: now - 60_000 }]);
   });
 
   test("old holds go after the retention, and all of them before an audit entry", async () => {
