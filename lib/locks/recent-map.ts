@@ -8,7 +8,7 @@ export class RecentMap<Value> {
   readonly #weigh: (value: Value) => number;
   #young = new Map<string, Value>();
   #youngWeight = 0;
-  #old: ReadonlyMap<string, Value> = new Map();
+  #old = new Map<string, Value>();
 
   /** @param weigh how many entries a value counts as */
   constructor(max: number, weigh: (value: Value) => number = () => 1) {
@@ -23,6 +23,7 @@ export class RecentMap<Value> {
   /** Also marks the entry as recent. */
   set(key: string, value: Value): void {
     const before = this.#young.get(key);
+    if (before === undefined) this.#old.delete(key);
     this.#young.set(key, value);
     this.#youngWeight += this.#weigh(value) - (before === undefined ? 0 : this.#weigh(before));
     if (this.#youngWeight < this.#half) return;
@@ -31,8 +32,14 @@ export class RecentMap<Value> {
     this.#young = new Map();
   }
 
+  delete(key: string): void {
+    const value = this.#young.get(key);
+    if (value !== undefined) this.#youngWeight -= this.#weigh(value);
+    (value === undefined ? this.#old : this.#young).delete(key);
+  }
+
   *entries(): Iterable<readonly [string, Value]> {
     yield* this.#young;
-    for (const entry of this.#old) if (!this.#young.has(entry[0])) yield entry;
+    yield* this.#old;
   }
 }

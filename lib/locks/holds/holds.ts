@@ -466,6 +466,7 @@ export class Holds {
     const { resource, end } = followed.hold;
     const ended = [...this.#listEnded(resource), followed].sort((a, b) => a.hold.startedAt - b.hold.startedAt);
     const isTroubled = end !== "released" || this.#troubled.get(resource) !== undefined;
+    if (isTroubled) this.#released.delete(resource);
     (isTroubled ? this.#troubled : this.#released).set(resource, ended.slice(-ENDED_PER_NAME_MAX));
   }
 
