@@ -6,7 +6,7 @@ import { getInsightsPath } from "../insights/paths";
 import { AdviceText } from "../locks/detail/lock-advice";
 import { SeriesEvidence } from "../locks/detail/lock-evidence";
 import { IntentButton } from "../rules/rule-buttons";
-import { toRulePattern } from "../rules/rule-form";
+import { mayExpireOnPurpose, toRulePattern } from "../rules/rule-form";
 import { RunbookLink } from "../rules/runbook-link";
 import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
@@ -43,7 +43,9 @@ export function PatternPanel({ cause, pattern, example }: Props): ReactNode {
       <div className="grid justify-items-start gap-2 border-line border-t px-4 py-3">
         {lock !== undefined && <SeriesEvidence lock={lock} />}
         {advice !== null && <AdviceText advice={advice} label={ADVICE_LABELS[advice.action]} />}
-        {kind === "expiring" && <IntentButton intent="expire" pattern={toRulePattern(pattern)} lock={lock} />}
+        {kind === "expiring" && lock !== undefined && mayExpireOnPurpose(lock) && (
+          <IntentButton intent="expire" pattern={toRulePattern(pattern)} lock={lock} />
+        )}
         <div className="flex flex-wrap items-baseline gap-x-4">
           <h3 className="text-mute">Recent examples</h3>
           {items.slice(0, LOCKS_MAX).map((item) => (

@@ -1,4 +1,4 @@
-import { escapeGlob, type Rule, readDuration, ruleBodySchema, UNIT_MS } from "@/lib/contract";
+import { escapeGlob, type LockState, type Rule, readDuration, ruleBodySchema, UNIT_MS } from "@/lib/contract";
 
 export const RULE_LABELS: Readonly<Record<Rule["kind"], string>> = { locks: "Locks", not_locks: "Not locks" };
 
@@ -6,8 +6,16 @@ export type Intent = NonNullable<Rule["intent"]>;
 
 export const INTENTS: Readonly<Record<Intent, { readonly label: string; readonly effect: string }>> = {
   leader: { label: "Leader", effect: "One process holds it indefinitely. Its age and its waiters are not reported." },
-  expire: { label: "Left to expire on purpose", effect: "Its expiry and a holder that has exited are not reported." },
+  expire: {
+    label: "Left to expire on purpose",
+    effect: "Its expiry, overlaps and a holder that has exited are not reported.",
+  },
 };
+
+/** A holder that releases after the expiry did not mean the lock to expire, and the intent would hide its overlaps. */
+export function mayExpireOnPurpose({ evidence }: Pick<LockState, "evidence">): boolean {
+  return !evidence.some(({ numbers }) => numbers.releasedLate);
+}
 
 export interface RuleForm {
   readonly pattern: string;

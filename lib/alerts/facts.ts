@@ -6,6 +6,8 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   readonly locks: readonly { readonly resource: string; readonly severity?: LockState["severity"] }[];
   /** Costly, so it is called only for issues that get an alert. */
   describe(itemsMax: number): Cause;
+  /** Also for a lock that is free. */
+  evidenceOf?(resource: string): LockState["evidence"];
 }
 
 /** The critical issues, each with only its critical locks: a warning sends no alert and keeps none firing. */

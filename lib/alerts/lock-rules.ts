@@ -142,7 +142,9 @@ function formatTitle(kind: Kind, cause: Cause): string {
     : title;
 }
 
-function describeHolders({ client, holder, items }: Cause, { lockOf }: Facts): string[] {
+function describeHolders({ kind, client, holder, items }: Cause, { lockOf }: Facts): string[] {
+  // Its current holder may be a healthy one.
+  if (kind === "crash_loop") return [];
   if (client) return [`Held by ${describeClient(client)}.`];
   if (holder !== null) return [`Held by ${shownName(holder)}.`];
   return items.slice(0, HOLDERS_MAX).flatMap(({ resource }) => {
@@ -155,7 +157,10 @@ function problemOf(kind: Kind, issue: Issue, facts: Facts, isCovered: (name: str
   const cause = describeCritical(issue, FOLLOWED_MAX);
   const { id, locks, items, advice } = cause;
   const [first] = items;
-  const signs = (first && facts.lockOf(first.resource))?.evidence.map(({ text }) => text) ?? [];
+  const signs =
+    (first && (facts.lockOf(first.resource)?.evidence ?? issue.evidenceOf?.(first.resource)))?.map(
+      ({ text }) => text,
+    ) ?? [];
   return {
     id,
     cause: kind,

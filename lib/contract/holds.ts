@@ -25,7 +25,7 @@ export const holdSchema = z.strictObject({
   /** Both null for the current hold. With the end `unknown`, the time is when the hold was last seen. */
   endedAt: epochMs.nullable(),
   end: z.enum(HOLD_ENDS).nullable(),
-  /** Null without a TTL. */
+  /** Null without a TTL. Of a lock that the console found, what was left of it. */
   ttlMs: count.nullable(),
   renewals: count,
   /** When the holder says that it released, if that was after its validity. */

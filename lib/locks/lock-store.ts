@@ -388,6 +388,7 @@ function mergeClaims(read: readonly Claim[], audited: readonly Claim[]): readonl
 function summarizeForHold(facts: LockFacts, assessment: Assessment): Assessed {
   const { now, holder, isInOutage, verdict } = facts;
   const { issue, status, conditions } = assessment;
+  const { holderLabel, holderProcess = holderLabel } = facts.layout ?? {};
   const isOwn = (condition: Assessment["conditions"][number]): boolean => {
     const { followsNodes, isOfSeries } = findRow(condition);
     return condition.severity !== null && condition.explainedBy === null && !followsNodes && !isOfSeries;
@@ -397,7 +398,7 @@ function summarizeForHold(facts: LockFacts, assessment: Assessment): Assessed {
     holder,
     isInOutage,
     isConfirmed: facts.certainty === "confirmed",
-    label: facts.layout?.holderProcess ?? facts.layout?.holderLabel ?? null,
+    label: holderProcess || null,
     isHolderAbsent: has(conditions, "holder_disconnected"),
     condition: issue && {
       evidence: listEvidenceKinds(assessment, verdict.votes),

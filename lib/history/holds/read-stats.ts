@@ -45,8 +45,11 @@ export async function readStats(store: Store, range: Range, now: number, only?: 
   const fits = (step: number, index: number): boolean =>
     (range.to - range.from) / step <= STEPS_MAX && (index > 0 || now - range.from < MINUTES_KEPT_MS);
   const stepMs = STEPS_MS.find(fits) ?? Math.max(...STEPS_MS);
-  const [from, to] = [Math.floor(range.from / stepMs) * stepMs, (Math.floor(range.to / stepMs) + 1) * stepMs];
-  const steps = await readSteps(store, range, stepMs, only);
+  const [from, to] = [
+    Math.floor(range.from / stepMs) * stepMs,
+    Math.max(Math.floor(range.from / stepMs) + 1, Math.ceil(range.to / stepMs)) * stepMs,
+  ];
+  const steps = await readSteps(store, { from, to: to - 1 }, stepMs, only);
   const entries = steps.flatMap(({ at, figures }) =>
     [...figures].map(([pattern, each]) => ({ at, pattern, figures: each })),
   );

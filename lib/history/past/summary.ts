@@ -156,7 +156,9 @@ function holderSentences(incidents: readonly DoubleHolder[], noun: string, words
   if (incidents.length === 0) return [];
   const names = incidents.map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
   const number = incidents.length === 1 ? `One ${noun}` : count(incidents.length, noun);
-  return [`${number}: ${listNames(names)}${note}.`];
+  // Only a few of these are kept per minute.
+  const more = incidents.some(({ cause }) => cause.kind === "outlasted_ttl") ? " or more" : "";
+  return [`${number}${more}: ${listNames(names)}${note}.`];
 }
 
 function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {

@@ -1,6 +1,6 @@
 // The table of conditions. Everything that the console says about a lock follows from the rows that apply to it.
 
-import { type Evidence, formatDuration, type IssueKind, readableKey } from "@/lib/contract";
+import { describeClient, type Evidence, formatDuration, type IssueKind, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { type Condition, type Explanation, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "./facts";
 import { findBaseline, findFirstRenewalLimitMs, findHoldLimitMs, hasLongTtl, UNEVEN_MS } from "./limits";
@@ -129,8 +129,8 @@ export const CONDITIONS: readonly ConditionRow[] = [
     }),
     issue: "crash_loop",
     evidence({ series }) {
-      const { crashes = 0, clientName = "" } = series?.crashLoop ?? {};
-      const text = `${crashes} holders (${clientName}) disconnected without a release, each within five minutes of its start.`;
+      const { crashes = 0, client = null } = series?.crashLoop ?? {};
+      const text = `${crashes} holders disconnected without a release, each within five minutes of its start.${client ? ` The last was ${describeClient(client)}.` : ""}`;
       return { kind: "crash_loop", text, numbers: { crashes } };
     },
     advice: () =>

@@ -162,7 +162,8 @@ export class Holds {
     const { hold } = followed;
     const { now, holder, condition } = assessed;
     if (assessed.isConfirmed && !followed.isConfirmed) this.#settleLater(followed, now);
-    followed.isConfirmed = assessed.isConfirmed;
+    // A hold is recorded to its end, also where a restart has lost what confirmed its lock.
+    followed.isConfirmed ||= assessed.isConfirmed;
     hold.label = assessed.label ?? hold.label;
     hold.isExcused ||= assessed.isInOutage && hold.end === null;
     if (holder !== null) this.#noteHolder(followed, holder, assessed.isHolderAbsent && hold.end === null, now);
@@ -383,7 +384,8 @@ export class Holds {
     if (movedMs >= MOMENT_MS) hold.renewals += 1;
     Object.assign(hold, { end: null, endedAt: null, isHidden: false });
     // It may have been renewed meanwhile.
-    Object.assign(followed, { renewalTimes: null, findHolder: seen.findHolder, isConfirmed: false });
+    Object.assign(followed, { renewalTimes: null, findHolder: seen.findHolder });
+    this.#settleLater(followed, seen.at);
     this.#baselines.begin(resource, hold.firstSeenAt);
     return followed;
   }

@@ -27,7 +27,7 @@ export function describeOverlap(first: HoldRecord, second: HoldRecord): DoubleHo
     label: hold.client?.name ?? hold.label,
     heldFrom: hold.startedAt,
   });
-  const ttl = ttlMs === null ? "" : ` of ${formatDuration(ttlMs)}`;
+  const ttl = ttlMs === null || !first.isStartExact ? "" : ` of ${formatDuration(ttlMs)}`;
   const text = `${name(first)} had not released ${formatDuration(overlapMs)} after ${name(second)} acquired. Its work outlasted the TTL${ttl}.`;
   return {
     id: `${second.startedAt}-${first.fingerprint}`,

@@ -30,7 +30,8 @@ export interface Expiries {
 
 export interface CrashLoop {
   readonly crashes: number;
-  readonly clientName: string;
+  /** The holder that crashed last. */
+  readonly client: HoldRecord["client"];
   readonly hadWaiters: boolean;
   readonly until: number;
 }
@@ -153,8 +154,11 @@ function isPatternExpiring(holds: readonly HoldRecord[]): boolean {
   return expired >= Math.max(SERIES_MIN, EXPIRED_SHARE_MIN * holds.length) && released > holds.length / 2;
 }
 
-function summarize(name: string, holds: readonly HoldRecord[], { ttlMs, seenAt }: HoldRecord): Expiries {
+function summarize(name: string, holds: readonly HoldRecord[], { seenAt }: HoldRecord): Expiries {
   const expired = holds.filter(isExpired);
+  const ttls = expired.flatMap(({ ttlMs, isStartExact }) => (isStartExact ? (ttlMs ?? []) : []));
+  // A single reading can be late.
+  const ttlMs = ttls.sort((a, b) => a - b)[ttls.length >> 1] ?? null;
   const releasedLate = expired.filter(({ releasedAt }) => releasedAt !== null).length;
   // With a long TTL the next expiry takes longer.
   const until = seenAt + Math.max(LASTS_MS, 2 * (ttlMs ?? 0));
@@ -172,5 +176,5 @@ function findCrashLoop(holds: readonly HoldRecord[], now: number): CrashLoop | n
   if (until < now || !times.some(isDense) || new Set(crashes.map(({ client }) => client?.id)).size < SERIES_MIN)
     return null;
   const hadWaiters = crashes.some(({ waits }) => waits.length > 0);
-  return { crashes: crashes.length, clientName: crashes.at(-1)?.client?.name ?? "", hadWaiters, until };
+  return { crashes: crashes.length, client: crashes.at(-1)?.client ?? null, hadWaiters, until };
 }

@@ -6,6 +6,7 @@ import {
   type Cluster,
   describeClient,
   EVIDENCE_KINDS,
+  type Evidence,
   namePatternOf,
   resourceIdOf,
   VERDICTS,
@@ -35,6 +36,7 @@ export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   readonly locks: readonly Pick<LockRow, "resource" | "severity">[];
   /** @param itemsMax number of locks to name */
   describe(itemsMax: number): Cause;
+  evidenceOf(resource: string): Evidence[];
 }
 
 export interface Grouping {
@@ -44,6 +46,7 @@ export interface Grouping {
   readonly began: Map<string, number>;
   toEpoch(at: number): number;
   adviseLock(resource: string): Advice;
+  evidenceOf(resource: string): Evidence[];
   countWaiting(lock: LockRow): Waiting | null;
 }
 
@@ -87,6 +90,7 @@ export function listIssues(locks: Iterable<LockRow>, cluster: Cluster, grouping:
     severity: group.severity,
     locks: group.locks,
     describe: (itemsMax) => describeGroup(group, itemsMax, grouping),
+    evidenceOf: grouping.evidenceOf,
   }));
 }
 

@@ -1,5 +1,7 @@
 import { type AuditEntry, BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/contract";
 import { advise } from "../assess/advice";
+import { describeEvidence } from "../assess/assess";
+import type { Assessment, LockFacts } from "../assess/facts";
 import { toEpoch, type ViewContext } from "../context";
 import type { LockRow } from "../list/row";
 import { countWaiting } from "../lock-state";
@@ -42,15 +44,21 @@ export class Causes {
     const isListed = ({ isCurrent, resource }: LockRow): boolean => isCurrent || store.rows.all.has(resource);
     const nodes = cluster.nodes.map(({ id }) => id);
     const group = (): Issue[] => {
-      const free = new Map(store.listFreeWithIssues(nodes, context).map((row) => [row.resource, row]));
-      return listIssues([...locks.filter(isListed), ...free.values()], cluster, {
+      const rows = [...locks.filter(isListed), ...store.listFreeWithIssues(nodes, context)];
+      let byName: Map<string, LockRow> | undefined;
+      const inspect = (resource: string): [LockFacts, Assessment] => {
+        // An issue is described on demand, when its lock may have left the list.
+        if (!store.rows.all.has(resource)) byName ??= new Map(rows.map((row) => [row.resource, row]));
+        const { states } = store.rows.all.get(resource) ?? byName?.get(resource) ?? {};
+        const { facts, assessment } = store.inspect(resource, context, states);
+        return [facts, assessment];
+      };
+      return listIssues(rows, cluster, {
         now,
         began: this.#began,
         toEpoch: (at) => toEpoch(at, context),
-        adviseLock(resource) {
-          const { facts, assessment } = store.inspect(resource, context, free.get(resource)?.states);
-          return advise(facts, assessment);
-        },
+        adviseLock: (resource) => advise(...inspect(resource)),
+        evidenceOf: (resource) => describeEvidence(...inspect(resource)),
         countWaiting: ({ resource, waiting, fingerprint, states, client }) =>
           countWaiting(
             { resource, waiting, holder: client && (context.clients?.findHolder(fingerprint, states) ?? null) },

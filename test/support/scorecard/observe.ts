@@ -45,7 +45,7 @@ export function readPages(simulation: Simulation, inventory: Inventory, names: r
   return simulation.clock.until(read());
 }
 
-function readCluster({ masters }: Simulation, inventory: Inventory) {
+export function readCluster({ masters }: Simulation, inventory: Inventory) {
   type Parts = Parameters<typeof clusterOf>[0];
   const config = { readOnly: false, environment: null } as Parts["config"];
   const guard = { mode: "off", quarantineMs: 0 } as Parts["guard"];

@@ -23,6 +23,9 @@ function serve(preview: Partial<RulePreview>, lock?: LockDetail): () => unknown[
   const requests = stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /locks/job": () => [lock],
+    "GET /locks/jobs%3A1": () => [
+      lock ?? lockDetail(lockView("free", ["-", "-", "-", "-", "-"], { resource: "jobs:1" })),
+    ],
     "GET /causes": () => [causeList([EXPIRING])],
     "GET /rules/preview": () => [
       { confirmed: 1, possible: 0, examples: [], replaces: null, warnings: [], notes: [], ...preview },
@@ -45,6 +48,14 @@ it("a free lock shows why it is expiring, and one click saves a rule for its exa
   expect(screen.getByRole("region", { name: "Advice" }).textContent).toContain("The TTL may be too short.");
   await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
   await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:\\[1\\]", intent: "expire", ...SETTINGS }]));
+});
+
+it("a lock whose holders release late is not offered as left to expire", async () => {
+  const evidence = [{ kind: "expiring" as const, text: "9 of 10 expired.", numbers: { releasedLate: 9 } }];
+  serve({}, lockDetail(lockView("free", ["-", "-", "-", "-", "-"], { resource: "jobs:1" }), { evidence }));
+  show(<PatternPanel cause={EXPIRING} pattern="jobs:*" example={ITEM} />);
+  await screen.findByText("9 of 10 expired.");
+  expect(screen.queryByRole("button", { name: "Left to expire on purpose" })).toBeNull();
 });
 
 it("on a lock whose whole pattern is expiring, the rule is for the pattern", async () => {

@@ -43,7 +43,14 @@ function grouped(
   now = 0,
   adviseLock = (_resource: string): Advice => investigate("Check the holder."),
 ) {
-  const grouping = { now, began: new Map(), toEpoch: (at: number) => at, adviseLock, countWaiting: () => null };
+  const grouping = {
+    now,
+    began: new Map(),
+    toEpoch: (at: number) => at,
+    adviseLock,
+    countWaiting: () => null,
+    evidenceOf: () => [],
+  };
   return listIssues(locks, cluster, grouping).map((issue) => issue.describe(3));
 }
 const brief = (locks: readonly LockRow[], cluster?: Cluster) =>

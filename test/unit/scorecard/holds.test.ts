@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
+import { readCluster } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
 import { outlastTtl } from "./series-worlds";
@@ -92,4 +93,19 @@ test("a hold keeps its start through a restart of the console, and is counted on
   const { ended } = next.takeHolds();
   expect(ended).toMatchObject([{ hold: { startedAt, isStartExact: true, end: "released" } }]);
   expect((ended[0]?.hold.endedAt ?? 0) - startedAt).toBeCloseTo(42_000, -2);
+});
+
+test("a crash loop is described while its lock is free, also if the lock ended after the issues were grouped", async () => {
+  const { simulation, inventory } = await start();
+  for (const index of [0, 1, 2]) {
+    simulation.at(20 * index, () => {
+      const process = simulation.worker("import", { isNew: true, pid: index }).acquire(LOCK, { ttl: 15 });
+      simulation.at(20 * index + 3, () => process.kill());
+    });
+  }
+  await simulation.advanceTo(52);
+  const [issue] = (await inventory.causes(readCluster(simulation, inventory), false)).all();
+  await simulation.advanceTo(60);
+  expect(issue?.describe(1)).toMatchObject({ kind: "crash_loop", names: LOCK });
+  expect(issue?.evidenceOf(LOCK).at(-1)?.text).toContain("The last was import (PID 2 on app.test).");
 });
