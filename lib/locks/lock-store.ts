@@ -118,7 +118,7 @@ export class LockStore {
     }
 
     const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
-    this.holds.observe(resource, observe({ ...counted, isExpiryMoved, times }, context));
+    this.holds.observe(resource, observe(counted, context, isExpiryMoved, times));
     // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
     const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
     const { facts, uneven } = this.#gatherFacts(counted, isNewPeriod ? null : before?.uneven, context);

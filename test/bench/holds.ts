@@ -110,7 +110,7 @@ async function compare(name: string, newPlace: () => Promise<StorePlace>, hours:
       }
     const [hourMs = 0, weekMs = 0] = times.map(median);
     const figures = { withAnHourMs: rounded(hourMs), withAllMs: rounded(weekMs), ratio: rounded(weekMs / hourMs, 2) };
-    rows.push({ [`${hours} hours in ${name}, ${Math.round(stores[1].megabytes)} MB`]: what, ...figures });
+    rows.push({ database: `${name}, ${Math.round(stores[1].megabytes)} MB`, reading: what, ...figures });
   }
   for (const { store } of stores) await store.close();
   return rows;

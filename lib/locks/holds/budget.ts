@@ -4,7 +4,7 @@ export type HoldClass = "notable" | "expired" | "ordinary";
 const MINUTE_MS = 60_000;
 /** Holds of one pattern and class that are stored in a minute. */
 const PER_PATTERN: Readonly<Record<HoldClass, number>> = { notable: 600, expired: 120, ordinary: 120 };
-/** The patterns that exceeded that in the minute before share this many. A week of them takes about 150 MB. */
+/** The patterns that exceeded that in the minute before share this many. A week of them fits the default size limit. */
 const SHARED_BY_BUSY = 50;
 /** Of all patterns together: once for notable holds, and once for the others. */
 const TOTAL = 2000;

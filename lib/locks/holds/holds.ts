@@ -364,7 +364,10 @@ export class Holds {
       hold.startedAt = Math.min(Math.round(at), Math.max(hold.startedAt, hold.expiresAt - hold.ttlMs));
     this.#baselines.begin(resource, at);
     this.#baselines.noteTtl(resource, remainingMs, isFound);
-    return { ...follow(hold), verdict: seen.verdict, fullMs: remainingMs, findHolder: seen.findHolder };
+    const followed = follow(hold);
+    followed.fullMs = remainingMs;
+    followed.findHolder = seen.findHolder;
+    return followed;
   }
 
   /** The hold from before an outage or a restart of the console, if the lock still has its token. */
@@ -418,7 +421,11 @@ export class Holds {
       hold.ttlMs ??= ttlMs;
     }
     if (hold.end === null && (hasQuorum || isHeld(followed.verdict) || hold.kind !== "hold")) hold.seenAt = at;
-    followed.renewalTimes = this.#intervals.after(hold.resource, followed.renewalTimes, { ...seen, isRenewed });
+    followed.renewalTimes = this.#intervals.after(hold.resource, followed.renewalTimes, {
+      at,
+      expiry: seen.expiry,
+      isRenewed,
+    });
     // An acquire reaches one node after another.
     if (votes > hold.firstVotes && at - hold.firstSeenAt < MOMENT_MS && hold.renewals === 0)
       Object.assign(hold, { firstVerdict: verdict, firstVotes: votes, verdicts: [] });
@@ -524,8 +531,9 @@ function append<Entry>(entries: readonly Entry[], entry: Entry): Entry[] {
 
 /** A TTL is read a moment after it was set, and applications choose round numbers. */
 function roundTtl(ms: number): number {
-  const near = [1000, 500, 100].map((step) => Math.round(ms / step) * step);
-  return (
-    near.find((ttlMs) => ttlMs > 0 && Math.abs(ttlMs - ms) <= Math.min(500, Math.max(50, ms / 20))) ?? Math.round(ms)
-  );
+  for (const step of [1000, 500, 100]) {
+    const near = Math.round(ms / step) * step;
+    if (near > 0 && Math.abs(near - ms) <= Math.min(500, Math.max(50, ms / 20))) return near;
+  }
+  return Math.round(ms);
 }

@@ -3,7 +3,7 @@ import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
 import { selectDeciding, type ViewContext } from "../context";
 import type { ChangeTimes } from "../mirror/column";
-import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
+import { earliestEnd, type KeyState, type NodeKeyState } from "../mirror/key-state";
 import { hasSameKeys, isExtended } from "../verdict/compare";
 import { type Judged, longestRemaining } from "../verdict/view";
 import type { Disappearance } from "./ending";
@@ -47,15 +47,19 @@ export function isHeld(verdict: VerdictKind): boolean {
 interface Read extends Judged {
   readonly states: readonly NodeKeyState[];
   readonly before: { readonly states: readonly NodeKeyState[]; readonly at: number } | undefined;
-  readonly isExpiryMoved: boolean;
-  readonly times: ChangeTimes | undefined;
 }
 
-export function observe(read: Read, context: ViewContext): Observation {
-  const { states, before, verdict, recognition, isExpiryMoved, times } = read;
+export function observe(
+  { states, before, verdict, recognition }: Read,
+  context: ViewContext,
+  isExpiryMoved: boolean,
+  times?: ChangeTimes,
+): Observation {
   const { now, clients } = context;
   const { fingerprint } = verdict;
-  const keys = selectDeciding(states, context).flatMap(({ key }) => (key?.fingerprint === fingerprint ? key : []));
+  const keys = selectDeciding(states, context)
+    .map(({ key }) => key)
+    .filter((key): key is KeyState => key?.fingerprint === fingerprint);
   const ends = keys.map(earliestEnd).sort((a, b) => b - a);
   const endAt = ends[quorumOf(states.length) - 1] ?? ends[0] ?? now;
   const readAt = Math.min(now, Math.max(...keys.map(({ receivedAt }) => receivedAt)));
