@@ -216,7 +216,7 @@ export class LockStore {
   /** See `Holds.noteLateRelease`. */
   noteLateRelease(resource: string, fingerprint: string, at: number, context: ViewContext): void {
     const overlap = this.holds.noteLateRelease(resource, fingerprint, at, context.now);
-    if (overlap === null || this.#options.rules?.match(resource)?.intent !== undefined) return;
+    if (overlap === null || this.#options.rules?.match(resource)?.intent === "expire") return;
     const [first, second] = overlap;
     const offsetMs = epochOffsetOf(context);
     const incident = describeOverlap(shiftHold(first, offsetMs), shiftHold(second, offsetMs));
