@@ -66,5 +66,7 @@ test("a force-expired token that returns with its nodes is no new holder, and do
   expect.soft(await readFollowUp("settlement")).toMatchObject({ taken: 1, firstAfterMs: expect.any(Number) });
   const timeline = await readTimeline("settlement");
   expect(timeline).not.toContain(`New holder ${FINGERPRINT}`);
-  expect(timeline).toMatch(/Released or deleted before expiry\.\n(Changed from .*\n)?Earlier token seen again, leftover/);
+  expect(timeline).toMatch(
+    /Released or deleted before expiry\.\n(Changed from .*\n)?Earlier token seen again, leftover/,
+  );
 });
