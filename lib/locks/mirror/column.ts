@@ -29,6 +29,8 @@ const REPLIED_RECENTLY_MS = 400;
 const NEAR_END_MS = 1000;
 /** Of an overlong name, so many characters at each end are shown to the layouts. */
 const NAME_END_LENGTH = 256;
+/** A reply that took longer, as after a pause of the node, dates the expiry of its keys too roughly to be kept. Milliseconds. */
+const SLOW_REPLY_MS = 1000;
 const READ_KEYS_MAX = 500;
 const NOT_READ = "not read yet";
 
@@ -315,8 +317,14 @@ export class NodeColumn {
     return states;
   }
 
-  /** Reads some keys and stores them. Never rejects. */
+  /** Reads some keys and stores them; after a slow reply once more, which nobody waits for. Never rejects. */
   async read(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
+    const answer = await this.#readOnce(resources, reports);
+    if (answer.kind === "readings" && answer.roundTripMs > SLOW_REPLY_MS) void this.#readOnce(resources);
+    return answer;
+  }
+
+  async #readOnce(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
     const { clock, table, layouts } = this.#setup;
     const sentAt = clock.now();
     const overtaken = this.#overtaken;

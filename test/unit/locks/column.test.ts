@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { VirtualClock } from "@/lib/engine/testing";
 import { NodeColumn } from "@/lib/locks/mirror/column";
+import { earliestEnd } from "@/lib/locks/mirror/key-state";
 import { KeyTable } from "@/lib/locks/mirror/key-table";
 import type { KeyReading } from "@/lib/masters";
 import { fakeMasters } from "../../support/fakes/fake-master";
@@ -72,4 +73,27 @@ test("keys do not count as gone while an earlier read may still store them", asy
   expect(await column.areGone(["a", "b"])).toBe(false);
   await read;
   expect(await column.areGone(["a", "b"])).toBe(true);
+});
+
+test("keys of a slow reply are read once more, so that their expiry is not dated from before the delay", async () => {
+  const [master] = fakeMasters(1);
+  if (master === undefined) throw new Error("no master");
+  const column = new NodeColumn(columnSetup(master, clock));
+  readAll(column, []);
+  const end = clock.now() + 60_000;
+  let reads = 0;
+  master.read = async () => {
+    reads += 1;
+    if (reads === 1) await clock.advance(3000);
+    return {
+      kind: "readings",
+      readings: [{ ...keyOf("a", "text"), remainingMs: end - clock.now() }],
+      roundTripMs: 3000,
+    };
+  };
+  await column.read(["a"]);
+  await clock.advance(0);
+  const { key } = column.stateOf("a", null);
+  expect(key && earliestEnd(key)).toBe(end);
+  expect(reads).toBe(2);
 });
