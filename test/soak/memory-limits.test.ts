@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { resolve } from "node:path";
 import type { Redis } from "ioredis";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { LockList } from "@/lib/contract";
 import { type RunningConsole, startConsole } from "../support/console/console";
+import { measureIdleHeapMb, REPORT_HEAP } from "../support/load/load-memory";
 import { startRedisServers, type TestServer, type TestServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
@@ -39,8 +39,7 @@ test("more locks than fit into the heap give an incomplete list with the reason"
 });
 
 test("polling first pages keeps no names of locks that have ended", async () => {
-  const NODE_OPTIONS = `--import ${resolve("test/support/load/memory-report.mjs")}`;
-  running = await startConsole({ REDLOCK_NODES: server.url, NODE_OPTIONS });
+  running = await startConsole({ REDLOCK_NODES: server.url, NODE_OPTIONS: REPORT_HEAP });
   const measureAfter = async (rounds: number) => {
     for (let round = 0; round < rounds; round += 1) {
       await writeLocks(server.client, 5000, `lock:${"x".repeat(200)}:${randomUUID()}-`);
@@ -48,13 +47,10 @@ test("polling first pages keeps no names of locks that have ended", async () => 
       await server.client.del(await server.client.keys("lock:*"));
       await until(async () => (await list()).total === 0, "their end", 60_000);
     }
-    const from = running.output().length;
-    running.process.kill("SIGUSR2");
-    await until(() => /heap \d+\n/.test(running.output().slice(from)), "the heap size");
-    return Number(/heap (\d+)/.exec(running.output().slice(from))?.[1]);
+    return measureIdleHeapMb(running);
   };
   const before = await measureAfter(4);
   // The names of 16 rounds take 22 MB. Bounded lists, such as timelines, vary by about 3 MB.
-  expect((await measureAfter(16)) - before).toBeLessThan(8 * 2 ** 20);
+  expect((await measureAfter(16)) - before).toBeLessThan(8);
   expect(await (await fetch(`${running.url}/metrics`)).text()).toMatch(/^nodejs_heap_size_used_bytes \d+$/m);
 });
