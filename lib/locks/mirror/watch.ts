@@ -53,7 +53,8 @@ export class NodeWatch {
   #verifications = 0;
   #proofAt = Number.NEGATIVE_INFINITY;
   #wake: () => void = () => undefined;
-  #waiting: (() => void)[] = [];
+  /** Oldest first. */
+  readonly #waiting: { readonly since: number; readonly resolve: () => void }[] = [];
   #isStopped = false;
 
   constructor(setup: WatchSetup) {
@@ -120,7 +121,7 @@ export class NodeWatch {
       const end = await this.#pass();
       this.#wasVoid = end === "void" && this.#stale === "now";
       if (end === "void") continue;
-      for (const resolve of this.#waiting.splice(0)) resolve();
+      for (const { resolve } of this.#waiting.splice(0)) resolve();
       await this.#pause(this.#delayAfter(end, this.#setup.clock.now() - startedAt));
       while (this.#mayPutOffScan(startedAt)) await this.#pause(this.#setup.verifyEveryMs);
     }
@@ -189,9 +190,9 @@ export class NodeWatch {
     await read;
   }
 
-  /** Resolves at the end of the next complete scan. */
+  /** Resolves at the end of the next scan, or when tracking has shown that none is needed. */
   nextReading(): Promise<void> {
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#waiting.push({ since: this.#setup.clock.now(), resolve }));
   }
 
   async #pass(): Promise<PassEnd> {
@@ -241,6 +242,7 @@ export class NodeWatch {
     const { asOf } = this.column;
     if (!this.isFollowing || !this.#isRead || this.#stale !== "no" || provedAt === null) return;
     if (asOf === null || provedAt > asOf) this.column.confirm(provedAt);
+    while ((this.#waiting[0]?.since ?? Number.POSITIVE_INFINITY) <= provedAt) this.#waiting.shift()?.resolve();
   }
 
   #pause(delayMs: number): Promise<void> {

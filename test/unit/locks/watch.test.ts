@@ -42,6 +42,28 @@ test("a node that hung is believed as soon as it answers, not only at the next p
   watch.stop();
 });
 
+test("a request that waited for a hung node is let go by the next proof, without a scan", async () => {
+  const { clock, master, watch } = rig();
+  void watch.run();
+  master.feed.armed();
+  await clock.advance(500);
+  master.isAnswering = false;
+  master.scan = () => new Promise(() => undefined);
+  let isFresh = false;
+  void watch.freshen(0).then(() => {
+    isFresh = true;
+  });
+  await clock.advance(3000);
+  expect(isFresh).toBe(false);
+
+  master.answer();
+  await clock.advance(1);
+  await watch.readChanges(true);
+  await clock.advance(1);
+  expect(isFresh).toBe(true);
+  watch.stop();
+});
+
 test("a node on which some database is flushed all the time is read all the same, and not called read for good", async () => {
   const { clock, master, watch } = rig();
   // Ten steps of 100 ms.
