@@ -73,9 +73,7 @@ export async function openSession(
         });
   const { rules, store } = runtime.cluster;
   if (!rules.isLoaded) {
-    given.output.note(
-      `Warning: rules and the console's findings are not loaded. ${plain(store.failure?.message ?? "")}`,
-    );
+    given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);
   }
   return sessionOf(runtime, person, permitted.length > 1);
 }

@@ -1,6 +1,7 @@
 // What lib/locks records of a hold, and lib/history stores.
 
 import type { VerdictKind } from "@/lib/engine/core";
+import type { Confirmation } from "./certainty";
 import type { ClientIdentity } from "./clients";
 import type { Hold } from "./holds";
 
@@ -28,6 +29,8 @@ export interface HoldRecord extends Hold {
   seenAt: number;
   /** When its quorum expires; null = never. */
   expiresAt: number | null;
+  /** What confirmed its lock, if the keys alone do not show that. */
+  observedBy: Confirmation | null;
   nodeCount: number;
   firstVerdict: VerdictKind;
   firstVotes: number;
@@ -73,6 +76,7 @@ export function createHold(resource: string, fingerprint: string | null, at: num
     renewedAtPercent: null,
     releasedAt: null,
     holderLostAt: null,
+    observedBy: null,
     nodeCount: 1,
     firstVerdict: "held",
     firstVotes: 1,

@@ -51,6 +51,8 @@ export const holdSchema = z.strictObject({
       at: epochMs,
       actor: z.string(),
       reason: z.string().nullable(),
+      /** Those on which a force-expire or a revoke took the token away. */
+      nodes: z.array(z.string()).optional(),
     }),
   ),
 });

@@ -4,8 +4,6 @@ export { ActionRecord } from "./audit/action-record";
 export type { AuditLog, Spooling } from "./audit/audit-log";
 export { followActions } from "./audit/new-actions";
 export { takeOverFile } from "./audit/old-record";
-export { readCurrentAdvice, writeCurrentAdvice } from "./current-advice";
-export { readCurrentProblems, type StoredProblem } from "./current-problems";
 export { type Figures, findRangeEndMs, listDurations } from "./holds/figures";
 export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { readHolds } from "./holds/read-holds";

@@ -44,17 +44,13 @@ export class Confirmations {
     this.#configured = (options.patterns ?? []).filter((pattern) => /[^*?:]/.test(pattern)).map(globMatcher);
   }
 
-  /**
-   * @param actsAsLock as when clients are queued for it
-   * @param wasOnSeveralMasters according to the audit log
-   */
+  /** @param recorded what the audit log, the waiters or the holds prove */
   prove(
     resource: string,
     states: readonly NodeKeyState[],
     before: Earlier | undefined,
     context: ViewContext,
-    actsAsLock: boolean,
-    wasOnSeveralMasters = false,
+    recorded: Confirmation | null,
   ): Proof {
     const earlier = before ?? this.#unreachable.get(resource);
     const observedBy =
@@ -62,8 +58,8 @@ export class Confirmations {
       inheritProof(earlier, states) ??
       // The value that a revoke writes is a token on every master, whatever the key was before.
       findKeyProof(resource, earlier === undefined ? states : states.filter(({ key }) => !isRevoked(key)), context) ??
-      (wasOnSeveralMasters ? "masters" : null) ??
-      (actsAsLock || (this.#cycles.get(resource)?.isRepeated === true && hasToken(states)) ? "behavior" : null);
+      recorded ??
+      (this.#cycles.get(resource)?.isRepeated === true && hasToken(states) ? "behavior" : null);
     const rule = this.#options.rules?.match(resource) ?? null;
     if (rule !== null) return { observedBy, confirmedBy: rule.kind === "locks" ? "rule" : null };
     const isConfigured = this.#configured.some((matches) => matches(resource));

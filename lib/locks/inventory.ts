@@ -20,7 +20,6 @@ import {
   shiftHold,
 } from "@/lib/contract";
 import type { NodeId } from "@/lib/engine/core";
-import { advise } from "./assess/advice";
 import type { Client } from "./clients/client";
 import type { HolderFacts } from "./clients/directory";
 import { describeClient, listClients } from "./clients/listing";
@@ -96,7 +95,7 @@ export class Inventory {
   async list(query: LocksQuery, reader?: Reader): Promise<LockList> {
     if (this.#options.waitsForStatus) {
       await this.#decideClients((client) => client.hasLocks);
-      this.#monitor.updateWaits();
+      await this.#monitor.catchUpOnWaiters();
     }
     await this.#freshen();
     const context = this.#monitor.context();
@@ -108,12 +107,6 @@ export class Inventory {
   async causes(cluster: Cluster, isFresh = true): Promise<CausesNow> {
     if (isFresh) await this.#freshen();
     return this.#causes.at(cluster, this.#monitor.context());
-  }
-
-  /** Advice for a listed lock, without a request to any node. */
-  adviseListed({ resource }: LockState): LockDetail["advice"] {
-    const { facts, assessment } = this.#store.inspect(resource, this.#monitor.context());
-    return advise(facts, assessment);
   }
 
   /** Every listed lock, as last read. */
@@ -159,7 +152,7 @@ export class Inventory {
     const earlier = await stored;
     this.#resumeStoredHold(resource, states);
     if (monitor.isOpen && this.#mirror.patterns.keeps(resource, false)) monitor.publisher.publish([resource]);
-    if (this.#options.waitsForStatus) monitor.updateWaits();
+    if (this.#options.waitsForStatus) await monitor.catchUpOnWaiters();
     const context = monitor.context();
     const assessed = this.#store.inspect(resource, context, states);
     const lock = toLockState(assessed, context);
@@ -297,7 +290,7 @@ export class Inventory {
     for (const resource of this.#store.holds.restore(monotonic, context.now)) this.#monitor.reassess(resource);
   }
 
-  /** Adds an action of an operator to the holds and to the incidents. */
+  /** Adds an action of an operator to the holds. */
   noteAction(entry: AuditEntry): void {
     this.#noteByLock(entry, (each, epochOffsetMs) => this.#store.noteAction(each, epochOffsetMs));
     this.#causes.noteAction(entry);

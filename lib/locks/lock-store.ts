@@ -13,7 +13,7 @@ import { assess, findRow, listEvidenceKinds } from "./assess/assess";
 import { type Assessment, has, type LockFacts } from "./assess/facts";
 import { isUneven, summarizeExpectation } from "./assess/limits";
 import { Confirmations, type Proof } from "./confirmations";
-import { epochOffsetOf, toEpoch, type ViewContext } from "./context";
+import { epochOffsetOf, type ViewContext } from "./context";
 import { type Assessed, Holds } from "./holds/holds";
 import { describeDisappearance, observe } from "./holds/observation";
 import { describeOverlap } from "./holds/overlaps";
@@ -72,8 +72,8 @@ export class LockStore {
   readonly holds: Holds;
   readonly forced = new ForcedTokens();
   readonly rows = new LockRows();
-  readonly queues: QueueWatch = new QueueWatch(this.rows.all);
-  readonly waits: WaitGraph = new WaitGraph(this.rows.all);
+  readonly queues: QueueWatch = new QueueWatch(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
+  readonly waits: WaitGraph = new WaitGraph(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
   readonly #options: LockStoreOptions;
   readonly #confirmations: Confirmations;
   readonly #placements = new Placements();
@@ -125,7 +125,7 @@ export class LockStore {
     const { claims } = counted.known;
     const promised = promisedBy(before, states, verdict);
     const row = new LockRow({ states, facts, assessment: assess(facts), proof, claims, promised, uneven }, context);
-    this.holds.noteAssessment(resource, summarizeForHold(facts, row.assessment));
+    this.holds.noteAssessment(resource, summarizeForHold(facts, row.assessment, proof));
     this.#placements.observe(resource, before, row);
     const isSame = before !== undefined && !isExpiryMoved && row.isShownLike(before);
     this.rows.put(row, !isSame);
@@ -251,7 +251,6 @@ export class LockStore {
   noteAction(entry: AuditEntry, epochOffsetMs: number): void {
     this.forced.note(entry, epochOffsetMs);
     this.holds.noteAction({ ...entry, at: entry.at - epochOffsetMs });
-    this.#options.incidents?.noteAction(entry);
   }
 
   #count(resource: string, states: readonly NodeKeyState[], context: ViewContext): Counted {
@@ -262,7 +261,8 @@ export class LockStore {
     const hasWaiters = before !== undefined && this.#measureWaiting(resource, before) !== null;
     // Only a confirmed lock has a series.
     const actsAsLock = hasWaiters || (verdict.kind === "free" && this.holds.series.find(resource) !== null);
-    const proof = this.#confirmations.prove(resource, states, before, context, actsAsLock, audited.length > 0);
+    const recorded = audited.length > 0 ? "masters" : actsAsLock ? "behavior" : this.holds.findProof(resource, states);
+    const proof = this.#confirmations.prove(resource, states, before, context, recorded);
     return { resource, states, before, known, verdict, recognition, proof };
   }
 
@@ -281,7 +281,7 @@ export class LockStore {
     const uneven = isUneven(spreadMs, hold.fullMs)
       ? unevenPeriod(states, fingerprint, context, unevenBefore ?? null)
       : null;
-    const holder = context.clients?.findHolder(fingerprint, states) ?? null;
+    const holder = this.holds.continueAbsence(resource, context.clients?.findHolder(fingerprint, states) ?? null, now);
     const rule = rules?.match(resource) ?? null;
     let readings: readonly Reading[] | undefined;
     const nodes = (): readonly Reading[] => {
@@ -360,8 +360,7 @@ export class LockStore {
   ): void {
     if (!isFollowed && !(before?.certainty === "confirmed" && hasLostKey(before.states, states))) return;
     const { now, readAt } = context;
-    const heldFrom = before?.firstSeenAt == null ? null : toEpoch(before.firstSeenAt, context);
-    this.#options.incidents?.observe(resource, before?.states ?? [], { now, readAt, states }, heldFrom);
+    this.#options.incidents?.observe(resource, before?.states ?? [], { now, readAt, states }, this.holds);
   }
 }
 
@@ -385,7 +384,7 @@ function mergeClaims(read: readonly Claim[], audited: readonly Claim[]): readonl
   return claims;
 }
 
-function summarizeForHold(facts: LockFacts, assessment: Assessment): Assessed {
+function summarizeForHold(facts: LockFacts, assessment: Assessment, { observedBy }: Proof): Assessed {
   const { now, holder, isInOutage, verdict } = facts;
   const { issue, status, conditions } = assessment;
   const { holderLabel, holderProcess = holderLabel } = facts.layout ?? {};
@@ -397,6 +396,7 @@ function summarizeForHold(facts: LockFacts, assessment: Assessment): Assessed {
     now,
     holder,
     isInOutage,
+    observedBy,
     isConfirmed: facts.certainty === "confirmed",
     label: holderProcess || null,
     isHolderAbsent: has(conditions, "holder_disconnected"),

@@ -155,12 +155,22 @@ export class Monitor {
     if (now - this.#statusAt < this.pace.intervalMs("status") - TURN_MS / 2) return;
     this.#statusAt = now;
     this.#statusRead = this.clients.poll().then(() => {
-      this.updateWaits();
+      this.#updateWaits();
       this.store.sampleWaiters(this.context());
     });
-    void this.store.queues.poll(this.#queueReader, now).then((resources) => {
-      for (const resource of resources) this.reassess(resource);
-    });
+    void this.#pollQueues();
+  }
+
+  async #pollQueues(): Promise<void> {
+    for (const resource of await this.store.queues.poll(this.#queueReader, this.#options.clock.now()))
+      this.reassess(resource);
+  }
+
+  /** For a command, which cannot wait for the next turn. The first poll may have begun before the locks were read. */
+  async catchUpOnWaiters(): Promise<void> {
+    await this.#pollQueues();
+    await this.#pollQueues();
+    this.#updateWaits();
   }
 
   /** The console is active while a page is open, a node is in trouble, or a confirmed lock is held for more than a moment. */
@@ -268,7 +278,7 @@ export class Monitor {
     this.#backlog.add(resource);
   }
 
-  updateWaits(): void {
+  #updateWaits(): void {
     for (const resource of this.store.waits.update(this.context())) this.reassess(resource);
   }
 

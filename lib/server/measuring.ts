@@ -1,13 +1,5 @@
 import { assessAvailability } from "@/lib/contract";
-import {
-  BUCKET_MS,
-  HistorySpool,
-  Measurements,
-  RetentionClock,
-  trimHistory,
-  trimStore,
-  writeCurrentAdvice,
-} from "@/lib/history";
+import { BUCKET_MS, HistorySpool, Measurements, RetentionClock, trimHistory, trimStore } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import { storePlaceOf } from "./record";
 import { log } from "./telemetry/log";
@@ -73,7 +65,6 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       },
     );
   };
-  let unwrittenAdvice: (() => Promise<void>) | null = null;
   let isFlushQueued = false;
   const flush = (): void => {
     if (isFlushQueued) return;
@@ -83,9 +74,6 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       await notePause();
       await measurements.flush();
       await spool.flush();
-      const advice = unwrittenAdvice;
-      await advice?.();
-      if (unwrittenAdvice === advice) unwrittenAdvice = null;
       await parts.recorder.flush();
     });
   };
@@ -95,10 +83,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   };
   const measure = (): void => {
     try {
-      const { problemLocks, ...measurement } = measurementOf(parts);
-      measurements.observe(measurement);
-      const advised = problemLocks.map((lock) => ({ lock, advice: parts.inventory.adviseListed(lock) }));
-      unwrittenAdvice = () => writeCurrentAdvice(parts.store, measurement.at, advised);
+      measurements.observe(measurementOf(parts));
     } catch (error) {
       log("error", "A measurement for the history failed.", {}, error);
     }
@@ -156,7 +141,7 @@ function measurementOf({ inventory, cluster, incidents }: MeasuringParts) {
   return {
     at: Date.now(),
     nodes: status.nodes.map(({ id, condition }) => ({ node: id, state: condition })),
-    ...{ voting, n, counts: page?.confirmedCounts ?? none, problems: page?.problems ?? 0, problemLocks: locks },
+    ...{ voting, n, counts: page?.confirmedCounts ?? none, problems: page?.problems ?? 0 },
     periods: inventory.takeIssuePeriods(locks.map(({ resource }) => resource)),
     doubleHolders: incidents.list(),
   };

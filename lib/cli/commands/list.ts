@@ -1,23 +1,7 @@
-import {
-  formatLockStatus,
-  isAssumedHeld,
-  type LockList,
-  type LockState,
-  nodeMeant,
-  type Searched,
-  searchedTest,
-  seenForMs,
-} from "@/lib/contract";
+import { formatLockStatus, isAssumedHeld, type LockList, type LockState } from "@/lib/contract";
 import { formatClient } from "../client-text";
 import { type Command, EXIT, type Output, UsageError } from "../command";
-import {
-  addFindings,
-  type Findings,
-  findHistoryTerms,
-  loadFindings,
-  READING_LIMITS,
-  referToConsole,
-} from "../observation";
+import { findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
 import { formatName } from "../resource";
 import type { Session } from "../session";
 import { offerKeySearch } from "../similar-keys";
@@ -44,7 +28,7 @@ export const list: Command = {
     const certainty = parseCertainty(values.certainty);
     await readingDone(session, output, signal);
     const query = { q: [certainty, ...words].join(" ").trim(), sort: String(values.sort ?? "verdict") };
-    const found = await searchLocks(session, query, limit, await loadFindings(session, output));
+    const found = await allLocks(session, query, limit);
     const terms = findHistoryTerms(query.q, query.sort);
     output.answer(found, () => printLocks(found, session, output, terms.length > 0));
     if (found.total === 0) offerKeySearch(query.q, output, values);
@@ -62,35 +46,6 @@ function parseCertainty(value: unknown): string {
   if (value === undefined) return "";
   if (value === "confirmed" || value === "possible") return `is:${value}`;
   throw new UsageError("--certainty must be confirmed or possible.");
-}
-
-async function searchLocks(
-  session: Session,
-  query: { readonly q: string; readonly sort: string },
-  limit: number,
-  findings: Findings,
-): Promise<LockList> {
-  // This also validates the query and the limit.
-  const found = await allLocks(session, query, limit);
-  if (findings.size === 0 || (findHistoryTerms(query.q).length === 0 && !/is:(?:confirmed|possible)/i.test(query.q)))
-    return { ...found, locks: found.locks.map((lock) => addFindings(lock, findings)) };
-  // The findings change which locks match, so filter after adding them.
-  const all = await allLocks(session, { sort: query.sort }, Number.POSITIVE_INFINITY);
-  const matches = searchedTest(query.q);
-  const locks = all.locks
-    .map((lock) => addFindings(lock, findings))
-    .filter((lock) => matches(toSearchable(lock), null));
-  return { ...all, locks: locks.slice(0, limit), total: locks.length };
-}
-
-function toSearchable(lock: LockState): Searched<null> {
-  const keys = lock.nodes.filter(({ reading }) => reading === "token" || reading === "foreign");
-  return {
-    ...lock,
-    hasKeyOn: (name) => keys.some(({ node }) => node === nodeMeant(name, lock.nodes)),
-    remainingMs: () => Math.max(0, ...keys.map(({ remainingMs }) => remainingMs ?? Number.POSITIVE_INFINITY)),
-    seenForMs: () => seenForMs(lock),
-  };
 }
 
 export async function readingDone(session: Session, output: Output, signal: AbortSignal): Promise<void> {

@@ -3,18 +3,21 @@ import {
   codedIdOf,
   formatAdvice,
   formatLockStatus,
+  type LockDetail,
   labelAdvice,
   readableKey,
   seenForMs,
 } from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
-import { type CommandDetail, READING_LIMITS, readDetail, referToConsole } from "../observation";
+import { READING_LIMITS, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, findSimilarKeys, type SimilarKeys } from "../similar-keys";
 import { plain, table, time } from "../text";
 import { holderText, nodesText, readingDone, reportGaps } from "./list";
+
+const TIMELINE_HOLDS_MAX = 25;
 
 /** What "free" applies to, if the lock may be elsewhere. */
 interface Scope {
@@ -28,8 +31,8 @@ export const show: Command = {
   summary: "Show the per-node state of a lock.",
   options: EXACT_OPTION,
   async run({ words, values, output, signal }, session) {
-    // The blocking tree needs the other locks, which this command does not read.
-    const lock = { ...(await readLock(session, words, output)), blocking: undefined };
+    // Only `why` prints the blocking tree.
+    const lock = { ...(await readLock(session, { words, output, signal })), blocking: undefined };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
     output.answer({ ...lock, similarKeys }, () => printLock(lock, scope, output));
     noteLimits(lock, output);
@@ -43,14 +46,7 @@ export const why: Command = {
   summary: "Explain whether a lock can be acquired now, and what blocks it.",
   options: EXACT_OPTION,
   async run({ words, values, output, signal }, session) {
-    let lock = await readLock(session, words, output);
-    if (isHolderWaiting(lock, session)) {
-      await session.inventory.start();
-      await readingDone(session, output, signal);
-      await session.inventory.listClients();
-      reportGaps(session, output);
-      lock = await readLock(session, words, output);
-    }
+    const lock = await readLock(session, { words, output, signal });
     const { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
     const { holder, holding, waiters, blocking, identityNote } = lock;
     const answer = { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline };
@@ -70,14 +66,29 @@ export const why: Command = {
   },
 };
 
-/** Only then is the blocking tree worth reading all locks. */
-function isHolderWaiting({ holder, resource }: CommandDetail, { inventory: { clients } }: Session): boolean {
+/** Only then can the lock be part of a chain or a deadlock, which is worth reading all locks. */
+function isHolderWaiting({ holder, resource }: LockDetail, { inventory: { clients } }: Session): boolean {
   const others = [...clients.listAwaited()].filter((name) => name !== resource);
   return others.some((name) => clients.listWaiters(name).some(({ id }) => id === holder?.client?.id));
 }
 
-async function readLock(session: Session, words: readonly string[], output: Output): Promise<CommandDetail> {
-  const lock = await readDetail(resourceOf(words[0]), session, output);
+async function readLock(
+  session: Session,
+  { words, output, signal }: Pick<Arguments, "words" | "output" | "signal">,
+): Promise<LockDetail> {
+  const { readHoldsOf } = await import("@/lib/history");
+  const resource = resourceOf(words[0]);
+  const range = { from: 0, to: Date.now(), limit: TIMELINE_HOLDS_MAX };
+  const holds = session.store.isAvailable ? readHoldsOf(session.store, resource, range).catch(() => []) : undefined;
+  const read = (): Promise<LockDetail> => session.inventory.detail(resource, undefined, holds);
+  let lock = await read();
+  if (isHolderWaiting(lock, session)) {
+    await session.inventory.start();
+    await readingDone(session, output, signal);
+    await session.inventory.listClients();
+    reportGaps(session, output);
+    lock = await read();
+  }
   if (lock.verdict === "free" && hasEscapes(words[0] ?? "")) {
     throw new UsageError(
       "Escapes in a name are not decoded, so the lock that you mean may be held. Use the ~ID that list prints. " +
@@ -87,7 +98,7 @@ async function readLock(session: Session, words: readonly string[], output: Outp
   return lock;
 }
 
-function printAssessment(lock: CommandDetail, scope: Scope | null, output: Output): void {
+function printAssessment(lock: LockDetail, scope: Scope | null, output: Output): void {
   const { rule } = lock;
   if (rule)
     output.print(
@@ -100,18 +111,12 @@ function printAssessment(lock: CommandDetail, scope: Scope | null, output: Outpu
   if (ageMs >= 1000) output.print(`First seen ${time(ageMs)} ago.`);
   for (const line of describeClients(lock)) output.print(line);
   for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
-  const advice = scope?.advice ?? describeAdvice(lock);
+  const advice = scope?.advice ?? formatAdvice(lock.advice, labelAdvice(lock.advice, lock));
   output.print(`Advice: ${plain(advice)}`);
 }
 
-function describeAdvice({ advice, ...lock }: CommandDetail): string {
-  if (advice === null)
-    return "Unknown. The console has stored no advice for the lock's current state. Try again in 10 seconds.";
-  return formatAdvice(advice, labelAdvice(advice, lock));
-}
-
 async function printSimilarKeys(
-  lock: CommandDetail,
+  lock: LockDetail,
   given: Pick<Arguments, "values" | "output" | "signal">,
   session: Session,
 ): Promise<{ readonly scope: Scope | null; readonly similarKeys?: SimilarKeys }> {
@@ -131,11 +136,11 @@ async function printSimilarKeys(
   return { scope: { place, advice: advice.join(" ") }, similarKeys };
 }
 
-function noteLimits({ id, verdict }: CommandDetail, output: Output): void {
+function noteLimits({ id, verdict }: LockDetail, output: Output): void {
   if (verdict !== "free") output.note(`${READING_LIMITS}\n${referToConsole(`/locks/${id}`)}`);
 }
 
-function printLock(lock: CommandDetail, scope: Scope | null, output: Output): void {
+function printLock(lock: LockDetail, scope: Scope | null, output: Output): void {
   const { resource, nodes, quorum, layout, revoked } = lock;
   output.print(`${formatName(resource)}: ${formatLockStatus(lock)}${scope === null ? "" : ` in ${scope.place}`}`);
   if (revoked) output.print("Revoked by an operator.");
@@ -162,7 +167,7 @@ function printLock(lock: CommandDetail, scope: Scope | null, output: Output): vo
 }
 
 /** So that a script can test for a lock: done = it is held or blocked, refused = free. */
-function exitOf({ verdict }: CommandDetail): number {
+function exitOf({ verdict }: LockDetail): number {
   if (verdict === "possibly_held") return EXIT.unknown;
   return verdict === "free" ? EXIT.refused : EXIT.done;
 }

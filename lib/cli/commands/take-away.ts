@@ -4,7 +4,6 @@ import { NODE_RESULT_LABELS, resourceIdOf } from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
-import { findConsoleCheck } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, noteSimilarKeys } from "../similar-keys";
@@ -78,11 +77,7 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       };
       const mustAsk = !isDryRun && values.yes !== true;
       if (mustAsk || isDryRun) {
-        const own = await act(true);
-        const preview = {
-          ...own,
-          check: own.check ?? (await findConsoleCheck({ resource, fingerprint }, session, output)),
-        };
+        const preview = await act(true);
         if (isDryRun) {
           output.answer(preview, () => printAnswer(verb, preview, session, output));
           printCautions(preview, output);

@@ -2,6 +2,7 @@
 
 import { describeClient, type Evidence, formatDuration, type IssueKind, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { ABSENT_MS } from "../clients/directory";
 import { type Condition, type Explanation, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "./facts";
 import { findBaseline, findFirstRenewalLimitMs, findHoldLimitMs, hasLongTtl, UNEVEN_MS } from "./limits";
 import {
@@ -17,8 +18,6 @@ import {
   workStopped,
 } from "./phrases";
 
-/** A reconnect or a short pause must not raise an issue. */
-const ABSENT_MS = 3000;
 /** A running client reconnects well within this time. */
 const GONE_MS = 10_000;
 /** Waiting behind one holder is a warning after this time, or after the second if the holder is already overdue or absent. */
@@ -399,7 +398,7 @@ function rateStuck(facts: LockFacts, found: Found): Rating {
   const isAbandoned = has(found, ...ABANDONED);
   const patienceMs = isAbandoned && !waiting?.count ? CLEARS_LATE_MS : CLEARS_SOON_MS;
   const clears = (isAbandoned || hold.renewals === 0) && measureTimeLeft(facts) <= patienceMs;
-  const wasCritical = previous?.status === "stuck" && previous.issue?.severity === "critical";
+  const wasCritical = hold.wasCritical || (previous?.status === "stuck" && previous.issue?.severity === "critical");
   return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
 }
 

@@ -1,6 +1,9 @@
 import type { HolderClient, LockHolding, WaitingClient } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
 
+/** A reconnect or a short pause must not raise an issue, so an absence is recorded only after this time. */
+export const ABSENT_MS = 3000;
+
 /** The client that holds one lock. */
 export interface HolderFacts {
   readonly client: HolderClient;

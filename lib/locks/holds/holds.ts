@@ -9,7 +9,8 @@ import {
 } from "@/lib/contract";
 import type { VerdictKind } from "@/lib/engine/core";
 import type { HolderFacts } from "../clients/directory";
-import { JUMP_MS } from "../mirror/key-state";
+import { ABSENT_MS } from "../clients/directory";
+import { JUMP_MS, type NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../recent-map";
 import type { LockRules } from "../rules";
 import { Baselines, type UsualFor } from "./baseline";
@@ -22,6 +23,7 @@ import { HoldPatterns } from "./patterns";
 import { type RenewalTimes, type Unrenewed, UsualIntervals } from "./renewal-times";
 import { Series } from "./series";
 import { MOMENT_MS } from "./timeline";
+import { recallWatched, WAIT_GAP_MS, type Watched } from "./watched";
 
 /** Ended holds that stay in memory, of names that were always released and of the others. The least recently changed name goes first. */
 const RELEASED_MAX = 4000;
@@ -40,8 +42,8 @@ const RECORD_LATE_MS = 5000;
 const CRASH_WITHIN_MS = 5 * 60_000;
 /** The clients are checked once a second, so a holder that was found missing later than this after the end outlived its hold. */
 const LOSS_NOTICED_MS = 1200;
-/** Samples of one waiter that are closer than this are one wait. */
-const WAIT_GAP_MS = 2500;
+/** Waiters that are found within this time after a hold was resumed are taken to be those that were recorded. */
+const WAITERS_FOUND_MS = 15_000;
 
 /** What an assessment needs of the current hold. Times are monotonic milliseconds. */
 export interface ResourceFacts extends UsualFor {
@@ -54,12 +56,15 @@ export interface ResourceFacts extends UsualFor {
   readonly fullMs: number | null;
   /** Null when it is not known how often the lock is renewed. */
   readonly unrenewed: Unrenewed | null;
+  /** It was stuck and critical before it was resumed. */
+  readonly wasCritical: boolean;
 }
 
 /** What the assessment of a reading adds to its hold. */
 export interface Assessed {
   readonly now: number;
   readonly isConfirmed: boolean;
+  readonly observedBy: HoldRecord["observedBy"];
   readonly label: string | null;
   readonly holder: HolderFacts | null;
   readonly isHolderAbsent: boolean;
@@ -82,6 +87,7 @@ interface Followed {
   isNotable: boolean;
   isCounted: boolean;
   areWaitersKnown: boolean;
+  watched: Watched | null;
 }
 
 /** The record of holds in memory: the current one of each listed lock, and the latest that ended. Times are monotonic milliseconds. */
@@ -105,15 +111,36 @@ export class Holds {
   }
 
   factsOf(resource: string): ResourceFacts {
-    const { hold, fullMs = null, renewalTimes = null } = this.#current.get(resource) ?? {};
+    const { hold, fullMs = null, renewalTimes = null, watched } = this.#current.get(resource) ?? {};
     const { firstSeenAt = null, renewals = 0 } = hold ?? {};
     const lastRenewedAt = hold?.renewedAt.findLast(({ ttlMs }) => ttlMs !== null)?.at ?? null;
     const unrenewed = renewals === 0 ? null : this.#intervals.unrenewed(resource, renewalTimes);
-    return { firstSeenAt, renewals, lastRenewedAt, fullMs, unrenewed, ...this.#baselines.of(resource) };
+    const wasCritical = watched?.wasCritical === true;
+    return { firstSeenAt, renewals, lastRenewedAt, fullMs, unrenewed, wasCritical, ...this.#baselines.of(resource) };
   }
 
   findCurrent(resource: string): HoldRecord | undefined {
     return this.#current.get(resource)?.hold;
+  }
+
+  /** A holder's absence has lasted since it was recorded, if it is the same now. */
+  continueAbsence(resource: string, holder: HolderFacts | null, now: number): HolderFacts | null {
+    const absence = holder && this.#current.get(resource)?.watched?.absence;
+    if (absence?.status !== holder?.client.status || !absence || holder === null) return holder;
+    return { ...holder, statusForMs: Math.max(holder.statusForMs, now - absence.since + ABSENT_MS) };
+  }
+
+  /** Since when waiters that are found now have waited, as far as the record knows. */
+  findWaitingSince(resource: string, now: number): number {
+    const watched = this.#current.get(resource)?.watched;
+    return watched && now - watched.resumedAt <= WAITERS_FOUND_MS ? (watched.waitingSince ?? now) : now;
+  }
+
+  /** What had confirmed the lock, if one of its keys has the token of a hold that may be resumed. */
+  findProof(resource: string, states: readonly NodeKeyState[]): HoldRecord["observedBy"] {
+    const hold = this.#troubled.get(resource)?.at(-1)?.hold;
+    const isThere = hold?.end === "unknown" && states.some(({ key }) => key?.fingerprint === hold.fingerprint);
+    return isThere ? hold.observedBy : null;
   }
 
   /** Oldest first. @param isConfirmed only those of a confirmed lock */
@@ -165,6 +192,8 @@ export class Holds {
     // A hold is recorded to its end, also where a restart has lost what confirmed its lock.
     followed.isConfirmed ||= assessed.isConfirmed;
     hold.label = assessed.label ?? hold.label;
+    // Every other proof can be read from the keys again.
+    if (assessed.observedBy === "behavior") hold.observedBy = assessed.observedBy;
     hold.isExcused ||= assessed.isInOutage && hold.end === null;
     if (holder !== null) this.#noteHolder(followed, holder, assessed.isHolderAbsent && hold.end === null, now);
     const last = hold.conditions.at(-1);
@@ -261,6 +290,7 @@ export class Holds {
       this.#addEnded(followed);
       this.ledger.noteStored(hold);
       if (hold.isCrash) this.series.noteCrash(hold, now);
+      this.#intervals.learn(hold);
       if (stored.end === null) {
         // A baseline of short holds does not count while many long ones last, so these must be known from the first assessment on.
         this.#baselines.begin(resource, hold.firstSeenAt);
@@ -327,6 +357,7 @@ export class Holds {
     if (hold.client?.id !== id) hold.client = { id, name, host, pid };
     hold.isExcused ||= holder.holding.intent === "expire";
     followed.areWaitersKnown ||= status === "responsive";
+    if (status === "responsive" && followed.watched?.absence) followed.watched = { ...followed.watched, absence: null };
     if (!hold.isStartExact && holder.heldMs !== null) hold.startedAt = Math.min(hold.startedAt, now - holder.heldMs);
     if (isAbsent && holder.loss !== null && !hold.isExcused) this.#setLoss(hold, holder.loss, now);
     else if (status === "responsive") this.#setLoss(hold, null, now);
@@ -385,9 +416,12 @@ export class Holds {
       ended.filter((each) => each !== followed),
     );
     if (movedMs >= MOMENT_MS) hold.renewals += 1;
+    // An expiry that has not moved proves that there was no renewal meanwhile.
+    const isUnmoved = Math.abs(movedMs) < MOMENT_MS;
+    followed.renewalTimes = isUnmoved ? this.#intervals.resume(hold, seen.expiry) : null;
+    followed.watched = recallWatched(hold, seen.at);
+    followed.findHolder = seen.findHolder;
     Object.assign(hold, { end: null, endedAt: null, isHidden: false });
-    // It may have been renewed meanwhile.
-    Object.assign(followed, { renewalTimes: null, findHolder: seen.findHolder });
     this.#settleLater(followed, seen.at);
     this.#baselines.begin(resource, hold.firstSeenAt);
     return followed;
@@ -501,6 +535,7 @@ function follow(hold: HoldRecord): Followed {
     isNotable: false,
     isCounted: false,
     areWaitersKnown: false,
+    watched: null,
   };
 }
 

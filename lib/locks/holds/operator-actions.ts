@@ -1,5 +1,5 @@
 import * as z from "zod";
-import type { AuditEntry, Followed, Hold } from "@/lib/contract";
+import type { AuditEntry, Followed, Hold, HoldRecord } from "@/lib/contract";
 
 /** What the record says of a lock that was taken from its holder. */
 const detailsSchema = z
@@ -18,7 +18,7 @@ export function isTakeAway(entry: AuditEntry): entry is TakeAway {
   return entry.phase === "outcome" && (entry.action === "lock.force_expired" || entry.action === "lock.revoked");
 }
 
-type Action = Hold["actions"][number];
+export type Action = Hold["actions"][number];
 
 const ACTIONS: Readonly<Record<string, Action["action"]>> = {
   "lock.force_expired": "force_expire",
@@ -38,13 +38,31 @@ export function readAction(entry: AuditEntry): (Action & { readonly fingerprint:
   const action = ACTIONS[entry.action];
   if (action === undefined || phase !== "outcome" || outcome === null) return null;
   if (/^(none|failed|refused|not_delivered)/.test(outcome)) return null;
-  return { action, at, actor, reason, fingerprint: detailsSchema.parse(details).fingerprint };
+  const { fingerprint, nodes: results } = detailsSchema.parse(details);
+  const nodes = results.flatMap(({ node, result }) => (result === "deleted" || result === "revoked" ? node : []));
+  return { action, at, actor, reason, fingerprint, ...(nodes.length > 0 && { nodes }) };
 }
 
-/** With its details, and in words. */
-export function readTakeAway({ action, actor, reason, details }: TakeAway, where = "") {
-  const text = describeAction({ action: action === "lock.revoked" ? "revoke" : "force_expire", actor, reason }, where);
-  return { ...detailsSchema.parse(details), text };
+/** The fingerprints of the token that was taken away, and of what a revoke put in its place. */
+export function readTokens(details: AuditEntry["details"]): readonly (string | null)[] {
+  const { fingerprint, replacement } = detailsSchema.parse(details);
+  return [fingerprint, replacement];
+}
+
+/**
+ * What took the token of a hold away. A revoked lock lets the next client in only when its marker is force-expired, so that counts too.
+ *
+ * @param holds of the same lock, oldest first
+ */
+export function listTakeAways(hold: HoldRecord, holds: readonly HoldRecord[]): readonly Action[] {
+  const actions = [...hold.actions];
+  for (const later of holds.filter((each) => each !== hold && each.startedAt >= hold.startedAt)) {
+    const isSameToken = later.fingerprint === hold.fingerprint;
+    if (later.kind === "hold" && !isSameToken) break;
+    if (isSameToken || (later.kind !== "keys" && actions.some(({ action }) => action === "revoke")))
+      actions.push(...later.actions);
+  }
+  return actions.filter(({ nodes }) => nodes !== undefined);
 }
 
 /** The entries that an action on several locks would have had for each of them; other entries as they are. */

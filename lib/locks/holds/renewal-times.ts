@@ -1,4 +1,4 @@
-import { namePatternOf } from "@/lib/contract";
+import { type HoldRecord, namePatternOf } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../recent-map";
@@ -114,6 +114,20 @@ export class UsualIntervals {
     return { ...expiry, leftMs, shownAt: at, intervalsMs };
   }
 
+  /** Adds the intervals of a stored hold to its pattern. */
+  learn(hold: HoldRecord): void {
+    const intervalsMs = listIntervals(hold);
+    if (intervalsMs.length >= INTERVALS_MIN) this.#note(hold.resource, Math.max(...intervalsMs), hold.ttlMs ?? 0);
+  }
+
+  /** The renewals of a hold whose expiry is still that of its last recorded renewal. */
+  resume(hold: HoldRecord, expiry: ExpiryRead | null): RenewalTimes | null {
+    const last = hold.renewedAt.at(-1);
+    if (expiry === null || last?.ttlMs == null || hold.expiresAt === null) return null;
+    if (Math.abs(hold.expiresAt - last.ttlMs - last.at) > LATE_MS_MIN) return null;
+    return { ...expiry, leftMs: last.ttlMs, receivedAt: last.at, shownAt: last.at, intervalsMs: listIntervals(hold) };
+  }
+
   /** Null when it is not known how often the lock is renewed. */
   unrenewed(resource: string, times: RenewalTimes | null): Unrenewed | null {
     if (times === null) return null;
@@ -143,6 +157,11 @@ export class UsualIntervals {
     known.leftMs.add(leftMs);
     this.#patterns.set(pattern, known);
   }
+}
+
+function listIntervals({ renewedAt }: HoldRecord): readonly number[] {
+  const intervalsMs = renewedAt.slice(1).map(({ at }, index) => at - (renewedAt[index]?.at ?? at));
+  return intervalsMs.filter((ms) => ms >= SAME_RENEWAL_MS).slice(-INTERVALS_MAX);
 }
 
 /** The more the intervals differ, the longer the limit. */

@@ -1,6 +1,6 @@
 import { type DoubleHolder, INCIDENT_CAUSES, type IncidentCause } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import type { ForcedAction } from "./forced-actions";
+import type { Action } from "../holds/operator-actions";
 import type { KeyPast, LostToken } from "./lost-token";
 import type { NodeTroubles, Trouble } from "./node-troubles";
 
@@ -29,7 +29,7 @@ export interface Causes {
   troublesOf(node: string, from: number, to: number): readonly Trouble[];
   /** See `NodeTroubles.keyAt`. @param sentAt of the last reading that showed it */
   keyAt(trouble: Trouble, sentAt: number): ReturnType<NodeTroubles["keyAt"]>;
-  readonly actions: readonly ForcedAction[];
+  readonly actions: readonly Action[];
 }
 
 export function fatesOf(lost: LostToken, causes: Causes): readonly Fate[] {
@@ -62,7 +62,7 @@ function isCause(fate: Fate["fate"]): fate is IncidentCause {
 function fateOf(node: string, past: KeyPast, causes: Causes): Fate {
   const { lostAt, endAt, isSilent } = past;
   const common = { node, past, at: lostAt, stepMs: null, isReleasable: false };
-  if (causes.actions.some(({ nodes }) => nodes.includes(node))) return { ...common, fate: "forced" };
+  if (causes.actions.some(({ nodes }) => nodes?.includes(node))) return { ...common, fate: "forced" };
   if (isSilent) return { ...common, fate: "silent" };
   if (lostAt === null) return { ...common, fate: "kept" };
   const early = earlyEnd(node, past, lostAt, causes);

@@ -1,4 +1,6 @@
+import { createHold, type HoldRecord } from "@/lib/contract";
 import { driftMs, quorumOf } from "@/lib/engine/core";
+import { type Action, listTakeAways } from "../holds/operator-actions";
 import { earliestEnd, type KeyState, latestEnd } from "../mirror/key-state";
 import { type HeldKey, heldKeysIn, type Look, majorityIn } from "./look";
 
@@ -6,6 +8,11 @@ import { type HeldKey, heldKeysIn, type Look, majorityIn } from "./look";
 const JUMP_MS = 50;
 /** Minimum time between two readings that show the second token, milliseconds. */
 const BETWEEN_LOOKS_MS = 50;
+
+/** The record of holds, with monotonic times. */
+export interface HoldSource {
+  list(resource: string): readonly HoldRecord[];
+}
 
 /** The first token on one node. Times are monotonic ms. */
 export interface KeyPast {
@@ -33,14 +40,13 @@ export interface NextHolder {
   isConfirmed: boolean;
 }
 
-/** A token that lost keys before they expired. It is followed until its time is over, or until it is clear that it was released. */
+/** The keys of a hold that lost some before they expired, node by node. It is followed until its time is over, or until it is clear that it was released. */
 export class LostToken {
   readonly resource: string;
   readonly fingerprint: string;
   readonly label: string | null;
-  /** Monotonic and epoch ms of the first reading that showed it. */
+  /** When it was first seen, monotonic ms. */
   readonly since: number;
-  readonly heldFrom: number;
   readonly membership: number;
   readonly keys = new Map<string, KeyPast>();
   /** Until then its holder may rely on the lock, monotonic ms. */
@@ -51,19 +57,33 @@ export class LostToken {
   /** Epoch ms of the first reading that showed activity of its holder after the takeover. */
   activeAt: number | null = null;
   readonly #quorum: number;
+  readonly #holds: HoldSource;
+  /** Kept, since a busy lock soon pushes it out of the list. */
+  readonly #hold: HoldRecord;
 
-  /** @param holder its keys @param heldFrom epoch ms of the first reading that showed the token; null = this one */
-  constructor(resource: string, holder: readonly HeldKey[], look: Look, heldFrom: number | null) {
+  /** @param holder its keys */
+  constructor(resource: string, holder: readonly HeldKey[], look: Look, holds: HoldSource) {
     const [first] = holder;
     this.resource = resource;
     this.fingerprint = first?.fingerprint ?? "";
     this.label = first?.key.recognition?.holderLabel ?? null;
-    this.heldFrom = heldFrom ?? look.readAt;
-    this.since = look.now - (look.readAt - this.heldFrom);
+    this.#holds = holds;
+    this.#hold =
+      holds.list(resource).findLast(({ fingerprint }) => fingerprint === this.fingerprint) ??
+      createHold(resource, this.fingerprint, look.now);
+    this.since = this.#hold.firstSeenAt;
     this.membership = look.states.length;
     this.#quorum = quorumOf(this.membership);
     for (const { node, key } of holder) this.keys.set(node, pastOf(key));
     this.until = this.#validUntil();
+  }
+
+  get hasActions(): boolean {
+    return this.#hold.actions.length > 0;
+  }
+
+  listTakeAways(): readonly Action[] {
+    return listTakeAways(this.#hold, this.#holds.list(this.resource));
   }
 
   /** Whether every key that was read still exists, with its full time. */

@@ -1,6 +1,6 @@
 import { type DoubleHolder, formatDuration, type IncidentCause, resourceIdOf } from "@/lib/contract";
+import { type Action, describeAction } from "../holds/operator-actions";
 import { type Fate, leadingCause } from "./fates";
-import type { ForcedAction } from "./forced-actions";
 import type { LostToken, NextHolder } from "./lost-token";
 
 const NEXT_STEPS: Readonly<Record<IncidentCause, string>> = {
@@ -16,6 +16,8 @@ const NEXT_STEPS: Readonly<Record<IncidentCause, string>> = {
     "Unless the holder shortened the TTL itself, check what both clients did to the resource, and find the client that sent PEXPIRE (redis-cli MONITOR, ACL LOG).",
 };
 
+const THROUGH = " through this console";
+
 /** The facts about a second holder. */
 interface Findings {
   readonly lost: LostToken;
@@ -23,7 +25,7 @@ interface Findings {
   /** What happened to the keys of the first token. */
   readonly fates: readonly Fate[];
   /** Operators' actions on this lock. */
-  readonly actions: readonly ForcedAction[];
+  readonly actions: readonly Action[];
 }
 
 /** Converts monotonic ms to epoch ms. */
@@ -38,7 +40,7 @@ export function incidentOf(
   { lost, next, fates, actions }: Findings,
   { id, epochOf }: { readonly id: string; readonly epochOf: EpochOf },
 ): DoubleHolder {
-  const { resource, fingerprint, label, heldFrom } = lost;
+  const { resource, fingerprint, label } = lost;
   const overlapMs = Number.isFinite(lost.until) ? Math.max(0, Math.round(lost.until - next.at)) : null;
   const promisedUntil = overlapMs === null ? null : next.readAt + overlapMs;
   const kind = leadingCause(fates) ?? "shortened";
@@ -47,7 +49,7 @@ export function incidentOf(
     kind: "double_holder",
     at: next.readAt,
     lock: { id: resourceIdOf(resource), resource },
-    first: { fingerprint, label, heldFrom: Math.min(heldFrom, next.readAt), promisedUntil },
+    first: { fingerprint, label, heldFrom: Math.min(epochOf(lost.since), next.readAt), promisedUntil },
     second: { fingerprint: next.fingerprint, label: next.label, heldFrom: next.readAt },
     overlapMs,
     cause: { kind, text: causeText(kind, fates, actions), nextStep: NEXT_STEPS[kind] },
@@ -70,19 +72,19 @@ export function withActivity(incident: DoubleHolder, at: number): DoubleHolder {
   };
 }
 
-function causeText(kind: IncidentCause, fates: readonly Fate[], actions: readonly ForcedAction[]): string {
+function causeText(kind: IncidentCause, fates: readonly Fate[], actions: readonly Action[]): string {
   const others = [...new Set(fates.map(({ fate }) => fate))].filter((fate) => fate in NEXT_STEPS && fate !== kind);
   const also = others.map((fate) => ` Also: ${lowerFirst(wordsOf(fate as IncidentCause, fates, actions))}`);
   return [wordsOf(kind, fates, actions), ...also].join("");
 }
 
-function wordsOf(kind: IncidentCause, fates: readonly Fate[], actions: readonly ForcedAction[]): string {
+function wordsOf(kind: IncidentCause, fates: readonly Fate[], actions: readonly Action[]): string {
   const own = fates.filter(({ fate }) => fate === kind);
   const nodes = own.map(({ node }) => node);
   const named = `${nodes.length === 1 ? "Node" : "Nodes"} ${nodes.join(", ")}`;
   switch (kind) {
     case "forced":
-      return actions.map(({ text }) => text).join(" ");
+      return actions.map((action) => describeAction(action, THROUGH)).join(" ");
     case "restarted":
       return `${named} restarted (new run_id) and lost the key.`;
     case "flushed":
@@ -134,11 +136,11 @@ function timelineOf(
   const still = kept.length === 0 ? "" : `; ${kept.join(", ")} still had ${fingerprint}`;
   const onNodes = lost.membership === 1 ? "on the node" : `on ${next.votes} of ${lost.membership} nodes`;
   return [
-    event(Math.min(lost.heldFrom, next.readAt), `${fingerprint} first seen.`, fingerprint),
+    event(Math.min(epochOf(lost.since), next.readAt), `${fingerprint} first seen.`, fingerprint),
     ...(first === undefined
       ? []
       : [event(epochOf(first.at), `TTL shortened by ${formatDuration(first.byMs)}.`, fingerprint)]),
-    ...actions.map(({ at, text }) => event(at, text, fingerprint)),
+    ...actions.map((action) => event(epochOf(action.at), describeAction(action, THROUGH), fingerprint)),
     ...losses,
     event(next.readAt, `${next.fingerprint} holds the lock ${onNodes}${still}.`, next.fingerprint),
     ...(endAt !== null ? [event(endAt, `Validity of ${fingerprint} ends.`, fingerprint)] : []),

@@ -1,10 +1,9 @@
-import { type AuditEntry, type DoubleHolder, isPossibleOverlap, setBounded } from "@/lib/contract";
+import { type DoubleHolder, isPossibleOverlap, setBounded } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../recent-map";
 import { type Causes, fatesOf, isUnreleased, leadingCause } from "./fates";
-import { type ForcedAction, forcedActionOf, listActionsOnToken } from "./forced-actions";
 import { heldKeysIn, isActiveAfterTakeover, type Look, majorityIn } from "./look";
-import { LostToken } from "./lost-token";
+import { type HoldSource, LostToken } from "./lost-token";
 import { type NodeFacts, NodeTroubles } from "./node-troubles";
 import { incidentOf, withActivity } from "./report";
 
@@ -14,9 +13,6 @@ const INCIDENTS_MAX = 200;
 const BURST_MS = 60_000;
 /** Tokens that are followed after they lost a key. If there are more, the oldest are dropped. */
 const LOST_TOKENS_MAX = 5000;
-/** Resources whose actions are remembered, and actions on each. */
-const ACTED_ON_MAX = 1000;
-const ACTIONS_MAX = 20;
 /** Time between two checks of the nodes' facts, milliseconds. */
 const FACTS_EVERY_MS = 500;
 /** Time from the first reading of the second token to the report, milliseconds: by then the nodes' troubles are known. */
@@ -29,6 +25,7 @@ const OWN_CHANGE_MS = 250;
 
 /** Work that outlasts its TTL tends to do so every time. The holds have each case, so few per pattern and minute become incidents. */
 const OUTLASTED_PER_MINUTE_MAX = 3;
+const OUTLASTED_PATTERNS_MAX = 1000;
 
 interface IncidentWatchOptions {
   /** The known facts about the nodes. Sends no request. */
@@ -47,14 +44,12 @@ export class IncidentWatch {
   readonly #options: IncidentWatchOptions;
   readonly #lostTokens = new Map<string, LostToken>();
   readonly #troubles = new NodeTroubles();
-  /** The last force-expires and revokes through this console, by resource. */
-  readonly #actions = new RecentMap<readonly ForcedAction[]>(ACTED_ON_MAX);
   readonly #incidents: DoubleHolder[] = [];
   /** Possible overlaps among `#incidents` whose old holder may still show activity, by resource. */
   readonly #openOverlaps = new Map<string, readonly DoubleHolder[]>();
   readonly #listeners = new Set<(incident: DoubleHolder) => void>();
   /** The times of the latest incidents with the cause `outlasted_ttl`, by pattern. */
-  readonly #outlastedAt = new RecentMap<readonly number[]>(ACTED_ON_MAX);
+  readonly #outlastedAt = new RecentMap<readonly number[]>(OUTLASTED_PATTERNS_MAX);
   #checkedAt = Number.NEGATIVE_INFINITY;
   #count = 0;
 
@@ -76,13 +71,6 @@ export class IncidentWatch {
   onIncident(listener: (incident: DoubleHolder) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
-  }
-
-  noteAction(entry: AuditEntry): void {
-    const action = forcedActionOf(entry);
-    if (action === null) return;
-    const before = this.#actions.get(entry.target) ?? [];
-    this.#actions.set(entry.target, [...before, action].slice(-ACTIONS_MAX));
   }
 
   /** Adds an overlap that a holder has reported. @param now monotonic ms */
@@ -111,16 +99,15 @@ export class IncidentWatch {
    * Adds a reading of a resource.
    *
    * @param before the keys as they were known; none when it was not listed
-   * @param heldFrom epoch ms at which the token of `before` was seen first
    */
-  observe(resource: string, before: readonly NodeKeyState[], now: Look, heldFrom: number | null): void {
+  observe(resource: string, before: readonly NodeKeyState[], now: Look, holds: HoldSource): void {
     for (const overlap of this.#openOverlaps.get(resource) ?? []) {
       const index = this.#incidents.indexOf(overlap);
       if (index < 0 || !isActiveAfterTakeover(overlap.first.fingerprint, before, now.states)) continue;
       this.#incidents.splice(index, 1);
       this.#raise(withActivity(overlap, now.readAt));
     }
-    const lost = this.#lostTokens.get(resource) ?? lostTokenOf(resource, before, now, heldFrom);
+    const lost = this.#lostTokens.get(resource) ?? lostTokenOf(resource, before, now, holds);
     if (lost === null) return;
     if (lost.next !== null && isActiveAfterTakeover(lost.fingerprint, before, now.states)) lost.activeAt ??= now.readAt;
     lost.add(now);
@@ -168,16 +155,17 @@ export class IncidentWatch {
   }
 
   /** Most changes of the holder follow a release, so these must be cheap to decide. */
-  #isPlainRelease({ resource, isInDoubt, since }: LostToken): boolean {
-    return !isInDoubt && this.#actions.get(resource) === undefined && this.#troubles.isQuietSince(since);
+  #isPlainRelease({ hasActions, isInDoubt, since }: LostToken): boolean {
+    return !isInDoubt && !hasActions && this.#troubles.isQuietSince(since);
   }
 
-  #causesOf({ resource, fingerprint, since }: LostToken): Causes {
+  #causesOf(lost: LostToken): Causes {
+    const { resource, since } = lost;
     return {
       // Troubles before the token existed cannot have removed it.
       troublesOf: (node, from, to) => this.#troubles.between(node, from, to).filter((trouble) => trouble.from >= since),
       keyAt: (trouble, sentAt) => this.#troubles.keyAt(trouble, resource, Math.max(sentAt, since + OWN_CHANGE_MS)),
-      actions: listActionsOnToken(this.#actions.get(resource) ?? [], fingerprint),
+      actions: lost.listTakeAways(),
     };
   }
 
@@ -194,10 +182,10 @@ function lostTokenOf(
   resource: string,
   before: readonly NodeKeyState[],
   now: Look,
-  heldFrom: number | null,
+  holds: HoldSource,
 ): LostToken | null {
   const holder = majorityIn(heldKeysIn(before), before.length);
   if (holder.length === 0) return null;
-  const lost = new LostToken(resource, holder, now, heldFrom);
+  const lost = new LostToken(resource, holder, now, holds);
   return lost.until <= now.now ? null : lost;
 }

@@ -1,5 +1,5 @@
 import type { AuditEntry, Followed, HoldRecord } from "@/lib/contract";
-import { entriesByLock, isTakeAway, readTakeAway } from "../holds/operator-actions";
+import { entriesByLock, isTakeAway, readTokens } from "../holds/operator-actions";
 
 /** How long it is shown what followed an action, milliseconds. */
 const SHOWN_MS = 60_000;
@@ -22,8 +22,7 @@ export class FollowedActions {
     if (!isTakeAway(entry)) return;
     const locks = entriesByLock(entry).flatMap(({ target, outcome, details }) => {
       const isDone = outcome === "expired" || outcome === "revoked" || outcome === "partial";
-      const { fingerprint, replacement } = readTakeAway({ ...entry, details });
-      return isDone ? [{ resource: target, fingerprints: [fingerprint, replacement] }] : [];
+      return isDone ? [{ resource: target, fingerprints: readTokens(details) }] : [];
     });
     if (locks.length > 0)
       this.#actions = [{ entry, locks, acquiredAt: new Map() }, ...this.#actions].slice(0, ACTIONS_MAX);

@@ -13,6 +13,9 @@ interface Queue extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
   readonly checkedAt: number;
 }
 
+/** See `Holds.findWaitingSince`. */
+export type FindWaitingSince = (resource: string, now: number) => number;
+
 export interface QueueReader {
   /** Whether the lock's library can store a queue in Redis. */
   hasQueue(lock: LockRow): boolean;
@@ -23,29 +26,32 @@ export interface QueueReader {
 /** Finds fair queues that do not move, by checking a bounded number of locks per second. */
 export class QueueWatch {
   readonly #rows: ReadonlyMap<string, LockRow>;
+  readonly #findWaitingSince: FindWaitingSince;
   readonly #queues = new Map<string, Queue>();
   // Separate rotations, so that many idle locks do not delay the checks of those that matter.
   readonly #known = new Rotation(0);
   readonly #likely = new Rotation(DISCOVER_EVERY_MS);
   readonly #others = new Rotation(DISCOVER_EVERY_MS);
-  #isPolling = false;
+  #polling: Promise<readonly string[]> | null = null;
 
-  constructor(rows: ReadonlyMap<string, LockRow>) {
+  constructor(rows: ReadonlyMap<string, LockRow>, findWaitingSince: FindWaitingSince) {
     this.#rows = rows;
+    this.#findWaitingSince = findWaitingSince;
   }
 
-  /** Checks the next locks, unless a poll is running. @returns those that have or had waiters */
-  async poll(reader: QueueReader, now: number): Promise<readonly string[]> {
-    if (this.#isPolling) return [];
-    this.#isPolling = true;
-    try {
-      const rows = this.#choose(reader, now);
-      const hadQueue = rows.map(({ resource }) => this.#queues.has(resource));
-      await Promise.all(rows.map((row) => this.#check(row, reader, now)));
-      return rows.flatMap(({ resource }, index) => (hadQueue[index] || this.#queues.has(resource) ? resource : []));
-    } finally {
-      this.#isPolling = false;
-    }
+  /** Checks the next locks, or joins the poll that is running. @returns those that have or had waiters */
+  poll(reader: QueueReader, now: number): Promise<readonly string[]> {
+    this.#polling ??= this.#poll(reader, now).finally(() => {
+      this.#polling = null;
+    });
+    return this.#polling;
+  }
+
+  async #poll(reader: QueueReader, now: number): Promise<readonly string[]> {
+    const rows = this.#choose(reader, now);
+    const hadQueue = rows.map(({ resource }) => this.#queues.has(resource));
+    await Promise.all(rows.map((row) => this.#check(row, reader, now)));
+    return rows.flatMap(({ resource }, index) => (hadQueue[index] || this.#queues.has(resource) ? resource : []));
   }
 
   /** The locks that have a queue. */
@@ -68,10 +74,12 @@ export class QueueWatch {
     const isCandidate = (row: LockRow): boolean =>
       (row.verdict === "held" || row.verdict === "at_risk") &&
       (row.evidence.length > 0 || now - (row.firstSeenAt ?? now) >= DISCOVER_EVERY_MS) &&
-      !this.#queues.has(row.resource) &&
+      !isKnown(row) &&
       reader.hasQueue(row);
+    const isKnown = ({ resource }: LockRow): boolean =>
+      this.#queues.has(resource) || this.#findWaitingSince(resource, now) < now;
     return [
-      ...this.#known.take(this.#rows, now, (row) => this.#queues.has(row.resource)),
+      ...this.#known.take(this.#rows, now, (row) => isKnown(row) && reader.hasQueue(row)),
       ...this.#likely.take(this.#rows, now, (row) => isLikely(row) && isCandidate(row)),
       ...this.#others.take(this.#rows, now, (row) => !isLikely(row) && isCandidate(row)),
     ];
@@ -83,8 +91,9 @@ export class QueueWatch {
     const before = this.#queues.get(resource);
     // No response neither ends a stall nor makes it longer.
     if (waiters === null) return;
+    const since = before?.since ?? this.#findWaitingSince(resource, now);
     if (waiters === 0) this.#queues.delete(resource);
-    else this.#queues.set(resource, { fingerprint, firstSeenAt, waiters, since: before?.since ?? now, checkedAt: now });
+    else this.#queues.set(resource, { fingerprint, firstSeenAt, waiters, since, checkedAt: now });
   }
 }
 

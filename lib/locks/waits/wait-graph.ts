@@ -3,6 +3,7 @@ import type { HolderFacts } from "../clients/directory";
 import type { ViewContext } from "../context";
 import type { LockRow } from "../list/row";
 import { findComponents } from "./cycles";
+import type { FindWaitingSince } from "./queues";
 
 /** Every wait of a cycle must have lasted this long behind the same holder. */
 const DEADLOCK_MS = 5000;
@@ -37,11 +38,13 @@ export function isStillWaiting({ status = "responsive" }: WaitingClient): boolea
 /** Follows the waits that clients report: how long each has lasted behind one holder, and which of them form cycles. */
 export class WaitGraph {
   readonly #rows: ReadonlyMap<string, LockRow>;
+  readonly #findWaitingSince: FindWaitingSince;
   readonly #holds = new Map<string, AwaitedHold>();
   readonly #deadlocks = new Map<string, Deadlock>();
 
-  constructor(rows: ReadonlyMap<string, LockRow>) {
+  constructor(rows: ReadonlyMap<string, LockRow>, findWaitingSince: FindWaitingSince) {
     this.#rows = rows;
+    this.#findWaitingSince = findWaitingSince;
   }
 
   /** @returns the resources to judge again */
@@ -82,10 +85,11 @@ export class WaitGraph {
     const waits = isSameHold ? before.waits : new Map<string, Wait>();
     const heldMs = holder?.heldMs ?? now - (firstSeenAt ?? now);
     const calls = new Map<string, number>();
+    const recordedSince = isSameHold ? now : this.#findWaitingSince(resource, now);
     for (const { id, waitingMs } of clients.listWaiters(resource).filter(isStillWaiting)) {
       const known = waits.get(id);
       // Time spent behind earlier holders does not count: that queue was moving.
-      const since = Math.min(known?.since ?? now, now - Math.min(waitingMs, heldMs));
+      const since = Math.min(known?.since ?? recordedSince, now - Math.min(waitingMs, heldMs));
       calls.set(id, (calls.get(id) ?? 0) + 1);
       waits.set(id, { since, seenAt: now, calls: calls.get(id) ?? 1 });
     }

@@ -3,14 +3,13 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { createHold, type Evidence, type HoldRecord } from "@/lib/contract";
+import { createHold, type HoldRecord } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { startEmbeddedCluster } from "@/lib/embedded";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { HoldRecorder, Measurements, writeCurrentAdvice } from "@/lib/history";
+import { HoldRecorder } from "@/lib/history";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { recordIn } from "../../support/console/record";
-import { writeMeasurement } from "../../support/fakes/made-history";
 import { Authority, tlsArguments } from "../../support/servers/certificates";
 import { freePort, startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -59,60 +58,6 @@ describe("one reading is no all-clear", () => {
     }, "a lock to be printed").finally(() => watching.child.kill("SIGTERM"));
     expect(await watching.finished).toMatchObject({ code: 3, err: expect.stringContaining("Incomplete for age>1s") });
   });
-
-  test("a console's findings count while they are current and the holder is the same", async () => {
-    await Promise.all(["flagged:1", "flagged:2"].map((key) => lockByOther(key, TOKEN)));
-    const lock = JSON.parse((await run(["show", "flagged:1", "--json"])).out);
-    const { counts } = JSON.parse((await run(["list", "--json"])).out);
-    const store = await Store.open(
-      { kind: "file", path: join(commands.dataDir, "console.db") },
-      { cluster: "main", console: "test" },
-    );
-    const measurements = new Measurements(store);
-    const flag = (at: number, ...kinds: readonly Evidence["kind"][]) => {
-      const holder = { resource: lock.resource, fingerprint: lock.holder.fingerprint, client: null };
-      const state = { verdict: lock.verdict, status: "stuck", severity: "critical" } as const;
-      const periods = kinds.length === 0 ? [] : [{ ...holder, ...state, evidence: [...kinds], from: at, until: null }];
-      return writeMeasurement(measurements, {
-        at,
-        nodes: [],
-        voting: 3,
-        n: 3,
-        counts,
-        problems: periods.length,
-        periods,
-        doubleHolders: [],
-      });
-    };
-    const listStuck = async () => (await run(["list", "is:stuck", "node:a", "ttl>1s"])).out.match(/flagged:\d/g);
-    const why = async () => (await run(["why", "flagged:1"])).out;
-    try {
-      await flag(Date.now() - 60_000, "stopped_renewing");
-      expect(await why()).toContain("Advice: Unknown. No baseline");
-      await flag(Date.now(), "stopped_renewing");
-      expect(await listStuck()).toEqual(["flagged:1"]);
-      const advice = { action: "investigate", reason: "Renewals have stopped.", check: null } as const;
-      await writeCurrentAdvice(store, Date.now() - 60_000, [{ lock, advice }]);
-      expect(await why()).toContain("Advice: Unknown");
-      await writeCurrentAdvice(store, Date.now(), [{ lock: { ...lock, noExpiry: true }, advice }]);
-      expect(await why()).toContain("Advice: Unknown");
-      await writeCurrentAdvice(store, Date.now(), [{ lock, advice }]);
-      expect(await why()).toContain("Advice: Investigate. Renewals have stopped");
-      const forced = { action: "force_expire", reason: "It is gone.", check: "Has it exited?" } as const;
-      await flag(Date.now(), "stopped_renewing");
-      await writeCurrentAdvice(store, Date.now(), [{ lock, advice: forced }]);
-      expect((await run(["force-expire", "flagged:1", "--dry-run"])).err).toContain("Check first: Has it exited?");
-      await flag(Date.now(), "held_long", "queue_stalled");
-      expect(JSON.parse((await run(["show", "flagged:1", "--json"])).out)).toMatchObject({ stuck: true, advice: null });
-      await lockByOther("flagged:1", "9876543210".repeat(4));
-      expect(await listStuck()).toBeNull();
-      await lockByOther("flagged:1", TOKEN);
-      await flag(Date.now());
-      expect(await listStuck()).toBeNull();
-    } finally {
-      await store.close();
-    }
-  });
 });
 
 describe("recorded holds", () => {
@@ -160,6 +105,32 @@ describe("recorded holds", () => {
     expect((await run(["holds", "billing:1", "--limit", "1"])).err).toContain("There are older holds");
     expect((await run(["show", "billing:1"])).out).toContain("First seen 5m");
     expect((await run(["list", "age>4m"])).out).toContain("billing:1");
+  });
+
+  test("stopped renewals follow from the stored hold, until the key is renewed or changes hands", async () => {
+    const fingerprint = await lockByOther("flagged:1", TOKEN);
+    const expiresAt = Date.now() + ((await commands.servers[0]?.client.pttl("flagged:1")) ?? 0);
+    const ttlMs = 120_000;
+    const renewedAt = [4, 3, 2, 1, 0].map((turn) => ({ at: expiresAt - ttlMs - 10_000 * turn, ttlMs }));
+    const hold = { ...createHold("flagged:1", fingerprint, Date.now() - 200_000), pattern: "flagged:*" };
+    const store = await Store.open(
+      { kind: "file", path: join(commands.dataDir, "console.db") },
+      { cluster: "main", console: "test" },
+    );
+    onTestFinished(() => store.close());
+    const recorder = new HoldRecorder(store);
+    const stored = { ...hold, seenAt: Date.now(), expiresAt, ttlMs, renewedAt, renewals: 5 };
+    const changes = { ended: [], stored: [{ hold: stored, isNotable: false }], waitedMs: new Map() };
+    recorder.add(changes, Date.now(), { observedMs: 0, polledMs: 0 });
+    await recorder.flush(true);
+
+    const listStuck = async () => (await run(["list", "is:stuck"])).out.match(/flagged:\d/g);
+    expect(await listStuck()).toEqual(["flagged:1"]);
+    expect((await run(["why", "flagged:1"])).out).toContain("Advice: Investigate. Renewals have stopped");
+    await Promise.all(commands.servers.map(({ client }) => client.pexpire("flagged:1", ttlMs)));
+    expect(await listStuck()).toBeNull();
+    await lockByOther("flagged:1", "9876543210".repeat(4));
+    expect(await listStuck()).toBeNull();
   });
 
   test.each([

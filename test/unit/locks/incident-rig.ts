@@ -1,5 +1,6 @@
-import { type AuditEntry, type DoubleHolder, incidentListSchema } from "@/lib/contract";
+import { type AuditEntry, createHold, type DoubleHolder, type HoldRecord, incidentListSchema } from "@/lib/contract";
 import { IncidentWatch, type NodeFacts } from "@/lib/locks";
+import { readAction } from "@/lib/locks/holds/operator-actions";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { statesAt } from "./lock-store-rig";
@@ -46,7 +47,7 @@ export class IncidentRig {
   readonly facts: NodeFacts[] = NODES.map((node) => ({ ...QUIET, node, runId: `${node}1` }));
   readonly raised: DoubleHolder[] = [];
   readonly watch = new IncidentWatch({ nodes: () => this.#told(), since: EPOCH });
-  readonly #first = new Map<string, number>();
+  readonly #holds: HoldRecord[] = [];
   readonly #before = new Map<string, readonly NodeKeyState[]>();
 
   constructor() {
@@ -62,9 +63,11 @@ export class IncidentRig {
         : state,
     );
     const now = { now: this.now, readAt: EPOCH + this.now, states };
-    const first = this.#first.get(resource) ?? now.readAt;
-    this.watch.observe(resource, this.#before.get(resource) ?? [], now, first);
-    this.#first.set(resource, first);
+    const list = (name: string) => this.#holds.filter((hold) => hold.resource === name);
+    this.watch.observe(resource, this.#before.get(resource) ?? [], now, { list });
+    const token = states[0]?.key?.fingerprint;
+    if (token && !list(resource).some(({ fingerprint }) => fingerprint === token))
+      this.#holds.push({ ...createHold(resource, token, this.now), kind: token === "R" ? "marker" : "hold" });
     this.#before.set(resource, states);
   }
 
@@ -113,10 +116,10 @@ export class IncidentRig {
   /** An operator takes `token` away on these nodes. */
   force(token: string, nodes: string, more: Partial<AuditEntry> = {}): void {
     const done = [...nodes].map((node) => ({ node, result: "deleted" }));
-    this.watch.noteAction({
+    const entry: AuditEntry = {
       id: "1",
       correlationId: "1",
-      at: EPOCH + this.now,
+      at: this.now,
       phase: "outcome",
       actor: "ann",
       action: "lock.force_expired",
@@ -125,7 +128,10 @@ export class IncidentRig {
       outcome: "expired",
       details: { fingerprint: token, nodes: done },
       ...more,
-    });
+    };
+    const action = readAction(entry);
+    const hold = this.#holds.find((each) => each.resource === entry.target && each.fingerprint === action?.fingerprint);
+    if (hold && action) hold.actions = [...hold.actions, action];
   }
 
   /** The list, checked as the API promises it. */
