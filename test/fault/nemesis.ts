@@ -1,7 +1,8 @@
 import type { ChildProcess } from "node:child_process";
 import { setTimeout as pauseMs } from "node:timers/promises";
-import type { Link, ServerShim } from "@/lib/embedded";
+import type { ServerShim } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
+import type { Link } from "../support/servers/link";
 import type { InflictedFault } from "./checker";
 import type { FaultNode } from "./fault-nodes";
 import { describeFault, mustTakeTurns, type PlannedFault } from "./plan";

@@ -1,9 +1,9 @@
 import { basename, join } from "node:path";
 import type { ShimBuild } from "@/lib/embedded";
-import { Link } from "@/lib/embedded";
 import { Guard, membersOf } from "@/lib/engine/redis";
 import { nowMs } from "@/lib/lab";
 import { createMasters } from "@/lib/masters";
+import { Link } from "../support/servers/link";
 import { until } from "../support/until";
 import { type ClientKind, type ClientOptions, createClient, type LockClient } from "./clients";
 import { startFaultNodes } from "./fault-nodes";

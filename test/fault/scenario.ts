@@ -1,4 +1,4 @@
-import type { Link } from "@/lib/embedded";
+import type { Link } from "../support/servers/link";
 import type { ClientKind, ClientOptions, HeldLock, LockClient } from "./clients";
 import type { FaultNode } from "./fault-nodes";
 import type { Holder, HolderTask } from "./holder-process";

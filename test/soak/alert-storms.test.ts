@@ -1,11 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import type { LocalCall } from "@/lib/api/run-endpoint";
-import { Link } from "@/lib/embedded";
 import { Redlock } from "@/lib/engine/package";
 import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { AlertWorld, FIRING_AND_RESOLVED } from "../support/console/alert-world";
 import { startAlertmanager } from "../support/servers/alertmanager";
+import { Link } from "../support/servers/link";
 import { until } from "../support/until";
 
 /** Locks without a TTL, each with a name pattern and therefore an issue of its own. */

@@ -1,8 +1,8 @@
 // Nodes that forget votes: outside of the model of Redlock, and what happens in practice.
 
 import { setTimeout as pauseMs } from "node:timers/promises";
-import { Link } from "@/lib/embedded";
 import { nowMs } from "@/lib/lab";
+import { Link } from "../../support/servers/link";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 import type { FaultNode } from "../fault-nodes";

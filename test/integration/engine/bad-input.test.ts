@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { Link } from "@/lib/embedded";
 import { type CallSettings, type LockKey, nodeId } from "@/lib/engine/core";
 import { Redlock, type RedlockSettings } from "@/lib/engine/redis";
 import { CommandLog } from "../../support/servers/command-log";
+import { Link } from "../../support/servers/link";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 

@@ -1,8 +1,8 @@
 import { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { Link } from "@/lib/embedded";
 import { ResourceLockedError } from "@/lib/engine/core";
 import { Redlock } from "@/lib/engine/redis";
+import { Link } from "../../support/servers/link";
 import { freePort, startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 

@@ -2,8 +2,8 @@
 // mirror equals a plain reading of the nodes again.
 
 import { afterEach, test } from "vitest";
-import { Link } from "@/lib/embedded";
 import { MirrorWorld } from "../../support/locks/mirror-world";
+import { Link } from "../../support/servers/link";
 import { freePort } from "../../support/servers/redis-server";
 import { runs } from "../../support/soak";
 import { until } from "../../support/until";

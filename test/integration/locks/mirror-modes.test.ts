@@ -1,8 +1,8 @@
 // Where a node does not tell its changes, the mirror asks at intervals and says why.
 
 import { afterEach, describe, expect, test } from "vitest";
-import { Link } from "@/lib/embedded";
 import { commandCounts, MirrorWorld, type MirrorWorldOptions } from "../../support/locks/mirror-world";
+import { Link } from "../../support/servers/link";
 import { until } from "../../support/until";
 
 let world: MirrorWorld;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { Link } from "@/lib/embedded";
 import { asToken } from "@/lib/engine/core";
 import { MasterWorld, OTHER, RELEASE, request, untilVoting } from "../../support/engine/test-master";
+import { Link } from "../../support/servers/link";
 import { freePort, type TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 

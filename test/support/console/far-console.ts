@@ -8,7 +8,7 @@ import {
   revokeAnswerSchema,
 } from "@/lib/api/actions";
 import { clusterSchema, lockDetailSchema, lockListSchema } from "@/lib/contract";
-import { Link } from "@/lib/embedded";
+import { Link } from "../servers/link";
 import { startRedisServers, type TestServers } from "../servers/redis-server";
 import { until } from "../until";
 import { callApi, dataOf } from "./api";

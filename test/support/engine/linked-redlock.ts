@@ -1,7 +1,7 @@
-import { Link } from "@/lib/embedded";
 import { RedlockEngine } from "@/lib/engine/core";
 import { systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters, type MasterNode } from "@/lib/masters";
+import { Link } from "../servers/link";
 import { until } from "../until";
 import { type RealRedlock, startRealRedlock } from "./real-redlock";
 

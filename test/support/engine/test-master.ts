@@ -1,7 +1,7 @@
-import { Link } from "@/lib/embedded";
 import { type AcquireRequest, asToken } from "@/lib/engine/core";
 import { Guard, type GuardOptions, type MasterStatus, membersOf } from "@/lib/engine/redis";
 import { createMasters, type MasterNode } from "@/lib/masters";
+import { Link } from "../servers/link";
 import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";
 import { until } from "../until";
 
