@@ -2,10 +2,9 @@
 
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
-import type { CauseList, Cluster } from "@/lib/contract";
+import { type CauseList, type Cluster, countOf } from "@/lib/contract";
 import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { OutageBanner } from "../layout/banners";
-import { formatPossibleCount } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
 import { assessAllClear } from "../overview/all-clear";
@@ -118,7 +117,7 @@ function Attention({ cluster, causes: { causes, total, possible } }: Parameters<
       })}
       {total > CAUSES_MAX && <li className="text-mute">and {total - CAUSES_MAX} more</li>}
       {databaseOutage?.rulesLoaded === false && <Caveat>Rules not loaded: issues may be missing or wrong</Caveat>}
-      {possible > 0 && <Caveat>{formatPossibleCount(possible)} to review</Caveat>}
+      {possible > 0 && <Caveat>{countOf(possible, "possible lock")} to review</Caveat>}
       {!reading.complete && <Caveat>Scan incomplete: locks may be missing</Caveat>}
     </ul>
   );

@@ -1,4 +1,4 @@
-import { escapeInvisible, formatDuration, type HolderClient, readableKey } from "@/lib/contract";
+import { capitalize, escapeInvisible, formatDuration, groupedBy, type HolderClient, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 
 /** One labelled field of an audit entry. `at` is Unix time in milliseconds. */
@@ -72,8 +72,7 @@ function isRepeated(name: string, details: Fields): boolean {
 }
 
 function formatLabel(name: string): string {
-  const words = splitWords(name.replace(/Ms$/, ""));
-  return lookUp(LABELS, name) ?? words.charAt(0).toUpperCase() + words.slice(1);
+  return lookUp(LABELS, name) ?? capitalize(splitWords(name.replace(/Ms$/, "")));
 }
 
 function splitWords(name: string): string {
@@ -128,12 +127,8 @@ function formatNodeResult({ vote, result, admitted, resource, holder, remainingM
 
 /** One lock of a bulk action: `force-expired, holder ID 8f3a91c2 (a, b: key deleted; c: unreachable)`. */
 function formatLock({ outcome, fingerprint, client, nodes }: Fields): string {
-  const byResult = new Map<string, unknown[]>();
-  for (const each of Array.isArray(nodes) ? nodes.filter(isRecord) : []) {
-    const result = formatNodeResult(each);
-    byResult.set(result, [...(byResult.get(result) ?? []), each.node]);
-  }
-  const results = [...byResult].map(([result, names]) => `${names.join(", ")}: ${result}`).join("; ");
+  const byResult = groupedBy(Array.isArray(nodes) ? nodes.filter(isRecord) : [], formatNodeResult);
+  const results = [...byResult].map(([result, on]) => `${on.map(({ node }) => node).join(", ")}: ${result}`).join("; ");
   const summary = joinParts([
     outcome !== undefined && formatValue("outcome", outcome),
     typeof fingerprint === "string" && `holder ID ${fingerprint}`,

@@ -1,10 +1,9 @@
 import { Download, SearchX } from "lucide-react";
 import { useState } from "react";
-import { toast } from "sonner";
 import type { History, HistoryEvent } from "@/lib/contract";
-import { describeError, type EventFilter, type ExportFormat, exportHistory } from "@/lib/web";
+import { type EventFilter, exportHistory } from "@/lib/web";
 import { Button } from "../ui/button";
-import { download } from "../ui/download";
+import { useDownload } from "../ui/download";
 import { EmptyState } from "../ui/states";
 import { EventFilterBar } from "./event-filter-bar";
 import { EventRow } from "./event-row";
@@ -52,31 +51,21 @@ export function EventList({ history: { from, to, events } }: { readonly history:
   );
 }
 
-const FORMATS: readonly { readonly format: ExportFormat; readonly label: string }[] = [
-  { format: "csv", label: "CSV" },
-  { format: "json", label: "JSON" },
-];
-
 type ExportProps = { readonly range: TimeRange; readonly filter: EventFilter; readonly isEmpty: boolean };
 
 /** Saves everything in the range that fits the filter. */
 function ExportButtons({ range, filter, isEmpty }: ExportProps) {
-  const [isWorking, setIsWorking] = useState(false);
-  const save = async (format: ExportFormat) => {
-    setIsWorking(true);
-    try {
-      download(await exportHistory(range, filter, format));
-    } catch (cause) {
-      toast.error(`Export failed. ${describeError(cause)}`);
-    } finally {
-      setIsWorking(false);
-    }
-  };
+  const { isWorking, save } = useDownload();
   const disabledReason = isWorking ? "export in progress" : isEmpty ? "no events to export" : null;
-  return FORMATS.map(({ format, label }) => (
-    <Button key={format} size="small" disabledReason={disabledReason} onClick={() => void save(format)}>
+  return (["csv", "json"] as const).map((format) => (
+    <Button
+      key={format}
+      size="small"
+      disabledReason={disabledReason}
+      onClick={() => save(exportHistory(range, filter, format))}
+    >
       <Download aria-hidden className="size-4" />
-      {label}
+      {format.toUpperCase()}
     </Button>
   ));
 }

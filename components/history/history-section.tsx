@@ -1,7 +1,7 @@
 "use client";
 
 import { useEffect } from "react";
-import type { AuditList } from "@/lib/contract";
+import { type AuditList, countOf } from "@/lib/contract";
 import { useAudit, useCluster, useHistory, useRecordProblem } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 import { Loaded } from "../ui/states";
@@ -90,11 +90,8 @@ function RecordNotices() {
 function Unreadable({ lines, firstByte, begins }: NonNullable<AuditList["unreadable"]>) {
   return (
     <p role="note" className="rounded-lg bg-risk-soft px-3.5 py-3">
-      <b className="text-risk">
-        {lines === 1 ? "1 line" : `${lines.toLocaleString("en-US")} lines`} of the old audit log
-      </b>{" "}
-      cannot be read, so actions may be missing. They remain in the file, starting at byte {firstByte} with{" "}
-      <code>{begins}</code>.
+      <b className="text-risk">{countOf(lines, "line")} of the old audit log</b> cannot be read, so actions may be
+      missing. They remain in the file, starting at byte {firstByte} with <code>{begins}</code>.
     </p>
   );
 }

@@ -32,7 +32,7 @@ export function LocksLane({ history: { locks, stepMs }, scale }: Props) {
       className="my-1 h-10 md:[@media(min-height:900px)]:h-24"
       label={<b className="font-semibold">Locks</b>}
       // Each step has the peak of each status, so their sum can count a lock twice.
-      note={locks.length > 0 && `max ${inEnglish(Math.max(...locks.map(({ held }) => held)))} held`}
+      note={locks.length > 0 && `max ${Math.max(...locks.map(({ held }) => held)).toLocaleString("en-US")} held`}
     >
       <svg viewBox={`0 0 100 ${HEIGHT}`} preserveAspectRatio="none" aria-hidden className="absolute inset-0 size-full">
         {pieces(locks, stepMs).map((piece) => (
@@ -80,8 +80,4 @@ function pieces(locks: readonly Counts[], stepMs: number): Counts[][] {
   return found.map((piece) =>
     piece.flatMap((counts, index) => [counts, { ...counts, at: piece[index + 1]?.at ?? counts.at + stepMs }]),
   );
-}
-
-function inEnglish(count: number): string {
-  return count.toLocaleString("en-US");
 }

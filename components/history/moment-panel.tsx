@@ -1,4 +1,4 @@
-import { describeClient, type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
+import { describeClient, groupedBy, type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { getLockLook } from "../locks/verdicts";
@@ -74,7 +74,7 @@ function Moment({ moment }: { readonly moment: HistoryMoment }) {
 }
 
 function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { readonly moment: HistoryMoment }) {
-  const groups = groupsOf(locks);
+  const groups = [...groupedBy(locks, describeKind)];
   if (groups.length + doubleHolders.length === 0) {
     return <p className="mt-1.5 text-mute">{problems === 0 ? "None" : "Not recorded"}</p>;
   }
@@ -88,7 +88,7 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
       ))}
       {groups.slice(0, GROUPS_MAX).map(([key, group]) => {
         const [lock] = group;
-        if (lock === undefined) return null;
+
         const { word, text, icon: Icon } = getLockLook(lock);
         const signs = lock.evidence
           .filter((sign) => sign !== lock.status)
@@ -121,12 +121,7 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
   );
 }
 
-/** Locks with similar names and the same problem. */
-function groupsOf(locks: HistoryMoment["locks"]): readonly (readonly [string, HistoryMoment["locks"]])[] {
-  const groups = new Map<string, HistoryMoment["locks"]>();
-  for (const lock of locks) {
-    const key = [namePatternOf(lock.resource) ?? lock.resource, lock.status, lock.severity, ...lock.evidence].join(" ");
-    groups.set(key, [...(groups.get(key) ?? []), lock]);
-  }
-  return [...groups];
+/** Locks with the same name pattern and the same issue share a line. */
+function describeKind({ resource, status, severity, evidence }: HistoryMoment["locks"][number]): string {
+  return [namePatternOf(resource) ?? resource, status, severity, ...evidence].join(" ");
 }

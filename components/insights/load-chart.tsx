@@ -1,6 +1,6 @@
 import { scaleLinear } from "@visx/scale";
 import type { ReactNode } from "react";
-import type { Stats } from "@/lib/contract";
+import { countOf, type Stats } from "@/lib/contract";
 import { useZone } from "@/lib/web";
 import { Bar } from "../history/lane";
 import { spansOf } from "../history/spans";
@@ -120,9 +120,7 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
             </li>
           )}
         </ul>
-        {unknown > 0 && !isUnknown && (
-          <p className="text-mute">Unknown for {unknown === 1 ? "1 pattern" : `${unknown} patterns`}</p>
-        )}
+        {unknown > 0 && !isUnknown && <p className="text-mute">Unknown for {countOf(unknown, "pattern")}</p>}
       </section>
     </div>
   );

@@ -1,13 +1,9 @@
-import { type LabEvent, type LabRun, type LabVote, labClientName } from "@/lib/contract";
+import { capitalize, type LabEvent, type LabRun, type LabVote, labClientName } from "@/lib/contract";
 import type { Overlapping } from "./picture/lanes";
 
 /** Seconds of a run's clock, with hundredths. */
 export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(2)}s`;
-}
-
-export function mastersWords(n: number): string {
-  return n === 1 ? "1 node" : `${n} nodes`;
 }
 
 /** One event of the record as text. */
@@ -63,7 +59,7 @@ export function wordsOf(event: LabEvent): string {
 function describeTarget({ target, client, links }: Extract<LabEvent, { readonly kind: "fault" }>): string {
   if (client !== undefined) return labClientName(client);
   const [link] = links;
-  if (link === undefined) return target.charAt(0).toUpperCase() + target.slice(1);
+  if (link === undefined) return capitalize(target);
   return `Link from ${labClientName(link.client)} to ${links.map(({ node }) => node).join(", ")}`;
 }
 

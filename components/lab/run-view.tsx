@@ -1,12 +1,12 @@
 import { type ReactNode, useMemo } from "react";
-import type { LabQuestion, LabRun, LabScenario } from "@/lib/contract";
+import { countOf, type LabQuestion, type LabRun, type LabScenario } from "@/lib/contract";
 import { isRunOn, type LabSeen } from "@/lib/web";
 import { Panel } from "../ui/panel";
 import { ContestTable } from "./contest-table";
 import { whyNotDriver } from "./controls/run-buttons";
 import { RunTools } from "./controls/run-tools";
 import { EventLog } from "./event-log";
-import { mastersWords, seconds, stateWords, wordsOf } from "./lab-words";
+import { seconds, stateWords, wordsOf } from "./lab-words";
 import { LabPicture } from "./picture/lab-picture";
 import { Legend } from "./picture/legend";
 import { axisOf } from "./picture/timeline";
@@ -38,7 +38,10 @@ export function RunView({ run, scenario, seen, onStart, next }: Props) {
   const shown = useMemo(() => runAt(run, atMs), [run, atMs]);
   const question = gate !== null && isAtGate ? gate.question : null;
   return (
-    <Panel title={`${scenario.title}: ${mastersWords(run.n)}, seed ${run.seed}`} aside={<code>{seconds(atMs)}</code>}>
+    <Panel
+      title={`${scenario.title}: ${countOf(run.n, "node")}, seed ${run.seed}`}
+      aside={<code>{seconds(atMs)}</code>}
+    >
       <Narration run={shown} question={question} />
       {question !== null && (
         <QuestionCard

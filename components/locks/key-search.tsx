@@ -1,5 +1,5 @@
 import { type ReactNode, useEffect, useEffectEvent } from "react";
-import { type FoundKey, type KeySearchResult, readableKey } from "@/lib/contract";
+import { countOf, type FoundKey, type KeySearchResult, readableKey } from "@/lib/contract";
 import { useForbiddenReason, useKeySearch } from "@/lib/web";
 import { Button } from "../ui/button";
 import { Dialog } from "../ui/dialog";
@@ -97,7 +97,7 @@ function FoundKeys({ keys }: { readonly keys: readonly FoundKey[] }) {
 
 function describeResult(result: KeySearchResult | null, isRunning: boolean): string {
   const count = result?.keys.length ?? 0;
-  const found = `${count} ${count === 1 ? "key" : "keys"} found`;
+  const found = `${countOf(count, "key")} found`;
   if (isRunning) return `Scanning: ${found}`;
   if (result === null) return "";
   if (!result.complete) return `Incomplete: ${found}`;

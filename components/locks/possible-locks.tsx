@@ -1,11 +1,8 @@
 import { CircleDashed } from "lucide-react";
+import { countOf } from "@/lib/contract";
 import { Link } from "../ui/link";
 
 export const REVIEW_PATH = "/locks?show=possible";
-
-export function formatPossibleCount(count: number): string {
-  return `${count.toLocaleString("en-US")} possible ${count === 1 ? "lock" : "locks"}`;
-}
 
 export function ReviewLink({ count }: { readonly count: number }) {
   return (
@@ -13,7 +10,7 @@ export function ReviewLink({ count }: { readonly count: number }) {
       href={REVIEW_PATH}
       className="inline-flex min-h-6 items-center font-semibold text-accent underline underline-offset-4"
     >
-      Review {formatPossibleCount(count)}
+      Review {countOf(count, "possible lock")}
     </Link>
   );
 }
@@ -34,7 +31,7 @@ export function PossibleLocksNotice({
     >
       <p className="flex items-center gap-2 font-semibold text-[15px]">
         <CircleDashed aria-hidden className="size-4 shrink-0" />
-        {isReviewing ? formatPossibleCount(count) : <ReviewLink count={count} />}
+        {isReviewing ? countOf(count, "possible lock") : <ReviewLink count={count} />}
       </p>
       <p className="text-mute">
         Possible locks may be sessions, tokens or other data. They raise no issues or alerts until they are confirmed.

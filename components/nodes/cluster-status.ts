@@ -1,4 +1,4 @@
-import { assessAvailability, type Cluster, describeUnknownRoles } from "@/lib/contract";
+import { assessAvailability, type Cluster, countOf, describeUnknownRoles } from "@/lib/contract";
 import { nodeLook } from "./node-looks";
 
 /** Summary of all nodes. */
@@ -81,7 +81,7 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
   return {
     locking: "works",
     tone: "risk",
-    title: `Degraded: ${missing === 1 ? "1 node" : `${missing} nodes`} not voting`,
+    title: `Degraded: ${countOf(missing, "node")} not voting`,
     meaning:
       cluster.canLose === 0
         ? `${votes}. If one more fails, this console cannot acquire locks.`
@@ -91,5 +91,5 @@ export function clusterStatus(cluster: Cluster): ClusterStatus {
 
 function describeTolerance(canLose: number): string {
   if (canLose === 0) return "One failure stops locking.";
-  return `Tolerates ${canLose} ${canLose === 1 ? "failure" : "failures"}.`;
+  return `Tolerates ${countOf(canLose, "failure")}.`;
 }

@@ -1,5 +1,5 @@
 import { type LucideIcon, RefreshCcw, ServerCrash, Unplug } from "lucide-react";
-import { type Cause, formatDuration, LOCK_STATUS_LABELS, readableKey } from "@/lib/contract";
+import { type Cause, countOf, formatDuration, LOCK_STATUS_LABELS, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 import { STATUS_LOOKS } from "../clients/client-status";
 import { EVIDENCE_WORDS, isAboutSeries } from "../locks/detail/evidence-words";
@@ -92,7 +92,7 @@ export function causeFacts(cause: Cause): string {
   if (trouble !== null) return describeAffected(cause);
   // The holder changes with every hold, and is not the one at fault.
   if (isAboutSeries(cause)) return NOTHING_MORE[kind];
-  const count = locks === 1 ? "1 lock" : `${locks.toLocaleString("en-US")} locks`;
+  const count = countOf(locks, "lock");
   if (kind === "deadlock") return `${count} whose holders wait for each other`;
   if (kind === "client" && client !== undefined) {
     return `${formatProcess(client)}, holds ${locks === 1 ? readableKey(names ?? "") : count}`;
@@ -140,7 +140,7 @@ function affectedWords(locks: number, counts: Cause["counts"]): string {
     number,
   ][];
   const [only] = verdicts;
-  const all = `${locks.toLocaleString("en-US")} ${locks === 1 ? "lock" : "locks"}`;
+  const all = countOf(locks, "lock");
   if (verdicts.length === 1 && only !== undefined) return `${all}: ${LOCK_STATUS_LABELS[only[0]]}`;
   return `${all}: ${verdicts.map(([verdict, count]) => `${count.toLocaleString("en-US")} ${LOCK_STATUS_LABELS[verdict]}`).join(", ")}`;
 }

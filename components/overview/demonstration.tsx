@@ -1,6 +1,6 @@
 import { FlaskConical, Play, ServerOff, Square } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cluster } from "@/lib/contract";
+import { type Cluster, countOf } from "@/lib/contract";
 import { change, useForbiddenReason } from "@/lib/web";
 
 import { Button } from "../ui/button";
@@ -20,9 +20,7 @@ export function DemonstrationButton({ cluster, isProminent = false }: Props) {
   return (
     <div className="flex flex-wrap items-center gap-3">
       {running && (
-        <span className="text-[13px] text-mute max-sm:sr-only">
-          {clients} demonstration {clients === 1 ? "client" : "clients"} running
-        </span>
+        <span className="text-[13px] text-mute max-sm:sr-only">{countOf(clients, "demonstration client")} running</span>
       )}
       <Problem text={problem} />
       <Button

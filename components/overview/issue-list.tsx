@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import { StickyNote } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useState } from "react";
-import { ADVICE_LABELS, CAUSE_KINDS, type Cause, type CauseList } from "@/lib/contract";
+import { ADVICE_LABELS, CAUSE_KINDS, type Cause, type CauseList, countOf } from "@/lib/contract";
 import { ageOf, formatCountdown, type Timed, useTicking } from "@/lib/web";
 import { isAboutSeries } from "../locks/detail/evidence-words";
 import { ResourceName } from "../ui/resource-name";
@@ -35,7 +35,7 @@ export function IssueList({ list: { causes, total, takenAt }, selectedId, onSele
   return (
     <div>
       <h2 className="mb-2 font-semibold text-[15px]">
-        {total === 1 ? "1 issue" : `${total.toLocaleString("en-US")} issues`}
+        {countOf(total, "issue")}
         {total > causes.length && (
           <span className="font-normal text-[13px] text-mute"> · top {causes.length} shown</span>
         )}

@@ -1,6 +1,6 @@
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cluster } from "@/lib/contract";
+import { type Cluster, countOf } from "@/lib/contract";
 import { useIncidents } from "@/lib/web";
 import { ClockTime } from "../ui/clock-time";
 import { assessAllClear } from "./all-clear";
@@ -13,7 +13,7 @@ export function NoIssues({ cluster, confirmed, possible }: Props): ReactNode {
   const latest = incidents?.incidents.find(({ kind }) => kind === "double_holder");
   const { isClear, title } = assessAllClear(cluster, possible);
   const Icon = isClear ? CircleCheck : CircleQuestionMark;
-  const locks = `${confirmed.toLocaleString("en-US")} ${possible > 0 ? "confirmed " : ""}${confirmed === 1 ? "lock" : "locks"}`;
+  const locks = countOf(confirmed, possible > 0 ? "confirmed lock" : "lock");
   return (
     <section aria-label={title} className="flex flex-wrap items-center gap-x-4 gap-y-1 px-1 text-mute">
       <h2 className={`flex items-center gap-1.5 font-semibold text-[15px] ${isClear ? "text-ok" : "text-ink"}`}>

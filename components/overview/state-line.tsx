@@ -1,8 +1,8 @@
 import { TriangleAlert } from "lucide-react";
-import { type Cluster, SEVERITY } from "@/lib/contract";
+import { type Cluster, countOf, SEVERITY } from "@/lib/contract";
 import type { LockPage } from "@/lib/web";
 import { AcquireButton } from "../locks/acquire/acquire-dialog";
-import { formatPossibleCount, REVIEW_PATH } from "../locks/possible-locks";
+import { REVIEW_PATH } from "../locks/possible-locks";
 import { VERDICT_LOOKS } from "../locks/verdicts";
 import { QuorumWords } from "../nodes/quorum-pips";
 import { Link } from "../ui/link";
@@ -46,8 +46,7 @@ function Counts({ page }: { readonly page: LockPage }) {
           href={possible > 0 ? "/locks?show=confirmed" : "/locks"}
           className="inline-flex min-h-6 items-center underline-offset-4 hover:underline"
         >
-          {total.toLocaleString("en-US")} {possible > 0 && "confirmed "}
-          {total === 1 ? "lock" : "locks"}
+          {countOf(total, possible > 0 ? "confirmed lock" : "lock")}
         </Link>
       </p>
       <ul className="-ml-1 flex flex-wrap">
@@ -68,7 +67,7 @@ function Counts({ page }: { readonly page: LockPage }) {
               href={REVIEW_PATH}
               className="inline-flex min-h-6 items-center px-1 align-top font-semibold text-[13px] text-mute underline-offset-4 hover:underline"
             >
-              {formatPossibleCount(possible)}
+              {countOf(possible, "possible lock")}
             </Link>
           </li>
         )}

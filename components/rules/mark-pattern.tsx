@@ -1,8 +1,7 @@
 import type { ReactNode } from "react";
 import { toast } from "sonner";
-import { type Rule, type RulePreview, readableKey } from "@/lib/contract";
+import { countOf, type Rule, type RulePreview, readableKey } from "@/lib/contract";
 import { deleteRule, describeError, loadRulePreview, saveRule } from "@/lib/web";
-import { formatPossibleCount } from "../locks/possible-locks";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
 import { RuleDialog } from "./rule-dialog";
@@ -20,23 +19,13 @@ export async function markPattern(pattern: string, kind: Rule["kind"]): Promise<
     openOverlay(<RuleDialog draft={{ pattern, kind }} />);
     return;
   }
-  try {
-    const { rules } = await saveRule({ pattern, kind });
-    const rule = rules.find((each) => each.pattern === pattern);
-    toast(
-      <div className="grid gap-1.5">
-        <p className="wrap-anywhere line-clamp-4">
-          Marked as {RULE_LABELS[kind].toLowerCase()}: <code>{readableKey(pattern)}</code>
-        </p>
-        <p className="font-normal">{describeEffect(kind, preview)}</p>
-        {preview.notes.length > 0 && <p className="font-normal">{preview.notes.join(" ")}</p>}
-        {rule !== undefined && <ResultActions rule={rule} />}
-      </div>,
-      { ...RESULT_OPTIONS, ...(rule !== undefined && { id: rule.id }) },
-    );
-  } catch (cause) {
-    showFailure("Saving the rule failed.", cause);
-  }
+  const notes = preview.notes.length > 0 ? [preview.notes.join(" ")] : [];
+  await save(
+    { pattern, kind },
+    `Marked as ${RULE_LABELS[kind].toLowerCase()}`,
+    [describeEffect(kind, preview), ...notes],
+    null,
+  );
 }
 
 /**
@@ -53,14 +42,27 @@ export async function declareIntent(pattern: string, intent: Intent, applying: R
     openOverlay(<RuleDialog draft={body} />);
     return;
   }
+  await save(body, INTENTS[intent].label, [INTENTS[intent].effect], replaced);
+}
+
+async function save(
+  body: Parameters<typeof saveRule>[0],
+  title: string,
+  lines: readonly string[],
+  replaced: Rule | null,
+): Promise<void> {
   try {
-    const rule = (await saveRule(body)).rules.find((each) => each.pattern === pattern);
+    const rule = (await saveRule(body)).rules.find(({ pattern }) => pattern === body.pattern);
     toast(
       <div className="grid gap-1.5">
         <p className="wrap-anywhere line-clamp-4">
-          {INTENTS[intent].label}: <code>{readableKey(pattern)}</code>
+          {title}: <code>{readableKey(body.pattern)}</code>
         </p>
-        <p className="font-normal">{INTENTS[intent].effect}</p>
+        {lines.map((line) => (
+          <p key={line} className="font-normal">
+            {line}
+          </p>
+        ))}
         {rule !== undefined && <ResultActions rule={rule} replaced={replaced} />}
       </div>,
       { ...RESULT_OPTIONS, ...(rule !== undefined && { id: rule.id }) },
@@ -72,12 +74,12 @@ export async function declareIntent(pattern: string, intent: Intent, applying: R
 
 function describeEffect(kind: Rule["kind"], { confirmed, possible }: RulePreview): string {
   if (confirmed + possible === 0) return "No listed lock matches now. The rule also applies to future keys.";
-  if (kind === "not_locks") return `${formatPossibleCount(possible)} hidden. No key was changed.`;
+  if (kind === "not_locks") return `${countOf(possible, "possible lock")} hidden. No key was changed.`;
   const unchanged = confirmed === 0 ? "" : `, ${confirmed.toLocaleString("en-US")} already confirmed`;
-  return `${formatPossibleCount(possible)} confirmed${unchanged}.`;
+  return `${countOf(possible, "possible lock")} confirmed${unchanged}.`;
 }
 
-function ResultActions({ rule, replaced = null }: { readonly rule: Rule; readonly replaced?: Rule | null }): ReactNode {
+function ResultActions({ rule, replaced }: { readonly rule: Rule; readonly replaced: Rule | null }): ReactNode {
   const undo = async (): Promise<void> => {
     toast.dismiss(rule.id);
     try {

@@ -1,4 +1,4 @@
-import { type Cluster, type ClusterNode, type LockDetail, labClientName } from "@/lib/contract";
+import { type Cluster, type ClusterNode, countOf, type LockDetail, labClientName } from "@/lib/contract";
 import { type AcquireAnswer, ageOf, formatCountdown, formatDuration, type Timed } from "@/lib/web";
 import type { Diagram, DiagramClient, DiagramNode, Label } from "../lab/diagram/model";
 import { describeHolders } from "../lab/diagram/resources";
@@ -85,7 +85,7 @@ function describeCluster(cluster: Cluster): Label {
 
 function countVotes({ votes }: AcquireAnswer, { quorum }: Cluster): string {
   const count = votes.filter(({ vote }) => vote === "granted").length;
-  return `${count} ${count === 1 ? "vote" : "votes"}, ${quorum} needed`;
+  return `${countOf(count, "vote")}, ${quorum} needed`;
 }
 
 function explainRefusal(answer: AcquireAnswer, cluster: Cluster, clients: readonly FreeClient[]): string {

@@ -1,8 +1,8 @@
 import { Fragment, useEffect, useState } from "react";
-import { assessAvailability, type Cluster } from "@/lib/contract";
+import { assessAvailability, type Cluster, countOf } from "@/lib/contract";
 import { useCauses, useServerTime } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
-import { formatPossibleCount, REVIEW_PATH } from "../locks/possible-locks";
+import { REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
@@ -35,8 +35,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
     if (staleBecause !== null) return { look: "unknown", text: HEADLINES.unknown };
     if (locking !== "works") return { look: locking, text: HEADLINES[locking] };
     if (isStale) return { look: "unknown", text: HEADLINES.unknown };
-    if (total > 0)
-      return { look: "works", text: `${total.toLocaleString("en-US")} ${total === 1 ? "issue" : "issues"}` };
+    if (total > 0) return { look: "works", text: countOf(total, "issue") };
     const { isClear, title: text } = assessAllClear(cluster, possible);
     return { look: isClear ? "works" : "unknown", text };
   };
@@ -84,7 +83,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
         {possible > 0 && (
           <li>
             <Link href={REVIEW_PATH} className="underline">
-              {formatPossibleCount(possible)} to review
+              {countOf(possible, "possible lock")} to review
             </Link>
             : not checked for issues
           </li>

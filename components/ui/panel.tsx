@@ -1,4 +1,3 @@
-import clsx from "clsx";
 import { type ReactNode, useId } from "react";
 import { Link } from "./link";
 
@@ -6,14 +5,14 @@ type Props = {
   readonly title: ReactNode;
   /** Shown to the right of the title. */
   readonly aside?: ReactNode;
-  readonly className?: string;
+
   readonly children: ReactNode;
 };
 
-export function Panel({ title, aside, className, children }: Props) {
+export function Panel({ title, aside, children }: Props) {
   const id = useId();
   return (
-    <section aria-labelledby={id} className={clsx("min-w-0 rounded-xl border border-line bg-panel", className)}>
+    <section aria-labelledby={id} className="min-w-0 rounded-xl border border-line bg-panel">
       <div className="flex min-h-11 flex-wrap items-center justify-between gap-x-4 gap-y-1 px-4 pt-2.5">
         <h2 id={id} className="font-semibold text-[13px] text-mute">
           {title}

@@ -5,4 +5,4 @@ export { Access, type AccessSettings, personOfToken } from "./access";
 export { cookieIn, SESSION_COOKIE, setCookie } from "./cookie";
 export type { Provider, ProviderSettings } from "./oidc";
 export type { LoginFailure } from "./oidc-failure";
-export { printPasswordHash } from "./password";
+export { hashPassword, readPassword } from "./password";

@@ -3,17 +3,13 @@
 import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { createInterface } from "node:readline/promises";
 import { Writable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 
 /** As OWASP recommends for 32 MB of memory. */
 const [LOG_N, R, P] = [15, 8, 3];
 const [SALT_BYTES, KEY_BYTES] = [16, 32];
 /** Without characters that a shell, a `.env` file or JSON would change. */
 const HASH = /^scrypt:(1[0-7]):(8):([1-9]):([\w-]{22}):([\w-]{43})$/;
-
-class EmptyPasswordError extends Error {
-  /** The command line reports errors with this name without a stack trace. */
-  override readonly name = "SetupError";
-}
 
 /** @returns `scrypt:log2(N):r:p:SALT:KEY` */
 export async function hashPassword(password: string): Promise<string> {
@@ -44,18 +40,9 @@ function deriveKey(password: string, salt: Buffer, [logN, r, p]: readonly [numbe
   });
 }
 
-/**
- * Reads a password from standard input, and prints its hash.
- *
- * @throws EmptyPasswordError
- */
-export async function printPasswordHash(): Promise<void> {
-  const password = process.stdin.isTTY ? await askPassword() : await pipedText();
-  if (password === "") throw new EmptyPasswordError("Write a password to standard input.");
-  console.log(await hashPassword(password));
-}
-
-async function askPassword(): Promise<string> {
+/** From standard input. */
+export async function readPassword(): Promise<string> {
+  if (!process.stdin.isTTY) return (await buffer(process.stdin)).toString().replace(/\r?\n$/, "");
   process.stderr.write("Password: ");
   // Typed characters are not shown.
   const output = new Writable({ write: (_chunk, _encoding, done) => done() });
@@ -66,14 +53,6 @@ async function askPassword(): Promise<string> {
     lines.close();
     process.stderr.write("\n");
   }
-}
-
-async function pipedText(): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of process.stdin) chunks.push(chunk);
-  return Buffer.concat(chunks)
-    .toString("utf8")
-    .replace(/\r?\n$/, "");
 }
 
 /** Passwords that are checked at the same time: each takes 32 MB and a quarter of a second. */

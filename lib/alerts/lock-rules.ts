@@ -3,6 +3,7 @@ import {
   type Cause,
   describeClient,
   formatAdvice,
+  groupedBy,
   type LockState,
   matchSilencedLocks,
   namePatternOf,
@@ -98,17 +99,13 @@ export function describeStorm(
   issues: number,
   names: readonly string[],
 ): Pick<Problem, "cause" | "title" | "text" | "nextStep" | "page"> {
-  const groups = new Map<string, { readonly name: string; count: number }>();
-  for (const name of names) {
-    const pattern = namePatternOf(name.replace(/(?<=[:/|#._-])\d.*/s, "")) ?? name;
-    const group = groups.get(pattern) ?? { name, count: 0 };
-    group.count += 1;
-    groups.set(pattern, group);
-  }
+  const groups = groupedBy(names, (name) => {
+    return namePatternOf(name.replace(/(?<=[:/|#._-])\d.*/s, "")) ?? name;
+  });
   const named = [...groups]
-    .sort(([, a], [, b]) => a.count - b.count)
+    .sort(([, a], [, b]) => a.length - b.length)
     .slice(0, PATTERNS_MAX)
-    .map(([pattern, { name, count }]) => shownName(count === 1 ? name : pattern));
+    .map(([pattern, group]) => shownName(group.length === 1 ? group[0] : pattern));
   return {
     cause,
     title: `${issues} ${issues === 1 ? "issue" : "issues"} with ${WORDS[cause].subject}`,

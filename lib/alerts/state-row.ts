@@ -1,4 +1,4 @@
-import type { Store } from "@/lib/database";
+import { readValue, type Store } from "@/lib/database";
 import { mergeStates } from "./merge";
 import { type AlertState, readState } from "./state";
 import { type StateCopy, StateFile, type StateFileOptions } from "./state-file";
@@ -43,8 +43,7 @@ export class StateRow {
     const hasUnwritten = unwritten !== null;
     let stored: string | null;
     try {
-      const rows = this.#store.database.selectFrom("store_values").select("value").where("name", "=", this.#name);
-      stored = (await rows.executeTakeFirst())?.value ?? null;
+      stored = await readValue(this.#store.database, this.#name);
     } catch (error) {
       return { state: readState(unwritten ?? base), stored: base, hasUnwritten, failure: { error } };
     }

@@ -47,3 +47,4 @@ export { describeShardOutage } from "./shard-outage";
 export { type CommandWord, formatCommand, lockWord } from "./shell-command";
 export * from "./trace";
 export * from "./visibility";
+export * from "./words";

@@ -12,4 +12,5 @@ export { type Session, Sessions } from "./sessions";
 export { errorCode } from "./sqlite-file";
 export { Store, type StoreOwner } from "./store";
 export type { Tables } from "./tables";
+export { readValue, writeValue } from "./values";
 export { isCausedByRow } from "./write-failure";

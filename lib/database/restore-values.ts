@@ -4,6 +4,7 @@ import * as z from "zod";
 import { addRows } from "./add-rows";
 import { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
 import type { StoreDatabase } from "./database";
+import { readValue } from "./values";
 
 interface ValueRow {
   readonly name: string;
@@ -81,9 +82,4 @@ async function readEndedSilences(database: StoreDatabase): Promise<ReadonlySet<s
   const actions = database.selectFrom("actions").select("details").where("action", "=", "alerts.unmuted");
   const rows = await actions.where("outcome", "=", "unmuted").execute();
   return new Set(rows.flatMap(({ details }) => identifiedSchema.safeParse(JSON.parse(details)).data?.id ?? []));
-}
-
-async function readValue(database: StoreDatabase, name: string): Promise<string | null> {
-  const row = await database.selectFrom("store_values").select("value").where("name", "=", name).executeTakeFirst();
-  return row?.value ?? null;
 }

@@ -3,6 +3,7 @@ import { sql } from "kysely";
 import { RULES_MAX, type Rule, ruleSchema } from "@/lib/contract";
 import type { StoreDatabase } from "./database";
 import type { Store } from "./store";
+import { writeValue } from "./values";
 
 const POLL_EVERY_MS = 1000;
 /** A newer console on the same database may add fields. */
@@ -65,7 +66,7 @@ export class StoredRules {
     const name = this.#prefix + createHash("sha256").update(rule.pattern, "utf16le").digest("hex");
     return this.#change(async (transaction, rows) => {
       if (rows.length >= RULES_MAX && !rows.some((row) => row.name === name)) return false;
-      await upsert(transaction, { name, value: JSON.stringify(rule) });
+      await writeValue(transaction, { name, value: JSON.stringify(rule) });
       return true;
     });
   }
@@ -84,7 +85,7 @@ export class StoredRules {
     let rows: readonly Row[] = [];
     await this.#store.write(async (transaction) => {
       // The lock on this row makes writers take turns, so the rows that they read stay current.
-      await upsert(transaction, { name: "rules lock", value: "null" });
+      await writeValue(transaction, { name: "rules lock", value: "null" });
       isChanged = await apply(transaction, await this.#select(transaction));
       // Read here, so that a committed change takes effect even if the database fails right after it.
       rows = await this.#select(transaction);
@@ -102,11 +103,6 @@ export class StoredRules {
 interface Row {
   readonly name: string;
   readonly value: string;
-}
-
-async function upsert(database: StoreDatabase, row: Row): Promise<void> {
-  const insert = database.insertInto("store_values").values(row);
-  await insert.onConflict((conflict) => conflict.column("name").doUpdateSet({ value: row.value })).execute();
 }
 
 function parseRule(text: string): Rule | null {

@@ -1,4 +1,4 @@
-import type { Cluster, ClusterNode, ReadingReport, Scan } from "@/lib/contract";
+import { type Cluster, type ClusterNode, capitalize, type ReadingReport, type Scan } from "@/lib/contract";
 import type { EmbeddedCluster, ProcessView } from "@/lib/embedded";
 import { quorumOf } from "@/lib/engine/core";
 import type { Guard, MasterStatus } from "@/lib/engine/redis";
@@ -162,7 +162,9 @@ export function readingReportOf(
   masters: readonly Pick<Master, "id" | "status">[],
 ): ReadingReport {
   const unread = nodes.flatMap(({ node, problem, reason }) =>
-    problem === undefined || reason === null ? [] : [{ node, kind: problem, message: sentence(reason) }],
+    problem === undefined || reason === null
+      ? []
+      : [{ node, kind: problem, message: `${capitalize(reason.replace(/\.$/, ""))}.` }],
   );
   const unknown = masters.flatMap((master) => {
     const { unknown: message = null } = master.status();
@@ -173,9 +175,4 @@ export function readingReportOf(
   }
   const isRead = unjudged === 0 && nodes.every(({ state }) => state === "complete");
   return { complete: isRead && unknown.length === 0, problems: [...unread, ...unknown] };
-}
-
-/** @param reason some are sentences already */
-function sentence(reason: string): string {
-  return `${reason.charAt(0).toUpperCase()}${reason.slice(1).replace(/\.$/, "")}.`;
 }

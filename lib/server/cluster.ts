@@ -2,14 +2,14 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { Alerts } from "@/lib/alerts";
 import { type ClusterServices, type ConsoleServices, Holdings } from "@/lib/api/actions";
-import type { Cluster } from "@/lib/contract";
+import { type Cluster, messageOf } from "@/lib/contract";
 import { Notes } from "@/lib/database";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
 import { type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
 import { EngineIdentity, type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { HoldRecorder } from "@/lib/history";
 import { Demonstration } from "@/lib/lab";
-import { entriesByLock } from "@/lib/locks";
+import { entriesByLock, waitAtMost } from "@/lib/locks";
 import { createMasters, type Master } from "@/lib/masters";
 import { layoutsWith } from "@/lib/masters/layouts";
 import { alertsOf } from "./alerting";
@@ -145,7 +145,7 @@ export async function startEmbedded({ dataDir }: Config): Promise<EmbeddedCluste
       log: (line) => log("info", line),
     });
   } catch (cause) {
-    throw new BootError(`The embedded cluster did not start: ${reasonOf(cause)}`, { cause });
+    throw new BootError(`The embedded cluster did not start: ${messageOf(cause)}`, { cause });
   }
 }
 
@@ -159,17 +159,13 @@ function connect(
     const { clockErrorMs } = config;
     return { guard, masters: createMasters(urls, { nodeTimeoutMs: fixedTimeoutMs(config), clockErrorMs, guard }) };
   } catch (cause) {
-    throw new BootError(`REDLOCK_NODES: ${reasonOf(cause)}`, { cause });
+    throw new BootError(`REDLOCK_NODES: ${messageOf(cause)}`, { cause });
   }
 }
 
 /** Undefined when the time limits follow the round trips of the nodes. */
 function fixedTimeoutMs({ isNodeTimeoutFixed, nodeTimeoutMs }: Config): number | undefined {
   return isNodeTimeoutFixed ? nodeTimeoutMs : undefined;
-}
-
-function reasonOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }
 
 function onAnyChange(
@@ -186,21 +182,13 @@ function onAnyChange(
 const CONNECT_MS_MAX = 1500;
 
 /** Waits until every master is known, for `CONNECT_MS_MAX` at most. */
-function connected(masters: readonly Master[]): Promise<void> {
-  return new Promise((resolve) => {
-    const unsubscribes: (() => void)[] = [];
-    const end = (): void => {
-      clearTimeout(timer);
-      for (const unsubscribe of unsubscribes) unsubscribe();
-      resolve();
-    };
-    const timer = setTimeout(end, CONNECT_MS_MAX);
-    const endIfUp = (): void => {
-      if (masters.every(isKnown)) end();
-    };
-    unsubscribes.push(...masters.map((master) => master.onChange(endIfUp)));
-    endIfUp();
+async function connected(masters: readonly Master[]): Promise<void> {
+  let unsubscribe = (): void => undefined;
+  const known = new Promise<void>((resolve) => {
+    unsubscribe = onAnyChange(masters, () => masters.every(isKnown) && resolve());
   });
+  if (!masters.every(isKnown)) await waitAtMost(systemClock, CONNECT_MS_MAX, known);
+  unsubscribe();
 }
 
 /** Whether a master answers, and the restart guard has told whether it may vote. */

@@ -54,6 +54,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   const isCommand = options.measures === false;
   const records = await openRecords(config, isCommand ? "command" : String(config.port), options.isDatabaseOptional);
   if (!isCommand && records[0] !== undefined) logAvailability(records[0].store);
+  let shuttingDown: Promise<void> | undefined;
   const console: ConsoleRuntime = {
     config,
     clusters,
@@ -65,7 +66,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     access: accessOf(config, records),
     stopping: requests.stopping,
     summaries: () => clusters.map(summarize),
-    shutdown: once(() => shutDown(console)),
+    shutdown: () => (shuttingDown ??= shutDown(console)),
   };
   let embedded: EmbeddedCluster | null = null;
   try {
@@ -155,13 +156,4 @@ async function shutDown(console: ConsoleRuntime): Promise<void> {
 function within(limitMs: number, steps: readonly (Promise<unknown> | undefined)[]): Promise<void> {
   const logFailure = (error: unknown): void => log("warn", "A component did not shut down cleanly.", {}, error);
   return waitAtMost(systemClock, limitMs, Promise.all(steps.map((step) => step?.catch(logFailure))));
-}
-
-/** Makes `act` run at the first call only; later calls wait for the same result. */
-function once(act: () => Promise<void>): () => Promise<void> {
-  let running: Promise<void> | null = null;
-  return () => {
-    running ??= act();
-    return running;
-  };
 }

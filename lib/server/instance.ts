@@ -1,5 +1,5 @@
 import { readSettings } from "@/lib/config";
-import { AppError, mayUse } from "@/lib/contract";
+import { AppError, countOf, mayUse } from "@/lib/contract";
 import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
 import { BootError, isBuilding } from "./env";
@@ -89,11 +89,7 @@ export async function boot(): Promise<void> {
 async function logWhenReady({ ready, status, config }: ClusterRuntime): Promise<void> {
   await ready;
   const { n, up } = status();
-  log(
-    "info",
-    `${up} of ${n} ${n === 1 ? "node" : "nodes"} up.`,
-    config.clusters === null ? {} : { cluster: config.id },
-  );
+  log("info", `${up} of ${countOf(n, "node")} up.`, config.clusters === null ? {} : { cluster: config.id });
 }
 
 async function start(): Promise<ConsoleRuntime> {

@@ -1,8 +1,17 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AuditEntry } from "@/lib/contract";
-import { FIRST_CLUSTER, isTransient, Store, StoredRules, type StorePlace, storedClusterName } from "@/lib/database";
+import { type AuditEntry, setBounded } from "@/lib/contract";
+import {
+  addRows,
+  FIRST_CLUSTER,
+  isTransient,
+  readValue,
+  Store,
+  StoredRules,
+  type StorePlace,
+  storedClusterName,
+} from "@/lib/database";
 import { ActionRecord, AuditSpool, followActions, takeOverFile } from "@/lib/history";
 import { LockRules } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
@@ -54,7 +63,8 @@ export async function openRecords(config: Config, name: string, isOptional = fal
     return { config: each, store: own, rules, storedRules: new StoredRules(own, (loaded) => rules.replace(loaded)) };
   });
   const firstAttempt = store.connect(async (opening) => {
-    if (config.clusters !== null) continued = (await continuedIn(opening)) ?? (await choose(opening, continued));
+    if (config.clusters !== null)
+      continued = (await readValue(opening.database, FIRST_CLUSTER)) ?? (await choose(opening, continued));
     for (const { storedRules } of clusters) await storedRules.load(opening);
     await takeOverFile(opening, oldRecord);
   });
@@ -103,12 +113,10 @@ export function followOthers(
   const [record] = records;
   if (record === undefined) return;
   // A pending entry arrives again when it reaches the database.
-  const noted = new Set<string>();
+  const noted = new Map<string, true>();
   const note = (entry: AuditEntry, cluster: string): void => {
     if (noted.has(entry.id)) return;
-    noted.add(entry.id);
-    const [oldest = ""] = noted;
-    if (noted.size > NOTED_ACTIONS_MAX) noted.delete(oldest);
+    setBounded(noted, entry.id, true, NOTED_ACTIONS_MAX);
     const runtime = runtimes.find(({ store }) => store.owner.cluster === cluster);
     runtime?.inventory.noteAction(entry);
     runtime?.events.noteAction(entry);
@@ -121,17 +129,8 @@ export function followOthers(
   }, ended);
 }
 
-async function continuedIn({ database }: Store): Promise<string | null> {
-  const values = database.selectFrom("store_values").select("value").where("name", "=", FIRST_CLUSTER);
-  return (await values.executeTakeFirst())?.value ?? null;
-}
-
 /** @returns the id that is stored: another console may have been faster */
 async function choose(store: Store, id: string): Promise<string> {
-  const row = { name: FIRST_CLUSTER, value: id };
-  await store.write(async (transaction) => {
-    const added = transaction.insertInto("store_values").values(row);
-    await added.onConflict((conflict) => conflict.doNothing()).execute();
-  });
-  return (await continuedIn(store)) ?? id;
+  await store.write((transaction) => addRows(transaction, "store_values", [{ name: FIRST_CLUSTER, value: id }]));
+  return (await readValue(store.database, FIRST_CLUSTER)) ?? id;
 }

@@ -1,6 +1,6 @@
-import type { LabRun, LabScenario } from "@/lib/contract";
+import { countOf, type LabRun, type LabScenario } from "@/lib/contract";
 import type { ExportedFile } from "@/lib/web";
-import { mastersWords, stateWords } from "../lab-words";
+import { stateWords } from "../lab-words";
 import { lanesOf } from "../picture/lanes";
 import { svgText } from "../picture/svg-file";
 import { axisOf, timelineOf } from "../picture/timeline";
@@ -15,7 +15,7 @@ export function recordFile(run: LabRun): ExportedFile {
 /** The timeline as an SVG file, with the scenario and its result as a heading. */
 export function timelineFile(run: LabRun, { title, expected }: LabScenario): ExportedFile {
   const heading = [
-    `${title} (${mastersWords(run.n)}, seed ${run.seed})`,
+    `${title} (${countOf(run.n, "node")}, seed ${run.seed})`,
     `Expected: ${expected}`,
     `${stateWords(run)}.`,
     ...run.checks.map(({ says, isMet }) => `${isMet ? "✓" : "✕"} ${says}: ${isMet ? "yes" : "no"}`),

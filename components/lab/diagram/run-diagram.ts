@@ -1,4 +1,4 @@
-import { type LabEvent, type LabRun, labClientName } from "@/lib/contract";
+import { countOf, type LabEvent, type LabRun, labClientName } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { formatCountdown } from "@/lib/web";
 import { type Scene, sceneOf } from "../scene/scene";
@@ -128,7 +128,7 @@ function describeClient(
     if (last?.kind === "refused" && last.votes.length > 1 && exchange?.hasReplies !== false) {
       const count = last.votes.filter(({ kind }) => kind === "granted").length;
       const needed = quorumOf(last.votes.length);
-      notes.push({ text: count < needed ? `${count} ${count === 1 ? "vote" : "votes"}, ${needed} needed` : last.text });
+      notes.push({ text: count < needed ? `${countOf(count, "vote")}, ${needed} needed` : last.text });
     } else {
       const isRaw = exchange?.hasReplies === true && own.at(-1)?.kind === "raw";
       notes.push({ text: isRaw ? exchange.about : client.text, tone: "mute" });
@@ -139,7 +139,7 @@ function describeClient(
     const isBacked = untilMs > atMs && (hasQuorum || isNew || known === 0);
     status = isBacked ? { text: "Holds the lock", tone: "ok" } : { text: "Believes it holds the lock", tone: "risk" };
     notes.push({ text: untilMs > atMs ? `Validity left ${formatCountdown(untilMs - atMs)}` : "Lock expired" });
-    if (!isBacked) notes.push({ text: `Token on ${heldOn} of ${known} ${known === 1 ? "node" : "nodes"}` });
+    if (!isBacked) notes.push({ text: `Token on ${heldOn} of ${countOf(known, "node")}` });
   }
   for (const other of otherLocks) notes.push({ text: `Other lock: ${other.resource}`, tone: "mute" });
   const fence = own.findLast((event) => event.kind === "granted")?.fence;

@@ -1,5 +1,5 @@
 import { type FormEvent, useState } from "react";
-import { readableKey, readDuration } from "@/lib/contract";
+import { capitalize, readableKey, readDuration } from "@/lib/contract";
 import { TTL_MS_MAX, TTL_MS_MIN } from "@/lib/engine/core";
 import { type AcquireBody, type ApiError, formatDuration } from "@/lib/web";
 import { Button } from "../../ui/button";
@@ -136,7 +136,7 @@ function useDuration(initial: string, problemOf: (ms: number) => string | null =
 /** Error message for a text that is not a duration. */
 function sentenceOf({ problem, isAmbiguous }: { problem: string; isAmbiguous?: boolean }): string {
   if (!isAmbiguous) return "Enter a duration with a unit: 500ms, 30s, 5m, 2h.";
-  return `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`;
+  return `${capitalize(problem)}.`;
 }
 
 function waitProblem(waitMs: number): string | null {

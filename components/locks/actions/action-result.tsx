@@ -1,5 +1,6 @@
 import { CircleCheck, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
+import { capitalize } from "@/lib/contract";
 import type { BulkReport, TakeAwayVerb } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { OverlapWarning } from "./cautions";
@@ -64,7 +65,7 @@ export function ActionResult({ verb, reports, preview }: Props): ReactNode {
 
 function formatTitle({ outcome, emergency }: BulkReport): string {
   if (emergency) return "Refused: audit log unavailable";
-  return OUTCOME_LOOKS[outcome].did.replace(/^./, (letter) => letter.toUpperCase());
+  return capitalize(OUTCOME_LOOKS[outcome].did);
 }
 
 function isComplete(report: BulkReport): boolean {

@@ -1,3 +1,4 @@
+import { countOf } from "@/lib/contract";
 import { BULK_OUTCOMES, type BulkOutcome, type BulkReport } from "@/lib/web";
 
 export const ACTIONS = {
@@ -88,8 +89,9 @@ export function detailOf(report: BulkReport): string {
   const [deleted, revoked, changed, silent] = [on("deleted"), on("revoked"), on("changed"), on("unreachable")];
   const isDry = report.answer.dryRun;
   const parts = [
-    deleted.length > 0 && `${isDry ? "delete" : "deleted"} on ${countOf(deleted.length)}`,
-    revoked.length > 0 && `${isDry ? "replace token" : "token replaced"} on ${countOf(revoked.length)}, TTL kept`,
+    deleted.length > 0 && `${isDry ? "delete" : "deleted"} on ${countOf(deleted.length, "node")}`,
+    revoked.length > 0 &&
+      `${isDry ? "replace token" : "token replaced"} on ${countOf(revoked.length, "node")}, TTL kept`,
     changed.length > 0 && `other token on ${changed.join(", ")}: skipped`,
     silent.length > 0 && `${silent.join(", ")} unreachable: key may remain`,
   ];
@@ -103,8 +105,4 @@ export function resultText(reports: readonly BulkReport[]): string {
     return [resource, fingerprint, OUTCOME_LOOKS[report.outcome].did, detailOf(report)].join("\t");
   });
   return [`result: ${tally(reports)}`, ...lines].join("\n");
-}
-
-function countOf(nodes: number): string {
-  return nodes === 1 ? "1 node" : `${nodes} nodes`;
 }

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { describeClient, escapeInvisible, formatDuration, formatLockStatus, type Hold } from "@/lib/contract";
+import { countOf, describeClient, escapeInvisible, formatDuration, formatLockStatus, type Hold } from "@/lib/contract";
 import { ClockTime } from "../../ui/clock-time";
 import { Duration } from "../../ui/time-left";
 import { EVIDENCE_WORDS } from "../detail/evidence-words";
@@ -46,7 +46,7 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
           <span className="text-mute">
             {" "}
             · {ttlMs === null ? "no TTL" : `TTL ${formatDuration(ttlMs)}`}
-            {renewals > 0 && ` · ${renewals.toLocaleString("en-US")} ${renewals === 1 ? "renewal" : "renewals"}`}
+            {renewals > 0 && ` · ${countOf(renewals, "renewal")}`}
           </span>
         </p>
         {releasedAt !== null && endedAt !== null && (

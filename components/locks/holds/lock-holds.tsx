@@ -1,6 +1,6 @@
 import { ChevronLeft, ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { HoldList } from "@/lib/contract";
+import { countOf, type HoldList } from "@/lib/contract";
 import { useHolds } from "@/lib/web";
 import type { TimeRange } from "../../history/range";
 import { RangeButtons, TimeForm, ZoomButtons } from "../../history/range-choice";
@@ -102,7 +102,7 @@ function Holds({ list, range, isCut }: HoldsProps): ReactNode {
             className="group inline-flex min-h-6 items-center gap-1 font-semibold"
           >
             <ChevronRight aria-hidden className="size-4 text-mute group-aria-expanded:rotate-90" />
-            {holds.length === 1 ? "1 hold" : `${holds.length} holds`}
+            {countOf(holds.length, "hold")}
             {expired > 0 && `, ${expired} expired`}
           </button>
         )}

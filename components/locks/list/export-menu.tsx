@@ -1,11 +1,10 @@
 import { Download } from "lucide-react";
 import { DropdownMenu } from "radix-ui";
 import { useState } from "react";
-import { toast } from "sonner";
-import type { ListFilter } from "@/lib/contract";
-import { describeError, type ExportFormat, exportLocks } from "@/lib/web";
+import { countOf, type ListFilter } from "@/lib/contract";
+import { type ExportFormat, exportLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
-import { download } from "../../ui/download";
+import { useDownload } from "../../ui/download";
 import { MENU_ITEM, MenuContent, MenuLabel } from "../../ui/menu";
 
 const FORMATS: readonly { readonly format: ExportFormat; readonly label: string; readonly hint: string }[] = [
@@ -22,18 +21,11 @@ type Props = {
 /** Saves all locks that match the filter. The file contains holder IDs, never tokens. */
 export function ExportMenu({ total, filter }: Props) {
   const [isOpen, setIsOpen] = useState(false);
-  const [isWorking, setIsWorking] = useState(false);
-  const save = async (format: ExportFormat) => {
+  const { isWorking, save } = useDownload();
+  const start = (format: ExportFormat): void => {
     // Radix does not report a close that `isWorking` causes, so the menu would open again afterwards.
     setIsOpen(false);
-    setIsWorking(true);
-    try {
-      download(await exportLocks(filter, format));
-    } catch (cause) {
-      toast.error(`Export failed. ${describeError(cause)}`);
-    } finally {
-      setIsWorking(false);
-    }
+    save(exportLocks(filter, format));
   };
   const nothing = total === 0 ? "nothing to export" : null;
   const disabledReason = isWorking ? "export in progress" : nothing;
@@ -50,11 +42,9 @@ export function ExportMenu({ total, filter }: Props) {
         </Button>
       </DropdownMenu.Trigger>
       <MenuContent>
-        <MenuLabel>
-          {total.toLocaleString("en-US")} matching {total === 1 ? "row" : "rows"}
-        </MenuLabel>
+        <MenuLabel>{countOf(total, "matching row")}</MenuLabel>
         {FORMATS.map(({ format, label, hint }) => (
-          <DropdownMenu.Item key={format} onSelect={() => void save(format)} className={MENU_ITEM}>
+          <DropdownMenu.Item key={format} onSelect={() => start(format)} className={MENU_ITEM}>
             <span className="w-11 font-semibold">{label}</span>
             <span className="text-[13px] text-mute">{hint}</span>
           </DropdownMenu.Item>

@@ -1,6 +1,6 @@
 import { CircleCheck, CircleDashed, Search } from "lucide-react";
 import { useRef } from "react";
-import { PRESETS, type Preset, type Scan } from "@/lib/contract";
+import { append, PRESETS, type Preset, type Scan } from "@/lib/contract";
 import { type LockPage, presetCounts, QUALIFIERS } from "@/lib/web";
 import { badgeLook } from "../../ui/badge";
 import { inputLook } from "../../ui/field";
@@ -124,7 +124,7 @@ function reasonsOf(scan: Scan): readonly (readonly [reason: string, nodes: reado
   for (const { node, state, reason, problem } of scan.nodes) {
     if (state === "complete" && problem == null) continue;
     const why = reason ?? (state === "running" ? "scanning" : "not scanned");
-    nodes.set(why, [...(nodes.get(why) ?? []), node]);
+    append(nodes, why, node);
   }
   return [...nodes];
 }

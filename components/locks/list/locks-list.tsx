@@ -1,10 +1,9 @@
 import { Pause, Play } from "lucide-react";
 import { type FocusEvent, type PointerEvent, type ReactNode, useEffect, useRef, useState } from "react";
-import { type ListFilter, listQuery } from "@/lib/contract";
+import { countOf, type ListFilter, listQuery } from "@/lib/contract";
 import { formatSort, type LockPage, parseSort, presetCounts } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { useIsNarrow } from "../../ui/use-media";
-import { formatPossibleCount } from "../possible-locks";
 import { useVerdictTooltip } from "../verdict-tooltip";
 import { LocksCards } from "./locks-cards";
 import { LocksTable } from "./locks-table";
@@ -133,8 +132,8 @@ function formatCount(page: LockPage): string {
   if (page.total !== listed)
     return `${page.total.toLocaleString("en-US")} of ${listed.toLocaleString("en-US")} match the filter`;
   if (page.possible > 0)
-    return `${page.confirmed.toLocaleString("en-US")} confirmed, ${formatPossibleCount(page.possible)}`;
-  return `${all.toLocaleString("en-US")} ${all === 1 ? "lock" : "locks"}`;
+    return `${page.confirmed.toLocaleString("en-US")} confirmed, ${countOf(page.possible, "possible lock")}`;
+  return countOf(all, "lock");
 }
 
 /** Scrolls to the top when the filter or the order changes. */

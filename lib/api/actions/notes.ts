@@ -10,6 +10,7 @@ import {
 } from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { lockParamsSchema } from "./input";
+import { reportUnconfirmed } from "./record";
 
 export const listNotes = endpoint("GET /locks/{id}/notes", {
   summary: "List the notes on a lock",
@@ -29,7 +30,7 @@ export const addNote = endpoint("POST /locks/{id}/notes", {
     const { newId, wallClock } = context.cluster;
     const person = context.caller.actor;
     const note = { id: newId(), at: Math.round(wallClock()), person, resource, text };
-    return describeNotes(await written(context.cluster.notes.add(note)));
+    return describeNotes(await context.cluster.notes.add(note).catch(reportUnconfirmed("note")));
   },
 });
 
@@ -43,7 +44,8 @@ export const endNote = endpoint("DELETE /locks/{id}/notes/{note}", {
     .transform(({ id, note }) => ({ resource: id, note })),
   answer: noteListSchema,
   async run({ params: { resource, note } }, context: ActionContext) {
-    const notes = await written(context.cluster.notes.end(note, resource, Math.round(context.cluster.wallClock())));
+    const at = Math.round(context.cluster.wallClock());
+    const notes = await context.cluster.notes.end(note, resource, at).catch(reportUnconfirmed("note"));
     if (notes === null) throw new AppError("not_found", "Note not found on this lock.");
     return describeNotes(notes);
   },
@@ -51,18 +53,4 @@ export const endNote = endpoint("DELETE /locks/{id}/notes/{note}", {
 
 function describeNotes(notes: readonly LockNote[]): NoteList {
   return { notes: notes.map(({ id, at, person, text }) => ({ id, at, person, text })) };
-}
-
-/** @throws AppError record_unavailable with the reason of the store */
-async function written<Result>(write: Promise<Result>): Promise<Result> {
-  try {
-    return await write;
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new AppError(
-      "record_unavailable",
-      `The change to the note was not confirmed. It is safe to repeat. ${reason}`,
-      { cause },
-    );
-  }
 }

@@ -130,3 +130,11 @@ async function writeOutcome(context: ActionContext, entry: AuditEntry, spooling?
 function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error));
 }
+
+/** For a failed write to the database, which may have been committed all the same. */
+export function reportUnconfirmed(what: "note" | "rule"): (cause: unknown) => never {
+  return (cause) => {
+    const message = `The change to the ${what} was not confirmed. It is safe to repeat. ${asError(cause).message}`;
+    throw new AppError("record_unavailable", message, { cause });
+  };
+}

@@ -19,7 +19,7 @@ import { findDataKeys, isPatternWithin, LockRules } from "@/lib/locks";
 import { globMatcher, hasDataWord, hasLockWord } from "@/lib/masters/layouts";
 import { createConcurrencyLimit } from "./concurrency-limit";
 import type { ActionContext, Caller, ClusterServices } from "./context";
-import { recorded } from "./record";
+import { recorded, reportUnconfirmed } from "./record";
 
 const EXAMPLES_MAX = 5;
 /** A rule changes a pattern, not named locks: `checkPattern` checks the permission. */
@@ -58,7 +58,7 @@ export const saveRule = endpoint("POST /rules", {
     const details = { id: cluster.newId(), pattern, kind, expectedHoldMs, runbookUrl, ...(intent && { intent }) };
     return recorded(context, { action: "rule.saved", target: pattern, details }, async () => {
       const rule = { ...details, author: caller.actor, time: Math.round(cluster.wallClock()) };
-      if (!(await cluster.storedRules.save(rule).catch(reportUnavailable))) {
+      if (!(await cluster.storedRules.save(rule).catch(reportUnconfirmed("rule")))) {
         throw refusedField("body", "pattern", pattern, `a cluster can have ${RULES_MAX} rules; remove one first`);
       }
       return { answer: describeRules(cluster), outcome: "saved", details };
@@ -76,11 +76,11 @@ export const removeRule = endpoint("DELETE /rules/{rule}", {
   async run({ params }, context: ActionContext) {
     const { cluster, caller } = context;
     // Another console may have added it since the last poll.
-    await cluster.storedRules.load().catch(reportUnavailable);
+    await cluster.storedRules.load().catch(reportUnconfirmed("rule"));
     const rule = cluster.rules.all.find(({ id }) => id === params.rule) ?? reportMissing();
     checkPattern(rule.pattern, caller);
     return recorded(context, { action: "rule.removed", target: rule.pattern, details: rule }, async () => {
-      if (!(await cluster.storedRules.remove(rule.id).catch(reportUnavailable))) reportMissing();
+      if (!(await cluster.storedRules.remove(rule.id).catch(reportUnconfirmed("rule")))) reportMissing();
       return { answer: describeRules(cluster), outcome: "removed", details: rule };
     });
   },
@@ -187,12 +187,4 @@ function checkPattern(pattern: string, { person: { patterns } }: Caller): void {
 
 function reportMissing(): never {
   throw new AppError("not_found", "Rule not found. It may have been replaced or removed.");
-}
-
-function reportUnavailable(cause: Error): never {
-  throw new AppError(
-    "record_unavailable",
-    `The change to the rule was not confirmed. It is safe to repeat. ${cause.message}`,
-    { cause },
-  );
 }

@@ -1,6 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readSettings } from "@/lib/config";
+import { messageOf } from "@/lib/contract";
 import { EXIT, type LocalCommand, UsageError } from "../command";
 import { plain } from "../text";
 
@@ -33,9 +34,7 @@ export const importAudit: LocalCommand = {
         await store.close();
       }
     } catch (error) {
-      output.note(
-        `The import is incomplete; run it again. ${plain(error instanceof Error ? error.message : String(error))}`,
-      );
+      output.note(`The import is incomplete; run it again. ${plain(messageOf(error))}`);
       return EXIT.refused;
     }
     output.answer(counts, () =>

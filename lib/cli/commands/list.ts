@@ -5,7 +5,7 @@ import { findHistoryTerms, READING_LIMITS, referToConsole } from "../observation
 import { formatName } from "../resource";
 import type { Session } from "../session";
 import { offerKeySearch } from "../similar-keys";
-import { plain, table, time } from "../text";
+import { plain, printTable, time } from "../text";
 
 /** Locks per request. */
 const PAGE = 1000;
@@ -86,9 +86,9 @@ async function allLocks(session: Session, asked: object, limit: number): Promise
 function printLocks({ locks, total }: LockList, session: Session, output: Output, isIncomplete: boolean): void {
   const confirmed = locks.filter(({ certainty }) => certainty === "confirmed");
   const possible = locks.filter(({ certainty }) => certainty === "possible");
-  printTable("LOCK", confirmed, session, output);
+  printGroup("LOCK", confirmed, session, output);
   if (confirmed.length > 0 && possible.length > 0) output.print("");
-  printTable("POSSIBLE LOCK", possible, session, output);
+  printGroup("POSSIBLE LOCK", possible, session, output);
   if (locks.some(isAssumedHeld)) {
     output.note("(assumed): only one node has the key. If its client locks on a quorum, the key is a leftover.");
   }
@@ -101,7 +101,7 @@ function printLocks({ locks, total }: LockList, session: Session, output: Output
   }
 }
 
-function printTable(heading: string, locks: readonly LockState[], { inventory }: Session, output: Output): void {
+function printGroup(heading: string, locks: readonly LockState[], { inventory }: Session, output: Output): void {
   const countWaiters = ({ resource }: LockState): number => inventory.clients.listWaiters(resource).length;
   const hasClients = locks.some((lock) => lock.holder?.client || countWaiters(lock) > 0);
   const rows = locks.map((lock) => [
@@ -117,23 +117,9 @@ function printTable(heading: string, locks: readonly LockState[], { inventory }:
       : []),
     lock.evidence.map(({ kind }) => kind).join(),
   ]);
-  if (rows.length > 0) {
-    const evidence = locks.some((lock) => lock.evidence.length > 0) ? "EVIDENCE" : "";
-    for (const line of table([
-      [
-        heading,
-        "STATUS",
-        "NODES",
-        "HOLDER",
-        "VALIDITY LEFT",
-        "AVAILABLE IN",
-        ...(hasClients ? ["PROCESS", "WAITERS"] : []),
-        evidence,
-      ],
-      ...rows,
-    ]))
-      output.print(line);
-  }
+  const evidence = locks.some((lock) => lock.evidence.length > 0) ? "EVIDENCE" : "";
+  const header = [heading, "STATUS", "NODES", "HOLDER", "VALIDITY LEFT", "AVAILABLE IN"];
+  printTable([...header, ...(hasClients ? ["PROCESS", "WAITERS"] : []), evidence], rows, output);
 }
 
 /** Says which keys could not be read. @returns whether there are any */

@@ -1,6 +1,6 @@
 import { assessAvailability, type Cluster, describeShardOutage, describeUnknownRoles } from "@/lib/contract";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { plain, table } from "../text";
+import { plain, printTable } from "../text";
 
 const reasonOption = { type: "string", takes: "TEXT", help: "reason, for the audit log" } as const;
 
@@ -18,7 +18,7 @@ export const nodes: Command = {
         replicaOf === undefined || state === "down" ? condition : "replica",
         version ?? "",
       ]);
-      for (const line of table([["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], ...rows])) output.print(line);
+      printTable(["NODE", "ADDRESS", "STATE", "CONDITION", "VERSION"], rows, output);
       for (const { id, faults, notes = [], shards = [] } of all) {
         for (const { address, slots, replicas, problem } of shards) {
           const unread = problem === null ? "" : ", unread";

@@ -3,7 +3,7 @@ import { formatCommand, type Rule, type RuleList, readableKey } from "@/lib/cont
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import type { Session } from "../session";
 import { findSimilarKeys } from "../similar-keys";
-import { durationOf, plain, table, time } from "../text";
+import { durationOf, plain, printTable, time } from "../text";
 import { readingDone } from "./list";
 
 const INTENTS = ["leader", "expire"] as const;
@@ -104,9 +104,7 @@ function printRules(list: RuleList, output: Output): number {
   ]);
   output.answer(list, () => {
     if (rows.length === 0) output.note("No rules.");
-    else
-      for (const line of table([["PATTERN", "KIND", "EXPECTED HOLD", "INTENT", "AUTHOR", "RUNBOOK"], ...rows]))
-        output.print(line);
+    printTable(["PATTERN", "KIND", "EXPECTED HOLD", "INTENT", "AUTHOR", "RUNBOOK"], rows, output);
   });
   for (const { pattern, warning } of list.rules)
     if (warning !== null) output.note(plain(`Warning: ${readableKey(pattern)}: ${warning}`));

@@ -14,7 +14,7 @@ import { READING_LIMITS, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, findSimilarKeys, type SimilarKeys } from "../similar-keys";
-import { plain, table, time } from "../text";
+import { plain, printTable, time } from "../text";
 import { holderText, nodesText, readingDone, reportGaps } from "./list";
 
 const TIMELINE_HOLDS_MAX = 25;
@@ -162,7 +162,7 @@ function printLock(lock: LockDetail, scope: Scope | null, output: Output): void 
     reading === "free" || reading === "unknown" ? "" : remainingMs === null ? "no TTL" : time(remainingMs),
     reason ?? "",
   ]);
-  for (const line of table([["NODE", "KEY", "TTL", ""], ...rows])) output.print(line);
+  printTable(["NODE", "KEY", "TTL", ""], rows, output);
   printAssessment(lock, scope, output);
 }
 

@@ -7,7 +7,7 @@ import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, noteSimilarKeys } from "../similar-keys";
-import { plain, table, time } from "../text";
+import { plain, printTable, time } from "../text";
 import { reasonOf } from "./nodes";
 
 type Verb = "force-expire" | "revoke";
@@ -166,7 +166,7 @@ function printAnswer(
     return NODE_RESULT_LABELS[result][dryRun ? "will" : "did"];
   };
   const rows = nodes.map((row) => [row.node, formatResult(row), formatTtl(row, dryRun, hasNoTtl), row.reason ?? ""]);
-  for (const line of table([["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], ...rows])) output.print(line);
+  printTable(["NODE", dryRun ? "PREVIEW" : "RESULT", "TTL", ""], rows, output);
   output.print(
     `Old holder may consider the lock valid for: ${oldHolderMayActForMs === null ? "no known limit" : time(oldHolderMayActForMs)}`,
   );

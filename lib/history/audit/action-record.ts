@@ -1,7 +1,7 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Transaction } from "kysely";
-import type { AuditEntry } from "@/lib/contract";
-import type { Store, Tables } from "@/lib/database";
-import { addEntries, entryOf, isCausedByRow } from "@/lib/database";
+import { type AuditEntry, messageOf } from "@/lib/contract";
+import { addEntries, entryOf, isCausedByRow, type Store, type Tables, writeValue } from "@/lib/database";
 import type { AuditSpool, SpoolCluster } from "../pending/audit-spool";
 import { fitting } from "./action-filter";
 import type { AuditFilter, AuditLog, Spooling } from "./audit-log";
@@ -114,7 +114,7 @@ export class ActionRecord implements AuditLog {
       await this.#inTurn(() => this.#store.write(tryWriting));
       return (await this.#store.lack())?.message ?? null;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   }
 
@@ -160,23 +160,10 @@ export class ActionRecord implements AuditLog {
 }
 
 function succeedsWithin(work: Promise<void>, timeoutMs: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, timeoutMs, false);
-    void work
-      .then(
-        () => resolve(true),
-        () => resolve(false),
-      )
-      .finally(() => clearTimeout(timer));
-  });
+  return Promise.race([work.then(() => true), sleep(timeoutMs, false, { ref: false })]).catch(() => false);
 }
 
 /** Only a write shows whether the next one can succeed. */
-async function tryWriting(transaction: Transaction<Tables>): Promise<void> {
-  const row = { name: "last check", value: String(Date.now()) };
-  await transaction
-    .insertInto("store_values")
-    .values(row)
-    .onConflict((conflict) => conflict.column("name").doUpdateSet({ value: row.value }))
-    .execute();
+function tryWriting(transaction: Transaction<Tables>): Promise<void> {
+  return writeValue(transaction, { name: "last check", value: String(Date.now()) });
 }

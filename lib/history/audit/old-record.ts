@@ -1,7 +1,6 @@
 import { type FileHandle, open } from "node:fs/promises";
 import * as z from "zod";
-import type { Store } from "@/lib/database";
-import { addEntries } from "@/lib/database";
+import { addEntries, readValue, type Store, writeValue } from "@/lib/database";
 import { added, entriesIn, unreadableSchema } from "./entries-in";
 
 /** Bytes that are read and written together. */
@@ -43,14 +42,10 @@ async function takeOverChunk(store: Store, file: FileHandle, { bytes: from, unre
   const lines = await wholeLines(file, from);
   const found = entriesIn(lines, from);
   const progress = { bytes: from + lines.length, unreadable: added(unreadable, found.unreadable) };
-  const value = JSON.stringify(progress);
+
   await store.write(async (transaction) => {
     await addEntries(transaction, found.entries, store.owner);
-    await transaction
-      .insertInto("store_values")
-      .values({ name: NAME, value })
-      .onConflict((conflict) => conflict.column("name").doUpdateSet({ value }))
-      .execute();
+    await writeValue(transaction, { name: NAME, value: JSON.stringify(progress) });
   });
   return progress;
 }
@@ -66,6 +61,6 @@ async function wholeLines(file: FileHandle, from: number): Promise<Buffer> {
 }
 
 async function progressOf({ database }: Store): Promise<Progress> {
-  const row = await database.selectFrom("store_values").select("value").where("name", "=", NAME).executeTakeFirst();
-  return row === undefined ? NOTHING : progressSchema.parse(JSON.parse(row.value));
+  const value = await readValue(database, NAME);
+  return value === null ? NOTHING : progressSchema.parse(JSON.parse(value));
 }

@@ -1,4 +1,4 @@
-import { type DoubleHolder, formatDuration, isPossibleOverlap, readableKey } from "@/lib/contract";
+import { capitalize, countOf, type DoubleHolder, formatDuration, isPossibleOverlap, readableKey } from "@/lib/contract";
 import type { Freed, ReleaseRequests } from "./actions";
 import type { nodeFailuresIn, Outage } from "./outages";
 import type { Stuck } from "./stuck";
@@ -56,7 +56,7 @@ function outageSentences(outages: readonly Outage[], words: Words, { to }: Range
     return outages.toReversed().map((outage) => {
       const end = outage.isEndKnown ? "" : " or longer";
       return outage.until === null
-        ? `${state.charAt(0).toUpperCase()}${state.slice(1)} since ${words.time(outage.at)}.`
+        ? `${capitalize(state)} since ${words.time(outage.at)}.`
         : `${words.period(outage)} ${state}${end}.`;
     });
   }
@@ -71,7 +71,7 @@ function nodeSentences(failures: Happened["nodeFailures"], words: Words, { to }:
   const open = failures.filter(({ until, state }) => until === null && state !== "degraded");
   if (open.length === 0) return [];
   const names = open.map(({ node, state }) => `${node} (${state.replaceAll("_", " ")})`);
-  return [`${count(open.length, "node")} still unavailable at ${words.time(to)}: ${listNames(names)}.`];
+  return [`${countOf(open.length, "node")} still unavailable at ${words.time(to)}: ${listNames(names)}.`];
 }
 
 /** The other nodes that were unavailable, with their total downtime, the longest first. */
@@ -86,7 +86,7 @@ function earlierNodeSentences(failures: Happened["nodeFailures"]): readonly stri
   });
   if (nodes.length === 0) return [];
   const names = nodes.toSorted((a, b) => b.totalMs - a.totalMs).map(({ name }) => name);
-  return [`${count(nodes.length, "node")} unavailable earlier: ${listNames(names)}.`];
+  return [`${countOf(nodes.length, "node")} unavailable earlier: ${listNames(names)}.`];
 }
 
 function stuckSentences(problems: readonly Stuck[]): readonly string[] {
@@ -95,7 +95,7 @@ function stuckSentences(problems: readonly Stuck[]): readonly string[] {
   return [
     ...describeLocks(
       stuck.flatMap(({ resources }) => resources),
-      (total) => count(total, "stuck lock"),
+      (total) => countOf(total, "stuck lock"),
     ),
     ...describeLocks(
       stuck.flatMap(({ unresolved }) => unresolved),
@@ -103,7 +103,7 @@ function stuckSentences(problems: readonly Stuck[]): readonly string[] {
     ),
     ...describeLocks(
       ttls.flatMap(({ resources }) => resources),
-      (total) => `${count(total, "lock")} with no TTL or an unusual TTL`,
+      (total) => `${countOf(total, "lock")} with no TTL or an unusual TTL`,
     ),
   ];
 }
@@ -122,7 +122,7 @@ function requestSentences(byActor: readonly ReleaseRequests[]): readonly string[
   if (byActor.length === 0) return [];
   const total = (field: "requests" | "released"): number => byActor.reduce((sum, row) => sum + row[field], 0);
   const actors = listNames(byActor.map(({ actor }) => actor));
-  return [`${count(total("requests"), "release request")} by ${actors} (${total("released")} confirmed released).`];
+  return [`${countOf(total("requests"), "release request")} by ${actors} (${total("released")} confirmed released).`];
 }
 
 /** One huge name must not bury the other facts. The events have it in full. */
@@ -139,11 +139,11 @@ function listNames(names: readonly string[]): string {
 function freedSentences(freed: readonly Freed[]): readonly string[] {
   const named = freed.slice(0, NAMED_MAX).map(({ verb, actor, reason, resources }) => {
     const why = reason === null ? "" : `, reason: ${reason}`;
-    return `${count(resources.length, "lock")} ${verb} by ${actor} (${listLocks(resources)})${why}.`;
+    return `${countOf(resources.length, "lock")} ${verb} by ${actor} (${listLocks(resources)})${why}.`;
   });
   const others = (["force-expired", "revoked"] as const).flatMap((verb) => {
     const resources = freed.slice(NAMED_MAX).flatMap((each) => (each.verb === verb ? each.resources : []));
-    return describeLocks(resources, (total) => `${count(total, "lock")} ${verb} in other actions`);
+    return describeLocks(resources, (total) => `${countOf(total, "lock")} ${verb} in other actions`);
   });
   const partial = describeLocks(
     freed.flatMap(({ partial }) => partial),
@@ -155,7 +155,7 @@ function freedSentences(freed: readonly Freed[]): readonly string[] {
 function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words, note = ""): readonly string[] {
   if (incidents.length === 0) return [];
   const names = incidents.map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
-  const number = incidents.length === 1 ? `One ${noun}` : count(incidents.length, noun);
+  const number = incidents.length === 1 ? `One ${noun}` : countOf(incidents.length, noun);
   // Only a few of these are kept per minute.
   const more = incidents.some(({ cause }) => cause.kind === "outlasted_ttl") ? " or more" : "";
   return [`${number}${more}: ${listNames(names)}${note}.`];
@@ -166,10 +166,6 @@ function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {
   if (gaps.length > NAMED_MAX) return [`No data for ${gaps.length} periods.`];
   const periods = gaps.map((gap) => words.period(gap)).join(", ");
   return [`No data for ${periods}.`];
-}
-
-function count(number: number, noun: string): string {
-  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
 }
 
 /** Times in one zone, with the day where the hour is not enough. */

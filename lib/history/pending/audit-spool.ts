@@ -2,9 +2,16 @@ import { randomUUID } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
-import { type AuditEntry, auditEntrySchema } from "@/lib/contract";
-import type { Store } from "@/lib/database";
-import { addEntries, errorCode, FIRST_CLUSTER, isCausedByRow, storedClusterName } from "@/lib/database";
+import { type AuditEntry, auditEntrySchema, messageOf } from "@/lib/contract";
+import {
+  addEntries,
+  errorCode,
+  FIRST_CLUSTER,
+  isCausedByRow,
+  readValue,
+  type Store,
+  storedClusterName,
+} from "@/lib/database";
 import { describeReadError, identifyDatabase, listFiles, type PendingOptions, writeDurably } from "./files";
 
 export const AUDIT_SPOOL_FOLDER = "pending-audit";
@@ -55,7 +62,7 @@ export class AuditSpool {
         throw new Error(`it already has ${FILES_MAX} files`);
       await writeDurably(join(this.#folder, `${at}-${phase}-${randomUUID()}.json`), file, this.#options);
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
+      const why = messageOf(cause);
       throw new Error(`${this.#folder} cannot be written (${why}). Select another folder with --data-dir.`, { cause });
     }
   }
@@ -142,10 +149,9 @@ export async function importAuditFile(store: Store, path: string, database?: str
   if (database !== undefined && file.database !== database) return `it belongs to the database ${file.database}`;
   try {
     await store.write(async (transaction) => {
-      const values = transaction.selectFrom("store_values").select("value");
-      const first = await values.where("name", "=", FIRST_CLUSTER).executeTakeFirst();
+      const first = await readValue(transaction, FIRST_CLUSTER);
       const { id, first: configuredFirst } = file.cluster ?? { id: null, first: "" };
-      const cluster = storedClusterName(id, first?.value ?? configuredFirst);
+      const cluster = storedClusterName(id, first ?? configuredFirst);
       await addEntries(transaction, file.entries, { cluster, console: file.console });
     });
     return null;

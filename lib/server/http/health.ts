@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, mayUse, refusedField, type Scan } from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
 import { getCluster, getConsole } from "../instance";
@@ -88,9 +89,7 @@ async function whenStarted(
     const id = new URL(request.url).searchParams.get("cluster") || null;
     const clusters = await Promise.race([
       id === null ? readyClusters() : getCluster(id).then((cluster) => [cluster]),
-      new Promise<null>((resolve) => {
-        setTimeout(() => resolve(null), STARTING_MS_MAX).unref();
-      }),
+      sleep(STARTING_MS_MAX, null, { ref: false }),
     ]);
     if (clusters === null) throw new AppError("starting", "The console is still starting.");
     return await answer(clusters, requestId);

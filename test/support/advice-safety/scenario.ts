@@ -4,6 +4,7 @@ import { onTestFinished } from "vitest";
 import { closeLinks, openLinks } from "@/lib/embedded";
 import { SeededRandom } from "@/lib/engine/testing";
 import type { ApiConsole } from "../console/api-console";
+import { Link } from "../servers/link";
 import type { TestServer } from "../servers/redis-server";
 import { until } from "../until";
 import type { Operator } from "./operator";
@@ -138,8 +139,10 @@ export async function startScenario(api: ApiConsole, program: string, seed: numb
       return startDeadlock(members, `${prefix}:account`);
     },
     async addDisconnected() {
-      const ownLinks = await openLinks(servers.map(({ port }) => port));
-      onTestFinished(() => closeLinks(ownLinks));
+      const ownLinks = await Promise.all(servers.map(({ port }) => Link.start(port)));
+      onTestFinished(() => {
+        for (const link of ownLinks) link.close();
+      });
       const worker = new Worker(program, "disconnected", ownLinks);
       workers.push(worker);
       const { resource } = worker.start(plan({ library: "engine", ttlMs: LONG_TTL_MS }, "sync"));

@@ -1,0 +1,14 @@
+// `store_values` holds named texts that need no table of their own.
+
+import type { Kysely } from "kysely";
+import type { Tables } from "./tables";
+
+export async function readValue(database: Kysely<Tables>, name: string): Promise<string | null> {
+  const row = await database.selectFrom("store_values").select("value").where("name", "=", name).executeTakeFirst();
+  return row?.value ?? null;
+}
+
+export async function writeValue(database: Kysely<Tables>, row: Tables["store_values"]): Promise<void> {
+  const insert = database.insertInto("store_values").values(row);
+  await insert.onConflict((conflict) => conflict.column("name").doUpdateSet({ value: row.value })).execute();
+}
