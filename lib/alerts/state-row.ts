@@ -82,16 +82,13 @@ export class StateRow {
 
   async #write(before: string | null, value: string): Promise<boolean> {
     const name = this.#name;
-    let rows: bigint | undefined;
-    await this.#store.write(async (transaction) => {
+    const rows = await this.#store.write(async (transaction) => {
       if (before === null) {
         const added = transaction.insertInto("store_values").values({ name, value });
-        const result = await added.onConflict((conflict) => conflict.doNothing()).executeTakeFirst();
-        rows = result.numInsertedOrUpdatedRows;
-      } else {
-        const changed = transaction.updateTable("store_values").set({ value }).where("name", "=", name);
-        rows = (await changed.where("value", "=", before).executeTakeFirst()).numUpdatedRows;
+        return (await added.onConflict((conflict) => conflict.doNothing()).executeTakeFirst()).numInsertedOrUpdatedRows;
       }
+      const changed = transaction.updateTable("store_values").set({ value }).where("name", "=", name);
+      return (await changed.where("value", "=", before).executeTakeFirst()).numUpdatedRows;
     });
     return (rows ?? 0n) > 0n;
   }

@@ -131,11 +131,7 @@ async function mergeInto(place: StorePlace, source: StoreDatabase, onRows: OnRow
   // Restored rows keep their own cluster and console.
   const store = await Store.open(place, { cluster: "", console: "" });
   try {
-    let warnings: string[] = [];
-    await store.write(async (transaction) => {
-      warnings = await mergeSqlite(source, transaction, onRows);
-    });
-    return warnings;
+    return await store.write((transaction) => mergeSqlite(source, transaction, onRows));
   } finally {
     await store.close();
   }

@@ -7,7 +7,7 @@ import { checkpoint, errorCode } from "./sqlite-file";
 import type { Tables } from "./tables";
 import { isCausedByRow, WriteFailure } from "./write-failure";
 
-export type Write = (transaction: Transaction<Tables>) => Promise<void>;
+export type Write<Result> = (transaction: Transaction<Tables>) => Promise<Result>;
 
 /** Reads and writes that bypass the circuit breaker. */
 export type DirectAccess = Pick<Connection, "database" | "write">;
@@ -61,18 +61,20 @@ export class Connection {
     return this.availability.check();
   }
 
-  async write(work: Write): Promise<void> {
+  async write<Result>(work: Write<Result>): Promise<Result> {
     try {
-      await this.availability.run(async (abandoned) => {
+      const written = await this.availability.run(async (abandoned) => {
         await this.#findFile();
-        await this.#direct.transaction().execute(async (transaction) => {
+        return this.#direct.transaction().execute(async (transaction) => {
           // A database that resumes must not commit what was reported as failed.
           abandoned.throwIfAborted();
-          await work(transaction);
+          const result = await work(transaction);
           abandoned.throwIfAborted();
+          return result;
         });
       });
       this.#writeFailure = null;
+      return written;
     } catch (error) {
       if (isDatabaseFailure(error) && !isCausedByRow(error) && errorCode(error.cause) !== "unknown")
         this.#writeFailure = error;

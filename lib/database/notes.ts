@@ -1,6 +1,7 @@
 import type { LockNote } from "@/lib/contract";
 import type { StoreDatabase } from "./database";
 import type { Store } from "./store";
+import { writeValue } from "./values";
 
 /** Open notes that are read at once. */
 const NOTES_MAX = 500;
@@ -26,25 +27,21 @@ export class Notes {
    * @returns the notes on the lock
    * @throws WriteFailure
    */
-  async add(note: Note): Promise<readonly Note[]> {
-    let notes: readonly Note[] = [];
-    await this.#store.write(async (transaction) => {
+  add(note: Note): Promise<readonly Note[]> {
+    return this.#store.write(async (transaction) => {
       // The lock on this row makes a retry wait for a first attempt that is still committing.
-      const lock = transaction.insertInto("store_values").values({ name: "notes lock", value: "null" });
-      await lock.onConflict((conflict) => conflict.column("name").doUpdateSet({ value: "null" })).execute();
-      notes = await this.#select(transaction, note.resource);
-      if (notes.some(({ person, text }) => person === note.person && text === note.text)) return;
+      await writeValue(transaction, { name: "notes lock", value: "null" });
+      const notes = await this.#select(transaction, note.resource);
+      if (notes.some(({ person, text }) => person === note.person && text === note.text)) return notes;
       const row = { ...this.#store.owner, ...note, ended_at: null };
       await transaction.insertInto("notes").values(row).execute();
-      notes = await this.#select(transaction, note.resource);
+      return this.#select(transaction, note.resource);
     });
-    return notes;
   }
 
   /** Takes a note back. It stays in the store. @returns the remaining notes on the lock; null when there is no such note @throws WriteFailure */
-  async end(id: string, resource: string, at: number): Promise<readonly Note[] | null> {
-    let notes: readonly Note[] | null = null;
-    await this.#store.write(async (transaction) => {
+  end(id: string, resource: string, at: number): Promise<readonly Note[] | null> {
+    return this.#store.write(async (transaction) => {
       const { numUpdatedRows } = await transaction
         .updateTable("notes")
         .set({ ended_at: at })
@@ -53,9 +50,8 @@ export class Notes {
         .where("cluster", "=", this.#store.owner.cluster)
         .where("ended_at", "is", null)
         .executeTakeFirst();
-      if (numUpdatedRows > 0n) notes = await this.#select(transaction, resource);
+      return numUpdatedRows > 0n ? this.#select(transaction, resource) : null;
     });
-    return notes;
   }
 
   #select(database: StoreDatabase, resource?: string): Promise<Note[]> {

@@ -4,12 +4,7 @@ import * as z from "zod";
 import { addRows } from "./add-rows";
 import { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
 import type { StoreDatabase } from "./database";
-import { readValue } from "./values";
-
-interface ValueRow {
-  readonly name: string;
-  readonly value: string;
-}
+import { readValue, type ValueRow } from "./values";
 
 /** Converts a cluster's stored name in the backup to its stored name in the database. */
 type RenameCluster = (name: string) => string;

@@ -3,7 +3,7 @@ import { sql } from "kysely";
 import { RULES_MAX, type Rule, ruleSchema } from "@/lib/contract";
 import type { StoreDatabase } from "./database";
 import type { Store } from "./store";
-import { writeValue } from "./values";
+import { type ValueRow, writeValue } from "./values";
 
 const POLL_EVERY_MS = 1000;
 /** A newer console on the same database may add fields. */
@@ -37,7 +37,7 @@ export class StoredRules {
     this.#apply(load, await this.#select(database));
   }
 
-  #apply(load: number, rows: readonly Row[]): void {
+  #apply(load: number, rows: readonly ValueRow[]): void {
     // A slow poll must not undo a change that was made since it began.
     if (load < this.#loadApplied) return;
     this.#loadApplied = load;
@@ -80,29 +80,22 @@ export class StoredRules {
     });
   }
 
-  async #change(apply: (transaction: StoreDatabase, rows: readonly Row[]) => Promise<boolean>): Promise<boolean> {
-    let isChanged = false;
-    let rows: readonly Row[] = [];
-    await this.#store.write(async (transaction) => {
+  async #change(apply: (transaction: StoreDatabase, rows: readonly ValueRow[]) => Promise<boolean>): Promise<boolean> {
+    const { isChanged, rows } = await this.#store.write(async (transaction) => {
       // The lock on this row makes writers take turns, so the rows that they read stay current.
       await writeValue(transaction, { name: "rules lock", value: "null" });
-      isChanged = await apply(transaction, await this.#select(transaction));
+      const isChanged = await apply(transaction, await this.#select(transaction));
       // Read here, so that a committed change takes effect even if the database fails right after it.
-      rows = await this.#select(transaction);
+      return { isChanged, rows: await this.#select(transaction) };
     });
     this.#apply(++this.#loadsStarted, rows);
     return isChanged;
   }
 
-  #select(database: StoreDatabase): Promise<Row[]> {
+  #select(database: StoreDatabase): Promise<ValueRow[]> {
     const start = sql<string>`substr(name, 1, ${sql.lit(this.#prefix.length)})`;
     return database.selectFrom("store_values").selectAll().where(start, "=", this.#prefix).execute();
   }
-}
-
-interface Row {
-  readonly name: string;
-  readonly value: string;
 }
 
 function parseRule(text: string): Rule | null {

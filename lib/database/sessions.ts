@@ -43,15 +43,13 @@ export class Sessions {
 
   /** Moves the end of a session. @throws WriteFailure */
   async renew(id: string, until: number): Promise<void> {
-    await this.#store.write(async (transaction) => {
-      await transaction.updateTable("sessions").set({ until }).where("id", "=", id).execute();
-    });
+    await this.#store.write((transaction) =>
+      transaction.updateTable("sessions").set({ until }).where("id", "=", id).execute(),
+    );
   }
 
   /** @throws WriteFailure */
   async end(id: string): Promise<void> {
-    await this.#store.write(async (transaction) => {
-      await transaction.deleteFrom("sessions").where("id", "=", id).execute();
-    });
+    await this.#store.write((transaction) => transaction.deleteFrom("sessions").where("id", "=", id).execute());
   }
 }

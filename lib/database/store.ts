@@ -91,7 +91,7 @@ export class Store {
    *
    * @throws WriteFailure: nothing was written, unless a PostgreSQL server ended or froze between the commit and its reply
    */
-  write(work: Write): Promise<void> {
+  write<Result>(work: Write<Result>): Promise<Result> {
     return this.#access.write(work);
   }
 

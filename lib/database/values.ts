@@ -3,12 +3,14 @@
 import type { Kysely } from "kysely";
 import type { Tables } from "./tables";
 
+export type ValueRow = Tables["store_values"];
+
 export async function readValue(database: Kysely<Tables>, name: string): Promise<string | null> {
   const row = await database.selectFrom("store_values").select("value").where("name", "=", name).executeTakeFirst();
   return row?.value ?? null;
 }
 
-export async function writeValue(database: Kysely<Tables>, row: Tables["store_values"]): Promise<void> {
+export async function writeValue(database: Kysely<Tables>, row: ValueRow): Promise<void> {
   const insert = database.insertInto("store_values").values(row);
   await insert.onConflict((conflict) => conflict.column("name").doUpdateSet({ value: row.value })).execute();
 }
