@@ -5,7 +5,7 @@ import { DatabaseNotice } from "../locks/database-notice";
 import { Button } from "../ui/button";
 import { ClockTime } from "../ui/clock-time";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
-import { SelectField, TextField } from "../ui/field";
+import { Options, SelectField, TextField } from "../ui/field";
 import { Link } from "../ui/link";
 import { closeOverlay } from "../ui/overlay";
 import { Problem } from "../ui/states";
@@ -77,11 +77,7 @@ export function SilenceDialog({ resources, alertId }: Props): ReactNode {
       <form onSubmit={submit} className="grid gap-3">
         <DatabaseNotice>Until then, silence the alert in the service that receives it.</DatabaseNotice>
         <SelectField label="Scope" value={scope.label} onChange={setLabel} hint={isForLocks ? LOCK_HINT : undefined}>
-          {scopes.map((each) => (
-            <option key={each.label} value={each.label}>
-              {each.label}
-            </option>
-          ))}
+          <Options of={scopes.map((each) => [each.label, each.label])} />
         </SelectField>
         {isForLocks && scope.value === undefined && (
           <TextField
@@ -103,11 +99,7 @@ export function SilenceDialog({ resources, alertId }: Props): ReactNode {
           </p>
         )}
         <SelectField label="Duration" value={durationMs} onChange={(ms) => setDurationMs(Number(ms))}>
-          {DURATIONS_MS.map((ms) => (
-            <option key={ms} value={ms}>
-              {formatDuration(ms)}
-            </option>
-          ))}
+          <Options of={DURATIONS_MS.map((ms) => [ms, formatDuration(ms)])} />
         </SelectField>
         <TextField
           label="Reason"

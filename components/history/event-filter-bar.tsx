@@ -1,7 +1,7 @@
 import { X } from "lucide-react";
 import { HISTORY_KINDS, type HistoryKind } from "@/lib/contract";
 import { badgeLook } from "../ui/badge";
-import { inputLook } from "../ui/field";
+import { inputLook, Options } from "../ui/field";
 import { ACTION_CHOICES } from "./action-words";
 import { useEventFilter } from "./use-event-filter";
 
@@ -32,11 +32,7 @@ export function EventFilterBar() {
         className={SELECT_LOOK}
       >
         <option value="">All types</option>
-        {HISTORY_KINDS.map((kind) => (
-          <option key={kind} value={kind}>
-            {KIND_LABELS[kind]}
-          </option>
-        ))}
+        <Options of={HISTORY_KINDS.map((kind) => [kind, KIND_LABELS[kind]])} />
       </select>
       <select
         aria-label="Action"
@@ -45,11 +41,7 @@ export function EventFilterBar() {
         className={SELECT_LOOK}
       >
         <option value="">All actions</option>
-        {Object.entries(ACTION_CHOICES).map(([action, words]) => (
-          <option key={action} value={action}>
-            {words}
-          </option>
-        ))}
+        <Options of={Object.entries(ACTION_CHOICES)} />
       </select>
       <input
         type="search"

@@ -16,7 +16,7 @@ import {
   isPossibleOverlap,
   readableKey,
 } from "@/lib/contract";
-import { EVIDENCE_WORDS, isAboutSeries } from "../locks/detail/evidence-words";
+import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 import { describeAction, describeTarget } from "./action-words";
 
@@ -46,11 +46,7 @@ export function getIncidentLook(incident: DoubleHolder): EventLook {
 
 export function getEventLook(event: HistoryEvent): EventLook {
   if (event.kind === "ttl" && event.evidence.includes("no_expiry")) return NO_TTL;
-  if (event.kind === "stuck") {
-    const series = event.evidence.every((kind) => isAboutSeries({ kind })) ? event.evidence[0] : undefined;
-    const look = series === "expiring" || series === "crash_loop" ? LOCK_STATUS_LOOKS[series] : EVENT_LOOKS.stuck;
-    return { ...look, color: SEVERITY_COLORS[event.severity].text };
-  }
+  if (event.kind === "stuck") return { ...EVENT_LOOKS.stuck, color: SEVERITY_COLORS[event.severity].text };
   return event.kind === "double_holder" ? getIncidentLook(event.incident) : EVENT_LOOKS[event.kind];
 }
 

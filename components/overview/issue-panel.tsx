@@ -6,6 +6,7 @@ import { ACTIONS } from "../locks/actions/outcomes";
 import { LockView } from "../locks/detail/lock-view";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
+import { Options } from "../ui/field";
 import { openOverlay } from "../ui/overlay";
 import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
@@ -108,11 +109,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
               onChange={(event) => selection.chooseLock(event.target.value)}
               className="min-h-8 min-w-0 max-w-full truncate xl:max-w-md rounded-lg border border-edge bg-panel px-2 font-mono"
             >
-              {items.map(({ id, resource }) => (
-                <option key={id} value={id}>
-                  {readableKey(resource)}
-                </option>
-              ))}
+              <Options of={items.map(({ id, resource }) => [id, readableKey(resource)])} />
             </select>
             {!selection.isOver && (
               <PanelLink href={`/locks?q=${encodeURIComponent(cause.search)}`}>

@@ -5,7 +5,7 @@ import { deleteRule, saveRule, useRulePreview } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
-import { SelectField, TextField } from "../ui/field";
+import { Options, SelectField, TextField } from "../ui/field";
 import { closeOverlay } from "../ui/overlay";
 import { PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
@@ -81,11 +81,7 @@ export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "
           value={form.kind}
           onChange={(kind) => setForm({ ...form, kind: kind === "locks" ? kind : "not_locks" })}
         >
-          {Object.entries(RULE_LABELS).map(([kind, label]) => (
-            <option key={kind} value={kind}>
-              {label}
-            </option>
-          ))}
+          <Options of={Object.entries(RULE_LABELS)} />
         </SelectField>
         {form.kind === "locks" && (
           <div className="grid gap-3 sm:grid-cols-2">
@@ -97,11 +93,7 @@ export function RuleDialog({ draft }: { readonly draft: Pick<Rule, "pattern" | "
                 onChange={(intent) => setForm({ ...form, intent: intent === "" ? undefined : (intent as Intent) })}
               >
                 <option value="">None: released after each use</option>
-                {Object.entries(INTENTS).map(([intent, { label }]) => (
-                  <option key={intent} value={intent}>
-                    {label}
-                  </option>
-                ))}
+                <Options of={Object.entries(INTENTS).map(([intent, { label }]) => [intent, label])} />
               </SelectField>
             </div>
             <TextField

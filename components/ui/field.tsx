@@ -70,3 +70,16 @@ export function inputLook(className?: string): string {
     className,
   );
 }
+
+/** The options of a select. */
+export function Options({
+  of,
+}: {
+  readonly of: readonly (readonly [value: string | number, label: string])[];
+}): ReactNode {
+  return of.map(([value, label]) => (
+    <option key={value} value={value}>
+      {label}
+    </option>
+  ));
+}

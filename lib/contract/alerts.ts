@@ -1,9 +1,8 @@
 import * as z from "zod";
 import { globMatcher } from "@/lib/masters/layouts";
+import { epochMs } from "./numbers";
 
 // `GET /alerts`: problems of which people are told, and what became of the messages.
-
-const epochMs = z.number().int().nonnegative();
 
 /** What messages can be about, as in `REDLOCK_ALERTS`. */
 export const ALERT_CAUSES = [

@@ -7,15 +7,13 @@ import { nodeScanSchema } from "./cluster-answer";
 import { severitySchema, waitingSchema } from "./impact";
 import { VERDICTS } from "./inputs";
 import { LOCK_STATUSES } from "./lock-status";
+import { epochMs, remainingMs } from "./numbers";
 import { evidenceSchema, lockEventSchema, usualSchema } from "./past";
 import { ruleSchema } from "./rules";
 
 // Schemas of the API's answers. Strict, so that tests find fields that are not documented.
 // Times are remaining milliseconds as of `readAt` (epoch ms of the server); null = never by itself. An absolute time would be wrong in a
 // browser whose clock is wrong.
-
-const epochMs = z.number().int().nonnegative();
-const remainingMs = z.number().nonnegative();
 
 const readingSchema = z.strictObject({
   node: z.string(),

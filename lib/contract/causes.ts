@@ -4,6 +4,7 @@ import { certaintyCountFields } from "./certainty";
 import { holderClientSchema } from "./clients";
 import { severitySchema, waitingSchema } from "./impact";
 import { VERDICTS } from "./inputs";
+import { epochMs, remainingMs } from "./numbers";
 import { EVIDENCE_KINDS } from "./past";
 
 // What needs an operator's attention, grouped: one cause may concern hundreds of locks. Times are those of answers.ts.
@@ -39,9 +40,6 @@ export const CAUSE_KINDS = [
 
 /** What is wrong with the nodes of a cause, worst first. */
 export const NODE_TROUBLES = ["down", "loading", "quarantined", "drained", "not_voting", "slow", "faulty"] as const;
-
-const epochMs = z.number().int().nonnegative();
-const remainingMs = z.number().nonnegative();
 
 export const causeSchema = z.strictObject({
   /** The same as long as the cause lasts. */

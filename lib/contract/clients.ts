@@ -1,9 +1,7 @@
 import * as z from "zod";
+import { count, epochMs } from "./numbers";
 
 // A client is a process that uses the engine. Names, hosts and labels are reported by the client itself.
-
-const epochMs = z.number().int().nonnegative();
-const count = z.number().int().nonnegative();
 
 export const clientIdentitySchema = z.strictObject({ id: z.string(), name: z.string(), host: z.string(), pid: count });
 

@@ -1,9 +1,7 @@
 import * as z from "zod";
+import { epochMs, remainingMs } from "./numbers";
 
 // The answer of `GET /cluster`. The rules in answers.ts apply here as well.
-
-const epochMs = z.number().int().nonnegative();
-const remainingMs = z.number().nonnegative();
 
 /** Why a part of the keys could not be read. */
 const READING_PROBLEMS = [

@@ -1,7 +1,6 @@
 import * as z from "zod";
+import { count } from "./numbers";
 import { ruleSchema } from "./rules";
-
-const count = z.number().int().nonnegative();
 
 /** Most names of keys shown for each group. Values are never shown. */
 const EXAMPLES_MAX = 3;

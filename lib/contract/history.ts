@@ -4,12 +4,10 @@ import { severitySchema } from "./impact";
 import { doubleHolderSchema } from "./incidents";
 import { actionFields, momentSchema, VERDICTS } from "./inputs";
 import { LOCK_STATUSES } from "./lock-status";
+import { count, epochMs } from "./numbers";
 import { EVIDENCE_KINDS } from "./past";
 
 // `GET /history`: what the store has measured between two times.
-
-const epochMs = z.number().int().nonnegative();
-const count = z.number().int().nonnegative();
 
 /** Kinds of events. */
 export const HISTORY_KINDS = ["action", "double_holder", "outage", "node", "stuck", "ttl", "gap"] as const;

@@ -3,12 +3,10 @@ import { clientIdentitySchema } from "./clients";
 import { severitySchema } from "./impact";
 import { momentSchema, VERDICTS } from "./inputs";
 import { LOCK_STATUSES } from "./lock-status";
+import { count, epochMs } from "./numbers";
 import { EVIDENCE_KINDS } from "./past";
 
 // A hold is the time from one acquire to its end.
-
-const epochMs = z.number().int().nonnegative();
-const count = z.number().int().nonnegative();
 
 /** `released` includes a key that was deleted by hand. `lost`: with a node's data. `unknown`: the readings cannot tell. */
 const HOLD_ENDS = ["released", "expired", "force_expired", "revoked", "lost", "unknown"] as const;

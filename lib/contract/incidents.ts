@@ -1,8 +1,7 @@
 import * as z from "zod";
+import { epochMs } from "./numbers";
 
 // Two kinds of incidents: a second client held a lock before the time of the first holder was over, and a time without a quorum.
-
-const epochMs = z.number().int().nonnegative();
 
 /** What made a second holder possible, the likeliest cause first. */
 export const INCIDENT_CAUSES = ["forced", "restarted", "flushed", "clock", "shortened"] as const;

@@ -1,8 +1,7 @@
 import * as z from "zod";
+import { epochMs } from "./numbers";
 
 // The past of a lock: its events, typical times, and signs that it is stuck.
-
-const epochMs = z.number().int().nonnegative();
 
 /** Kinds of events in the timeline of a resource. */
 const LOCK_EVENT_KINDS = [

@@ -1,11 +1,11 @@
 import * as z from "zod";
+import { count } from "./numbers";
 
 /** Per cluster. Every key name is compared with the rules. */
 export const RULES_MAX = 200;
 const RULE_KINDS = ["locks", "not_locks"] as const;
 const HOLD_MS_MAX = 365 * 24 * 60 * 60 * 1000;
 
-const count = z.number().int().nonnegative();
 /** Redis glob pattern. Spaces are significant, as in key names. */
 const patternSchema = z.string().min(1, "enter a pattern such as orders:*").max(1000);
 const holdSchema = z.number().int().min(100, "must be at least 100ms").max(HOLD_MS_MAX, "must be at most 365 days");

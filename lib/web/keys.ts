@@ -27,7 +27,6 @@ export const keys = {
   history: `${BASE}/history`,
   /** @param at epoch milliseconds */
   moment: (at: number) => `${BASE}/history/moment?at=${at}`,
-  events: `${BASE}/events`,
   /** @param query without the question mark */
   eventsOf: (query: string) => `${BASE}/events?${query}`,
   lab: `${BASE}/lab`,

@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import { useId } from "react";
 import type { LabScenario } from "@/lib/contract";
-import { SelectField } from "../../ui/field";
+import { Options, SelectField } from "../../ui/field";
 import { useIsNarrow } from "../../ui/use-media";
 import { scenarioQuery, useChoice } from "./use-choice";
 
@@ -16,11 +16,7 @@ export function ScenarioList({ scenarios }: { readonly scenarios: readonly LabSc
     };
     return (
       <SelectField label="Scenario" value={chosen} onChange={choose}>
-        {scenarios.map(({ id, title }, index) => (
-          <option key={id} value={id}>
-            {index + 1}. {title}
-          </option>
-        ))}
+        <Options of={scenarios.map(({ id, title }, index) => [id, `${index + 1}. ${title}`])} />
       </SelectField>
     );
   }

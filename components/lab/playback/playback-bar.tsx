@@ -1,6 +1,7 @@
 import { Pause, Play, SkipBack, SkipForward, StepBack, StepForward } from "lucide-react";
 import type { LabRun } from "@/lib/contract";
 import { Button } from "../../ui/button";
+import { Options } from "../../ui/field";
 import { seconds } from "../lab-words";
 import { movedTo, type Playhead } from "./playhead";
 import { firstOf, stopsOf } from "./run-at";
@@ -64,11 +65,7 @@ export function PlaybackBar({ run, playback }: Props) {
         onChange={(event) => setHead({ ...head, speed: Number(event.target.value) })}
         className="min-h-7 rounded-lg border border-edge bg-panel px-1.5 text-[13px]"
       >
-        {SPEEDS.map((speed) => (
-          <option key={speed} value={speed}>
-            {speed} ×
-          </option>
-        ))}
+        <Options of={SPEEDS.map((speed) => [speed, `${speed} ×`])} />
       </select>
     </section>
   );

@@ -2,7 +2,7 @@ import { type ReactNode, useState } from "react";
 import { readLock, type TakeAwayVerb, useCluster } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
-import { SelectField } from "../../ui/field";
+import { Options, SelectField } from "../../ui/field";
 import { closeOverlay } from "../../ui/overlay";
 import { ResourceName } from "../../ui/resource-name";
 import { Problem } from "../../ui/states";
@@ -107,11 +107,7 @@ function Target({ item: { tokens = [], fingerprint, holderName }, onToken }: Tar
       value={fingerprint}
       onChange={onToken}
     >
-      {tokens.map((token) => (
-        <option key={token.fingerprint} value={token.fingerprint}>
-          {token.fingerprint} · {token.description}
-        </option>
-      ))}
+      <Options of={tokens.map((token) => [token.fingerprint, `${token.fingerprint} · ${token.description}`])} />
     </SelectField>
   );
 }

@@ -1,3 +1,5 @@
+import { Options } from "../../ui/field";
+
 /** Labels by the value of the `sort` query parameter. */
 const ORDERS = {
   verdict: "Status",
@@ -26,11 +28,7 @@ export function SortMenu({ sort, onSort }: Props) {
         className="min-h-7 text-ink rounded-lg border border-edge bg-panel px-2"
       >
         {!(sort in ORDERS) && <option value={sort}>Descending</option>}
-        {Object.entries(ORDERS).map(([value, label]) => (
-          <option key={value} value={value}>
-            {label}
-          </option>
-        ))}
+        <Options of={Object.entries(ORDERS)} />
       </select>
     </label>
   );

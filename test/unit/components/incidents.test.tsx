@@ -27,10 +27,10 @@ describe("incidents", () => {
     serve();
     show(<IncidentsPanel />, { cache: "shared" });
     await screen.findByText(/No outages/);
-    act(() => applyEvent("incident", incidentOf(), keys.events));
+    act(() => applyEvent("incident", incidentOf(), keys.eventsOf("")));
     const other = incidentOf({ id: "2", lock: { id: "b", resource: "b" } });
-    act(() => applyEvent("incident", other, keys.events));
-    act(() => applyEvent("incident", other, keys.events));
+    act(() => applyEvent("incident", other, keys.eventsOf("")));
+    act(() => applyEvent("incident", other, keys.eventsOf("")));
     await screen.findByText("orders:42");
     expect(screen.getAllByRole("listitem").map((item) => within(item).getByRole("link").textContent)).toEqual([
       "b",
