@@ -27,6 +27,7 @@ import { type Claim, claimsAfter, isEnough, type Known } from "./verdict/claims"
 import {
   hasExpiryMoved,
   hasLostKey,
+  hasOtherCountdown,
   type Period,
   promisedBy,
   promisedForMs,
@@ -127,7 +128,7 @@ export class LockStore {
     const row = new LockRow({ states, facts, assessment: assess(facts), proof, claims, promised, uneven }, context);
     this.holds.noteAssessment(resource, summarizeForHold(facts, row.assessment, proof));
     this.#placements.observe(resource, before, row);
-    const isSame = before !== undefined && !isExpiryMoved && row.isShownLike(before);
+    const isSame = before !== undefined && !hasOtherCountdown(before.states, states) && row.isShownLike(before);
     this.rows.put(row, !isSame);
     return { kind: isSame ? "same" : "changed" };
   }

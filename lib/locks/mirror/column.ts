@@ -227,6 +227,11 @@ export class NodeColumn {
       if (isOther && !isNearEnd && wasKnown) others.push(resource);
     }
     for (const key of skipped) this.#keepUnchanged(key, times);
+    if (times.receivedAt - sentAt > SLOW_REPLY_MS) {
+      const stored = [...readings, ...skipped].flatMap(({ resource }) => (table.find(resource) ? resource : []));
+      // The next scan corrects the rest, so a node that is merely overloaded gets little extra work.
+      void this.#readOnce(stored.slice(0, READ_KEYS_MAX));
+    }
     return others;
   }
 

@@ -1,7 +1,15 @@
 import { quorumOf, type Verdict } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
 import type { LockRow } from "../list/row";
-import { earliestEnd, isRenewed, JUMP_MS, type KeyState, latestEnd, type NodeKeyState } from "../mirror/key-state";
+import {
+  earliestEnd,
+  isChanged,
+  isRenewed,
+  JUMP_MS,
+  type KeyState,
+  latestEnd,
+  type NodeKeyState,
+} from "../mirror/key-state";
 
 /**
  * Whether the expiry that decides the lock moved forward: the quorum-th latest, or the latest of a token on fewer nodes. A renewal that reaches one
@@ -34,6 +42,14 @@ export function hasExpiryMoved(before: readonly NodeKeyState[], after: readonly 
     const old = before[index]?.key ?? null;
     if (old === key || old === null || key === null || old.fingerprint !== key.fingerprint) return false;
     return isRenewed(old, key) || isRenewed(key, old);
+  });
+}
+
+/** Whether a key has moved its expiry, or is dated much more exactly than after a slow reply. */
+export function hasOtherCountdown(before: readonly NodeKeyState[], after: readonly NodeKeyState[]): boolean {
+  return after.some(({ key }, index) => {
+    const old = before[index]?.key ?? null;
+    return old !== key && old !== null && old.fingerprint === key?.fingerprint && isChanged(old, key);
   });
 }
 

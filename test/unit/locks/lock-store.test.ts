@@ -52,6 +52,16 @@ describe("what is published", () => {
     expect(judge(onAll("t@4000"))).toMatchObject({ kind: "changed", view: { renewals: 0 } });
   });
 
+  test("an expiry that a slow reply had dated too early", () => {
+    const slow = statesAt(now, onAll("t@9000")).map((state) => ({
+      ...state,
+      key: state.key && { ...state.key, receivedAt: monotonicMs(4000) },
+    }));
+    now = 4000;
+    judgeAgain(slow);
+    expect(judge(onAll("t@12000"))).toMatchObject({ kind: "changed", view: { renewals: 0 } });
+  });
+
   test("a hand-over, which begins a new age", () => {
     judge(onAll("t@9000"));
     now += 500;
