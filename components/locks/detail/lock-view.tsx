@@ -13,7 +13,6 @@ import { LockStatus } from "../lock-status";
 import { LockPips } from "../pips";
 import { arithmeticOf, isPossibleLock, meaningOf } from "../verdicts";
 import { BlockingTree } from "./blocking-tree";
-import { isAboutSeries } from "./evidence-words";
 import { LockHolder, OldHolderWarning } from "./holder-facts";
 import { LockActions } from "./lock-actions";
 import { LockAdvice } from "./lock-advice";
@@ -57,7 +56,7 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
             aria-label="Status"
             className={clsx("flex flex-wrap items-center gap-x-4", state.staleBecause !== null && "stale-look")}
           >
-            <LockStatus isLarge={isPage} lock={withSeriesStatus(state.data)} />
+            <LockStatus isLarge={isPage} lock={state.data} />
             <LockPips lock={state.data} />
           </section>
         )}
@@ -109,12 +108,6 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
 /** A free lock has advice only while it has an issue. */
 function isAssessed({ verdict, severity }: LockDetail): boolean {
   return verdict !== "free" || severity !== null;
-}
-
-/** Between two holds the issue lasts, so the header keeps its name in place of a red "free". */
-function withSeriesStatus(lock: LockDetail): LockDetail {
-  const kind = lock.evidence.find(isAboutSeries)?.kind;
-  return lock.status === "free" && (kind === "expiring" || kind === "crash_loop") ? { ...lock, status: kind } : lock;
 }
 
 type DetailsProps = { readonly lock: Timed<LockDetail>; readonly heading: "h2" | "h3" };

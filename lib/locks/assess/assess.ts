@@ -71,9 +71,10 @@ function explains(
 }
 
 function chooseStatus({ certainty, verdict, isRevoked }: LockFacts, active: readonly Condition[]): LockStatusKind {
-  if (verdict.kind === "free") return "free";
+  const worst = active.find(({ status }) => status !== null)?.status;
+  if (verdict.kind === "free") return (certainty === "confirmed" && worst) || "free";
   if (certainty === "possible") return verdict.kind === "possibly_held" ? "possibly_held" : "possible";
-  return active.find(({ status }) => status !== null)?.status ?? (isRevoked ? "revoked" : "held");
+  return worst ?? (isRevoked ? "revoked" : "held");
 }
 
 function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssue | null {

@@ -37,7 +37,7 @@ function serve(preview: Partial<RulePreview>, lock?: LockDetail): () => unknown[
 
 it("a free lock shows why it is expiring, and one click saves a rule for its exact name that keeps the wider rule's settings", async () => {
   const lock = lockDetail(lockView("free", ["-", "-", "-", "-", "-"], { resource: "jobs:[1]" }), {
-    ...{ status: "free", severity: "warning", rule: RULE },
+    ...{ status: "expiring", severity: "warning", rule: RULE },
     evidence: [{ kind: "expiring", text: "9 of the last 10 holds expired.", numbers: {} }],
     advice: { action: "investigate", reason: "The TTL may be too short.", check: null },
   });

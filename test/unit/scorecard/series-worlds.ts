@@ -50,7 +50,7 @@ const expiring: World[] = [
       for (let index = 0; index < 3; index += 1) at(5 * index, () => poller.acquire(LOCK, { ttl: 3 }));
     },
     expected: [
-      { during: [18, 900], ...EXPIRING, status: "free" },
+      { during: [18, 900], ...EXPIRING, status: "expiring" },
       { during: [920, 925], ...QUIET },
     ],
   },
@@ -144,7 +144,7 @@ const crashLoops: World[] = [
     expected: [
       { during: [65, 79], ...QUIET },
       { during: [92, 195], issues: ["warning crash_loop"], evidence: { crash_loop: true } },
-      { during: [207, 1020], issues: ["warning crash_loop"], status: "free", advice: "investigate" },
+      { during: [207, 1020], issues: ["warning crash_loop"], status: "crash_loop", advice: "investigate" },
       { during: [1030, 1035], ...QUIET },
     ],
   },
