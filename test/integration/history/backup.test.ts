@@ -14,7 +14,7 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { expect, test } from "vitest";
-import { createHold, type DoubleHolder, type Rule } from "@/lib/contract";
+import { createHold, type DoubleHolder, type HoldRecord, type PatternStats, type Rule } from "@/lib/contract";
 import { createBackup, Notes, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
 import { withConnection } from "@/lib/database/database";
 import { readSchemaVersion } from "@/lib/database/migrator";
@@ -37,11 +37,25 @@ const RELEASED = ["orders:42", "a\\x00%_☎", "looks\x01\x10\x10\x10\x10escaped"
 const LONG = randomBytes(6000).toString("hex");
 const NAMES = [...RELEASED, "lock:nul\0y", "\0ff", "x\ud800", "x\udcff", "x\ufffd", "Ärger🔒", `${LONG}1`, `${LONG}2`];
 
+/** What the commit that wrote a sample read from it at the time `at`. */
+interface ReleasedReadings {
+  readonly at: number;
+  readonly tables: Record<string, string[]>;
+  readonly holds: HoldRecord[];
+  readonly patterns: PatternStats[];
+}
+
 const readSample = (name: string, commit = "d922d57"): Buffer =>
   gunzipSync(readFileSync(`test/released/data/${commit}-${name}.gz`));
 
 function unpack(name: string, path: string): void {
   for (const suffix of ["", "-wal"]) writeFileSync(path + suffix, readSample(name + suffix));
+}
+
+function loadSample(place: StorePlace, commit: string): void {
+  const input = readSample(place.kind === "file" ? "console.db" : "postgres.sql", commit);
+  if (place.kind === "file") writeFileSync(place.path, input);
+  else execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input });
 }
 
 async function withStore<Result>(
@@ -153,11 +167,41 @@ describeStores("stored data", (newPlace) => {
     for (const each of [place, target]) await expectNames(each, RELEASED.slice(0, place.kind === "file" ? 4 : 3));
   });
 
+  test("a released database of migration 0006 opens whole, with its holds and their statistics", async () => {
+    const place = await newPlace();
+    loadSample(place, "8181e103");
+    expect(await withConnection(place, "raw", readSchemaVersion)).toBe("0006_holds");
+    const released: ReleasedReadings = JSON.parse(readSample("read.json", "8181e103").toString())[place.kind];
+    const { at } = released;
+    const parseRows = (tables: Record<string, string[]>): Record<string, unknown[]> =>
+      Object.fromEntries(Object.entries(tables).map(([name, rows]) => [name, rows.map((row) => JSON.parse(row))]));
+    await withStore(place, async (store) => {
+      expect(parseRows(await readTables(store))).toMatchObject(parseRows(released.tables));
+      const holds: HoldRecord[] = [];
+      for (const name of ["orders:1", "orders:2", "report", "Ärger🔒", "leader"])
+        holds.push(...(await readHoldsOf(store, name, { from: 0, to: at, limit: 9 })));
+      expect(holds).toMatchObject(released.holds);
+      expect(holds).toMatchObject([
+        { end: "expired", releasedAt: expect.any(Number) },
+        { end: "released", client: { name: "billing" } },
+        { end: "released", client: { name: "mail" } },
+        { end: "released", waits: [{ client: { name: "mail" } }] },
+        { end: "released", renewals: 3 },
+        { end: "force_expired", actions: [{ reason: "holder crashed" }] },
+        { end: null },
+      ]);
+      const { patterns } = await readStats(store, { from: at - 3_600_000, to: at }, at);
+      // Patterns with equal counts come in any order.
+      expect(patterns).toHaveLength(released.patterns.length);
+      for (const stats of released.patterns)
+        expect(patterns.find(({ pattern }) => pattern === stats.pattern)).toMatchObject(stats);
+      expect(patterns[0]).toMatchObject({ pattern: "orders:*", holds: 4, expired: 1 });
+    });
+  });
+
   test("a released database of migration 0005 still shows its stuck locks and hold times", async () => {
     const place = await newPlace();
-    const input = readSample(place.kind === "file" ? "console.db" : "postgres.sql", "961c706c");
-    if (place.kind === "file") writeFileSync(place.path, input);
-    else execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input });
+    loadSample(place, "961c706c");
     expect(await withConnection(place, "raw", readSchemaVersion)).toBe("0005_problem_status");
     await withStore(place, async (store, audit) => {
       expect(await audit.list({ limit: 9 })).toMatchObject([{ id: "1", outcome: "acquired" }]);
@@ -173,9 +217,7 @@ describeStores("stored data", (newPlace) => {
 
   test("a released database of migration 0004 opens whole, and is backed up with the rules added to it", async () => {
     const [place, backup, target] = [await newPlace(), filePlace(), await newPlace()];
-    const input = readSample(place.kind === "file" ? "console.db" : "postgres.sql", "f8b98465");
-    if (place.kind === "file") writeFileSync(place.path, input);
-    else execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input });
+    loadSample(place, "f8b98465");
     expect(await withConnection(place, "raw", readSchemaVersion)).toBe("0004_any_text");
     const names = NAMES.map((name) => name.replace(LONG, "long".repeat(3000)));
     const rules = names.slice(0, -2).map(
