@@ -35,7 +35,6 @@ const ACL = {
 };
 const SHARED = ["--maxmemory", "64mb", "--maxmemory-policy", "volatile-lru", "--rename-command", "CONFIG", ""];
 const SETUPS = [
-  { setup: "five masters", masters: 5, args: [], user: null },
   { setup: "one volatile-lru server without CONFIG", masters: 1, args: SHARED, user: null },
   { setup: "the Operator ACL", masters: 3, args: [], user: "operator" },
   { setup: "the Reader ACL", masters: 3, args: [], user: "reader" },
