@@ -1,4 +1,4 @@
-// `npm run check`, `npm test` and `npm run soak`: run one test runner after the other, then print one line with the sum of their results.
+// `npm run check`, `npm test` and `npm run soak`: run the test runners, then print one line with the sum of their results.
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,12 +14,7 @@ import { printError, SetupError } from "./sentences.mjs";
  * @returns {Promise<number>} exit code
  */
 export function runCheck(root) {
-  return runSteps(root, process.env, (tools) => [
-    lint(tools),
-    types(tools),
-    unusedCode(tools),
-    vitest(tools, "unit", ["unit"]),
-  ]);
+  return runSteps(root, process.env, (tools) => [vitest(tools, "unit", ["unit"]), ...startSourceChecks(tools)]);
 }
 
 /**
@@ -31,10 +26,8 @@ export function runCheck(root) {
  */
 export function runTests(root, prepareBrowser) {
   return runWithBrowser(root, prepareBrowser, (tools, problem) => [
-    lint(tools),
-    types(tools),
-    unusedCode(tools),
     vitest(tools, "unit, component", ["unit", "component"]),
+    ...startSourceChecks(tools),
     vitest(tools, "integration", ["integration", "isolated"]),
     browserTests(tools, "browser", problem),
   ]);
@@ -49,7 +42,7 @@ export function runTests(root, prepareBrowser) {
  */
 export function runSoak(root, prepareBrowser) {
   const steps = (tools, problem) => [
-    vitest(tools, "soak", ["soak", "soak-heavy"]),
+    vitest(tools, "soak", ["soak", "soak-load", "soak-heavy"]),
     browserTests(tools, "soak", problem),
   ];
   return runWithBrowser(root, prepareBrowser, steps, { SOAK: "1" });
@@ -74,7 +67,7 @@ async function runWithBrowser(root, prepareBrowser, stepsOf, more = {}) {
   return runSteps(root, env, (tools) => stepsOf(tools, problem));
 }
 
-/** @typedef {{ node: (script: string, args: string[], env?: NodeJS.ProcessEnv) => Promise<number>, report: (name: string) => string, root: string }} Tools */
+/** With `kept`, `node` adds the output to it instead of showing it. @typedef {{ node: (script: string, args: string[], env?: NodeJS.ProcessEnv, kept?: string[]) => Promise<number>, report: (name: string) => string, root: string }} Tools */
 /** @typedef {{ name: string, run: () => Promise<import("./reports.mjs").Result>, note?: string }} Step */
 
 async function runSteps(root, env, stepsOf) {
@@ -86,9 +79,18 @@ async function runSteps(root, env, stepsOf) {
   const tools = {
     root,
     report: (name) => join(folder, `${name}.json`),
-    node: async (script, args, more = {}) => {
-      const options = { cwd: root, env: { ...clean, NEXT_TELEMETRY_DISABLED: "1", ...more }, output: "show" };
-      const { code } = await runProgram(process.execPath, [join(root, "node_modules", script), ...args], options);
+    node: async (script, args, more = {}, kept) => {
+      const options = {
+        cwd: root,
+        env: { ...clean, NEXT_TELEMETRY_DISABLED: "1", ...more },
+        output: kept ? "keep" : "show",
+      };
+      const { code, output } = await runProgram(
+        process.execPath,
+        [join(root, "node_modules", script), ...args],
+        options,
+      );
+      kept?.push(output);
       return code;
     },
   };
@@ -103,6 +105,23 @@ async function runSteps(root, env, stepsOf) {
   const { text, failed } = summaryOf(done);
   console.log(`\n${text}`);
   return failed === 0 ? 0 : 1;
+}
+
+/**
+ * Starts lint, types and unused code, one after the other, to use the processor time that the unit tests leave.
+ *
+ * @param {Tools} tools
+ * @returns {Step[]} each waits for its check and shows the output
+ */
+function startSourceChecks(tools) {
+  let previous = Promise.resolve();
+  return [lint, types, unusedCode].map((createStep) => {
+    const kept = [];
+    const { name, run } = createStep({ ...tools, node: (script, args) => tools.node(script, args, {}, kept) });
+    const result = previous.then(run);
+    previous = result;
+    return { name, run: () => result.finally(() => process.stdout.write(kept.join(""))) };
+  });
 }
 
 /** @param {Tools} tools @returns {Step} */
