@@ -11,11 +11,10 @@ process.env.CHROMIUM_PATH ||= await ensureChromium(import.meta.dirname);
 const LONG_FILES =
   /(bulk|clients|clusters|content-policy|lab|login|many-locks|overview|palette|proxy|shared-record|single-server|single-sign-on)\.spec/;
 
-/** Waits for three minutes, so it starts first, in an additional worker. */
-const WAITING_FILE = "proxy.spec.ts";
+/** These mostly wait, for over five minutes together. They run one after the other in an additional worker. */
+const WAITING_FILES = /(database-outage|proxy)\.spec/;
 
-/** Tests tagged @soak are longer in `npm run soak`: see test/support/soak.ts. */
-const SOAK_TESTS = [LONG_FILES, /@soak/, /@long/];
+const SOAK_TESTS = [LONG_FILES, /@long/];
 
 /** One more than a build server has cores, since some tests mostly wait. Each has a browser, and a console with five redis-servers. */
 const WORKERS = 3;
@@ -35,8 +34,8 @@ export default defineConfig({
     screenshot: "only-on-failure",
   },
   projects: [
-    { name: "browser", grepInvert: [LONG_FILES, /@long/], workers: WORKERS },
-    { name: "soak-waiting", grep: SOAK_TESTS, testMatch: WAITING_FILE },
-    { name: "soak", grep: SOAK_TESTS, testIgnore: WAITING_FILE, workers: WORKERS },
+    { name: "browser", grepInvert: SOAK_TESTS, workers: WORKERS },
+    { name: "soak-waiting", grep: SOAK_TESTS, testMatch: WAITING_FILES, workers: 1 },
+    { name: "soak", grep: SOAK_TESTS, testIgnore: WAITING_FILES, workers: WORKERS },
   ],
 });

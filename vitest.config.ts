@@ -22,6 +22,7 @@ const SLOW = [
   "test/integration/cli/command-line-settings.test.ts",
   "test/integration/engine/fault-checker.test.ts",
   "test/integration/engine/redlock-embedded.test.ts",
+  "test/integration/engine/script-mutants.test.ts",
   "test/integration/locks/incidents.test.ts",
   "test/integration/masters/master-sentinel.test.ts",
   "test/integration/server/tracing.test.ts",
@@ -36,26 +37,29 @@ const ISOLATED = [
 ];
 
 /**
- * Soak files that keep a core busy, or that fail when others do. Two run at a time, in this order. The first occupies every core for five
- * minutes, so the next three are files that mostly wait and take as long together. Those that need a quiet machine come last.
+ * The first soak file occupies every core for five minutes. The others run beside it, in this order, and take as long together. A busy
+ * machine cannot fail them: they run on virtual time, or wait for fixed periods of the product.
  */
-const HEAVY = [
+const UNDER_LOAD = [
   "test/soak/company-load.test.ts",
   "test/soak/history-memory.test.ts",
+  "test/soak/random-faults.test.ts",
+  "test/soak/scorecard.test.ts",
   "test/soak/alerts-clock.test.ts",
   "test/soak/alerts-nodes.test.ts",
-  "test/soak/random-faults.test.ts",
   "test/soak/random-inputs.test.ts",
-  "test/soak/scorecard.test.ts",
   "test/soak/mutants.test.ts",
   "test/soak/shrinking.test.ts",
-  "test/soak/other-servers.test.ts",
+];
+
+/** Soak files that keep a core busy, or that fail when others do. Two run at a time, in this order: those that need a quiet machine come last. */
+const HEAVY = [
+  "test/soak/package.test.ts",
   "test/soak/package-runtimes.test.ts",
+  "test/soak/other-servers.test.ts",
   "test/unit/setup/package.test.ts",
   "test/soak/deploy.test.ts",
-  "test/soak/package.test.ts",
   "test/soak/lab-scenarios.test.ts",
-  "test/soak/alert-storms.test.ts",
   "test/soak/memory-limits.test.ts",
   "test/soak/mirror-faults.test.ts",
   "test/soak/stream-load.test.ts",
@@ -63,12 +67,20 @@ const HEAVY = [
   "test/soak/garbage.test.ts",
 ];
 
-/** The other soak files that take about a minute or more, longest first. One that started late would run alone at the end. */
+/** The longest of the other files. One that started late would run alone at the end of its project. */
 const LONGEST = [
+  "test/integration/locks/advice-safety.test.ts",
+  "test/integration/released/released-data.test.ts",
   "test/soak/advice-safety.test.ts",
+  "test/soak/hold-record.test.ts",
   "test/soak/parity.test.ts",
+  "test/soak/alert-storms.test.ts",
   "test/soak/fault-checker.test.ts",
-  "test/soak/client-status.test.ts",
+  "test/soak/cli-list.test.ts",
+  "test/soak/fault-scenarios.test.ts",
+  "test/soak/differential.test.ts",
+  "test/soak/engine-idle.test.ts",
+  "test/soak/released-commands.test.ts",
 ];
 
 /** Files that mostly wait for fixed periods of the product. */
@@ -78,7 +90,9 @@ const WAITING = /(api-sentinel|master-hung|alerts|verdict-replica)\.test/;
 class Mixed extends BaseSequencer {
   override async sort(files: TestSpecification[]) {
     const sorted = await super.sort(files);
-    const first = [...HEAVY, ...LONGEST].flatMap((path) => sorted.filter(({ moduleId }) => moduleId.endsWith(path)));
+    const first = [...ISOLATED, ...UNDER_LOAD, ...HEAVY, ...LONGEST].flatMap((path) =>
+      sorted.filter(({ moduleId }) => moduleId.endsWith(path)),
+    );
     const rest = sorted.filter((file) => !first.includes(file));
     const waiting = rest.filter(({ moduleId }) => WAITING.test(moduleId));
     const busy = rest.filter((file) => !waiting.includes(file));
@@ -93,8 +107,8 @@ export default defineConfig({
   test: {
     sequence: { sequencer: Mixed },
     // With `isolate: false` test files share modules, globals and the document, which halves the time: each test must undo
-    // what it changes, and `vi.mock` does not work. Each project is a group of its own, since a worker ends where the next
-    // file is of another project.
+    // what it changes, and `vi.mock` does not work. A worker ends where the next file is of another project, so a group
+    // has one project, except that the isolated files start the integration tests.
     projects: [
       {
         resolve: { alias },
@@ -103,8 +117,8 @@ export default defineConfig({
           include: ISOLATED,
           testTimeout: 120_000,
           hookTimeout: 60_000,
-          maxWorkers: 3,
-          sequence: { groupOrder: 4 },
+          maxWorkers: 5,
+          sequence: { groupOrder: 2 },
         },
       },
       {
@@ -157,13 +171,26 @@ export default defineConfig({
           // Long tests on real redis-servers, which `npm test` leaves to `npm run soak`.
           name: "soak",
           include: ["test/soak/**/*.test.ts", ...SLOW],
-          exclude: HEAVY,
+          exclude: [...UNDER_LOAD, ...HEAVY],
           environment: "node",
           testTimeout: 600_000,
           hookTimeout: 60_000,
           // Each uses about a quarter of a core.
           maxWorkers: 5,
           sequence: { groupOrder: 3 },
+        },
+      },
+      {
+        resolve: { alias },
+        test: {
+          name: "soak-load",
+          include: UNDER_LOAD,
+          environment: "node",
+          testTimeout: 600_000,
+          hookTimeout: 60_000,
+          // The load, two files that wait, and two that compute.
+          maxWorkers: 5,
+          sequence: { groupOrder: 4 },
         },
       },
       {

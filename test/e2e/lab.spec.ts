@@ -4,7 +4,6 @@ import { expectNoViolations } from "../support/browser/axe";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
 import { type RunningConsole, startConsole } from "../support/console/console";
-import { runs } from "../support/soak";
 
 /** The longest scenario waits for a quarantine; the rest is a busy machine. */
 const VERDICT_WITHIN_MS = 70_000;
@@ -13,10 +12,6 @@ const VERDICT_WITHIN_MS = 70_000;
 const SCENARIOS = [
   { title: "Quorum loss", scenario: "five-masters", n: 3, seen: "killed (SIGKILL)" },
   { title: "Safe release", scenario: "single-instance", n: 1, seen: "two holders" },
-  { title: "Hung nodes", scenario: "hung-node", n: 3, seen: "paused (SIGSTOP)" },
-  { title: "Lost responses", scenario: "reply-lost", n: 3, seen: "blocks responses" },
-  { title: "Restart without", scenario: "crash-restart", n: 5, seen: "quarantined" },
-  { title: "Network partition", scenario: "partition", n: 5, seen: "restored" },
 ];
 
 let running: RunningConsole;
@@ -47,8 +42,8 @@ async function expectMet(page: Page) {
   await expect(verdictOf(page).getByText("no", { exact: true })).toHaveCount(0);
 }
 
-for (const { title, scenario, n, seen } of SCENARIOS.slice(0, runs(1, SCENARIOS.length))) {
-  test(`${scenario}: from opening the page to the verdict`, { tag: "@soak" }, async ({ page }) => {
+for (const { title, scenario, n, seen } of SCENARIOS) {
+  test(`${scenario}: from opening the page to the verdict`, async ({ page }) => {
     await openPage(page, `${running.url}/lab?predict=0`);
     await page.getByRole("radio", { name: new RegExp(title) }).check();
     if (n > 1) await page.getByLabel("Node count", { exact: true }).selectOption(String(n));

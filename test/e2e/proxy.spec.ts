@@ -6,7 +6,6 @@ import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
 import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 import { manualConfiguration, type RunningNginx, startNginx } from "../support/servers/nginx";
-import { runs } from "../support/soak";
 
 const PATH = "/locks-console";
 /** One every five seconds: for three minutes, while nginx ends a connection that is idle for one. */
@@ -49,22 +48,21 @@ function problemsOf(page: Page): string[] {
   return problems;
 }
 
-for (const { title, tag = "@soak", configure } of [
+for (const { title, configure } of [
   { title: "that keeps the path", configure: (text: string) => text },
   {
     title: "that removes the path",
-    tag: "@long",
     configure: (text: string) => text.replace(/(location .+?) \{/, "$1/ {").replace(/(proxy_pass .+?);/, "$1/;"),
   },
 ]) {
-  test(`behind an nginx ${title}, pages work, show changes at once, and free a lock`, { tag }, async ({ page }) => {
+  test(`behind an nginx ${title}, pages work, show changes at once, and free a lock`, async ({ page }) => {
     const nginx: RunningNginx = await startNginx(configure(manualConfiguration(running.url)));
     try {
       const problems = problemsOf(page);
       await openPage(page, nginx.url + PATH);
       const current = page.getByRole("navigation", { name: "Pages" }).locator("[aria-current=page]");
       await expect(current).toHaveText("Overview");
-      for (const name of ["Nodes", "History", "Lab", "Locks"].slice(-runs(1, 4))) {
+      for (const name of ["Nodes", "History", "Lab", "Locks"]) {
         await page.getByRole("navigation").getByRole("link", { name }).first().click();
         await expect(page).toHaveURL(new RegExp(`${PATH}/${name.toLowerCase()}`));
         await expect(page.getByRole("heading", { name, level: 1 })).toBeVisible();

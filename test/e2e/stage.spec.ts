@@ -20,7 +20,7 @@ const headline = () => page.getByRole("heading", { level: 1 });
 
 const client = (name: string) => page.getByRole("listitem", { name });
 
-test("by keyboard alone, two clients compete and the quorum is lost and regained @soak", async () => {
+test("by keyboard alone, two clients compete and the quorum is lost and regained @long", async () => {
   const id = encodeURIComponent("redlock-console:stage");
   await expect(page.getByRole("button", { name: /^Node .: free/ })).toHaveCount(5);
   await page.keyboard.press("a");

@@ -92,6 +92,15 @@ describe("every scenario of the lab, on real processes", () => {
     expect(unaskedFaults(run, scenario)).toEqual([]);
   });
 
+  test.each([
+    ["hung-node", "paused (SIGSTOP)"],
+    ["reply-lost", "blocks responses"],
+    ["crash-restart", "quarantined"],
+    ["partition", "restored"],
+  ])("the event log of %s says: %s", (play, words) => {
+    expect(runOf(play).events.map(wordsOf)).toContainEqual(expect.stringContaining(words));
+  });
+
   test.each(["2 masters", "6 masters"])("%s: granted by a majority, refused below it", (play) => {
     expect(troublesOf(runOf(play))).toEqual([]);
     expect(blindSpots(runOf(play), SCENARIOS["five-masters"], FORGERIES["five-masters"])).toEqual([]);

@@ -1,2 +1,2 @@
-// The same contract, with more combinations of mode and way.
+// The same contract, with the other combinations of mode and way.
 import "../integration/engine/lock-node-contract.test";

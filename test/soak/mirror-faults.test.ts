@@ -1,2 +1,2 @@
-// The same faults, and those that are like one of them.
+// The faults that are like one of those in `npm test`.
 import "../integration/locks/mirror-faults.test";

@@ -12,7 +12,6 @@ import {
 } from "../../support/engine/fair-line";
 import { linkTo } from "../../support/engine/linked-redlock";
 import { type RealRedlock, startRealRedlock } from "../../support/engine/real-redlock";
-import { runs } from "../../support/soak";
 import { until } from "../../support/until";
 
 const EMPTY = [0, 0, 0, 0, 0];
@@ -209,7 +208,7 @@ describe("a fair lock on real servers", () => {
     const own = servers.map((server) => new Redis(server.url));
     const others = new Redlock5(own, { retryCount: 0 });
     const clients = await Promise.all(Array.from({ length: 3 }, () => rival()));
-    const rounds = runs(7, 20);
+    const rounds = 20;
     let holders = 0;
     let most = 0;
     let fair = 0;

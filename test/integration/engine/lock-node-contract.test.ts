@@ -27,7 +27,7 @@ interface Case {
   readonly way: "uncoalesced" | "as they come" | "crowded";
 }
 
-/** The first three have every database, mode and way. */
+/** `npm test` has the first three, which have every database, mode and way. `npm run soak` has the rest. */
 const CASES: readonly Case[] = [
   { database: 3, mode: "full", way: "as they come" },
   { database: 0, mode: "off", way: "crowded" },
@@ -38,7 +38,7 @@ const CASES: readonly Case[] = [
   { database: 3, mode: "full", way: "uncoalesced" },
 ];
 
-for (const { database, mode, way } of CASES.slice(0, runs(3, CASES.length))) {
+for (const { database, mode, way } of CASES.slice(runs(0, 3), runs(3, CASES.length))) {
   lockNodeContract(`MasterNode in database ${database}, guard ${mode}, requests ${way},`, async () => {
     const [server] = servers.servers;
     if (server === undefined) throw new Error("no server");

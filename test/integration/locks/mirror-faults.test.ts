@@ -31,7 +31,7 @@ interface Fault {
 
 const first = () => world.server(0);
 
-/** `npm test` has the first four. */
+/** `npm test` has the first four, and `npm run soak` the rest. */
 const FAULTS: readonly Fault[] = [
   { name: "paused", begin: () => first().pause(), heal: () => first().resume(), isDown: true },
   { name: "killed, and restarted empty", begin: () => first().kill(), heal: () => first().restart(), isDown: true },
@@ -81,7 +81,7 @@ async function change(round: number, { isDown = false }: Pick<Fault, "isDown"> =
   );
 }
 
-test.each(FAULTS.slice(0, runs(4, FAULTS.length)))("a node $name", async (fault) => {
+test.each(FAULTS.slice(runs(0, 4), runs(4, FAULTS.length)))("a node $name", async (fault) => {
   await start();
   const starting = world.inventory.start();
   await until(() => (world.inventory.scan().nodes[0]?.keys ?? 0) > 0, "the first reading to be under way");

@@ -1,2 +1,0 @@
-// The same, with more locks while another library tries to get in.
-import "../integration/engine/fair.test";

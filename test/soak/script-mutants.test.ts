@@ -1,2 +1,0 @@
-// All of them: `SOAK` makes the test choose every mutant.
-import "../integration/engine/script-mutants.test";
