@@ -86,6 +86,12 @@ export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = 
     "warning",
     "Other clients have been waiting for it. The holder may just be slow.",
   ),
+  suspect: defineLook(
+    "suspect",
+    Hourglass,
+    "warning",
+    "It keeps being renewed or accessed. A leader or a long job looks the same.",
+  ),
   crash_loop: defineLook("crash_loop", RotateCw, "warning", "Its holders keep dying soon after they start."),
   expiring: defineLook("expiring", TimerOff, "warning", "Its holds keep expiring without a release."),
   no_expiry: defineLook("no_expiry", Endless, "failure", "The key has no TTL and never expires."),

@@ -22,7 +22,11 @@ const KIND_LOOKS: Readonly<Record<Cause["kind"], KindLook>> = {
 /** An issue about one client is labelled with its status. */
 export function getCauseLook(cause: Cause): KindLook & { readonly color: string } {
   const { kind, client, unconfirmed, severity } = cause;
-  const { word, icon } = describeBlocking(cause) === null ? KIND_LOOKS[kind] : LOCK_STATUS_LOOKS.blocking;
+  const { word, icon } = cause.suspect
+    ? LOCK_STATUS_LOOKS.suspect
+    : describeBlocking(cause) === null
+      ? KIND_LOOKS[kind]
+      : LOCK_STATUS_LOOKS.blocking;
   const color = SEVERITY_COLORS[severity].text;
   if (kind === "client" && client !== undefined)
     return { word: `${client.status} client`, icon: STATUS_LOOKS[client.status].icon, color };

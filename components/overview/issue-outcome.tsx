@@ -29,7 +29,7 @@ export function assessLockIssue(state: Loadable<LockDetail>, items: Cause["items
     cause.counts.possibly_held > 0 &&
     (cause.locks > cause.items.length || cause.items.some(({ id }) => id !== shownId && ids.has(id)));
   if (
-    ["stuck", "blocking", "no_expiry", "expiring", "crash_loop"].includes(status) ||
+    ["stuck", "blocking", "suspect", "no_expiry", "expiring", "crash_loop"].includes(status) ||
     (ids.size > 1 && causes.some(mayHideOthers))
   )
     return "unlisted";

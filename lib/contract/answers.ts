@@ -10,6 +10,7 @@ import { LOCK_STATUSES } from "./lock-status";
 import { epochMs, remainingMs } from "./numbers";
 import { evidenceSchema, lockEventSchema, usualSchema } from "./past";
 import { ruleSchema } from "./rules";
+import { lastTraceSchema } from "./trace";
 
 // Schemas of the API's answers. Strict, so that tests find fields that are not documented.
 // Times are remaining milliseconds as of `readAt` (epoch ms of the server); null = never by itself. An absolute time would be wrong in a
@@ -185,6 +186,9 @@ export const lockDetailSchema = lockSchema.extend({
     /** Waiting calls that clients of the engine report, longest wait first. */
     clients: z.array(waitingClientSchema).optional(),
   }),
+  trace: lastTraceSchema.nullable().optional(),
+  /** The default duration of a trace of this lock. */
+  traceMs: remainingMs.optional(),
   /** The lock of this name that this console holds itself, without the token. */
   ownedByConsole: z
     .strictObject({

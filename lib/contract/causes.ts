@@ -48,6 +48,8 @@ export const causeSchema = z.strictObject({
   severity: severitySchema,
   /** Its locks keep others waiting, but none of them is stuck. */
   blocking: z.literal(true).optional(),
+  /** Set if the kind is `stuck`, but its locks only have the status `suspect`. */
+  suspect: z.literal(true).optional(),
   /** When this console first observed it. */
   since: epochMs,
   /** Of all its locks together; null where waiters are unknown. */

@@ -3,6 +3,7 @@ export const LOCK_STATUS_LABELS = {
   split: "split",
   stuck: "stuck",
   blocking: "blocking",
+  suspect: "may be stuck",
   crash_loop: "crash loop",
   expiring: "expiring",
   no_expiry: "no TTL",

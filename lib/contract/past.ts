@@ -50,6 +50,14 @@ export const EVIDENCE_KINDS = [
   "holder_unresponsive",
   /** Part of a lasting cycle of clients that wait for each other. */
   "deadlock",
+  /** A token that an operator took away holds the lock again. */
+  "token_returned",
+  /** A trace found clients that kept failing to take it. */
+  "clients_refused",
+  /** Some client keeps reading or retrying the key. */
+  "accessed",
+  /** An unidentified holder has renewed it for minutes, and no hold time is known. */
+  "renewed_long",
   /** Several holders died soon after their processes started. */
   "crash_loop",
   /** Several recent holds expired without a release. */

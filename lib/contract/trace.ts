@@ -7,22 +7,79 @@ export const TRACE_BYTES_MAX = 64 * 2 ** 20;
 /** Shown before a trace starts. */
 export const TRACE_COST = `A trace runs MONITOR on one node. This raises its CPU load and can halve the throughput of a busy server. The node sends every command, including its data, to the console until the trace ends or reaches ${TRACE_BYTES_MAX / 2 ** 20} MiB. Only addresses, client names and counts are kept.`;
 
-export const traceSchema = z.strictObject({
-  /** Connections that used the lock's key: holders first, then waiters. */
-  clients: z.array(
-    z.strictObject({
-      address: z.string(),
-      /** From CLIENT SETNAME. */
-      name: z.string().nullable(),
-      role: z.enum(["holder", "waiter", "other"]),
-      commands: z.number().int(),
-    }),
-  ),
+/** The target of a trace without a lock, in the audit log. */
+export const ALL_KEYS = "*";
+
+const count = z.number().int().nonnegative();
+
+const connectionFields = {
+  address: z.string(),
+  /** From CLIENT SETNAME. */
+  name: z.string().nullable(),
+};
+
+/** Connections that used the lock's key: holders first, then waiters. */
+const clientsSchema = z.array(
+  z.strictObject({ ...connectionFields, role: z.enum(["holder", "waiter", "other"]), commands: count }),
+);
+
+const runFields = {
   node: z.string(),
   /** How long MONITOR ran. */
   durationMs: z.number(),
   endedBy: z.enum(["duration", "byte_limit", "cancelled", "connection_lost"]),
   /** What the result may be missing, and why. */
   notes: z.array(z.string()),
-});
+};
+
+export const traceSchema = z.strictObject({ clients: clientsSchema, ...runFields });
 export type Trace = z.infer<typeof traceSchema>;
+
+export const refusedKeysSchema = z.strictObject({
+  /** Keys that clients failed to take at least twice, those with the most attempts first. Deduplication keys are refused too. */
+  refused: z.array(
+    z.strictObject({
+      id: z.string(),
+      resource: z.string(),
+      /** Set if the lock is one field of a hash, which the console can neither list nor release. */
+      field: z.string().nullable(),
+      attempts: count,
+      /** It is a confirmed lock, possibly through this trace. Otherwise a rule can confirm it. */
+      isConfirmed: z.boolean(),
+      /** False if it was released, expired or changed hands during the trace. */
+      hasSameHolder: z.boolean(),
+      clients: z.array(z.strictObject({ ...connectionFields, attempts: count })),
+    }),
+  ),
+  ...runFields,
+});
+export type RefusedKeys = z.infer<typeof refusedKeysSchema>;
+
+const waitFields = {
+  /** Connections that were refused, and the longest time for which one was seen to try. */
+  waiters: count,
+  waitedMs: count,
+};
+
+/** What the audit log records of a key that had one holder throughout a trace. This is a stored format. */
+export const traceFindingSchema = z.object({
+  resource: z.string(),
+  fingerprint: z.string(),
+  /** Its value is a token, which no later holder has. */
+  isUnique: z.boolean(),
+  ...waitFields,
+  /** Clients were refused throughout the trace. */
+  isBlocking: z.boolean(),
+  confirms: z.boolean(),
+});
+export type TraceFinding = z.infer<typeof traceFindingSchema>;
+
+/** The latest trace of a lock's current hold. */
+export const lastTraceSchema = z.strictObject({
+  /** Its end, Unix time in milliseconds. */
+  at: count,
+  durationMs: count,
+  ...waitFields,
+  /** Null for viewers, and in a process that did not run the trace. */
+  clients: clientsSchema.nullable(),
+});

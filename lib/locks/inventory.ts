@@ -18,6 +18,7 @@ import {
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
   shiftHold,
+  type Trace,
 } from "@/lib/contract";
 import type { NodeId } from "@/lib/engine/core";
 import type { Client } from "./clients/client";
@@ -27,6 +28,7 @@ import type { ClientRegistry } from "./clients/registry";
 import { epochOffsetOf } from "./context";
 import { detailOf } from "./detail/detail";
 import { describeForcedLeftovers } from "./detail/hints";
+import { addTracedWaiters, describeTrace, suggestTraceMs } from "./detail/trace";
 import { addWaitingClients } from "./detail/waiters";
 import { entriesByLock } from "./holds/operator-actions";
 import type { InventoryOptions } from "./inventory-options";
@@ -133,7 +135,7 @@ export class Inventory {
     return new PageFeed(this.#store, view, { context: () => this.#monitor.context(), scan: () => this.scan() });
   }
 
-  /** One lock, read from every node now; also when it is free. @param stored its holds in the database, for the timeline */
+  /** One lock as it is on every node now; also when it is free. @param stored its holds in the database, for the timeline */
   async detail(
     resource: string,
     reader?: Reader,
@@ -141,7 +143,7 @@ export class Inventory {
   ): Promise<LockDetail> {
     this.noteRequest();
     const monitor = this.#monitor;
-    let states = await this.#readLock(resource);
+    let states = (await this.#findUntouched(resource)) ?? (await this.#readLock(resource));
     const { fingerprint } = this.#store.inspect(resource, monitor.context(), states).facts.verdict;
     if (fingerprint !== null) await this.#identify(resource, fingerprint, states);
     if (this.#options.waitsForStatus) {
@@ -157,7 +159,7 @@ export class Inventory {
     const assessed = this.#store.inspect(resource, context, states);
     const lock = toLockState(assessed, context);
     if (reader !== undefined && !this.#mayOpen(reader, lock, states)) return this.#conceal(resource, states);
-    const { holder } = assessed.facts;
+    const { holder, trace } = assessed.facts;
     const statusReason = this.clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
     const notes = mayHaveClient ? [statusReason ?? [], this.clients.listNotes()].flat() : [];
@@ -168,8 +170,24 @@ export class Inventory {
       hints: [...detail.hints, ...describeForcedLeftovers(lock, (token) => this.#store.forced.has(resource, token))],
       blocking: buildBlockingTree(lock, this.#store.rows.all, this.clients),
       identityNote: notes.join(" ") || null,
-      waiters: addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
+      waiters: addTracedWaiters(
+        addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
+        trace,
+      ),
+      trace: trace && describeTrace(trace, context, reader === undefined || maySeeKey(reader, resource)),
+      traceMs: suggestTraceMs(holds.at(-1)),
     };
+  }
+
+  /** The keys of a lock whose idle time is being sampled, if tracking proves them current. A page that read them each second would hide its waiters. */
+  async #findUntouched(resource: string): Promise<readonly NodeKeyState[] | null> {
+    if (!this.#store.accesses.isSampled(resource)) return null;
+    const askedAt = this.#options.clock.now();
+    await this.#freshen();
+    const isProven = this.#mirror.watches.every(
+      ({ isCurrent, changesReadUntil, column }) => column.isSilent || (isCurrent && changesReadUntil >= askedAt),
+    );
+    return (isProven && this.#store.rows.all.get(resource)?.states) || null;
   }
 
   /** A command that reads one lock runs no loop, which would do this. */
@@ -290,23 +308,31 @@ export class Inventory {
     for (const resource of this.#store.holds.restore(monotonic, context.now)) this.#monitor.reassess(resource);
   }
 
-  /** Adds an action of an operator to the holds. */
+  /** Adds an action of an operator to the holds and to the facts of its locks. */
   noteAction(entry: AuditEntry): void {
-    this.#noteByLock(entry, (each, epochOffsetMs) => this.#store.noteAction(each, epochOffsetMs));
+    const at = entry.at - epochOffsetOf(this.#monitor.context());
+    for (const each of entriesByLock(entry)) this.#store.holds.noteAction({ ...each, at });
     this.#causes.noteAction(entry);
+    this.noteEarlierAction(entry);
   }
 
-  /** Adds a force-expire from before the start, for verdicts and advice only. */
-  noteForceExpire(entry: AuditEntry): void {
-    this.#noteByLock(entry, (each, epochOffsetMs) => this.#store.forced.note(each, epochOffsetMs));
+  /** Adds an action from before the start, which the stored holds have already. */
+  noteEarlierAction(entry: AuditEntry): void {
+    const epochOffsetMs = epochOffsetOf(this.#monitor.context());
+    const entries = entriesByLock(entry);
+    for (const each of entries) this.#store.forced.note(each, epochOffsetMs);
+    for (const resource of [...entries.map(({ target }) => target), ...this.#store.traces.note(entry, epochOffsetMs)])
+      if (this.#store.rows.all.has(resource)) this.#monitor.reassess(resource);
   }
 
-  #noteByLock(entry: AuditEntry, note: (entry: AuditEntry, epochOffsetMs: number) => void): void {
-    const { epochOffsetMs = 0 } = this.#monitor.context();
-    for (const each of entriesByLock(entry)) {
-      note(each, epochOffsetMs);
-      if (this.#store.rows.all.has(each.target)) this.#monitor.reassess(each.target);
-    }
+  /** Adds the connections to a trace that `noteAction` has been given. */
+  noteTracedClients(resource: string, clients: Trace["clients"]): void {
+    this.#store.traces.addClients(resource, clients);
+  }
+
+  /** See `suggestTraceMs`. */
+  suggestTraceMs(resource: string): number {
+    return suggestTraceMs(this.#store.holds.list(resource).at(-1));
   }
 
   /** When the last known key of a node expires, milliseconds from now; null = never, or unknown. */

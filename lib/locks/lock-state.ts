@@ -63,13 +63,14 @@ export function toLockState(
   };
 }
 
-/** Includes waiters that have only just been reported, and those of a lock without a holder. */
+/** Includes waiters that have only just been reported, those of a trace, and those of a lock without a holder. */
 export function countWaiting(
-  { resource, waiting, holder }: Pick<LockFacts, "resource" | "waiting" | "holder">,
+  { resource, waiting, holder, trace }: Pick<LockFacts, "resource" | "waiting" | "holder" | "trace">,
   { clients }: ViewContext,
 ): Waiting | null {
   if (waiting !== null) return waiting;
   const reported = clients?.listWaiters(resource) ?? [];
+  if (reported.length === 0 && trace?.waiters) return { count: trace.waiters, longestMs: trace.waitedMs };
   if (reported.length === 0 && holder?.client.status !== "responsive") return null;
   return {
     count: reported.length,

@@ -1,5 +1,4 @@
 import {
-  type AuditEntry,
   type DoubleHolder,
   type HoldRecord,
   type LockState,
@@ -45,7 +44,9 @@ import {
   unifyFingerprints,
   unreadFor,
 } from "./verdict/view";
+import { AccessWatch } from "./waits/accesses";
 import { QueueWatch } from "./waits/queues";
+import { Traces } from "./waits/traces";
 import { isStillWaiting, WaitGraph } from "./waits/wait-graph";
 
 /** Baselines change without a change of the lock, so this many locks are compared with theirs in each interval, in turn. */
@@ -72,7 +73,9 @@ interface Counted extends Judged {
 export class LockStore {
   readonly holds: Holds;
   readonly forced = new ForcedTokens();
+  readonly traces = new Traces();
   readonly rows = new LockRows();
+  readonly accesses: AccessWatch = new AccessWatch(this.rows.all);
   readonly queues: QueueWatch = new QueueWatch(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
   readonly waits: WaitGraph = new WaitGraph(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
   readonly #options: LockStoreOptions;
@@ -248,12 +251,6 @@ export class LockStore {
     return promisedMs === 0 && this.forced.has(resource, fingerprint) ? null : promisedMs;
   }
 
-  /** @param epochOffsetMs see `ViewContext` */
-  noteAction(entry: AuditEntry, epochOffsetMs: number): void {
-    this.forced.note(entry, epochOffsetMs);
-    this.holds.noteAction({ ...entry, at: entry.at - epochOffsetMs });
-  }
-
   #count(resource: string, states: readonly NodeKeyState[], context: ViewContext): Counted {
     const before = this.rows.all.get(resource);
     const audited = this.forced.findClaims(resource, states, context);
@@ -262,7 +259,9 @@ export class LockStore {
     const hasWaiters = before !== undefined && this.#measureWaiting(resource, before) !== null;
     // Only a confirmed lock has a series.
     const actsAsLock = hasWaiters || (verdict.kind === "free" && this.holds.series.find(resource) !== null);
-    const recorded = audited.length > 0 ? "masters" : actsAsLock ? "behavior" : this.holds.findProof(resource, states);
+    const traced = this.traces.confirms(resource, verdict.fingerprint) ? "trace" : null;
+    const recorded =
+      audited.length > 0 ? "masters" : actsAsLock ? "behavior" : (traced ?? this.holds.findProof(resource, states));
     const proof = this.#confirmations.prove(resource, states, before, context, recorded);
     return { resource, states, before, known, verdict, recognition, proof };
   }
@@ -313,6 +312,9 @@ export class LockStore {
       series: rule?.kind === "not_locks" ? null : this.holds.series.find(resource),
       waiting: this.#measureWaiting(resource, { fingerprint, firstSeenAt }),
       deadlock: this.waits.findDeadlock(resource, fingerprint),
+      trace: this.traces.find(resource, fingerprint, firstSeenAt),
+      isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
+      hasReturned: this.forced.hasReturned(resource, fingerprint, states),
       isForceExpireUnfinished: this.forced.isUnfinished({ resource, verdict, nodes, now, hold }),
       rule,
       areRulesLoaded: rules?.isLoaded !== false,

@@ -71,7 +71,8 @@ export class Monitor {
       },
       hasListed: () => this.#hasListed || rows.size > 0,
       findCertainty: (resource) => rows.get(resource)?.certainty,
-      isClientToken: (fingerprint) => this.clients.records.owners.has(fingerprint),
+      isLockToken: (resource, fingerprint) =>
+        this.clients.records.owners.has(fingerprint) || this.store.traces.confirms(resource, fingerprint),
       isClient: (clientId) => this.clients.records.clients.has(clientId),
     });
     const { mirror, store } = this;
@@ -149,7 +150,7 @@ export class Monitor {
     for (const resource of this.store.takeDue(context.now)) this.#backlog.add(resource);
   }
 
-  /** Reads the clients and the queues, without holding up the loop. */
+  /** Reads the clients, the queues and the idle times, without holding up the loop. */
   #pollStatus(): void {
     const now = this.#options.clock.now();
     if (now - this.#statusAt < this.pace.intervalMs("status") - TURN_MS / 2) return;
@@ -159,6 +160,10 @@ export class Monitor {
       this.store.sampleWaiters(this.context());
     });
     void this.#pollQueues();
+    if (this.pace.isIdle || this.#options.waitsForStatus) return;
+    void this.store.accesses.poll(this.#options.masters, now).then((resources) => {
+      for (const resource of resources) this.reassess(resource);
+    });
   }
 
   async #pollQueues(): Promise<void> {

@@ -8,6 +8,7 @@ export {
   type ChangeFeed,
   type ChangeListener,
   type Elements,
+  type IdleTime,
   type KeyReading,
   type KeyTtl,
   type Master,
@@ -20,3 +21,5 @@ export {
 export { MasterNode } from "./master-node";
 export { asSighting } from "./reading/reader";
 export { EXPIRY_TOLERANCE_MS } from "./scripts";
+export { joinSpans, type Span } from "./trace/key-traffic";
+export type { TraceAnswer, TracedKey } from "./trace/trace";

@@ -30,6 +30,7 @@ import type {
   ChangeAnswer,
   ChangeFeed,
   ChangeListener,
+  IdleTime,
   Master,
   ReadAnswer,
   ScanAnswer,
@@ -37,6 +38,7 @@ import type {
   ShardGap,
   WaiterAnswer,
 } from "./master";
+import { IdleTimes } from "./reading/idle-times";
 import { KeyLosses } from "./reading/key-losses";
 import { NoTouch } from "./reading/no-touch";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
@@ -44,7 +46,7 @@ import { RecentChanges } from "./reading/recent-changes";
 import { Tracking } from "./reading/tracking";
 import { readWaiters } from "./reading/waiter-reader";
 import { recipeInput } from "./scripts";
-import { type TraceAnswer, type TraceRequest, traceKey } from "./trace/trace-key";
+import { type TraceAnswer, type TraceRequest, trace } from "./trace/trace";
 
 /** One Redis or Valkey master, or one whole Redis Cluster, with everything that a console reads and changes on it. */
 export class MasterNode extends VotingNode implements Master {
@@ -52,6 +54,8 @@ export class MasterNode extends VotingNode implements Master {
   readonly cliArguments: readonly string[];
   readonly #createClient: ClientFactory;
   readonly #keys: KeyReader;
+  readonly #noTouch: NoTouch;
+  readonly #idleTimes = new IdleTimes();
   readonly #losses: KeyLosses;
   readonly #changes = new RecentChanges();
   readonly #failover: FailoverWatch;
@@ -75,7 +79,8 @@ export class MasterNode extends VotingNode implements Master {
     this.#failover = failover;
     this.#losses = losses;
     this.#createClient = createClient;
-    this.#keys = new KeyReader(this.reads, this.limits, new NoTouch(this.reads, () => this.health.status().version));
+    this.#noTouch = new NoTouch(this.reads, () => this.health.status().version);
+    this.#keys = new KeyReader(this.reads, this.limits, this.#noTouch);
     this.#losses.readWith((resources) => this.#keys.read(resources));
     if (options.sentinels === undefined) failover.start(() => this.status());
     clusterIds.register(this.id);
@@ -150,7 +155,17 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   readAvailable(resources: readonly string[]): Promise<ReadAnswer> {
-    return this.#cluster?.reader.readAvailable(resources) ?? this.read(resources);
+    return this.#readKeys(
+      () => this.#keys.read(resources),
+      ({ reader }) => reader.readAvailable(resources),
+    );
+  }
+
+  readIdle(resources: readonly string[]): Promise<readonly (IdleTime | null)[] | null> {
+    const isCluster = this.#cluster !== null;
+    const { send } = this.#route(this.reads);
+    const doReadsTouch = isCluster || !this.#noTouch.isOn;
+    return this.#idleTimes.read(resources, { send, limitMs: this.limits.readMs, isCluster, doReadsTouch });
   }
 
   async areGone(resources: readonly string[]): Promise<boolean> {
@@ -174,10 +189,12 @@ export class MasterNode extends VotingNode implements Master {
     fromServer: () => Promise<Answer>,
     fromCluster: (cluster: RedisCluster) => Promise<Answer>,
   ): Promise<Answer> {
-    if (this.#cluster !== null) return fromCluster(this.#cluster);
-    const answer = await fromServer();
-    // Cluster mode may have been detected in the meantime.
-    return this.#cluster === null ? this.#losses.noteKeys(answer) : fromCluster(this.#cluster);
+    if (this.#cluster === null) {
+      const answer = await fromServer();
+      // Cluster mode may have been detected in the meantime.
+      if (this.#cluster === null) return this.#idleTimes.noteRead(this.#losses.noteKeys(answer));
+    }
+    return this.#idleTimes.noteRead(await fromCluster(this.#cluster));
   }
 
   follow(prefixes: readonly string[], listener: ChangeListener): ChangeFeed {
@@ -296,8 +313,9 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   async trace(request: TraceRequest): Promise<TraceAnswer> {
-    const shard = await this.#cluster?.locate(request.reading.resource);
-    return traceKey(this, shard?.createClient ?? this.#createClient, request);
+    const owner = request.reading && (await this.#cluster?.locate(request.reading.resource));
+    const shards = owner ? [owner] : this.#cluster?.members.primaries;
+    return trace(this, shards?.map(({ createClient }) => createClient) ?? [this.#createClient], request);
   }
 
   drain(): Promise<DrainAnswer> {

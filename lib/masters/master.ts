@@ -3,7 +3,7 @@ import type { BootstrapAnswer, DrainAnswer, MasterStatus, TimeLimits } from "@/l
 import type { ClientAccess } from "./client-access";
 import type { KeyScanner } from "./key-scanner";
 import type { Bytes, ReleaseRecipe, WaiterSource } from "./layouts";
-import type { TraceAnswer, TraceRequest } from "./trace/trace-key";
+import type { TraceAnswer, TraceRequest } from "./trace/trace";
 
 /** Limits for the content that is read of one key. */
 export const ELEMENTS_MAX = 16;
@@ -95,6 +95,14 @@ export type WaiterAnswer =
       readonly scores: readonly number[] | null;
     }
   | Fault;
+
+/** How long a key has not been used. */
+export interface IdleTime extends Pick<KeyReading, "remainingMs"> {
+  /** Whole seconds. */
+  readonly idleMs: number;
+  /** Time since this process may last have reset it; infinite where its reads do not. */
+  readonly readMsAgo: number;
+}
 
 /** Waiters whose entries are read. The others are only counted. */
 export const WAITERS_MAX = 50;
@@ -191,9 +199,14 @@ export interface Master extends LockNode {
   readExpiry?(resource: string): Promise<number | null>;
   /** Reads who waits for a lock, where its client stores that. */
   waiters(source: WaiterSource): Promise<WaiterAnswer>;
+  /**
+   * Null for a missing key; as a whole where the server has no idle times, or the reads of another console may reset them. Own reads are known only
+   * from the first call that names a key.
+   */
+  readIdle?(resources: readonly string[]): Promise<readonly (IdleTime | null)[] | null>;
   /** For a search of key names: one new scanner per server, so one per shard of a Redis Cluster. The caller closes them. */
   createKeyScanners?(): Promise<readonly KeyScanner[]>;
-  /** Finds the connections that use a key, with MONITOR. */
+  /** Finds the connections that use a key, or try to take any, with MONITOR. */
   trace?(request: TraceRequest): Promise<TraceAnswer>;
   /** Ends a quarantine at once, after an operator has confirmed that no lock can be held now. Only with a restart guard. */
   bootstrap(): Promise<BootstrapAnswer>;

@@ -9,7 +9,7 @@ const PERIOD_MS = 7 * 24 * 3_600_000;
 const ENTRIES_MAX = 500;
 const WAIT_MS_MAX = 1500;
 
-/** Tells the inventory of the holds and force-expires from before this process started. With a slow or unavailable database, they follow later. */
+/** Tells the inventory of the holds and actions from before this process started. With a slow or unavailable database, they follow later. */
 export async function loadStoredPast(
   { store, audit }: Pick<OpenRecord, "store" | "audit">,
   inventory: Inventory,
@@ -17,12 +17,14 @@ export async function loadStoredPast(
   const load = async (): Promise<void> => {
     if (!store.isAvailable) return;
     try {
-      const filter = { action: "lock.force_expired", from: Date.now() - PERIOD_MS, limit: ENTRIES_MAX };
-      for (const entry of [...(await audit.list(filter))].reverse()) inventory.noteForceExpire(entry);
+      for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
+        const entries = await audit.list({ action, from: Date.now() - PERIOD_MS, limit: ENTRIES_MAX });
+        for (const entry of entries.toReversed()) inventory.noteEarlierAction(entry);
+      }
       inventory.restoreHolds(await readRecentHolds(store));
       unsubscribe();
     } catch (error) {
-      log("warn", "Earlier holds and force-expires could not be read from the database.", {}, error);
+      log("warn", "Earlier holds and actions could not be read from the database.", {}, error);
     }
   };
   const unsubscribe = store.onChange(() => void load());

@@ -14,6 +14,10 @@ export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   holder_disconnected: "holder disconnected",
   holder_unresponsive: "holder unresponsive",
   deadlock: "possible deadlock",
+  token_returned: "removed token is back",
+  clients_refused: "clients refused",
+  accessed: "accessed by another client",
+  renewed_long: "renewed for minutes",
   crash_loop: "crash loop",
   expiring: "holds expire",
 };

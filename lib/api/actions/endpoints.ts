@@ -41,7 +41,7 @@ import { release } from "./release";
 import { requestRelease } from "./request-release";
 import { revoke } from "./revoke";
 import { listRules, previewRule, removeRule, saveRule } from "./rules";
-import { trace } from "./trace";
+import { trace, traceRefused } from "./trace";
 
 /** Every endpoint that answers with JSON. If several match a path, the first one is used. */
 export const ENDPOINTS = [
@@ -49,7 +49,7 @@ export const ENDPOINTS = [
   ...[listLocks, acquire, readLock, extend, release, bulkForceExpire, forceExpire, bulkRevoke, revoke],
   requestRelease,
   findKeys,
-  ...[trace, listHolds, listStats, readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
+  ...[trace, traceRefused, listHolds, listStats, readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
   ...[listClients, readClient],
   ...[listRules, previewRule, saveRule, removeRule],
   ...[listAlerts, mute, endMute, testWebhook],

@@ -7,6 +7,7 @@ import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reason
 import { type Done, recorded } from "./record";
 import type { ChosenLock } from "./seen-expiry";
 import {
+  auditToken,
   changeNodes,
   freeFromMs,
   mayRemain,
@@ -90,14 +91,6 @@ export async function expireSeenLock(
     outcome: answer.outcome,
     details: { fingerprint, nodes: results, ...token, ...auditClient(lock.client) },
   };
-}
-
-/** The expiry tells a key that outlives the force-expire from a renewed one. Left out unless this is a confirmed lock with a unique token. */
-function auditToken({ nodes, hasUniqueToken }: SeenLock, now: number): { readonly tokenExpiresAt?: number | null } {
-  if (!hasUniqueToken) return {};
-  const ttls = nodes.map(({ isSeen, key }) => (isSeen ? (key?.remainingMs ?? Number.POSITIVE_INFINITY) : 0));
-  const expiresAt = Math.round(now + Math.max(...ttls));
-  return { tokenExpiresAt: Number.isFinite(expiresAt) ? expiresAt : null };
 }
 
 /** @throws AppError not_found for a name that is not configured */

@@ -9,6 +9,7 @@ import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reason
 import { type Done, recorded } from "./record";
 import type { ChosenLock } from "./seen-expiry";
 import {
+  auditToken,
   changeNodes,
   freeFromMs,
   mayRemain,
@@ -71,6 +72,7 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
   if (swappable === null) throw new AppError("layout_refused", NOT_SWAPPABLE);
   const replacement = Buffer.from(revokedValue(context.cluster.newToken()));
   const oldHolderMs = oldHolderMayActForMs(context, lock);
+  const token = auditToken(lock, context.cluster.wallClock());
   const results = await changeNodes(context, resource, nodes, {
     done: "revoked",
     apply: ({ master }) => master.compareAndSwap(resource, swappable, replacement, lock.expiresAt),
@@ -93,7 +95,13 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
       ...(lock.client?.status === "responsive" ? [] : [NOT_NOTIFIED]),
     ],
   };
-  const details = { fingerprint, replacement: fingerprintOf(replacement), nodes: results, ...auditClient(lock.client) };
+  const details = {
+    fingerprint,
+    replacement: fingerprintOf(replacement),
+    nodes: results,
+    ...token,
+    ...auditClient(lock.client),
+  };
   if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
   return { answer, outcome: answer.outcome, details };
 }

@@ -379,3 +379,14 @@ function resultOf({ master }: SeenNode, done: Change["done"], answer: ChangeAnsw
       return answer satisfies never;
   }
 }
+
+/** The expiry tells a key that outlives the action from a renewed one. Left out unless this is a confirmed lock with a unique token. */
+export function auditToken(
+  { nodes, hasUniqueToken }: SeenLock,
+  now: number,
+): { readonly tokenExpiresAt?: number | null } {
+  if (!hasUniqueToken) return {};
+  const ttls = nodes.map(({ isSeen, key }) => (isSeen ? (key?.remainingMs ?? Number.POSITIVE_INFINITY) : 0));
+  const expiresAt = Math.round(now + Math.max(...ttls));
+  return { tokenExpiresAt: Number.isFinite(expiresAt) ? expiresAt : null };
+}

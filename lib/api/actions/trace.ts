@@ -1,26 +1,39 @@
 import * as z from "zod";
 import {
+  ALL_KEYS,
   AppError,
   endpoint,
+  type RefusedKeys,
+  refusedKeysSchema,
+  resourceIdOf,
   TRACE_BYTES_MAX,
   TRACE_MS_DEFAULT,
   TRACE_MS_MAX,
   type Trace,
   traceSchema,
 } from "@/lib/contract";
-import type { KeyReading, Master } from "@/lib/masters";
+import type { KeyReading, Master, TraceAnswer, TracedKey } from "@/lib/masters";
 import type { ActionContext, ConsoleServices } from "./context";
 import { lockParamsSchema } from "./input";
 import { recorded } from "./record";
+import { countRefused, mayRefuse, toFinding } from "./trace-findings";
 
 const EARLY_END = {
   byte_limit: "The trace ended early at its byte limit, because the node is busy. Clients may be missing.",
   cancelled: "The trace was canceled. Clients may be missing.",
   connection_lost: "The trace ended early, because the connection was lost. Clients may be missing.",
 };
+const NONE_REFUSED =
+  "No client was refused twice. One that waits on a channel or a queue, or retries less often, sends nothing that a trace can see.";
+const REFUSED_MAX = 50;
+
+const durationSchema = z.number().int().min(1).max(TRACE_MS_MAX);
 
 /** Per console, not per cluster: several clusters may be databases of one server. */
 const tracing = new WeakSet<ConsoleServices>();
+
+type Target = { readonly master: Master; readonly reading?: KeyReading };
+type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string };
 
 export const trace = endpoint("POST /locks/{id}/trace", {
   summary: "Find the addresses that renew or wait for a lock, with MONITOR",
@@ -28,44 +41,108 @@ export const trace = endpoint("POST /locks/{id}/trace", {
   changes: { names: ({ params }) => [params.resource] },
   errors: ["trace_busy", "trace_unavailable", "quorum_unreachable"],
   params: lockParamsSchema,
-  body: z.strictObject({ durationMs: z.number().int().min(1).max(TRACE_MS_MAX).default(TRACE_MS_DEFAULT) }),
+  /** By default long enough for the next renewal. */
+  body: z.strictObject({ durationMs: durationSchema.optional() }),
   answer: traceSchema,
-  async run({ params: { resource }, body: { durationMs }, signal }, context: ActionContext) {
-    if (tracing.has(context.console)) {
-      throw new AppError("trace_busy", `Another trace is running. It takes at most ${TRACE_MS_MAX / 1000}s.`);
-    }
-    tracing.add(context.console);
-    try {
-      return await recorded(context, { action: "lock.traced", target: resource, details: { durationMs } }, async () => {
-        const cancelled = AbortSignal.any([signal, context.console.stopping]);
-        const answer = await traceLock(context.cluster.masters, resource, durationMs, cancelled);
-        const { node, endedBy, clients } = answer;
-        // Viewers can read the audit log, so it gets no addresses.
-        const details = { node, endedBy, durationMs: answer.durationMs, connections: clients.length };
-        return { answer, outcome: endedBy === "cancelled" ? "cancelled" : "traced", details };
-      });
-    } finally {
-      tracing.delete(context.console);
-    }
+  async run({ params: { resource }, body, signal }, context: ActionContext): Promise<Trace> {
+    const { inventory, masters } = context.cluster;
+    const durationMs = body.durationMs ?? inventory.suggestTraceMs(resource);
+    const traced = await runTrace(context, { resource, durationMs, signal }, () => selectNodes(masters, resource));
+    const { node, endedBy, notes } = traced;
+    const [key] = traced.keys as [TracedKey];
+    return {
+      ...{ clients: toClients(key), node, durationMs: traced.durationMs, endedBy },
+      notes: [...notes, ...describeLimits(key)],
+    };
   },
 });
 
-async function traceLock(
-  masters: readonly Master[],
-  resource: string,
-  durationMs: number,
-  signal: AbortSignal,
-): Promise<Trace> {
-  const nodes = await selectNodes(masters, resource);
-  if (nodes.length === 0)
-    throw new AppError("quorum_unreachable", "Trace failed: the lock could not be read on any node.");
+export const traceRefused = endpoint("POST /trace", {
+  summary: "Find the keys that clients keep failing to take, with MONITOR",
+  role: "admin",
+  errors: ["not_found", "trace_busy", "trace_unavailable", "quorum_unreachable"],
+  body: z.strictObject({
+    durationMs: durationSchema.default(TRACE_MS_DEFAULT),
+    /** By default the first one that responds. */
+    node: z.string().min(1).optional(),
+  }),
+  answer: refusedKeysSchema,
+  async run({ body, signal }, context: ActionContext): Promise<RefusedKeys> {
+    const { inventory, masters } = context.cluster;
+    const chosen = masters.filter(({ id }) => id === (body.node ?? id));
+    if (chosen.length === 0) throw new AppError("not_found", `Unknown node: ${body.node}.`);
+    const targets = chosen.filter((master) => master.status().state !== "down").map((master) => ({ master }));
+    // A replica is sent only the writes that succeeded.
+    const isReplica = ({ master }: Target): number => Number(master.status().role === "replica");
+    targets.sort((a, b) => isReplica(a) - isReplica(b));
+    const request = { resource: null, durationMs: body.durationMs, signal };
+    const { keys, node, durationMs, endedBy, notes } = await runTrace(context, request, async () => targets);
+    const locks = await inventory.readLocks(keys.map(({ resource }) => resource));
+    const refused = keys.map((key) => ({
+      ...{ id: resourceIdOf(key.resource), resource: key.resource, field: key.field, attempts: countRefused(key) },
+      isConfirmed: locks.get(key.resource)?.certainty === "confirmed",
+      hasSameHolder: key.hasSameHolder,
+      clients: key.clients.flatMap(({ address, name, refused: { count } }) =>
+        count === 0 ? [] : { address, name, attempts: count },
+      ),
+    }));
+    const others = masters.length > 1 ? [`A client that locks on one server shows only if that is node ${node}.`] : [];
+    return {
+      refused,
+      node,
+      durationMs,
+      endedBy,
+      notes: [...notes, ...(keys.length > 0 ? [] : [NONE_REFUSED]), ...others],
+    };
+  },
+});
+
+/** Runs and records a trace. Its findings reach every console through the audit log. @param resource null = every key that is refused */
+async function runTrace(
+  context: ActionContext,
+  { resource, durationMs, signal }: { resource: string | null; durationMs: number; signal: AbortSignal },
+  selectTargets: () => Promise<readonly Target[]>,
+): Promise<Traced> {
+  const { inventory, layouts } = context.cluster;
+  if (tracing.has(context.console))
+    throw new AppError("trace_busy", `Another trace is running. It takes at most ${TRACE_MS_MAX / 1000}s.`);
+  tracing.add(context.console);
+  const scope = resource === null ? { isAllKeys: true } : {};
+  const intent = { action: "lock.traced", target: resource ?? ALL_KEYS, details: { durationMs, ...scope } } as const;
+  const { traced, findings } = await recorded(context, intent, async () => {
+    const cancelled = AbortSignal.any([signal, context.console.stopping]);
+    const all = await traceFirst(await selectTargets(), durationMs, cancelled);
+    const refused = all.keys.filter((key) => countRefused(key) > 1 && mayRefuse(key, layouts));
+    refused.sort((a, b) => countRefused(b) - countRefused(a));
+    const keys = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
+    const locks = await inventory.readLocks(keys.map((key) => key.resource));
+    // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
+    const findings = keys.flatMap((key) => {
+      const lock = locks.get(key.resource);
+      const finding = toFinding(key, lock, all.durationMs);
+      return finding && (resource !== null || finding.confirms || lock?.certainty === "confirmed") ? finding : [];
+    });
+    const { node, endedBy } = all;
+    const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
+    const details = { node, endedBy, durationMs: all.durationMs, connections, findings, ...scope };
+    const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
+    return { answer: { traced: { ...all, keys }, findings }, outcome, details };
+  }).finally(() => tracing.delete(context.console));
+  const found = traced.keys.filter((key) => findings.some((finding) => finding.resource === key.resource));
+  for (const key of found) inventory.noteTracedClients(key.resource, toClients(key));
+  await inventory.refresh(found.map((key) => key.resource));
+  return traced;
+}
+
+/** On the first node that permits it. */
+async function traceFirst(targets: readonly Target[], durationMs: number, signal: AbortSignal): Promise<Traced> {
+  if (targets.length === 0) throw new AppError("quorum_unreachable", "Trace failed: no node could be read.");
   const refusals: string[] = [];
-  for (const { master, reading } of nodes) {
+  for (const { master, reading } of targets) {
     const result = await master.trace?.({ reading, durationMs, maxBytes: TRACE_BYTES_MAX, signal });
     if (result?.kind === "traced") {
-      const { clients, endedBy } = result;
-      const notes = endedBy === "duration" ? result.notes : [EARLY_END[endedBy], ...result.notes];
-      return { clients, node: master.id, durationMs: result.durationMs, endedBy, notes };
+      const { endedBy, notes } = result;
+      return { ...result, node: master.id, notes: endedBy === "duration" ? notes : [EARLY_END[endedBy], ...notes] };
     }
     refusals.push(`node ${master.id}: ${result?.reason ?? "not supported"}`);
   }
@@ -75,11 +152,27 @@ async function traceLock(
   );
 }
 
+function toClients({ clients }: TracedKey): Trace["clients"] {
+  return clients.map(({ address, name, role, commands }) => ({ address, name, role, commands }));
+}
+
+function describeLimits({ reading, hasSameHolder, clients, isTruncated }: TracedKey): string[] {
+  const notes: string[] = [];
+  const holders = clients.filter(({ role }) => role === "holder").length;
+  if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
+  else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
+  else if (!hasSameHolder)
+    notes.push("The holder changed during the trace. A waiter may have held the lock in between.");
+  if (reading?.type !== "none" && holders === 0)
+    notes.push("No renewal was recognized. The holder may still be running: it may renew less often, or never.");
+  if (holders > 1)
+    notes.push("Several connections look like the holder: a connection pool, a shared lock, or a constant token.");
+  if (isTruncated) notes.push(`Only the first ${clients.length} connections are listed.`);
+  return notes;
+}
+
 /** The nodes that have the key, those with the most common content first. Without a key: all nodes that respond. */
-async function selectNodes(
-  masters: readonly Master[],
-  resource: string,
-): Promise<{ master: Master; reading: KeyReading }[]> {
+async function selectNodes(masters: readonly Master[], resource: string): Promise<Target[]> {
   const answers = await Promise.all(
     masters.map(async (master) => {
       const answer = await master.read([resource]);

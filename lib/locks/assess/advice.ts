@@ -41,7 +41,7 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
     return wait("The lock was revoked. The old holder may consider it valid until it expires.");
   if (facts.rule?.kind === "not_locks") return none("A rule marks this key as not a lock.");
   if (worst === undefined) return has(active, "leftover") ? adviseOn({ kind: "leftover" }) : adviseWithoutIssue(facts);
-  if (expiresSoon(facts) && !isRenewing(facts, conditions))
+  if (expiresSoon(facts) && !facts.hasReturned && !isRenewing(facts, conditions))
     return wait("The lock is about to expire, and no recent renewal was seen.");
   if (facts.certainty === "possible" && facts.nodes().some(({ type }) => type !== null))
     return investigate("This key may not be a lock. Find out which application writes it.");
@@ -54,7 +54,11 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
 
 /** Against a running holder that blocks others: first ask, then revoke. */
 function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvice | null {
-  if (!has(conditions, "queue_stalled", "deadlock") || facts.verdict.noExpiry) return null;
+  // A trace shows a few seconds, so it only counts against a holder that is overdue anyway.
+  const isBlocking =
+    has(conditions, "queue_stalled", "deadlock") ||
+    (has(conditions, "clients_refused") && has(conditions, "held_long"));
+  if (!isBlocking || facts.verdict.noExpiry || has(conditions, "token_returned")) return null;
   const isDeadlock = has(conditions, "deadlock");
   const actions = listActions(facts);
   const askedMsAgo = facts.holder?.client.status === "responsive" ? facts.holder.releaseRequestedMsAgo : null;

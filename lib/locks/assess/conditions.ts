@@ -8,6 +8,7 @@ import { findBaseline, findFirstRenewalLimitMs, findHoldLimitMs, hasLongTtl, UNE
 import {
   adviseOnNodes,
   describeNextSteps,
+  describeSearch,
   forceExpire,
   hasLastingKey,
   IF_EXITED,
@@ -33,6 +34,9 @@ const CLEARS_SOON_MS = 30_000;
 const CLEARS_LATE_MS = 10 * 60_000;
 /** An extension reaches one node after another, so expiries must differ for this long. */
 const UNEVEN_LASTS_MS = 1000;
+/** An unidentified holder without a known hold time is suspect after this many renewals and this time. */
+const ENDLESS_RENEWALS = 10;
+const ENDLESS_MS = 5 * 60_000;
 /** How soon to look again while unread changes could disprove a condition. */
 const UNPROVEN_MS = 250;
 
@@ -69,6 +73,21 @@ export const CONDITIONS: readonly ConditionRow[] = [
       forceExpire(
         "An operator already force-expired this token, but some nodes still have it and cannot grant the lock. Force-expire it again to delete the remaining keys.",
         workStopped(nameHolder(facts)),
+      ),
+  },
+  {
+    kind: "token_returned",
+    detect: (facts) => facts.hasReturned && isHeld(facts),
+    rating: { status: "stuck", severity: "critical" },
+    issue: "stuck",
+    evidence: () => ({
+      kind: "token_returned",
+      text: "An operator took this token away, and it holds the lock again.",
+      numbers: {},
+    }),
+    advice: (facts) =>
+      investigate(
+        `The holder is running and writes its key back, so a revoke or force-expire does not last. Stop that process, then remove the lock or wait for its TTL. ${describeSearch(facts)}`,
       ),
   },
   {
@@ -282,6 +301,57 @@ export const CONDITIONS: readonly ConditionRow[] = [
       ),
   },
   {
+    kind: "clients_refused",
+    detect: (facts, found) =>
+      facts.trace?.isBlocking === true && facts.heldMs !== null && Number.isFinite(findWaitLimitMs(facts, found)),
+    explainedBy: ["outage", "leader", "expire"],
+    rating: { status: "blocking", severity: "warning" },
+    issue: "stuck",
+    evidence({ trace }) {
+      const { waiters = 0, waitedMs = 0, durationMs = 0 } = trace ?? {};
+      const text = `${waiters === 1 ? "1 connection" : `${waiters} connections`} kept failing to take this lock during a trace of ${formatDuration(durationMs)}.`;
+      return { kind: "clients_refused", text, numbers: { waiters, waitedMs, durationMs } };
+    },
+    advice: (facts) =>
+      investigate(
+        `Clients were refused during a trace. The holder may be slow, hung or gone: check whether it is making progress. ${describeNextSteps(facts)}`,
+      ),
+  },
+  {
+    kind: "accessed",
+    detect: ({ isAccessed, waiting, trace, hold }) =>
+      isAccessed && !waiting?.count && !trace?.isBlocking && findHoldLimitMs(hold) === null,
+    explainedBy: ["outage", "leader", "expire"],
+    rating: { status: "suspect", severity: "warning" },
+    issue: "stuck",
+    evidence: () => ({
+      kind: "accessed",
+      text: "Another client keeps accessing this key. It may be waiting for the lock, or only reading it.",
+      numbers: {},
+    }),
+    advice: () =>
+      investigate(
+        "This is only a hint that a client is blocked. Run Trace (admin role) to see which connections try, or look for failed acquires in your application's logs.",
+      ),
+  },
+  {
+    kind: "renewed_long",
+    detect: (facts) =>
+      facts.holder === null &&
+      facts.hold.renewals >= ENDLESS_RENEWALS &&
+      findHoldLimitMs(facts.hold) === null &&
+      detectHeldFor(facts, ENDLESS_MS),
+    explainedBy: ["outage", "leader", "expire"],
+    rating: { status: "suspect", severity: "warning" },
+    issue: "stuck",
+    evidence: ({ heldMs, hold: { renewals } }) => ({
+      kind: "renewed_long",
+      text: `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
+      numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
+    }),
+    advice: adviseOnSlowHolder,
+  },
+  {
     kind: "long_expiry",
     detect: ({ heldMs, hold }) => heldMs !== null && hasLongTtl(hold),
     explainedBy: ["leader", "expire"],
@@ -394,9 +464,9 @@ function findWaitLimitMs({ hold }: LockFacts, found: Found): number {
 
 /** A stuck lock is critical unless it clears by itself before it does much harm. It then stays critical, so that its alert lasts as long as it does. */
 function rateStuck(facts: LockFacts, found: Found): Rating {
-  const { previous, waiting, hold } = facts;
+  const { previous, waiting, trace, hold } = facts;
   const isAbandoned = has(found, ...ABANDONED);
-  const patienceMs = isAbandoned && !waiting?.count ? CLEARS_LATE_MS : CLEARS_SOON_MS;
+  const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
   const clears = (isAbandoned || hold.renewals === 0) && measureTimeLeft(facts) <= patienceMs;
   const wasCritical = hold.wasCritical || (previous?.status === "stuck" && previous.issue?.severity === "critical");
   return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
@@ -425,10 +495,10 @@ function adviseOnMinority({ verdict, layout, nodes }: LockFacts): SafeAdvice | n
   );
 }
 
-function adviseOnUnidentified({ holder, hold }: LockFacts): SafeAdvice | null {
-  if (holder !== null || hold.renewals === 0) return null;
+function adviseOnUnidentified(facts: LockFacts): SafeAdvice | null {
+  if (facts.holder !== null || facts.hold.renewals === 0) return null;
   return investigate(
-    "An unidentified holder keeps renewing the lock, and may be a leader. Run Trace (admin role) to find its connection, then check whether that process is making progress.",
+    `An unidentified holder keeps renewing the lock, and may be a leader. Check whether it is making progress. ${describeSearch(facts)}`,
   );
 }
 

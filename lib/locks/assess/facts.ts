@@ -4,6 +4,7 @@ import type { Recognition } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
 import type { ResourceFacts } from "../holds/holds";
 import type { SeriesFacts } from "../holds/series";
+import type { Traced } from "../waits/traces";
 import type { Deadlock } from "../waits/wait-graph";
 
 /** Everything that is known about one lock at one moment. Times are monotonic milliseconds. */
@@ -38,6 +39,12 @@ export interface LockFacts {
   /** Clients that were seen to wait behind this holder. */
   readonly waiting: Waiting | null;
   readonly deadlock: Deadlock | null;
+  /** The latest trace of this hold. */
+  readonly trace: Traced | null;
+  /** See `AccessWatch`. */
+  readonly isAccessed: boolean;
+  /** See `ForcedTokens.hasReturned`. */
+  readonly hasReturned: boolean;
   /** Every key is one that a force-expire was meant to delete. */
   readonly isForceExpireUnfinished: boolean;
   readonly rule: Rule | null;

@@ -27,11 +27,17 @@ export function nameHolder({ holder }: LockFacts): string {
 }
 
 /** How to check on a holder, and what follows from the answer. */
-export function describeNextSteps({ holder, hold }: LockFacts): string {
+export function describeNextSteps(facts: LockFacts): string {
+  const { holder } = facts;
   if (holder?.client.status === "responsive") return "Its process is running, so look at its logs.";
-  if (holder !== null) return `Look at the logs of its process. ${IF_EXITED}`;
-  const trace = hold.renewals > 0 ? "with a Trace (admin role) that spans a renewal, or " : "";
-  return `Find its process ${trace}by searching your application's logs for the lock name or its job. ${IF_EXITED}`;
+  return `${holder === null ? describeSearch(facts) : "Look at the logs of its process."} ${IF_EXITED}`;
+}
+
+/** How to find the process of a holder that does not identify itself. */
+export function describeSearch({ hold, trace }: LockFacts): string {
+  if (trace?.clients?.some(({ role }) => role === "holder")) return "The last trace of the lock names its connection.";
+  const byTrace = hold.renewals > 0 ? "with a Trace (admin role) that spans a renewal, or " : "";
+  return `Find its process ${byTrace}by searching your application's logs for the lock name or its job.`;
 }
 
 export function hasLastingKey({ nodes }: LockFacts): boolean {

@@ -148,6 +148,7 @@ function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Caus
     kind,
     severity: group.severity,
     blocking: (kind === "stuck" && locks.every(({ status }) => status === "blocking")) || undefined,
+    suspect: (kind === "stuck" && locks.every(({ status }) => status === "suspect")) || undefined,
     since: grouping.toEpoch(group.since),
     waiting: sumWaiting(locks.map(grouping.countWaiting)),
     locks: locks.length,

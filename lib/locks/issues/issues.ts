@@ -59,9 +59,14 @@ export class Causes {
         toEpoch: (at) => toEpoch(at, context),
         adviseLock: (resource) => advise(...inspect(resource)),
         evidenceOf: (resource) => describeEvidence(...inspect(resource)),
-        countWaiting: ({ resource, waiting, fingerprint, states, client }) =>
+        countWaiting: ({ resource, waiting, fingerprint, firstSeenAt, states, client }) =>
           countWaiting(
-            { resource, waiting, holder: client && (context.clients?.findHolder(fingerprint, states) ?? null) },
+            {
+              resource,
+              waiting,
+              trace: store.traces.find(resource, fingerprint, firstSeenAt),
+              holder: client && (context.clients?.findHolder(fingerprint, states) ?? null),
+            },
             context,
           ),
       });

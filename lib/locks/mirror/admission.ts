@@ -41,8 +41,8 @@ interface AdmissionSetup extends AdmissionHints {
 export interface AdmissionHints {
   /** How a resource is listed now; undefined when it is not. */
   findCertainty?(resource: string): "confirmed" | "possible" | undefined;
-  /** Whether a client record of the engine names this token. */
-  isClientToken?(fingerprint: string): boolean;
+  /** Whether a client record of the engine or a trace shows that this token is a lock's. */
+  isLockToken?(resource: string, fingerprint: string): boolean;
   /** Whether the engine's client of this ID is known. */
   isClient?(clientId: string): boolean;
 }
@@ -160,10 +160,12 @@ export class Admission {
   }
 
   #isLock(resource: string, { content, fingerprint, clientTag }: StoredKey): boolean {
-    const { listsEverything, patterns, isClientToken, isClient } = this.#setup;
+    const { listsEverything, patterns, isLockToken, isClient } = this.#setup;
     if (listsEverything || patterns.isMarkedAs("locks", resource)) return true;
     if (clientTag && isClient?.(clientTag.clientId)) return true;
-    return confirmKey(resource, content) !== null || (fingerprint !== null && isClientToken?.(fingerprint) === true);
+    return (
+      confirmKey(resource, content) !== null || (fingerprint !== null && isLockToken?.(resource, fingerprint) === true)
+    );
   }
 
   #mayBeListed(resource: string, { content, remainingMs }: StoredKey): boolean {

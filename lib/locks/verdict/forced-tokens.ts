@@ -3,7 +3,7 @@ import type { AuditEntry } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { LockFacts } from "../assess/facts";
 import type { ViewContext } from "../context";
-import type { NodeKeyState } from "../mirror/key-state";
+import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../recent-map";
 import type { Claim } from "./claims";
 
@@ -22,26 +22,43 @@ const detailsSchema = z.object({
 /** With monotonic times. */
 type ForcedToken = z.infer<typeof detailsSchema> & { readonly at: number };
 
-/** Unique tokens that operators have force-expired, according to the audit log. Their keys can return with a node. */
+/** Unique tokens that operators have force-expired or revoked, according to the audit log. Their keys can return with a node, or by their holder. */
 export class ForcedTokens {
   /** Newest first. */
   readonly #tokens = new RecentMap<readonly ForcedToken[]>(RESOURCES_MAX);
+  readonly #revoked = new RecentMap<readonly ForcedToken[]>(RESOURCES_MAX);
 
-  /** @param epochOffsetMs see `ViewContext` @returns whether the entry is such a force-expire */
+  /** @param epochOffsetMs see `ViewContext` @returns whether the entry is such an action */
   note({ action, phase, target, at, details }: AuditEntry, epochOffsetMs: number): boolean {
-    if (action !== "lock.force_expired" || phase !== "outcome") return false;
+    if ((action !== "lock.force_expired" && action !== "lock.revoked") || phase !== "outcome") return false;
+    const known = action === "lock.revoked" ? this.#revoked : this.#tokens;
     const token = detailsSchema.safeParse(details).data;
-    if (!token?.nodes.some(({ result }) => result === "deleted")) return false;
+    if (!token?.nodes.some(isRemoved)) return false;
     const tokenExpiresAt = token.tokenExpiresAt === null ? null : token.tokenExpiresAt - epochOffsetMs;
-    const tokens = [{ ...token, tokenExpiresAt, at: at - epochOffsetMs }, ...(this.#tokens.get(target) ?? [])].sort(
+    const tokens = [{ ...token, tokenExpiresAt, at: at - epochOffsetMs }, ...(known.get(target) ?? [])].sort(
       (a, b) => b.at - a.at,
     );
-    this.#tokens.set(target, tokens.slice(0, TOKENS_PER_RESOURCE_MAX));
+    known.set(target, tokens.slice(0, TOKENS_PER_RESOURCE_MAX));
     return true;
   }
 
   has(resource: string, fingerprint: string): boolean {
     return this.#tokens.get(resource)?.some((token) => token.fingerprint === fingerprint) === true;
+  }
+
+  /** Whether the token was written again on a node from which it had been removed. A restored snapshot has the old expiry instead. */
+  hasReturned(resource: string, fingerprint: string | null, states: readonly NodeKeyState[]): boolean {
+    const [forced, revoked] = [this.#tokens.get(resource), this.#revoked.get(resource)];
+    if (forced === undefined && revoked === undefined) return false;
+    const [token] = [...(forced ?? []), ...(revoked ?? [])]
+      .filter((each) => each.fingerprint === fingerprint)
+      .sort((a, b) => b.at - a.at);
+    return states.some(({ node, key, silent }) => {
+      if (token === undefined || silent !== null || key?.fingerprint !== fingerprint || key.sentAt <= token.at)
+        return false;
+      const movedMs = Math.abs(earliestEnd(key) - (token.tokenExpiresAt ?? Number.POSITIVE_INFINITY));
+      return movedMs > EXPIRY_TOLERANCE_MS && token.nodes.some((each) => each.node === node && isRemoved(each));
+    });
   }
 
   /** A claim for each present token that was on several masters, counting those from which it was deleted. */
@@ -83,4 +100,8 @@ export class ForcedTokens {
       return result === "unreachable" || isRestored;
     });
   }
+}
+
+function isRemoved({ result }: ForcedToken["nodes"][number]): boolean {
+  return result === "deleted" || result === "revoked";
 }

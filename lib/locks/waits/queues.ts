@@ -1,10 +1,9 @@
 import type { Waiting } from "@/lib/contract";
 import type { LockRow } from "../list/row";
+import { Rotation } from "./rotation";
 
 /** A lock without known waiters is checked at most this often, and not before it is this old or has an issue. */
 const DISCOVER_EVERY_MS = 5000;
-/** Locks per rotation and poll. This bounds the load on Redis however many locks there are. */
-const BATCH_SIZE = 20;
 
 /** Waiters that were seen at every check of one hold. Times are monotonic milliseconds. */
 interface Queue extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
@@ -99,33 +98,4 @@ export class QueueWatch {
 
 function isSameHold(queue: Queue, lock: Pick<LockRow, "fingerprint" | "firstSeenAt">): boolean {
   return queue.fingerprint === lock.fingerprint && queue.firstSeenAt === lock.firstSeenAt;
-}
-
-/** Goes through the locks in batches. Rounds start at most every `everyMs`. */
-class Rotation {
-  readonly #everyMs: number;
-  #cursor: Iterator<LockRow> | null = null;
-  #left = 0;
-  #nextRoundAt = Number.NEGATIVE_INFINITY;
-
-  constructor(everyMs: number) {
-    this.#everyMs = everyMs;
-  }
-
-  take(rows: ReadonlyMap<string, LockRow>, now: number, matches: (row: LockRow) => boolean): LockRow[] {
-    if (this.#cursor === null && now >= this.#nextRoundAt) {
-      this.#cursor = rows.values();
-      // An iterator also visits later additions: without a count, a round might never end.
-      this.#left = rows.size;
-      this.#nextRoundAt = now + this.#everyMs;
-    }
-    const batch: LockRow[] = [];
-    while (this.#cursor !== null && batch.length < BATCH_SIZE) {
-      const next = this.#cursor.next();
-      this.#left -= 1;
-      if (next.done === true || this.#left < 0) this.#cursor = null;
-      else if (matches(next.value)) batch.push(next.value);
-    }
-    return batch;
-  }
 }

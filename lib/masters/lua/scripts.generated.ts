@@ -76,6 +76,14 @@ local function expiresAtOneOf(key, times)
 end
 return expiresAt(KEYS[1])`);
 
+export const READ_IDLE = script(`
+local call, keys, times = redis.call, KEYS, {}
+for index = 1, #keys do
+  times[2 * index - 1] = call('OBJECT', 'IDLETIME', keys[index]) or -1
+  times[2 * index] = call('PTTL', keys[index])
+end
+return times`);
+
 export const READ_TTLS = script(`
 local call, keys, ttls = redis.call, KEYS, {}
 for index = 1, #keys do ttls[index] = call('PTTL', keys[index]) end

@@ -1,114 +1,113 @@
-import type { Bytes } from "@/lib/masters/layouts";
-import { READ } from "../lua/scripts.generated";
+import type { Call } from "./calls";
+import type { KeyUse } from "./key-uses";
+
+/** How often something happened, and between which monotonic times. */
+export interface Span {
+  readonly count: number;
+  readonly from: number;
+  readonly until: number;
+}
 
 export interface KeyUser {
   readonly address: string;
   readonly role: "holder" | "waiter" | "other";
   readonly commands: number;
+  /** Its attempts that were refused, as far as that can be inferred. */
+  readonly refused: Span;
 }
 
 interface Activity {
   commands: number;
-  hasTriedToAcquire: boolean;
+  attempts: Span;
+  /** The attempts at a time when the traffic shows that the key existed. */
+  refusals: Span;
+  hasTaken: boolean;
   hasSetTtl: boolean;
-  /** Arguments that may be tokens. The byte limit of the trace bounds them. */
-  readonly tokens: Set<string>;
+  /** The latest arguments that may be tokens, and whether each was sent to acquire the lock. */
+  readonly tokens: Map<string, boolean>;
 }
 
 const CLIENTS_MAX = 1000;
+const TOKENS_MAX = 32;
 const ROLE_ORDER = ["holder", "waiter", "other"];
-const HEADER = /^\+[\d.]+ \[(\d+) (.{1,200}?)\] (?=")/;
-const QUOTED = /"([^"\\]*(?:\\.[^"\\]*)*)"/g;
-const NUMBER = /^-?[\d.]{1,16}$/;
-const ESCAPES: Readonly<Record<string, string>> = {
-  "\\": "\\\\",
-  '"': '\\"',
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-  "\x07": "\\a",
-  "\b": "\\b",
-};
+const NEVER: Span = { count: 0, from: Number.POSITIVE_INFINITY, until: Number.NEGATIVE_INFINITY };
 
-/** Bytes as MONITOR prints them. Keys and tokens are compared in this form. */
-function escapeBytes(bytes: Bytes): string {
-  return bytes.replace(/[^ -~]|["\\]/g, (byte) => ESCAPES[byte] ?? `\\x${Buffer.from(byte, "latin1").toString("hex")}`);
+export function joinSpans(spans: readonly Span[]): Span {
+  return spans.reduce(
+    (a, b) => ({ count: a.count + b.count, from: Math.min(a.from, b.from), until: Math.max(a.until, b.until) }),
+    NEVER,
+  );
 }
 
-/** Excludes TTLs, counters and constants such as `1` or `locked`, which every client sends. */
-export function mayBeToken(word: string): boolean {
-  return word.length >= 8 && !NUMBER.test(word) && !/^([a-z_-]{1,15}|[A-Z_-]{1,15})$/.test(word);
-}
-
-function countKeys(command: string, args: readonly string[]): number {
-  if (/^(del|unlink|exists|mget|watch|touch)$/.test(command)) return args.length;
-  return /^(echo|ping|s?publish|[ps]?(un)?subscribe)$/.test(command) ? 0 : 1;
-}
-
-/** Counts the MONITOR lines that use one key, by connection, and infers each connection's role from its arguments. */
+/** Counts the uses of one key by connection, and infers each connection's role. Tokens are as MONITOR prints them. */
 export class KeyTraffic {
-  readonly #key: string;
-  readonly #database: number;
-  readonly #initialTokens: readonly string[];
-  readonly #clients = new Map<string, Activity>();
   /** More connections used the key than are listed. */
   isTruncated = false;
+  /** It is incremented, so it is no lock. */
+  isCounter = false;
+  attempts = 0;
+  readonly #initialTokens: readonly string[] | null;
+  readonly #clients = new Map<string, Activity>();
+  #hasChangedHands = false;
+  #heldUntil = Number.NEGATIVE_INFINITY;
 
-  /** @param tokens those in the key when the trace starts */
-  constructor(key: Bytes, database: number, tokens: readonly Bytes[]) {
-    this.#key = escapeBytes(key);
-    this.#database = database;
-    this.#initialTokens = tokens.map(escapeBytes);
+  /** @param initialTokens those in the key when the trace starts; null if it was not read */
+  constructor(initialTokens: readonly string[] | null = null) {
+    this.#initialTokens = initialTokens;
   }
 
-  add(line: string): void {
-    if (!line.includes(this.#key)) return;
-    const [header = "", database, address = ""] = HEADER.exec(line) ?? [];
-    // Commands inside a script have no address.
-    if (Number(database) !== this.#database || address === "lua") return;
-    const [name = "", ...args] = Array.from(line.slice(header.length).matchAll(QUOTED), ([, word = ""]) => word);
-    const command = name.toLowerCase();
-    const isScript = /^(eval|evalsha|fcall)(_ro)?$/.test(command);
-    // A console reads the key after every change.
-    if (isScript && args[0] === READ.sha) return;
-    const keysEnd = isScript ? 2 + Number(args[1]) : countKeys(command, args);
-    if (!args.slice(isScript ? 2 : 0, keysEnd).includes(this.#key)) return;
-    this.#count(address, isScript ? "script" : command, args.slice(keysEnd));
-  }
-
-  #count(address: string, command: string, values: readonly string[]): void {
-    const tokens = values.filter(mayBeToken);
-    const hasInitialToken = tokens.some((token) => this.#initialTokens.includes(token));
-    const isSetNx = command === "setnx" || (command === "set" && values.slice(1).some((word) => /^nx$/i.test(word)));
-    let client = this.#clients.get(address);
-    if (client === undefined) {
-      // Half of the places are reserved, so that a crowd of waiters cannot hide the holder.
-      if (this.#clients.size >= (hasInitialToken ? 2 * CLIENTS_MAX : CLIENTS_MAX)) {
-        this.isTruncated = true;
-        return;
-      }
-      client = { commands: 0, hasTriedToAcquire: false, hasSetTtl: false, tokens: new Set() };
-      this.#clients.set(address, client);
-    }
+  add({ address, at }: Call, { kind, tokens, ttlMs }: KeyUse): void {
+    const isRefused = kind === "refusal" || (kind === "try" && at < this.#heldUntil);
+    this.isCounter ||= kind === "count";
+    this.#hasChangedHands ||= kind === "deletion" || kind === "take";
+    if (kind === "deletion") this.#heldUntil = at;
+    else if (kind === "take" || kind === "renewal" || (kind === "try" && !isRefused)) this.#heldUntil = at + ttlMs;
+    const isAttempt = kind === "try" || kind === "refusal";
+    if (isAttempt) this.attempts += 1;
+    // Half of the places are reserved, so that a crowd of waiters cannot hide the holder.
+    const client = this.#findClient(address, kind === "renewal" ? 2 * CLIENTS_MAX : CLIENTS_MAX);
+    if (client === undefined) return;
+    const now = { count: 1, from: at, until: at };
     client.commands += 1;
-    const hasOtherToken = command === "script" && tokens.length > 0 && !hasInitialToken;
-    client.hasTriedToAcquire ||= isSetNx || (hasOtherToken && values.some((word) => NUMBER.test(word)));
-    client.hasSetTtl ||= /^p?expire(at)?$/.test(command);
-    // SET NX with the value that the key already has shows a constant value, not ownership.
-    if (!(isSetNx && hasInitialToken)) for (const token of tokens) client.tokens.add(token);
+    if (isAttempt) client.attempts = joinSpans([client.attempts, now]);
+    if (isRefused) client.refusals = joinSpans([client.refusals, now]);
+    client.hasTaken ||= kind === "take";
+    client.hasSetTtl ||= kind === "renewal";
+    for (const token of tokens) {
+      // A try with the value that the key already has shows a constant value, not ownership.
+      if (kind === "try" && this.#initialTokens?.includes(token)) continue;
+      client.tokens.set(token, kind === "try" || client.tokens.get(token) === true);
+      if (client.tokens.size > TOKENS_MAX) client.tokens.delete(client.tokens.keys().next().value ?? "");
+    }
   }
 
-  /** @param tokens those in the key when the trace ends; null if the key is gone */
-  list(tokens: readonly Bytes[] | null): KeyUser[] {
-    const current = tokens?.map(escapeBytes);
-    const isSameHolder = current?.join() === this.#initialTokens.join();
-    const inferRole = (client: Activity): KeyUser["role"] => {
-      if (current?.some((token) => client.tokens.has(token))) return "holder";
-      if (client.hasTriedToAcquire) return "waiter";
-      return client.hasSetTtl && isSameHolder ? "holder" : "other";
-    };
-    return [...this.#clients]
-      .map(([address, client]) => ({ address, role: inferRole(client), commands: client.commands }))
-      .sort((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) || b.commands - a.commands);
+  /** Whether one holder had the key throughout. @param tokens those in the key when the trace ends; null if the key is gone */
+  hasSameHolder(tokens: readonly string[] | null): boolean {
+    if (tokens === null || this.#hasChangedHands) return false;
+    if (this.#initialTokens !== null) return tokens.join() === this.#initialTokens.join();
+    return ![...this.#clients.values()].some((client) => tokens.some((token) => client.tokens.get(token) === true));
+  }
+
+  /** Holders first, then waiters. @param tokens see `hasSameHolder` */
+  list(tokens: readonly string[] | null): KeyUser[] {
+    const isSameHolder = this.hasSameHolder(tokens);
+    const users = [...this.#clients].map(([address, client]): KeyUser => {
+      const hasToken = tokens?.some((token) => client.tokens.has(token)) === true;
+      const hasTried = client.attempts.count > 0 || client.hasTaken;
+      const role = hasToken ? "holder" : hasTried ? "waiter" : client.hasSetTtl && isSameHolder ? "holder" : "other";
+      // Without a token, a key that expired and was taken again looks unchanged.
+      const refused = !isSameHolder || tokens?.length === 0 ? client.refusals : hasToken ? NEVER : client.attempts;
+      return { address, role, commands: client.commands, refused };
+    });
+    return users.sort((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) || b.commands - a.commands);
+  }
+
+  #findClient(address: string, max: number): Activity | undefined {
+    if (!this.#clients.has(address) && this.#clients.size < max) {
+      const client = { commands: 0, attempts: NEVER, refusals: NEVER, hasTaken: false, hasSetTtl: false };
+      this.#clients.set(address, { ...client, tokens: new Map() });
+    }
+    this.isTruncated ||= !this.#clients.has(address);
+    return this.#clients.get(address);
   }
 }

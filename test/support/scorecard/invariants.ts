@@ -54,8 +54,8 @@ function* compareWithIssues(detail: Detail, issues: readonly Issue[]): Generator
   if (issue.kind === "expiring" || issue.kind === "crash_loop") return;
   const needsStatus = Object.values(ISSUE_KINDS).some((each) => each?.includes(issue.kind));
   if (!kinds && (needsStatus || status === "free")) yield `its issue is ${issue.kind}, but its status is ${status}`;
-  if (status === "blocking" && issue.locks === 1 && issue.severity !== "warning")
-    yield `status is blocking, but its issue is ${issue.severity}`;
+  if ((status === "blocking" || status === "suspect") && issue.locks === 1 && issue.severity !== "warning")
+    yield `status is ${status}, but its issue is ${issue.severity}`;
   if (issue.counts[verdict] === 0) yield `its issue counts no ${verdict} lock`;
   const isAdvisedLock = issue.locks === 1 || (issue.kind === "deadlock" && issue.items[0]?.resource === resource);
   if (isAdvisedLock && issue.advice?.action !== advice.action)

@@ -5,6 +5,7 @@ import type {
   ChangeFeed,
   ChangeListener,
   ClientAccess,
+  IdleTime,
   KeyReading,
   Master,
   ReadAnswer,
@@ -54,6 +55,8 @@ export class SimulatedMaster implements Master {
   isWritable = true;
   readonly #setup: MasterSetup;
   readonly #keys = new Map<string, Key>();
+  /** When an application last used each key. The console's reads do not count, as on Redis 7.2 and later. */
+  readonly #usedAt = new Map<string, number>();
   readonly #feeds = new Set<Feed>();
   readonly #listeners = new Set<() => void>();
   #starts = 1;
@@ -103,7 +106,12 @@ export class SimulatedMaster implements Master {
     this.#keys.get(key)?.cancelExpiry?.();
     const cancelExpiry = Number.isFinite(ttlMs) ? this.#setup.clock.schedule(ttlMs, () => this.#remove(key)) : null;
     this.#keys.set(key, { value, expiresAt: this.#now + ttlMs, cancelExpiry });
+    this.touch(key);
     this.#notify(key);
+  }
+
+  touch(key: string): void {
+    this.#usedAt.set(key, this.#now);
   }
 
   delete(key: string): void {
@@ -213,6 +221,15 @@ export class SimulatedMaster implements Master {
     const queue = this.getSortedSet(source.key);
     const entries = [...queue.keys()].map((entry) => Buffer.from(entry));
     return { kind: "waiters", count: queue.size, entries, scores: [...queue.values()] };
+  }
+
+  async readIdle(resources: readonly string[]): Promise<readonly (IdleTime | null)[] | null> {
+    if (!this.receive()) return null;
+    return resources.map((resource) => {
+      const { type, remainingMs } = this.#read(resource);
+      const seconds = Math.floor(this.#now / 1000) - Math.floor((this.#usedAt.get(resource) ?? 0) / 1000);
+      return type === "none" ? null : { idleMs: 1000 * seconds, remainingMs, readMsAgo: Number.POSITIVE_INFINITY };
+    });
   }
 
   async close(): Promise<void> {}

@@ -39,9 +39,10 @@ export class Simulation {
   readonly #storedHolds = new Map<string, HoldRecord>();
   readonly #random: SeededRandom;
   readonly #workers: Worker[] = [];
-  readonly #forceExpires: AuditEntry[] = [];
+  readonly #actions: AuditEntry[] = [];
   #inventory: Inventory | null = null;
   #wallClockStepMs = 0;
+  #tracedWaitMs = 0;
 
   constructor(setup: SimulationSetup) {
     this.#setup = setup;
@@ -80,7 +81,7 @@ export class Simulation {
       ownedByConsole: () => null,
     });
     this.#inventory = inventory;
-    for (const entry of this.#forceExpires) inventory.noteForceExpire(entry);
+    for (const entry of this.#actions) inventory.noteEarlierAction(entry);
     inventory.restoreHolds([...this.#storedHolds.values()].sort((a, b) => a.startedAt - b.startedAt));
     await this.clock.until(inventory.start());
     return inventory;
@@ -151,16 +152,41 @@ export class Simulation {
     const token = this.#findToken(resource);
     if (token === null) return;
     const value = revokedValue(this.#randomHex(40));
+    const ttls = this.#findKeys(resource, token).map((master) => master.remainingMs(resource));
+    const tokenExpiresAt = this.#wallClock() + Math.max(...ttls);
     const replace = (master: SimulatedMaster) => master.set(resource, value, master.remainingMs(resource));
     const nodes = this.#changeKeys(resource, token, "revoked", replace);
-    const details = { fingerprint: fingerprintOf(token), replacement: fingerprintOf(value), nodes };
+    const details = { fingerprint: fingerprintOf(token), replacement: fingerprintOf(value), nodes, tokenExpiresAt };
     this.#record("lock.revoked", resource, "revoked", details);
+  };
+
+  /** A client without a queue retries `SET NX` three times a second. */
+  readonly retryUnseen = (resource: string, until = Number.POSITIVE_INFINITY): void => {
+    for (const master of this.masters) master.touch(resource);
+    if (this.now < until) this.clock.schedule(300, () => this.retryUnseen(resource, until));
+  };
+
+  /** Records a trace of five seconds, throughout which these connections were refused. */
+  readonly trace = (resource: string, waiters: number): void => {
+    const fingerprint = fingerprintOf(this.#findToken(resource) ?? "");
+    const isBlocking = waiters > 0;
+    this.#tracedWaitMs = 4800;
+    const finding = {
+      resource,
+      fingerprint,
+      isUnique: true,
+      waiters,
+      waitedMs: this.#tracedWaitMs,
+      isBlocking,
+      confirms: isBlocking,
+    };
+    this.#record("lock.traced", resource, "traced", { durationMs: 5000, findings: [finding] });
   };
 
   /** How long the longest current wait for a lock has lasted, milliseconds. */
   longestWaitMs(resource: string): number {
     const now = this.clock.now();
-    return Math.max(0, ...this.#workers.map((worker) => now - (worker.waitingSince(resource) ?? now)));
+    return Math.max(this.#tracedWaitMs, ...this.#workers.map((worker) => now - (worker.waitingSince(resource) ?? now)));
   }
 
   #wallClock(): number {
@@ -211,7 +237,7 @@ export class Simulation {
     const id = this.#randomHex(16);
     const author = { id, correlationId: id, actor: "operator", reason: "simulated", phase: "outcome" } as const;
     const entry = { ...author, at: this.#wallClock(), action, target, outcome, details };
-    if (action === "lock.force_expired") this.#forceExpires.push(entry);
+    this.#actions.push(entry);
     const inventory = this.#inventory;
     void inventory?.refresh([target]).then(() => inventory.noteAction(entry));
   }

@@ -36,6 +36,8 @@ export interface LockOptions {
   readonly repeats?: boolean;
   /** Sets the remaining TTL to this instead of deleting the key, as ShedLock does. */
   readonly releasesToTtl?: number;
+  /** Renews with SET, whatever the key has, as RedLock.net does. */
+  readonly rewrites?: boolean;
   readonly intent?: "leader" | "expire";
   /** Without it, the holder cannot be asked. */
   readonly onReleaseRequest?: "release" | "ignore";
@@ -231,7 +233,7 @@ export class Worker {
 
   /** A renewal without a quorum still extends the keys that it reaches, and is the last one. */
   #renew(hold: Call): void {
-    const masters = this.#findKeys(hold);
+    const masters = hold.options.rewrites ? this.#writable : this.#findKeys(hold);
     this.#cover(hold.options);
     for (const master of masters) master.set(hold.resource, hold.token, 1000 * hold.options.ttl);
     if (this.#isQuorum(masters)) this.#schedule(hold, hold.options.renewEvery, () => this.#renew(hold));

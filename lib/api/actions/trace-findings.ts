@@ -1,0 +1,42 @@
+// What follows from the traffic of a key. MONITOR shows no replies, so a refusal is always inferred.
+
+import type { LockState, TraceFinding } from "@/lib/contract";
+import { asSighting, joinSpans, type Span, type TracedKey } from "@/lib/masters";
+import { classifyValue, hasDataWord, type Layouts } from "@/lib/masters/layouts";
+
+/** Attempts run through a trace if there are this many, from its first third to its last. A shorter trace shows only a burst. */
+const ATTEMPTS_MIN = 3;
+const DURATION_MS_MIN = 900;
+/** Such keys refuse a second writer on purpose, and may hold the ID of a request. */
+const WRITTEN_ONCE = /idem|dedup|uniq|seen|processed|once|throttl|limit|cooldown|debounce/i;
+
+export function countRefused({ clients }: TracedKey): number {
+  return joinSpans(clients.map(({ refused }) => refused)).count;
+}
+
+/** Whether a client can have been refused this key. Scripts also look at settings and queues without writing them. */
+export function mayRefuse({ reading, field }: TracedKey, layouts: Layouts): boolean {
+  if (reading === null || field !== null || reading.type === "string" || reading.type === "none") return true;
+  return layouts.identify(asSighting(reading)) !== null;
+}
+
+/** Null unless one holder had the key throughout. @param lock as read after the trace */
+export function toFinding(
+  { resource, field, reading, hasSameHolder, clients }: TracedKey,
+  lock: LockState | undefined,
+  durationMs: number,
+): TraceFinding | null {
+  const fingerprint = lock?.holder?.fingerprint;
+  if (fingerprint === undefined || field !== null || !hasSameHolder) return null;
+  const isThroughout = ({ count, from, until }: Span): boolean =>
+    durationMs >= DURATION_MS_MIN && count >= ATTEMPTS_MIN && from <= durationMs / 3 && until >= (2 * durationMs) / 3;
+  const refusals = clients.map(({ refused }) => refused).filter(({ count }) => count > 0);
+  const isUnique = classifyValue(reading?.value ?? null, lock?.layout?.id) === "token";
+  return {
+    ...{ resource, fingerprint, isUnique },
+    waiters: refusals.length,
+    waitedMs: Math.round(Math.max(0, ...refusals.map(({ from, until }) => until - from))),
+    isBlocking: isThroughout(joinSpans(refusals)),
+    confirms: isUnique && refusals.some(isThroughout) && !hasDataWord(resource) && !WRITTEN_ONCE.test(resource),
+  };
+}

@@ -1,0 +1,33 @@
+import type { LockRow } from "../list/row";
+
+/** Locks per rotation and poll. This bounds the load on Redis however many locks there are. */
+const BATCH_SIZE = 20;
+
+/** Goes through the locks in batches. Rounds start at most every `everyMs`. */
+export class Rotation {
+  readonly #everyMs: number;
+  #cursor: Iterator<LockRow> | null = null;
+  #left = 0;
+  #nextRoundAt = Number.NEGATIVE_INFINITY;
+
+  constructor(everyMs: number) {
+    this.#everyMs = everyMs;
+  }
+
+  take(rows: ReadonlyMap<string, LockRow>, now: number, matches: (row: LockRow) => boolean): LockRow[] {
+    if (this.#cursor === null && now >= this.#nextRoundAt) {
+      this.#cursor = rows.values();
+      // An iterator also visits later additions: without a count, a round might never end.
+      this.#left = rows.size;
+      this.#nextRoundAt = now + this.#everyMs;
+    }
+    const batch: LockRow[] = [];
+    while (this.#cursor !== null && batch.length < BATCH_SIZE) {
+      const next = this.#cursor.next();
+      this.#left -= 1;
+      if (next.done === true || this.#left < 0) this.#cursor = null;
+      else if (matches(next.value)) batch.push(next.value);
+    }
+    return batch;
+  }
+}

@@ -1,0 +1,62 @@
+import { type Connection, keyArgument, runScript, withinLimit } from "@/lib/engine/redis/node-api";
+import { READ_IDLE } from "../lua/scripts.generated";
+import type { IdleTime, ReadAnswer, ScanAnswer } from "../master";
+
+/** An LFU policy or a missing permission rarely changes, and each refusal is an entry in the server's ACL log. */
+const AGAIN_MS = 10 * 60_000;
+
+interface IdleSource {
+  readonly send: Connection["send"];
+  readonly limitMs: number;
+  /** One script cannot take keys of several hash slots. */
+  readonly isCluster: boolean;
+  /** The reads of a console reset the idle time. */
+  readonly doReadsTouch: boolean;
+}
+
+/** Reads the idle times of keys, and knows how far the reads of consoles explain them. */
+export class IdleTimes {
+  /** When the keys of the last call were last read, monotonic milliseconds. */
+  #readAt = new Map<string, number>();
+  #refusedAt = Number.NEGATIVE_INFINITY;
+
+  noteRead<Answer extends ReadAnswer | ScanAnswer>(answer: Answer): Answer {
+    if (this.#readAt.size > 0 && "readings" in answer)
+      for (const { resource } of answer.readings)
+        if (this.#readAt.has(resource)) this.#readAt.set(resource, performance.now());
+    return answer;
+  }
+
+  /** See `Master.readIdle`. */
+  async read(resources: readonly string[], source: IdleSource): Promise<readonly (IdleTime | null)[] | null> {
+    const { send, limitMs, isCluster, doReadsTouch } = source;
+    const sentAt = performance.now();
+    if (sentAt - this.#refusedAt < AGAIN_MS) return null;
+    this.#readAt = new Map(resources.map((resource) => [resource, this.#readAt.get(resource) ?? sentAt]));
+    const batches = isCluster ? resources.map((resource) => [resource]) : [resources];
+    const [replies, hasOtherReader] = await Promise.all([
+      Promise.all(
+        batches.map((keys) =>
+          withinLimit(runScript(send, READ_IDLE, { keys: keys.map(keyArgument), args: [] }), limitMs),
+        ),
+      ),
+      doReadsTouch && mayHaveOtherConsole(source),
+    ]);
+    if (replies.every(({ kind }) => kind === "error")) this.#refusedAt = sentAt;
+    const times = replies.flatMap((reply) =>
+      reply.kind === "answer" && Array.isArray(reply.value) ? reply.value : [],
+    );
+    if (hasOtherReader || times.length !== 2 * resources.length) return null;
+    return resources.map((resource, index) => {
+      const [seconds, pttl] = [Number(times[2 * index]), Number(times[2 * index + 1])];
+      const readMsAgo = doReadsTouch ? sentAt - (this.#readAt.get(resource) ?? sentAt) : Number.POSITIVE_INFINITY;
+      return seconds < 0 ? null : { idleMs: 1000 * seconds, remainingMs: pttl < 0 ? null : pttl, readMsAgo };
+    });
+  }
+}
+
+/** Each console has one connection with tracking. */
+async function mayHaveOtherConsole({ send, limitMs }: IdleSource): Promise<boolean> {
+  const reply = await withinLimit(send("INFO", "clients"), limitMs);
+  return reply.kind !== "answer" || Number(/^tracking_clients:(\d+)/m.exec(String(reply.value))?.[1] ?? 0) > 1;
+}

@@ -1,0 +1,77 @@
+import type { Bytes } from "@/lib/masters/layouts";
+
+export interface Command {
+  /** In lower case. */
+  readonly name: string;
+  /** As MONITOR prints them: see `escapeBytes`. */
+  readonly args: readonly string[];
+}
+
+/** One command of one connection. */
+export interface Call extends Command {
+  readonly address: string;
+  /** Monotonic milliseconds. */
+  readonly at: number;
+  /** What it ran, if it is a script. */
+  readonly inner: Command[];
+}
+
+const HEADER = /^\+[\d.]+ \[(\d+) (.{1,200}?)\] (?=")/;
+const QUOTED = /"([^"\\]*(?:\\.[^"\\]*)*)"/g;
+const INNER_MAX = 1000;
+const ESCAPES: Readonly<Record<string, string>> = {
+  "\\": "\\\\",
+  '"': '\\"',
+  "\n": "\\n",
+  "\r": "\\r",
+  "\t": "\\t",
+  "\x07": "\\a",
+  "\b": "\\b",
+};
+const UNESCAPES = new Map(Object.entries(ESCAPES).map(([byte, escaped]) => [escaped, byte]));
+
+/** Bytes as MONITOR prints them. Keys and tokens are compared in this form. */
+export function escapeBytes(bytes: Bytes): string {
+  return bytes.replace(/[^ -~]|["\\]/g, (byte) => ESCAPES[byte] ?? `\\x${Buffer.from(byte, "latin1").toString("hex")}`);
+}
+
+export function unescapeBytes(printed: string): Bytes {
+  return printed.replace(
+    /\\(?:x([0-9a-f]{2})|.)/g,
+    (escaped, hex: string) => UNESCAPES.get(escaped) ?? String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+}
+
+export function isScript({ name }: Command): boolean {
+  return /^(eval|evalsha|fcall)(_ro)?$/.test(name);
+}
+
+/** Turns the lines of one MONITOR into calls. The commands of a script have no address, and follow the line that called it. */
+export class CallReader {
+  readonly #database: number;
+  readonly #onCall: (call: Call) => void;
+  #script: Call | null = null;
+
+  constructor(database: number, onCall: (call: Call) => void) {
+    this.#database = database;
+    this.#onCall = onCall;
+  }
+
+  add(line: string, at: number): void {
+    const [header = "", database, address = ""] = HEADER.exec(line) ?? [];
+    if (address !== "lua") this.end();
+    if (Number(database) !== this.#database) return;
+    const [name = "", ...args] = Array.from(line.slice(header.length).matchAll(QUOTED), ([, word = ""]) => word);
+    const command = { name: name.toLowerCase(), args };
+    if (address === "lua") {
+      if (this.#script !== null && this.#script.inner.length < INNER_MAX) this.#script.inner.push(command);
+    } else if (isScript(command)) this.#script = { ...command, address, at, inner: [] };
+    else this.#onCall({ ...command, address, at, inner: [] });
+  }
+
+  /** The last script has no more commands. */
+  end(): void {
+    if (this.#script !== null) this.#onCall(this.#script);
+    this.#script = null;
+  }
+}
