@@ -5,6 +5,7 @@ import { type Detail, type Issue, isAboutNodes, type Lock, type Pages } from "./
 const ISSUE_KINDS: Partial<Record<string, readonly Issue["kind"][]>> = {
   stuck: ["stuck", "client", "deadlock", "crash_loop"],
   blocking: ["stuck", "crash_loop"],
+  suspect: ["stuck", "crash_loop"],
   no_expiry: ["no_expiry"],
 };
 
