@@ -1,4 +1,4 @@
-import { type AuditEntry, readableKey } from "@/lib/contract";
+import { ALL_KEYS, type AuditEntry, readableKey } from "@/lib/contract";
 
 interface ActionWords {
   readonly label: string;
@@ -70,6 +70,7 @@ export function describeAction({ action, outcome }: Pick<AuditEntry, "action" | 
 
 /** What an action was done to: "Node e", "orders:1", or "orders:1 and 2 more". @param resources their number */
 export function describeTarget(action: string, target: string, resources: number): string {
+  if (action === "lock.traced" && target === ALL_KEYS) return "All keys";
   const name = action.startsWith("node.") ? `Node ${target}` : readableKey(target);
   return resources > 1 ? `${name} and ${(resources - 1).toLocaleString("en-US")} more` : name;
 }

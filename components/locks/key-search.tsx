@@ -7,6 +7,7 @@ import { Link } from "../ui/link";
 import { closeOverlay } from "../ui/overlay";
 import { Paged } from "../ui/paged";
 import { Problem } from "../ui/states";
+import { RefusedKeysButton } from "./trace/refused-keys";
 
 type Props = { readonly text: string; readonly autoStart?: boolean };
 
@@ -37,12 +38,13 @@ function Search({ text, autoStart = false }: Props) {
     <section aria-label="Key search" className="wrap-anywhere grid grid-cols-[minmax(0,1fr)] gap-3 p-4 text-left">
       <p>
         The key may have a prefix or be in another database. Scan all key names for <code>{readableKey(text)}</code>. No
-        values are read.
+        values are read. If a client is blocked right now, a trace can find the key that it is refused.
       </p>
       <div className="flex flex-wrap items-center gap-3">
         <Button disabledReason={forbidden} onClick={isRunning ? cancel : start}>
           {isRunning ? "Cancel scan" : startLabel}
         </Button>
+        <RefusedKeysButton />
         {isRunning && <progress aria-label="Scan progress" value={result?.progress ?? undefined} />}
         <p aria-live="polite">{describeResult(result, isRunning)}</p>
       </div>

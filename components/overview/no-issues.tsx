@@ -2,6 +2,7 @@ import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Cluster, countOf } from "@/lib/contract";
 import { useIncidents } from "@/lib/web";
+import { RefusedKeysButton } from "../locks/trace/refused-keys";
 import { ClockTime } from "../ui/clock-time";
 import { assessAllClear } from "./all-clear";
 
@@ -26,6 +27,7 @@ export function NoIssues({ cluster, confirmed, possible }: Props): ReactNode {
           Last possible overlap: <ClockTime at={latest.at} />
         </p>
       )}
+      {!cluster.demonstration.available && <RefusedKeysButton size="small" />}
     </section>
   );
 }

@@ -1,6 +1,6 @@
 import { BookmarkCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Rule, readableKey } from "@/lib/contract";
+import { escapeGlob, type LockDetail, type Rule, readableKey, seenForMs } from "@/lib/contract";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
@@ -51,6 +51,21 @@ export function IntentButton({ intent, pattern, lock }: IntentProps): ReactNode 
     >
       <BookmarkCheck aria-hidden className="size-4" />
       {INTENTS[intent].label}
+    </Button>
+  );
+}
+
+/** Answers a warning with an expected hold time. A longer hold then alerts, so the proposed time is shown before it is saved. */
+export function HoldTimeButton({ lock }: { readonly lock: LockDetail }): ReactNode {
+  const blocked = useBlockedReason(lock.resource, "admin");
+  const leftMs = lock.renewals === 0 ? (lock.freeFromMs ?? 0) : 0;
+  const expectedHoldMs = 60_000 * Math.ceil(Math.max(2 * seenForMs(lock), seenForMs(lock) + leftMs, 1) / 60_000);
+  const { runbookUrl = null, intent } = lock.rule ?? {};
+  const draft = { pattern: escapeGlob(lock.resource), kind: "locks", expectedHoldMs, runbookUrl, intent } as const;
+  return (
+    <Button disabledReason={blocked} onClick={() => openOverlay(<RuleDialog draft={draft} />)}>
+      <BookmarkCheck aria-hidden className="size-4" />
+      Normal up to…
     </Button>
   );
 }

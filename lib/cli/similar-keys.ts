@@ -97,6 +97,11 @@ export async function noteSimilarKeys(
 export function offerKeySearch(search: string, output: Output, values: Arguments["values"]): void {
   const name = nameInSearch(search);
   if (name !== "") output.note(`To scan all key names, in other databases too, run: ${formatFind(name, values)}`);
+  output.note(offerTrace(values));
+}
+
+export function offerTrace({ cluster }: Arguments["values"]): string {
+  return `To see which keys clients are refused right now, run: ${formatCommand(getCliProgram(), ["trace"], typeof cluster === "string" ? cluster : null)}`;
 }
 
 function formatFind(text: string, { cluster }: Arguments["values"]): string {

@@ -29,6 +29,7 @@ export function LockHolder({ lock }: Props): ReactNode {
   const owned = revoked ? null : ownedByConsole;
   const identity = client && <ClientIdentity client={client} />;
   const name = getHolderLabel(lock);
+  const traced = lock.trace?.clients?.filter(({ role }) => role === "holder").slice(0, 3) ?? [];
   const nobody = revoked
     ? "Revoked"
     : verdict === "leftover" || verdict === "split"
@@ -70,6 +71,12 @@ export function LockHolder({ lock }: Props): ReactNode {
             <>
               <code>{holder.fingerprint}</code>
               <CopyButton text={holder.fingerprint} what="holder ID" />
+            </>
+          ),
+          Connection: traced.length > 0 && lock.trace && (
+            <>
+              <code>{traced.map(({ address, name }) => (name ? `${address} (${name})` : address)).join(", ")}</code>,
+              traced at <ClockTime at={lock.trace.at} />
             </>
           ),
           "From token": !revoked && holder?.label !== name && holder?.label,

@@ -5,7 +5,7 @@ import { Button } from "../../ui/button";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
 import { listQuickActions, type QuickAction } from "../quick-actions";
-import { TraceButton } from "../trace";
+import { TraceButton } from "../trace/lock-trace";
 import { useBlockedReason } from "../use-blocked-reason";
 
 /** The actions that are possible in the lock's state. The tray has those for locks held by this tab. */

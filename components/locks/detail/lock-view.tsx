@@ -11,6 +11,7 @@ import { Loaded } from "../../ui/states";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
 import { LockPips } from "../pips";
+import { LastTrace } from "../trace/lock-trace";
 import { arithmeticOf, isPossibleLock, meaningOf } from "../verdicts";
 import { BlockingTree } from "./blocking-tree";
 import { LockHolder, OldHolderWarning } from "./holder-facts";
@@ -130,6 +131,7 @@ function Details({ lock, heading: Heading }: DetailsProps): ReactNode {
       {!isFree && renderSection("Holder", <LockHolder lock={lock} />, "basis-80")}
       {(!isFree || (waiters.count ?? 0) > 0) &&
         renderSection("Waiters", <LockWaiters waiters={waiters} takenAt={takenAt} />, "basis-80")}
+      {lock.trace != null && renderSection("Last trace", <LastTrace trace={lock.trace} />)}
       {blocking != null &&
         blocking.locks.length > 1 &&
         renderSection("Blocking tree", <BlockingTree blocking={blocking} takenAt={takenAt} />)}

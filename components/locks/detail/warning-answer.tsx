@@ -2,18 +2,26 @@ import type { ReactNode } from "react";
 import { escapeGlob, type LockDetail } from "@/lib/contract";
 import { useCauses } from "@/lib/web";
 import { getSeriesPattern } from "../../overview/cause-words";
-import { IntentButton } from "../../rules/rule-buttons";
+import { HoldTimeButton, IntentButton } from "../../rules/rule-buttons";
 import { mayExpireOnPurpose, toRulePattern } from "../../rules/rule-form";
 
 type Props = { readonly lock: LockDetail };
 
-/** Offers the intent that would explain the lock's issue. */
+const MAY_BE_NORMAL: readonly string[] = ["queue_stalled", "clients_refused", "accessed", "renewed_long"];
+
+/** Offers the rule that would explain the lock's issue. */
 export function WarningAnswer({ lock }: Props): ReactNode {
   const kinds = lock.evidence.map(({ kind }) => kind);
   if (kinds.includes("expiring")) return mayExpireOnPurpose(lock) && <ExpiryAnswer lock={lock} />;
   // A leader's standbys make it `stuck` after a while.
-  const isBlocking = lock.status === "blocking" || (kinds.length === 1 && kinds[0] === "queue_stalled");
-  return isBlocking && <IntentButton intent="leader" pattern={escapeGlob(lock.resource)} lock={lock} />;
+  if (lock.severity === null || kinds.length === 0 || !kinds.every((kind) => MAY_BE_NORMAL.includes(kind))) return null;
+  return (
+    <div className="flex flex-wrap gap-2">
+      <HoldTimeButton lock={lock} />
+      <IntentButton intent="leader" pattern={escapeGlob(lock.resource)} lock={lock} />
+      {lock.renewals === 0 && <IntentButton intent="expire" pattern={escapeGlob(lock.resource)} lock={lock} />}
+    </div>
+  );
 }
 
 /** A rule for one name would not end an issue that is about its whole pattern. */

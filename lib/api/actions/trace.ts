@@ -107,8 +107,7 @@ async function runTrace(
   if (tracing.has(context.console))
     throw new AppError("trace_busy", `Another trace is running. It takes at most ${TRACE_MS_MAX / 1000}s.`);
   tracing.add(context.console);
-  const scope = resource === null ? { isAllKeys: true } : {};
-  const intent = { action: "lock.traced", target: resource ?? ALL_KEYS, details: { durationMs, ...scope } } as const;
+  const intent = { action: "lock.traced", target: resource ?? ALL_KEYS, details: { durationMs } } as const;
   const { traced, findings } = await recorded(context, intent, async () => {
     const cancelled = AbortSignal.any([signal, context.console.stopping]);
     const all = await traceFirst(await selectTargets(), durationMs, cancelled);
@@ -124,7 +123,7 @@ async function runTrace(
     });
     const { node, endedBy } = all;
     const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
-    const details = { node, endedBy, durationMs: all.durationMs, connections, findings, ...scope };
+    const details = { node, endedBy, durationMs: all.durationMs, connections, findings };
     const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
     return { answer: { traced: { ...all, keys }, findings }, outcome, details };
   }).finally(() => tracing.delete(context.console));

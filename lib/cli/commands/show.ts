@@ -1,6 +1,7 @@
 import {
   CONFIRMATION_TEXTS,
   codedIdOf,
+  countOf,
   formatAdvice,
   formatLockStatus,
   type LockDetail,
@@ -13,7 +14,7 @@ import { type Arguments, type Command, EXIT, type Output, UsageError } from "../
 import { READING_LIMITS, referToConsole } from "../observation";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
-import { EXACT_OPTION, findSimilarKeys, type SimilarKeys } from "../similar-keys";
+import { EXACT_OPTION, findSimilarKeys, offerTrace, type SimilarKeys } from "../similar-keys";
 import { plain, printTable, time } from "../text";
 import { holderText, nodesText, readingDone, reportGaps } from "./list";
 
@@ -35,7 +36,7 @@ export const show: Command = {
     const lock = { ...(await readLock(session, { words, output, signal })), blocking: undefined };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
     output.answer({ ...lock, similarKeys }, () => printLock(lock, scope, output));
-    noteLimits(lock, output);
+    noteLimits(lock, { values, output });
     return exitOf(lock);
   },
 };
@@ -61,7 +62,7 @@ export const why: Command = {
       }
       printAssessment(lock, scope, output);
     });
-    noteLimits(lock, output);
+    noteLimits(lock, { values, output });
     return exitOf(lock);
   },
 };
@@ -110,6 +111,10 @@ function printAssessment(lock: LockDetail, scope: Scope | null, output: Output):
   const ageMs = lock.holder === null || lock.holding?.acquiredAt ? 0 : seenForMs(lock);
   if (ageMs >= 1000) output.print(`First seen ${time(ageMs)} ago.`);
   for (const line of describeClients(lock)) output.print(line);
+  if (lock.trace)
+    output.print(
+      `Last trace, ${time(lock.readAt - lock.trace.at)} ago: ${countOf(lock.trace.waiters, "connection")} refused.`,
+    );
   for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
   const advice = scope?.advice ?? formatAdvice(lock.advice, labelAdvice(lock.advice, lock));
   output.print(`Advice: ${plain(advice)}`);
@@ -129,15 +134,19 @@ async function printSimilarKeys(
   if (lines.length === 0 && !isDefaultCluster) return { scope: null, similarKeys };
   const databases = [...new Set(cluster.masters.map(({ database }) => `database ${database}`))].join(" and ");
   const place = isDefaultCluster ? `${databases} of cluster ${cluster.config.id}` : databases;
-  const advice = [`This exact name is free in ${place}.`];
+  const advice = [`No key has this exact name in ${place}.`];
   if (similarKeys?.keys.length) advice.push("Check the keys listed above.");
   if (similarKeys?.complete === false) advice.push("The lock may have a prefix or be in another database.");
   if (isDefaultCluster) advice.push("Other clusters were not read: select one with --cluster.");
   return { scope: { place, advice: advice.join(" ") }, similarKeys };
 }
 
-function noteLimits({ id, verdict }: LockDetail, output: Output): void {
+function noteLimits(
+  { id, verdict, waiters }: LockDetail,
+  { values, output }: Pick<Arguments, "values" | "output">,
+): void {
   if (verdict !== "free") output.note(`${READING_LIMITS}\n${referToConsole(`/locks/${id}`)}`);
+  if (verdict === "free" || !waiters.visible) output.note(offerTrace(values));
 }
 
 function printLock(lock: LockDetail, scope: Scope | null, output: Output): void {

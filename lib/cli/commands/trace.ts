@@ -1,38 +1,63 @@
-import { resourceIdOf, TRACE_COST, TRACE_MS_DEFAULT } from "@/lib/contract";
+import { type RefusedKeys, readableKey, resourceIdOf, TRACE_COST, TRACE_MS_DEFAULT, type Trace } from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
-import { resourceOf } from "../resource";
+import { formatName, resourceOf } from "../resource";
 import { durationOf, plain, table, time } from "../text";
 import { isConfirmed } from "./take-away";
 
+const CLIENTS_SHOWN = 3;
+
 export const trace: Command = {
-  takes: "NAME",
-  summary: "Use MONITOR on one node to see which addresses renew a lock and which wait for it.",
+  takes: "[NAME]",
+  summary:
+    "Use MONITOR on one node to see who renews a lock and who waits for it, or without NAME which keys clients are refused.",
   options: {
-    duration: { type: "string", takes: "TIME", help: "how long to trace (default: 5s, at most 30s)" },
+    duration: { type: "string", takes: "TIME", help: "how long to trace (default: 5s, or one renewal; at most 30s)" },
+    node: { type: "string", takes: "NODE", help: "without NAME, the node to trace (default: the first that responds)" },
     yes: { type: "boolean", help: "skip the confirmation" },
   },
   async run({ words, values, output, signal }, session) {
-    const resource = resourceOf(words[0]);
-    const durationMs = durationOf("duration", values.duration, TRACE_MS_DEFAULT);
-    session.check("POST /locks/{id}/trace", [resource]);
+    const resource = words.length === 0 ? null : resourceOf(words[0]);
+    if (resource !== null && values.node !== undefined) throw new UsageError("--node applies only without NAME.");
+    const suggestedMs = resource === null ? TRACE_MS_DEFAULT : session.inventory.suggestTraceMs(resource);
+    const durationMs = durationOf("duration", values.duration, suggestedMs);
+    if (resource === null) session.check("POST /trace", []);
+    else session.check("POST /locks/{id}/trace", [resource]);
     output.note(TRACE_COST);
     if (values.yes !== true) {
       if (!output.isTerminal) throw new UsageError("Nothing was done. Without a terminal, add --yes.");
       if (!(await isConfirmed("Start the trace?", signal))) return EXIT.refused;
     }
     output.note(`Tracing for ${time(durationMs)}.`);
-    const params = { id: resourceIdOf(resource) };
-    const answer = await session.call("POST /locks/{id}/trace", { params, body: { durationMs }, signal });
+    const node = typeof values.node === "string" ? values.node : undefined;
+    const answer = await (resource === null
+      ? session.call("POST /trace", { body: { durationMs, node }, signal })
+      : session.call("POST /locks/{id}/trace", {
+          params: { id: resourceIdOf(resource) },
+          body: { durationMs },
+          signal,
+        }));
     output.answer(answer, () => {
-      const rows = answer.clients.map(({ address, name, role, commands }) => [
-        address,
-        name || "-",
-        role,
-        `${commands}`,
-      ]);
-      for (const line of table([["ADDRESS", "NAME", "ROLE", "COMMANDS"], ...rows])) output.print(line);
+      for (const line of "refused" in answer ? formatRefused(answer) : formatClients(answer)) output.print(line);
     });
     for (const note of answer.notes) output.note(plain(note));
     return answer.endedBy === "duration" ? EXIT.done : EXIT.unknown;
   },
 };
+
+function formatClients({ clients }: Trace): readonly string[] {
+  const rows = clients.map(({ address, name, role, commands }) => [address, name || "-", role, `${commands}`]);
+  return table([["ADDRESS", "NAME", "ROLE", "COMMANDS"], ...rows]);
+}
+
+function formatRefused({ refused }: RefusedKeys): readonly string[] {
+  const rows = refused.map(({ resource, field, attempts, isConfirmed, clients }) => {
+    const named = clients.slice(0, CLIENTS_SHOWN).map(({ address, name }) => (name ? `${address} (${name})` : address));
+    return [
+      formatName(resource),
+      field === null ? (isConfirmed ? "confirmed lock" : "may not be a lock") : `field ${readableKey(field)}`,
+      `${attempts}`,
+      [...named, ...(clients.length > named.length ? [`${clients.length - named.length} more`] : [])].join(", "),
+    ];
+  });
+  return table([["KEY", "KIND", "ATTEMPTS", "CLIENTS"], ...rows]);
+}

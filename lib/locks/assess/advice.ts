@@ -36,7 +36,10 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
         : "Too few nodes are available to tell who holds the lock. Restore the nodes first.",
     );
   if (series !== undefined && worst === undefined && !facts.isRevoked) return adviseOn(series);
-  if (facts.verdict.kind === "free") return none("The lock is free.");
+  if (facts.verdict.kind === "free")
+    return none(
+      "No key with this name. Some libraries keep a lock elsewhere: if a client is blocked, trace the keys that it is refused.",
+    );
   if (facts.isRevoked && !facts.verdict.noExpiry)
     return wait("The lock was revoked. The old holder may consider it valid until it expires.");
   if (facts.rule?.kind === "not_locks") return none("A rule marks this key as not a lock.");

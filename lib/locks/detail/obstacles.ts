@@ -18,7 +18,7 @@ export type NodeState = Pick<
   | "refusesWrites"
 >;
 
-const FREE: Obstacle = { canAcquire: true, reason: "Free.", freeInMs: 0 };
+const FREE: Obstacle = { canAcquire: true, reason: "No key.", freeInMs: 0 };
 
 /** Per node: could an acquire be granted there now, and if not, why, and from when on. */
 export function obstaclesOf(
@@ -37,7 +37,7 @@ export function nextChanceOf(obstacles: LockDetail["obstacles"]): LockDetail["ne
   const n = obstacles.length;
   const [only] = obstacles;
   if (n === 1 && only !== undefined) {
-    return { inMs: only.freeInMs, text: only.canAcquire ? "Available on the server." : only.reason };
+    return { inMs: only.freeInMs, text: only.canAcquire ? "No key with this name on the server." : only.reason };
   }
   const quorum = quorumOf(n);
   const times = obstacles.map(({ freeInMs }) => freeInMs ?? Number.POSITIVE_INFINITY).sort((a, b) => a - b);

@@ -1,0 +1,90 @@
+import type { ReactNode } from "react";
+import { countOf, type LockDetail, type Trace } from "@/lib/contract";
+import { change, formatDuration } from "@/lib/web";
+import { Badge } from "../../ui/badge";
+import { Button } from "../../ui/button";
+import { ClockTime } from "../../ui/clock-time";
+import { openOverlay } from "../../ui/overlay";
+import { Paged } from "../../ui/paged";
+import { ResourceName } from "../../ui/resource-name";
+import { Cell, ColumnHead, Table } from "../../ui/table";
+import { useBlockedReason } from "../use-blocked-reason";
+import { TraceDialog } from "./trace-dialog";
+
+const ROLE_TONES = { holder: "ok", waiter: "risk", other: "plain" } as const;
+
+export function TraceButton({ lock }: { readonly lock: LockDetail }): ReactNode {
+  const { id, resource, traceMs } = lock;
+  const blocked = useBlockedReason(resource, "admin");
+  const open = (): void =>
+    openOverlay(
+      <TraceDialog
+        title={
+          <>
+            Trace <ResourceName name={resource} />
+          </>
+        }
+        description="Shows which addresses renew this lock and which try to acquire it."
+        hint="A holder appears only if it renews during the trace."
+        resource={resource}
+        suggestedMs={traceMs}
+        run={(request) => change("POST /locks/{id}/trace", { params: { id }, ...request }, id)}
+      >
+        {({ clients }) => <Connections clients={clients} />}
+      </TraceDialog>,
+    );
+  return (
+    <Button disabledReason={blocked} onClick={open}>
+      Trace…
+    </Button>
+  );
+}
+
+/** What the latest trace found about the current hold. */
+export function LastTrace({ trace }: { readonly trace: NonNullable<LockDetail["trace"]> }): ReactNode {
+  const { at, durationMs, waiters, clients } = trace;
+  return (
+    <>
+      <p>
+        <ClockTime at={at} />, for {formatDuration(durationMs)}: {countOf(waiters, "connection")} refused.
+      </p>
+      {clients === null ? (
+        <p className="text-mute">Addresses are shown to operators, by the console that ran the trace.</p>
+      ) : (
+        <Connections clients={clients} />
+      )}
+    </>
+  );
+}
+
+function Connections({ clients }: Pick<Trace, "clients">) {
+  if (clients.length === 0) return <p>No commands observed for this lock</p>;
+  return (
+    <Paged items={clients} what="connections">
+      {(page) => (
+        <Table caption="Connections that used the lock">
+          <thead>
+            <tr>
+              <ColumnHead>Role</ColumnHead>
+              <ColumnHead>Address and name</ColumnHead>
+              <ColumnHead>Commands</ColumnHead>
+            </tr>
+          </thead>
+          <tbody>
+            {page.map(({ address, name, role, commands }) => (
+              <tr key={`${address} ${role}`} className="border-line border-b last:border-b-0">
+                <Cell>
+                  <Badge tone={ROLE_TONES[role]}>{role}</Badge>
+                </Cell>
+                <Cell isWrapping className="wrap-anywhere">
+                  <code>{address}</code> <span className="text-mute">{name}</span>
+                </Cell>
+                <Cell>{commands.toLocaleString("en-US")}</Cell>
+              </tr>
+            ))}
+          </tbody>
+        </Table>
+      )}
+    </Paged>
+  );
+}

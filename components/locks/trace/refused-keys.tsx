@@ -1,0 +1,81 @@
+import type { ReactNode } from "react";
+import { countOf, type RefusedKeys, readableKey, suggestPattern } from "@/lib/contract";
+import { change } from "@/lib/web";
+import { MarkButtons } from "../../rules/rule-buttons";
+import { Badge } from "../../ui/badge";
+import { Button } from "../../ui/button";
+import { Link } from "../../ui/link";
+import { closeOverlay, openOverlay } from "../../ui/overlay";
+import { ResourceName } from "../../ui/resource-name";
+import { useBlockedReason } from "../use-blocked-reason";
+import { TraceDialog } from "./trace-dialog";
+
+const CLIENTS_SHOWN = 3;
+
+/** For an operator who knows that the application is blocked, but not by which key. */
+export function RefusedKeysButton({ size }: { readonly size?: "small" }): ReactNode {
+  const blocked = useBlockedReason(null, "admin");
+  const open = (): void =>
+    openOverlay(
+      <TraceDialog
+        title="What is my application being refused?"
+        description="Lists the keys that clients keep failing to take, and the connections that try."
+        hint="A client appears only if it retries during the trace."
+        resource={null}
+        run={(request) => change("POST /trace", request)}
+      >
+        {({ refused }) => (
+          <ul aria-label="Refused keys" className="divide-y divide-line empty:hidden">
+            {refused.map((key) => (
+              <RefusedKey key={`${key.id} ${key.field}`} refused={key} />
+            ))}
+          </ul>
+        )}
+      </TraceDialog>,
+    );
+  return (
+    <Button size={size} disabledReason={blocked} onClick={open}>
+      Trace refused keys…
+    </Button>
+  );
+}
+
+function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][number] }): ReactNode {
+  const { id, resource, field, attempts, clients, isConfirmed, hasSameHolder } = refused;
+  const pattern = suggestPattern(resource);
+  const named = clients.slice(0, CLIENTS_SHOWN).map(({ address, name }) => (name ? `${address} (${name})` : address));
+  return (
+    <li className="wrap-anywhere grid gap-1 py-2">
+      <p className="flex flex-wrap items-center gap-x-3">
+        <Link
+          href={`/locks/${id}`}
+          prefetch={false}
+          onClick={closeOverlay}
+          className="font-semibold underline underline-offset-4"
+        >
+          <ResourceName name={resource} />
+        </Link>
+        <Badge tone={isConfirmed ? "risk" : "plain"}>{isConfirmed ? "confirmed lock" : "may not be a lock"}</Badge>
+      </p>
+      <p className="text-mute">
+        {countOf(attempts, "attempt")} by {named.join(", ")}
+        {clients.length > named.length && ` and ${clients.length - named.length} more`}.
+        {!hasSameHolder && " It changed hands during the trace."}
+      </p>
+      {field !== null ? (
+        <p>
+          The lock is the field <code>{readableKey(field)}</code> of this hash. Release it with its library's own tools.
+        </p>
+      ) : (
+        !isConfirmed && (
+          <p className="flex flex-wrap items-center gap-2">
+            <span>
+              Mark <ResourceName name={pattern} /> as:
+            </span>
+            <MarkButtons pattern={pattern} />
+          </p>
+        )
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,99 @@
+import { type ReactNode, useEffect, useRef, useState } from "react";
+import { TRACE_COST, TRACE_MS_DEFAULT, TRACE_MS_MAX, type Trace } from "@/lib/contract";
+import { formatDuration } from "@/lib/web";
+import { IdentityNote } from "../../clients/client-identity";
+import { Button } from "../../ui/button";
+import { CloseButton, Dialog, DialogActions } from "../../ui/dialog";
+import { SelectField } from "../../ui/field";
+import { Problem } from "../../ui/states";
+import { TimeLeft } from "../../ui/time-left";
+import { useAct } from "../../ui/use-act";
+import { DatabaseNotice } from "../database-notice";
+import { useBlockedReason } from "../use-blocked-reason";
+
+const DURATIONS_MS = [2000, TRACE_MS_DEFAULT, 15_000, TRACE_MS_MAX];
+
+type Request = { readonly body: { durationMs: number }; readonly extraTimeoutMs: number; readonly signal: AbortSignal };
+
+type Props<Result> = {
+  readonly title: ReactNode;
+  readonly description: string;
+  /** What the duration must cover. */
+  readonly hint: string;
+  /** Null for a trace of all keys. */
+  readonly resource: string | null;
+  readonly suggestedMs?: number | undefined;
+  readonly run: (request: Request) => Promise<Result>;
+  readonly children: (result: Result) => ReactNode;
+};
+
+/** States the cost of a trace, runs it and shows its result. */
+export function TraceDialog<Result extends Omit<Trace, "clients">>(props: Props<Result>): ReactNode {
+  const { title, description, hint, resource, suggestedMs = TRACE_MS_DEFAULT, run, children } = props;
+  const blocked = useBlockedReason(resource, "admin");
+  const [durationMs, setDurationMs] = useState(suggestedMs);
+  const [startedAt, setStartedAt] = useState<number | null>(null);
+  const [trace, setTrace] = useState<Result | null>(null);
+  const { isBusy, problem, act } = useAct();
+  // Closing the dialog aborts the request, which ends MONITOR.
+  const request = useRef<AbortController | null>(null);
+  useEffect(() => () => request.current?.abort(), []);
+  const start = async (): Promise<void> => {
+    request.current = new AbortController();
+    setStartedAt(performance.now());
+    setTrace(await run({ body: { durationMs }, extraTimeoutMs: durationMs, signal: request.current.signal }));
+  };
+  return (
+    <Dialog title={title} description={description}>
+      <div className="grid grid-cols-[minmax(0,1fr)] gap-3">
+        {trace === null && (
+          <>
+            <DatabaseNotice />
+            <p className="rounded-lg bg-risk-soft px-3.5 py-2.5">
+              <b className="font-semibold">Cost.</b> {TRACE_COST}
+            </p>
+            <SelectField
+              label="Duration"
+              hint={`${hint} Traces are recorded in the audit log.`}
+              value={durationMs}
+              disabled={isBusy}
+              onChange={(value) => setDurationMs(Number(value))}
+              className="max-w-40"
+            >
+              {[...new Set([...DURATIONS_MS, suggestedMs])]
+                .sort((a, b) => a - b)
+                .map((ms) => (
+                  <option key={ms} value={ms}>
+                    {formatDuration(ms)}
+                  </option>
+                ))}
+            </SelectField>
+          </>
+        )}
+        <p role="status" className="font-semibold">
+          {isBusy && (
+            <>
+              Tracing: <TimeLeft remainingMs={durationMs} takenAt={startedAt} /> left
+            </>
+          )}
+          {trace !== null && `Traced node ${trace.node} for ${formatDuration(trace.durationMs)}.`}
+        </p>
+        {trace !== null && children(trace)}
+        {trace?.notes.map((note) => (
+          <IdentityNote key={note} text={note} />
+        ))}
+        <Problem text={problem} />
+      </div>
+      <DialogActions>
+        <CloseButton>{trace === null ? "Cancel" : "Done"}</CloseButton>
+        {trace === null ? (
+          <Button look="primary" disabledReason={blocked ?? (isBusy ? "in progress" : null)} onClick={() => act(start)}>
+            Start trace
+          </Button>
+        ) : (
+          <Button onClick={() => setTrace(null)}>Trace again…</Button>
+        )}
+      </DialogActions>
+    </Dialog>
+  );
+}
