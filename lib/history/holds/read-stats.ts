@@ -55,7 +55,10 @@ export async function readStats(store: Store, range: Range, now: number, only?: 
   );
   const ranked = [...groupedBy(entries, ({ pattern }) => pattern)]
     .map(([pattern, own]) => ({ own, stats: summarize(pattern, own, only !== undefined) }))
-    .sort(({ stats: a }, { stats: b }) => (b.waitMs ?? 0) - (a.waitMs ?? 0) || b.holds - a.holds);
+    .sort(
+      ({ stats: a }, { stats: b }) =>
+        (b.waitMs ?? 0) - (a.waitMs ?? 0) || b.holds - a.holds || (a.pattern < b.pattern ? -1 : 1),
+    );
   const named = new Set(ranked.filter(({ stats }) => stats.pattern !== OTHER_PATTERNS).slice(0, PATTERNS_MAX));
   const rest = ranked.flatMap((each) => (named.has(each) ? [] : each.own));
   const patterns = [...named].map(({ stats }) => stats);

@@ -71,6 +71,7 @@ it("a blocking lock can be declared a leader's", async () => {
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), {
     status: "blocking",
     severity: "warning",
+    evidence: [{ kind: "clients_refused", text: "Refused.", numbers: {} }],
   });
   const listSaved = serve({}, lock);
   show(<LockView id="job" resource="job" variant="panel" />);
