@@ -183,11 +183,12 @@ export class Inventory {
   async #findUntouched(resource: string): Promise<readonly NodeKeyState[] | null> {
     if (!this.#store.accesses.isSampled(resource)) return null;
     const askedAt = this.#options.clock.now();
-    await this.#freshen();
+    await this.#mirror.freshen();
     const isProven = this.#mirror.watches.every(
       ({ isCurrent, changesReadUntil, column }) => column.isSilent || (isCurrent && changesReadUntil >= askedAt),
     );
-    return (isProven && this.#store.rows.all.get(resource)?.states) || null;
+    if (!isProven) return null;
+    return this.#mirror.columns.map((column) => column.stateOf(resource, column.master.status().roundTripMs));
   }
 
   /** A command that reads one lock runs no loop, which would do this. */

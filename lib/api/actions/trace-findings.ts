@@ -4,7 +4,7 @@ import type { LockState, TraceFinding } from "@/lib/contract";
 import { asSighting, joinSpans, type Span, type TracedKey } from "@/lib/masters";
 import { classifyValue, hasDataWord, type Layouts } from "@/lib/masters/layouts";
 
-/** Attempts run through a trace if there are this many, from its first third to its last. A shorter trace shows only a burst. */
+/** Attempts run through a trace if there are this many, from its first third to its last. A shorter trace shows only a burst, or misses the waiters. */
 const ATTEMPTS_MIN = 3;
 const DURATION_MS_MIN = 900;
 /** Such keys refuse a second writer on purpose, and may hold the ID of a request. */
@@ -27,9 +27,9 @@ export function toFinding(
   durationMs: number,
 ): TraceFinding | null {
   const fingerprint = lock?.holder?.fingerprint;
-  if (fingerprint === undefined || field !== null || !hasSameHolder) return null;
+  if (fingerprint === undefined || field !== null || !hasSameHolder || durationMs < DURATION_MS_MIN) return null;
   const isThroughout = ({ count, from, until }: Span): boolean =>
-    durationMs >= DURATION_MS_MIN && count >= ATTEMPTS_MIN && from <= durationMs / 3 && until >= (2 * durationMs) / 3;
+    count >= ATTEMPTS_MIN && from <= durationMs / 3 && until >= (2 * durationMs) / 3;
   const refusals = clients.map(({ refused }) => refused).filter(({ count }) => count > 0);
   const isUnique = classifyValue(reading?.value ?? null, lock?.layout?.id) === "token";
   return {
