@@ -14,6 +14,7 @@ import {
   formatDuration,
   type HistoryEvent,
   isPossibleOverlap,
+  isReportedOverlap,
   readableKey,
 } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
@@ -70,10 +71,11 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
     }
     case "double_holder": {
       const { lock, cause, overlapMs } = event.incident;
-      const length = overlapMs === null ? "Any overlap has no known end" : `Overlap up to ${formatDuration(overlapMs)}`;
+      const length =
+        overlapMs === null ? "Any overlap has no known end" : `Old lock valid for another ${formatDuration(overlapMs)}`;
       return {
         subject: readableKey(lock.resource),
-        text: cause.kind === "outlasted_ttl" ? cause.text : `${length}. ${cause.text}`,
+        text: isReportedOverlap(event.incident) ? cause.text : `${length}. ${cause.text}`,
       };
     }
     case "outage":

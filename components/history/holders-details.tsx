@@ -1,5 +1,5 @@
 import { type CSSProperties, Fragment } from "react";
-import { type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
+import { type DoubleHolder, isPossibleOverlap, isReportedOverlap } from "@/lib/contract";
 import { tokenHues } from "../locks/token-hue";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
@@ -12,8 +12,7 @@ import { getLockPathAt } from "./use-range";
 /** Two clients that held a lock at the same time: for how long, why, and what to do. */
 export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }) {
   const { lock, cause, overlapMs } = incident;
-  // The first holder itself reported the time of its release.
-  const isFact = cause.kind === "outlasted_ttl";
+  const isFact = isReportedOverlap(incident);
   const { icon: Icon, word } = CAUSE_LOOKS[cause.kind];
   return (
     <>
@@ -29,7 +28,7 @@ export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }
       <p>
         <Token fingerprint={incident.second.fingerprint} label={incident.second.label} /> acquired the lock while{" "}
         <Token fingerprint={incident.first.fingerprint} label={incident.first.label} />{" "}
-        {isFact ? "had not released it. Overlap" : "may still have been using it. Maximum overlap"}:{" "}
+        {isFact ? "had not released it. Overlap" : "may still have been using it. Its remaining validity"}:{" "}
         <b className="whitespace-nowrap">{overlapWords(overlapMs)}</b>.
       </p>
       {isPossibleOverlap(incident) && (

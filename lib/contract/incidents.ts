@@ -80,3 +80,8 @@ export type IncidentList = z.infer<typeof incidentListSchema>;
 export function isPossibleOverlap({ cause, oldHolderActiveAt }: DoubleHolder): boolean {
   return cause.kind === "forced" && oldHolderActiveAt === undefined;
 }
+
+/** The first holder itself reported the time of its release, so `overlapMs` is measured. Otherwise it is what was left of its validity. */
+export function isReportedOverlap({ nodes }: DoubleHolder): boolean {
+  return nodes.length === 0;
+}

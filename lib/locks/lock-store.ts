@@ -259,9 +259,12 @@ export class LockStore {
     const hasWaiters = before !== undefined && this.#measureWaiting(resource, before) !== null;
     // Only a confirmed lock has a series.
     const actsAsLock = hasWaiters || (verdict.kind === "free" && this.holds.series.find(resource) !== null);
-    const traced = this.traces.confirms(resource, verdict.fingerprint) ? "trace" : null;
+    const { fingerprint } = verdict;
+    const byOperator = this.traces.confirms(resource, fingerprint)
+      ? "trace"
+      : this.forced.findProof(resource, fingerprint);
     const recorded =
-      audited.length > 0 ? "masters" : actsAsLock ? "behavior" : (traced ?? this.holds.findProof(resource, states));
+      audited.length > 0 ? "masters" : actsAsLock ? "behavior" : (byOperator ?? this.holds.findProof(resource, states));
     const proof = this.#confirmations.prove(resource, states, before, context, recorded);
     return { resource, states, before, known, verdict, recognition, proof };
   }

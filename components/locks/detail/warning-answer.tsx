@@ -16,7 +16,8 @@ export function WarningAnswer({ lock }: Props): ReactNode {
   // A leader's standbys make it `stuck` after a while.
   if (lock.severity === null || kinds.length === 0 || !kinds.every((kind) => MAY_BE_NORMAL.includes(kind))) return null;
   return (
-    <div className="flex flex-wrap gap-2">
+    <div className="flex flex-wrap items-center gap-2">
+      <span className="text-[13px] text-mute">If this is intended, save a rule:</span>
       <HoldTimeButton lock={lock} />
       <IntentButton intent="leader" pattern={escapeGlob(lock.resource)} lock={lock} />
       {lock.renewals === 0 && <IntentButton intent="expire" pattern={escapeGlob(lock.resource)} lock={lock} />}

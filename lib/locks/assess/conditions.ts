@@ -3,7 +3,16 @@
 import { describeClient, type Evidence, formatDuration, type IssueKind, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { ABSENT_MS } from "../clients/directory";
-import { type Condition, type Explanation, has, isHeld, type LockFacts, measureTimeLeft, type Rating } from "./facts";
+import {
+  type Condition,
+  type Explanation,
+  has,
+  isHeld,
+  isSilent,
+  type LockFacts,
+  measureTimeLeft,
+  type Rating,
+} from "./facts";
 import { findBaseline, findFirstRenewalLimitMs, findHoldLimitMs, hasLongTtl, UNEVEN_MS } from "./limits";
 import {
   adviseOnNodes,
@@ -297,7 +306,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     advice: (facts) =>
       adviseOnUnidentified(facts) ??
       investigate(
-        `Clients are waiting and the queue is not moving. Check whether ${nameHolder(facts)} is making progress. ${describeNextSteps(facts)}`,
+        `Clients are waiting and the queue is not moving. Check whether ${nameHolder(facts)} is ${isSilent(facts) ? "still running: it cannot be reached" : "making progress"}. ${describeNextSteps(facts)}`,
       ),
   },
   {

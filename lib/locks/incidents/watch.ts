@@ -73,10 +73,16 @@ export class IncidentWatch {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Adds an overlap that a holder has reported. @param now monotonic ms */
+  /** Adds an overlap that a holder has reported, in place of what the keys had suggested. @param now monotonic ms */
   noteOutlasted(incident: DoubleHolder, pattern: string, now: number): void {
+    const { lock, first } = incident;
+    if (this.#lostTokens.get(lock.resource)?.fingerprint === first.fingerprint) this.#lostTokens.delete(lock.resource);
+    const index = this.#incidents.findIndex(
+      (other) => other.lock.id === lock.id && other.first.fingerprint === first.fingerprint,
+    );
+    if (index >= 0) this.#incidents.splice(index, 1);
     const recent = (this.#outlastedAt.get(pattern) ?? []).filter((at) => now - at < 60_000);
-    if (recent.length >= OUTLASTED_PER_MINUTE_MAX) return;
+    if (recent.length >= OUTLASTED_PER_MINUTE_MAX && incident.cause.kind === "outlasted_ttl") return;
     this.#outlastedAt.set(pattern, [...recent, now]);
     this.#raise(incident);
   }

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import type { AuditEntry } from "@/lib/contract";
+import type { AuditEntry, Confirmation } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { LockFacts } from "../assess/facts";
 import type { ViewContext } from "../context";
@@ -16,6 +16,9 @@ const detailsSchema = z.object({
   fingerprint: z.string(),
   /** Epoch milliseconds; null without a TTL. Recorded only for a confirmed lock with a unique token. */
   tokenExpiresAt: z.number().nullable(),
+  /** Of the marker that a revoke wrote. */
+  replacement: z.string().optional(),
+  client: z.unknown().optional(),
   nodes: z.array(z.object({ node: z.string(), result: z.string() })),
 });
 
@@ -44,6 +47,12 @@ export class ForcedTokens {
 
   has(resource: string, fingerprint: string): boolean {
     return this.#tokens.get(resource)?.some((token) => token.fingerprint === fingerprint) === true;
+  }
+
+  /** What had confirmed the lock that this marker replaced. The audit log only tells whether its holder was identified. */
+  findProof(resource: string, fingerprint: string | null): Confirmation | null {
+    const token = this.#revoked.get(resource)?.find(({ replacement }) => replacement === fingerprint);
+    return token === undefined ? null : token.client ? "client" : "behavior";
   }
 
   /** Whether the token was written again on a node from which it had been removed. A restored snapshot has the old expiry instead. */

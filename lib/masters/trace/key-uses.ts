@@ -1,7 +1,7 @@
 // What a call did to each key, as far as its arguments show. MONITOR prints no replies.
 
 import { READ, READ_IDLE, READ_TTLS } from "../lua/scripts.generated";
-import { type Call, type Command, isScript } from "./calls";
+import { type Call, type Command, escapeBytes, isScript } from "./calls";
 
 export interface KeyUse {
   readonly key: string;
@@ -24,7 +24,7 @@ const PROBE = /^(exists|get|hexists|hget|zscore|zcount|pttl|type)$/;
 const WRITE = /^(set|setex|psetex|getset|hset|hmset|hincrby|zadd|sadd)$/;
 const EXPIRE = /^p?expire(at)?$/;
 /** A console reads a key after every change. */
-const OWN_SCRIPTS = new Set([READ, READ_TTLS, READ_IDLE].flatMap(({ sha }) => sha));
+const OWN_SCRIPTS = new Set([READ, READ_TTLS, READ_IDLE].flatMap(({ sha, source }) => [sha, escapeBytes(source)]));
 
 /** Excludes TTLs, counters and constants such as `1` or `locked`, which every client sends. */
 export function mayBeToken(word: string): boolean {

@@ -305,7 +305,9 @@ export class Worker {
     if (request.kind === "report") return { kind: "report", ...envelope, ...this.#report(request.resource) };
     const hold = [...this.#holds.values()].find(({ token }) => fingerprintOf(token) === request.fingerprint);
     if (request.kind === "release") return { kind: "release", ...envelope, outcome: this.#requestRelease(hold) };
-    if (hold !== undefined && !this.#isQuorum(this.#findKeys(hold))) this.#holds.delete(hold.resource);
+    const isLost = hold !== undefined && !this.#isQuorum(this.#findKeys(hold));
+    // Work that outlasts the TTL goes on regardless.
+    if (isLost && (hold.options.releaseAfter ?? 0) <= hold.options.ttl) this.#holds.delete(hold.resource);
     return null;
   }
 

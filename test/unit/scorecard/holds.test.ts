@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
+import { type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import { readCluster } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
@@ -45,6 +46,35 @@ test.each<[string, Parameters<typeof start>[0], (simulation: Simulation) => void
   await simulation.advanceTo(30);
   expect((await listHolds())[0]?.releasedAt).not.toBeNull();
   expect(simulation.incidents.list()).toEqual([]);
+});
+
+test.each(["forceExpire", "revoke"] as const)(
+  "a holder that works on after %s is one proven overlap",
+  async (action) => {
+    const { simulation } = await start();
+    simulation.worker("old").acquire(LOCK, { ttl: 15, releaseAfter: 25 });
+    simulation.worker("new").wait(LOCK, { ttl: 60 });
+    simulation.at(5, () => simulation[action](LOCK));
+    await simulation.advanceTo(30);
+    const [incident, ...others] = simulation.incidents.list();
+    expect(others).toEqual([]);
+    expect(incident).toMatchObject({
+      cause: { kind: "forced", text: expect.stringMatching(/by operator.*had not released/) },
+    });
+    expect(isPossibleOverlap(incident as DoubleHolder)).toBe(false);
+    expect(incident?.overlapMs).toBeCloseTo(action === "revoke" ? 10_000 : 20_000, -3);
+  },
+);
+
+test("a revoked lock stays confirmed for a process that did not see its holder", async () => {
+  const { simulation } = await start({ nodeCount: 1 });
+  simulation.worker("old").acquire("payout", { ttl: 60 });
+  await simulation.advanceTo(5);
+  simulation.revoke("payout");
+  simulation.stopConsole();
+  const next = await simulation.startConsole();
+  onTestFinished(() => next.stop());
+  expect(await simulation.clock.until(next.detail("payout"))).toMatchObject({ status: "revoked" });
 });
 
 test("a holder that is paused and later killed has each state with its time and its process", async () => {
