@@ -103,5 +103,5 @@ function describeResult(result: KeySearchResult | null, isRunning: boolean): str
   if (isRunning) return `Scanning: ${found}`;
   if (result === null) return "";
   if (!result.complete) return `Incomplete: ${found}`;
-  return count === 0 ? "No match among the keys you have access to. The search is case-sensitive." : found;
+  return count === 0 ? "No match among the keys you have access to." : found;
 }

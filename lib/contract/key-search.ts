@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { searchWords } from "./search-words";
+import { isFilterWord, searchWords } from "./search-words";
 
 export const KEY_SEARCH_RESULTS_MAX = 200;
 export const KEY_SEARCH_MS_MAX = 10_000;
@@ -47,7 +47,7 @@ export const RESULT_LIMIT_GAP: KeySearchGap = {
   message: `Only the ${KEY_SEARCH_RESULTS_MAX} closest matches are shown. Search for a longer text.`,
 };
 
-/** Merges duplicates and sorts the closest first: names that end with the text, since frameworks add prefixes, then short names. */
+/** Merges duplicates and sorts the closest first: the same letter case, then names that end with the text, since frameworks add prefixes, then short names. */
 export function rankFoundKeys(keys: readonly FoundKey[], text: string): FoundKey[] {
   const merged = new Map<string, FoundKey>();
   for (const key of keys) {
@@ -55,9 +55,12 @@ export function rankFoundKeys(keys: readonly FoundKey[], text: string): FoundKey
     const known = merged.get(identity);
     merged.set(identity, known ? { ...known, nodes: [...new Set([...known.nodes, ...key.nodes])] } : key);
   }
+  const folded = text.toLowerCase();
+  const rate = ({ resource }: FoundKey): number =>
+    2 * Number(resource.includes(text)) + Number(resource.toLowerCase().endsWith(folded));
   return [...merged.values()].sort(
     (a, b) =>
-      Number(b.resource.endsWith(text)) - Number(a.resource.endsWith(text)) ||
+      rate(b) - rate(a) ||
       a.resource.length - b.resource.length ||
       a.database - b.database ||
       (a.resource < b.resource ? -1 : 1),
@@ -86,11 +89,8 @@ export async function* followKeySearch(
   } while (result.nextCursor !== null && leftMs > 0);
 }
 
-/** Not `client:`, `host:`, `node:` and `process:`, which often start the name of a lock. */
-const FILTER = /^((verdict|holder|evidence|certainty|is):.|(ttl|age)[<>].|(no[-_]expiry|revoked)$)/i;
-
 /** The longest word of a list search that may be part of a key name; empty if there is none. */
 export function nameInSearch(search: string): string {
-  const names = searchWords(search).filter(({ text, isQuoted }) => isQuoted || !FILTER.test(text));
+  const names = searchWords(search).filter((word) => !isFilterWord(word));
   return names.reduce((longest, { text }) => (text.length > longest.length ? text : longest), "");
 }

@@ -25,6 +25,14 @@ export function searchWords(text: string): readonly SearchWord[] {
   });
 }
 
+/** Not `client:`, `host:`, `node:` and `process:`, which often start the name of a lock. */
+const FILTER = /^((verdict|holder|evidence|certainty|is):.|(ttl|age)[<>].|(no[-_]expiry|revoked)$)/i;
+
+/** Whether a word cannot be part of a name. */
+export function isFilterWord({ text, isQuoted }: SearchWord): boolean {
+  return !isQuoted && FILTER.test(text);
+}
+
 /** Words of a list of values as the API spells them: `At Risk, held` is `at_risk` and `held`. */
 export function spelledValues(value: string): readonly string[] {
   const spelled = value.split(",").map((one) => one.trim().toLowerCase().replaceAll(/[\s-]/g, "_"));

@@ -28,7 +28,7 @@ export const find: Command = {
     const { patterns } = session.context.caller.person;
     if (patterns !== null) output.note(`Your access is limited to ${plain(patterns.join(", "))}.`);
     if (!complete) return EXIT.unknown;
-    if (keys.length === 0) output.note("No matching keys. The search is literal and case-sensitive.");
+    if (keys.length === 0) output.note("No matching keys. The search is literal, and ignores case.");
     return keys.length === 0 ? EXIT.refused : EXIT.done;
   },
 };

@@ -1,4 +1,5 @@
 import {
+  escapeGlob,
   type FoundKey,
   KEY_SEARCH_RESULTS_MAX,
   type KeySearchGap,
@@ -104,14 +105,17 @@ export async function searchKeys(masters: readonly Master[], request: KeySearchR
   return { keys, complete: gaps.length === 0, gaps, nextCursor, progress: estimateProgress(positions) };
 }
 
-/** The text is literal, except that its Unicode normalization is ignored: nobody can see that in a log. */
+/** The text is literal, except for letter case, which people misremember, and Unicode normalization, which nobody can see in a log. */
 function createMatcher(text: string): { readonly glob: string | Buffer; accepts(name: string): boolean } {
-  const toGlob = (literal: string): string => `*${literal.replace(/[\\*?[\]]/g, "\\$&")}*`;
+  const toGlob = (literal: string): string =>
+    `*${escapeGlob(literal).replace(/[a-z]/gi, (letter) => `[${letter.toLowerCase()}${letter.toUpperCase()}]`)}*`;
   const bytes = bytesOfKey(text);
   if (bytes !== null)
     return { glob: Buffer.from(toGlob(Buffer.from(bytes).toString("latin1")), "latin1"), accepts: () => true };
   const composed = text.normalize("NFC");
-  if (composed === text.normalize("NFD")) return { glob: toGlob(text), accepts: () => true };
+  const others = text.replace(/[ -~]/g, "");
+  if (composed === text.normalize("NFD") && others.toLowerCase() === others.toUpperCase())
+    return { glob: toGlob(text), accepts: () => true };
   const asciiParts = composed.split(/[^ -~]/).filter((part) => text.includes(part));
   const [longest = ""] = asciiParts.sort((a, b) => b.length - a.length);
   return {
@@ -119,7 +123,7 @@ function createMatcher(text: string): { readonly glob: string | Buffer; accepts(
     accepts(name) {
       const raw = bytesOfKey(name);
       const decoded = raw === null ? name : Buffer.from(raw).toString();
-      return decoded.includes(text) || decoded.normalize("NFC").includes(composed);
+      return decoded.includes(text) || decoded.normalize("NFC").toLowerCase().includes(composed.toLowerCase());
     },
   };
 }

@@ -87,6 +87,12 @@ test("the text is literal, in either Unicode normalization, and binary names are
   expect((await search("raw")).keys).toMatchObject([{ id: "~cmF3_w" }]);
 });
 
+test("case is ignored, and the same case comes first", async () => {
+  for (const key of ["UserCache~lock", "app:old:usercache:7", "\u00dcber:\u0416"]) await set(0, key);
+  expect(found(await search("usercache"))).toEqual(["0 app:old:usercache:7", "0 UserCache~lock"]);
+  for (const text of ["\u00fcBER", "\u0436"]) expect(found(await search(text))).toEqual(["0 \u00dcber:\u0416"]);
+});
+
 test("keeps the closest matches at the result limit, and forbidden names do not count", async () => {
   await fill("job:7", 1500);
   await set(0, "orders:job:7");
