@@ -76,6 +76,8 @@ export const lockSchema = z.strictObject({
       label: z.string().nullable(),
       /** The host or process in `label`, without times and counts; null if it names none. Left out if `label` needs no shortening. */
       shortLabel: z.string().nullable().optional(),
+      /** `label` is the lock's value, with random parts masked. Only operators get it. */
+      isValue: z.literal(true).optional(),
       client: holderClientSchema.nullable().optional(),
     })
     .nullable(),

@@ -12,6 +12,8 @@ const WATCHED_MAX = 50;
 
 /** Most locks that one bulk action takes. */
 export const BULK_ITEMS_MAX = 500;
+/** The same for locks that all have one value, which names their holder. */
+export const HOLDER_ITEMS_MAX = 5000;
 
 /** The id of a lock, as the resource it names. */
 export const resourceIdSchema = z.string().transform((id, context) => {

@@ -2,7 +2,7 @@ import type { LockState } from "./answers";
 import { readDuration } from "./duration";
 import type { VERDICTS } from "./inputs";
 import type { Evidence } from "./past";
-import { type SearchWord, searchWords, spelledValues } from "./search-words";
+import { isFilterWord, type SearchWord, searchWords, spelledValues } from "./search-words";
 
 /** What a search reads of a lock; `At` is what the lock needs to compute its times. */
 export interface Searched<At> {
@@ -12,6 +12,8 @@ export interface Searched<At> {
   readonly severity: LockState["severity"];
   readonly certainty: LockState["certainty"];
   readonly holder: LockState["holder"];
+  /** The name in its value, which not everybody may search. */
+  readonly holderName?: string | null;
   readonly layout: Pick<NonNullable<LockState["layout"]>, "id" | "label"> | null;
   readonly noExpiry: boolean;
   readonly revoked: boolean;
@@ -44,9 +46,16 @@ export const SEVERITY = [
  * ID or PID), `host:web-1`, `ttl<5s` and `ttl>5s` (longest remaining time), `age>1h` and
  * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck`, `is:confirmed`,
  * `is:possible`; everything else, also in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
+ *
+ * @param maySeeValue where it does, plain text and `holder:` also match the name in a lock's value
  */
-export function searchedTest(text: string): Test {
-  const tests = searchWords(text).map(wordTest);
+export function searchedTest(text: string, maySeeValue: (resource: string) => boolean = () => false): Test {
+  const tests = searchWords(text).map((word): Test => {
+    const test = wordTest(word);
+    if (isFilterWord(word) && word.qualifier !== "holder:") return test;
+    const part = word.qualifier === "holder:" ? word.value : word.text;
+    return (lock, at) => test(lock, at) || (contains(lock.holderName ?? null, part) && maySeeValue(lock.resource));
+  });
   return (lock, at) => tests.every((test) => test(lock, at));
 }
 

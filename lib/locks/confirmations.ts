@@ -1,7 +1,6 @@
 import type { Confirmation, HoldRecord } from "@/lib/contract";
 import {
   confirmKey,
-  globMatcher,
   hasDataWord,
   isConfirmedByAgreement,
   looksLikeLock,
@@ -12,6 +11,7 @@ import type { ResourceFacts } from "./holds/holds";
 import type { LockStoreOptions } from "./inventory-options";
 import type { LockRow } from "./list/row";
 import type { KeyState, NodeKeyState } from "./mirror/key-state";
+import { listConfirmingMatchers } from "./mirror/patterns";
 import { RecentMap } from "./recent-map";
 
 /** Names whose evidence is kept while they have no row. */
@@ -40,8 +40,7 @@ export class Confirmations {
 
   constructor(options: LockStoreOptions) {
     this.#options = options;
-    // A pattern that matches every name says nothing about any of them.
-    this.#configured = (options.patterns ?? []).filter((pattern) => /[^*?:]/.test(pattern)).map(globMatcher);
+    this.#configured = listConfirmingMatchers(options.patterns ?? []);
   }
 
   /** @param recorded what the audit log, the waiters or the holds prove */

@@ -34,7 +34,7 @@ import { entriesByLock } from "./holds/operator-actions";
 import type { InventoryOptions } from "./inventory-options";
 import { Causes, type CausesNow } from "./issues/issues";
 import { PageFeed, type PageView, pageOf } from "./list/page";
-import { toLockState } from "./lock-state";
+import { nameHolder, toLockState } from "./lock-state";
 import { LockStore } from "./lock-store";
 import { earliestEnd, type NodeKeyState, withoutContent } from "./mirror/key-state";
 import type { Mirror } from "./mirror/mirror";
@@ -116,6 +116,12 @@ export class Inventory {
     return this.#store.rows.all.values();
   }
 
+  /** Whether a listed lock has this value, and it names a holder. */
+  hasNamedHolder(resource: string, fingerprint: string): boolean {
+    const row = this.#store.rows.all.get(resource);
+    return row?.fingerprint === fingerprint && row.holderName !== null;
+  }
+
   /** Whether someone may learn the name of a key. */
   isVisibleTo(reader: Reader, resource: string): boolean {
     const row = this.#store.rows.all.get(resource);
@@ -135,11 +141,17 @@ export class Inventory {
     return new PageFeed(this.#store, view, { context: () => this.#monitor.context(), scan: () => this.scan() });
   }
 
-  /** One lock as it is on every node now; also when it is free. @param stored its holds in the database, for the timeline */
+  /**
+   * One lock as it is on every node now; also when it is free.
+   *
+   * @param stored its holds in the database, for the timeline
+   * @param shownTo see `nameHolder`; a command conceals no key, since its user has the nodes' passwords
+   */
   async detail(
     resource: string,
     reader?: Reader,
     stored: Promise<readonly HoldRecord[]> = NO_HOLDS,
+    shownTo: Reader | undefined = reader,
   ): Promise<LockDetail> {
     this.noteRequest();
     const monitor = this.#monitor;
@@ -166,7 +178,7 @@ export class Inventory {
     const holds = mergeHolds(earlier, this.#store.listHolds(resource, context));
     const detail = await detailOf(assessed, holds, context, this.#options);
     return {
-      ...detail,
+      ...nameHolder(detail, states, shownTo),
       hints: [...detail.hints, ...describeForcedLeftovers(lock, (token) => this.#store.forced.has(resource, token))],
       blocking: buildBlockingTree(lock, this.#store.rows.all, this.clients),
       identityNote: notes.join(" ") || null,

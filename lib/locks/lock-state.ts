@@ -1,11 +1,11 @@
-import { type LockState, resourceIdOf, type Waiting } from "@/lib/contract";
+import { type LockState, maySeeKey, type Reader, resourceIdOf, type Waiting } from "@/lib/contract";
 import { findResemblance } from "@/lib/masters/layouts";
 import { listActions } from "./assess/actions";
 import { describeEvidence } from "./assess/assess";
 import type { Assessment, LockFacts } from "./assess/facts";
 import { findBaseline } from "./assess/limits";
 import { toEpoch, type ViewContext } from "./context";
-import type { NodeKeyState } from "./mirror/key-state";
+import { findHolderName, type NodeKeyState } from "./mirror/key-state";
 import type { Known } from "./verdict/claims";
 import { layoutOf, rounded } from "./verdict/view";
 
@@ -61,6 +61,15 @@ export function toLockState(
     evidence: describeEvidence(facts, assessment),
     nodes: [...facts.nodes()],
   };
+}
+
+/** Adds the name in a confirmed lock's value for a reader who may see it. Without a reader the lock goes to alerts, logs or the database. */
+export function nameHolder<Lock extends LockState>(lock: Lock, states: readonly NodeKeyState[], reader?: Reader): Lock {
+  const { holder, certainty, resource } = lock;
+  if (reader === undefined || holder === null || holder.label !== null || certainty !== "confirmed") return lock;
+  const label = findHolderName(states, holder.fingerprint);
+  if (label === null || !maySeeKey(reader, resource)) return lock;
+  return { ...lock, holder: { ...holder, label, shortLabel: undefined, isValue: true } };
 }
 
 /** Includes waiters that have only just been reported, those of a trace, and those of a lock without a holder. */

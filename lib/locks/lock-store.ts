@@ -2,6 +2,7 @@ import {
   type DoubleHolder,
   type HoldRecord,
   type LockState,
+  type Reader,
   type Reading,
   shiftHold,
   type Waiting,
@@ -19,7 +20,7 @@ import { describeOverlap } from "./holds/overlaps";
 import type { LockStoreOptions } from "./inventory-options";
 import { LockRows } from "./list/lock-rows";
 import { LockRow } from "./list/row";
-import { type AssessedLock, toLockState } from "./lock-state";
+import { type AssessedLock, nameHolder, toLockState } from "./lock-state";
 import type { ChangeTimes } from "./mirror/column";
 import { earliestEnd, type NodeKeyState } from "./mirror/key-state";
 import { type Claim, claimsAfter, isEnough, type Known } from "./verdict/claims";
@@ -233,8 +234,8 @@ export class LockStore {
   }
 
   /** A listed lock as the API returns it. */
-  published(resource: string, context: ViewContext): LockState {
-    return toLockState(this.inspect(resource, context), context);
+  published(resource: string, context: ViewContext, reader?: Reader): LockState {
+    return nameHolder(toLockState(this.inspect(resource, context), context), this.statesOf(resource), reader);
   }
 
   /** The keys of a listed lock, node by node; empty when it is not listed. */

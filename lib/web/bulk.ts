@@ -1,5 +1,5 @@
 import type { BulkBody, Calls, ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
-import { BULK_ITEMS_MAX, type EmergencyOffer } from "@/lib/contract";
+import { BULK_ITEMS_MAX, type EmergencyOffer, HOLDER_ITEMS_MAX } from "@/lib/contract";
 import { readLock, refresh, type TakeAwayVerb } from "./actions";
 import { type ApiError, asApiError } from "./api-error";
 import { call } from "./request";
@@ -9,8 +9,21 @@ export interface BulkItem {
   readonly id: string;
   readonly resource: string;
   readonly fingerprint: string;
+  /** Its value names the holder. */
+  readonly isNamed?: boolean;
   /** From the dry run, for a lock without a unique token. */
   readonly expiry?: string;
+}
+
+/** The value that all of the locks have, if it names their holder. */
+export function findCommonHolder(items: readonly BulkItem[]): string | null {
+  const fingerprint = items[0]?.fingerprint ?? null;
+  return items.every((item) => item.isNamed === true && item.fingerprint === fingerprint) ? fingerprint : null;
+}
+
+/** How many locks like these one action takes. */
+export function getBulkLimit(items: readonly BulkItem[]): number {
+  return findCommonHolder(items) === null ? BULK_ITEMS_MAX : HOLDER_ITEMS_MAX;
 }
 
 /**
@@ -80,7 +93,7 @@ export async function bulkTakeAway(
   { signal, onReports }: BulkOptions = {},
 ): Promise<readonly BulkReport[]> {
   const reports: BulkReport[] = [];
-  const size = options.dryRun === true ? DRY_RUN_ITEMS : BULK_ITEMS_MAX;
+  const size = options.dryRun === true ? DRY_RUN_ITEMS : getBulkLimit(items);
   let stoppedBecause: string | null = null;
   for (let start = 0; start < items.length && stoppedBecause === null && signal?.aborted !== true; start += size) {
     const chunk = items.slice(start, start + size);

@@ -21,7 +21,16 @@ export {
 } from "./actions";
 export { belowProxy, clusterOfPage, withCluster } from "./address";
 export { ApiError, asApiError, describeError } from "./api-error";
-export { BULK_OUTCOMES, type BulkItem, type BulkOutcome, type BulkReport, bulkTakeAway, takeAway } from "./bulk";
+export {
+  BULK_OUTCOMES,
+  type BulkItem,
+  type BulkOutcome,
+  type BulkReport,
+  bulkTakeAway,
+  findCommonHolder,
+  getBulkLimit,
+  takeAway,
+} from "./bulk";
 export { announcementChoice, useIsMuted, useZone, zoneChoice } from "./choices";
 export { useConnection } from "./connection";
 export { formatExactly, formatRoundTrip } from "./duration";

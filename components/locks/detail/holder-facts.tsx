@@ -5,6 +5,7 @@ import { ClientIdentity, IdentityNote, INTENT_LABELS } from "../../clients/clien
 import { STATUS_LOOKS, StatusBadge, StatusSince } from "../../clients/client-status";
 import { ClockTime } from "../../ui/clock-time";
 import { CopyButton } from "../../ui/copy-button";
+import { Link } from "../../ui/link";
 import { TimeLeft, TimeSince } from "../../ui/time-left";
 import { ClientName, getHolderLabel } from "../lock-cells";
 import { Facts } from "./facts";
@@ -80,6 +81,11 @@ export function LockHolder({ lock }: Props): ReactNode {
             </>
           ),
           "From token": !revoked && holder?.label !== name && holder?.label,
+          "Same value": holder?.isValue && (
+            <Link href={`/locks?q=holder:${holder.fingerprint}`} className="text-accent underline underline-offset-4">
+              All locks of this holder
+            </Link>
+          ),
           Library: holder && !revoked && <ClientName lock={lock} />,
         }}
       />

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import { BULK_ITEMS_MAX, type LockState } from "@/lib/contract";
+import { findCommonHolder, getBulkLimit } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { openOverlay } from "../../ui/overlay";
 import { ActionDialog } from "../actions/action-dialog";
@@ -26,9 +27,10 @@ export function SelectionBar({ rows, selection, all, aside, children }: Props) {
   const shown = rows.filter(({ id }) => selection.items.has(id)).length;
   const headerHeight = useHeaderHeight();
   const notice = size === 0 && all.notice?.kind === "left-out" ? null : all.notice;
-  const tooMany = size > BULK_ITEMS_MAX ? `the limit is ${count(BULK_ITEMS_MAX)} locks per action` : null;
-  const open = (): void =>
-    openOverlay(<ActionDialog verb="force-expire" items={[...selection.items.values()]} onDone={selection.drop} />);
+  const items = [...selection.items.values()];
+  const [limit, holder] = [getBulkLimit(items), findCommonHolder(items)];
+  const tooMany = size > limit ? `the limit is ${count(limit)} locks per action` : null;
+  const open = (): void => openOverlay(<ActionDialog verb="force-expire" items={items} onDone={selection.drop} />);
   return (
     <div
       style={{ top: headerHeight }}
@@ -57,6 +59,11 @@ export function SelectionBar({ rows, selection, all, aside, children }: Props) {
       {notice?.kind === "too-many" && (
         <Button size="small" onClick={all.selectFirst}>
           Select the first {count(BULK_ITEMS_MAX)}
+        </Button>
+      )}
+      {holder !== null && (
+        <Button size="small" title="Selects all locks with exactly this value" onClick={() => all.selectHolder(holder)}>
+          Select all of this holder
         </Button>
       )}
       {size > 0 && (

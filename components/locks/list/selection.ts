@@ -1,7 +1,7 @@
 import { useCallback, useRef, useState } from "react";
 import { toast } from "sonner";
-import { BULK_ITEMS_MAX, type ListFilter, type LockState, listQuery } from "@/lib/contract";
-import { type BulkItem, describeError, type LockPage, readFirstLocks } from "@/lib/web";
+import { BULK_ITEMS_MAX, HOLDER_ITEMS_MAX, type ListFilter, type LockState, listQuery } from "@/lib/contract";
+import { type BulkItem, describeError, getBulkLimit, type LockPage, readFirstLocks } from "@/lib/web";
 
 /** The selected locks, each with the token it had when it was selected. */
 export interface Selection {
@@ -43,8 +43,21 @@ export function useSelection(): Selection {
   };
 }
 
-function select(items: Map<string, BulkItem>, { id, resource, holder }: LockState): void {
-  if (holder !== null) items.set(id, { id, resource, fingerprint: holder.fingerprint });
+function select(items: Map<string, BulkItem>, lock: LockState): void {
+  for (const item of toItems(lock)) items.set(item.id, item);
+}
+
+function toItems({ id, resource, holder }: LockState): BulkItem[] {
+  return holder === null ? [] : [{ id, resource, fingerprint: holder.fingerprint, isNamed: holder.isValue }];
+}
+
+/** As many of the matching locks as one action takes. */
+async function readSelectable(filter: ListFilter): ReturnType<typeof readFirstLocks> {
+  const first = await readFirstLocks(filter, BULK_ITEMS_MAX);
+  const fits = ({ locks, total }: typeof first): boolean => total <= getBulkLimit(locks.flatMap(toItems));
+  if (first.total <= first.locks.length || !fits(first)) return first;
+  const all = await readFirstLocks(filter, HOLDER_ITEMS_MAX);
+  return fits(all) ? all : first;
 }
 
 /** Why a lock cannot be selected; null if it can. */
@@ -71,6 +84,8 @@ export interface SelectAll {
   readonly toggle: () => void;
   /** Selects the first locks, as many as one action takes. */
   readonly selectFirst: () => void;
+  /** Adds the locks that have exactly this value, whatever the filter. */
+  readonly selectHolder: (fingerprint: string) => void;
 }
 
 interface Options {
@@ -100,7 +115,7 @@ export function useSelectAll({ filter, page, isPending, selection }: Options): S
   const read = async (isPartWanted: boolean) => {
     notify({ kind: "reading" });
     try {
-      const { locks, total: fitting } = await readFirstLocks(filter, BULK_ITEMS_MAX);
+      const { locks, total: fitting } = await readSelectable(filter);
       // The user has changed the filter meanwhile.
       if (present.current !== list) return;
       if (fitting > locks.length && !isPartWanted) {
@@ -117,6 +132,18 @@ export function useSelectAll({ filter, page, isPending, selection }: Options): S
       toast.error(`Selection failed. ${describeError(cause)}`);
     }
   };
+  const readHolder = async (fingerprint: string): Promise<void> => {
+    notify({ kind: "reading" });
+    try {
+      const asked = { q: `holder:${fingerprint}`, preset: "confirmed", sort: "resource" } as const;
+      const { locks, total: fitting } = await readFirstLocks(asked, HOLDER_ITEMS_MAX);
+      selection.add(locks.filter(({ holder }) => holder?.fingerprint === fingerprint && holder.isValue));
+      if (fitting > locks.length) toast(`Selected the first ${locks.length} of this holder's ${fitting} locks.`);
+    } catch (cause) {
+      toast.error(`Selection failed. ${describeError(cause)}`);
+    }
+    notify(null);
+  };
   const toggle = () => {
     if (!isAll) {
       void read(false);
@@ -131,5 +158,6 @@ export function useSelectAll({ filter, page, isPending, selection }: Options): S
     notice: lastNotice?.list === list ? lastNotice.notice : null,
     toggle,
     selectFirst: () => void read(true),
+    selectHolder: (fingerprint) => void readHolder(fingerprint),
   };
 }

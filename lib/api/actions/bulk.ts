@@ -5,8 +5,10 @@ import {
   type EmergencyOffer,
   emergencyOfferSchema,
   endpoint,
+  HOLDER_ITEMS_MAX,
   type Input,
   mayChange,
+  refusedField,
 } from "@/lib/contract";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
@@ -22,14 +24,14 @@ import type { NodeResult } from "./seen-lock";
 /** Locks that are changed at the same time: a large selection must not flood the nodes. */
 const PARALLEL_MAX = 8;
 
-/** Room for `BULK_ITEMS_MAX` locks with the longest names. */
+/** Room for `BULK_ITEMS_MAX` locks with the longest names, and for `HOLDER_ITEMS_MAX` with names of 100 bytes. */
 const BYTES_MAX = 1024 * 1024;
 
 const bodySchema = z.strictObject({
   items: z
     .array(z.strictObject({ resource: resourceSchema, fingerprint: fingerprintSchema, expiry: expirySchema }))
     .min(1, "at least one lock is required")
-    .max(BULK_ITEMS_MAX),
+    .max(HOLDER_ITEMS_MAX),
   reason: reasonSchema,
   dryRun: dryRunSchema,
   /** Ends the action that the same person began with the same items. Its own request answers with what was done. */
@@ -124,17 +126,23 @@ async function actOnEach<Answer extends Changed>(
     }
     return { items: [] };
   }
+  checkSize(body.items, context);
   const stopped = new AbortController();
   underWay.set(stopped, { id, masters });
   const input = { body: { ...body, items }, signal: AbortSignal.any([signal, stopped.signal]) };
   const done = await actOnPermitted(input, context, verb).finally(() => underWay.delete(stopped));
   const error = { code: "forbidden", message: "You do not have permission to change this lock." };
-  return {
-    items: body.items.map((item) => {
-      const result = done.items[items.indexOf(item)];
-      return result ?? { resource: item.resource, answer: null, error };
-    }),
-  };
+  const results = new Map(items.map((item, index) => [item, done.items[index]]));
+  return { items: body.items.map((item) => results.get(item) ?? { resource: item.resource, answer: null, error }) };
+}
+
+/** The locks of one holder are one decision, however many they are. A constant such as `1` says nothing about the holder. */
+function checkSize(items: BulkBody["items"], { cluster: { inventory } }: ActionContext): void {
+  if (items.length <= BULK_ITEMS_MAX) return;
+  const isOneValue = items.every(({ fingerprint }) => fingerprint === items[0]?.fingerprint);
+  if (isOneValue && items.some(({ resource, fingerprint }) => inventory.hasNamedHolder(resource, fingerprint))) return;
+  const rule = `at most ${BULK_ITEMS_MAX} locks, unless all have the same value and it names their holder`;
+  throw refusedField("body", "items", items.length, rule);
 }
 
 /** The record gets one intent and one outcome with all locks in it. */

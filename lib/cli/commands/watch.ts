@@ -19,7 +19,7 @@ export const watch: Command = {
     const terms = findHistoryTerms(q);
     await readingDone(session, output, signal);
     const all = { sort: "resource", offset: 0, limit: Number.MAX_SAFE_INTEGER, watch: [] };
-    const feed = inventory.follow({ ...all, q });
+    const feed = inventory.follow({ ...all, q, reader: session.context.caller.person });
     const { locks } = feed.first();
     if (terms.length > 0) {
       output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);

@@ -2,6 +2,7 @@ import type { DiscoveryAnswer } from "@/lib/contract";
 import { globMatcher } from "@/lib/masters/layouts";
 import { notCountedOf } from "../context";
 import type { InventoryOptions } from "../inventory-options";
+import { listConfirmingMatchers } from "../mirror/patterns";
 import { groupsOf, patternsLine, type Sample } from "./groups";
 import { type NodeSample, readExisting, sampleNode } from "./node-sample";
 
@@ -53,8 +54,7 @@ export class Discovery {
     const { masters, wallClock, layouts, patternsSet, patternsRead, rules } = this.#options;
     const matchers = patternsRead.map(globMatcher);
     const copies = notCountedOf(new Map(masters.map((master) => [master.id, master.status()])));
-    // A pattern that matches every name confirms nothing.
-    const configured = patternsRead.filter((pattern) => /[^*?:]/.test(pattern)).map(globMatcher);
+    const configured = listConfirmingMatchers(patternsRead);
     const groups = groupsOf(samples, layouts, (key) => matchers.some((matches) => matches(key)), {
       rules,
       isCopy: (node) => copies.has(node),

@@ -3,6 +3,7 @@ import {
   type LOCK_SORTS,
   type LocksQuery,
   maySeeEveryKey,
+  maySeeKey,
   maySeeLock,
   type PageNow,
   type Reader,
@@ -183,7 +184,7 @@ export function isWhole({ q, verdict, certainty, layout, node }: Listing): boole
 }
 
 function filterOf({ q, verdict, certainty, layout, node, reader }: Listing): (row: LockRow, at: Moment) => boolean {
-  const fits = searchedTest(q);
+  const fits = searchedTest(q, (resource) => reader !== undefined && maySeeKey(reader, resource));
   return (row, at) =>
     (!verdict?.length || verdict.includes(row.verdict)) &&
     (certainty === undefined || row.certainty === certainty) &&

@@ -36,7 +36,7 @@ export function pageOf(store: LockStore, query: LocksQuery & Listing, context: V
   const { page, nextCursor } =
     isWhole(query) && order.isSteady ? steadyPage(rows, query, order) : keptPage(store, rows, query, context);
   return {
-    locks: page.map((row) => store.published(row.resource, context)),
+    locks: page.map((row) => store.published(row.resource, context, query.reader)),
     total: rows.length,
     ...store.rows.counters(query.reader),
     nextCursor,
@@ -196,7 +196,8 @@ export class PageFeed {
     // Moved to the end: rows on the page are removed last.
     for (const { resource, version } of inSight) this.#sent.set(resource, version);
     this.#forget();
-    return { changed: [...new Set(changed)].map((row) => this.#store.published(row.resource, context)), removed };
+    const locks = [...new Set(changed)].map((row) => this.#store.published(row.resource, context, this.#view.reader));
+    return { changed: locks, removed };
   }
 
   #forget(): void {

@@ -15,7 +15,7 @@ import { summarizeExpectation } from "../assess/limits";
 import type { ClientDirectory } from "../clients/directory";
 import type { Proof } from "../confirmations";
 import { membershipOf, type ViewContext } from "../context";
-import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
+import { earliestEnd, findHolderName, type NodeKeyState } from "../mirror/key-state";
 import type { Claim } from "../verdict/claims";
 import type { Period } from "../verdict/compare";
 import { nextHoldersEnd, readingAt } from "../verdict/view";
@@ -153,6 +153,11 @@ export class LockRow implements Searched<Moment>, Proof {
     return holderProcess || null;
   }
 
+  /** Only for operators: see `nameHolder`. */
+  get holderName(): string | null {
+    return this.confirmedBy === null ? null : findHolderName(this.states, this.fingerprint);
+  }
+
   get revoked(): boolean {
     return this.recognition?.id === REVOKED_LAYOUT_ID;
   }
@@ -194,6 +199,7 @@ export class LockRow implements Searched<Moment>, Proof {
       this.recognition?.id === other.recognition?.id &&
       this.recognition?.label === other.recognition?.label &&
       this.recognition?.holderLabel === other.recognition?.holderLabel &&
+      this.holderName === other.holderName &&
       this.renewals === other.renewals &&
       this.firstSeenAt === other.firstSeenAt &&
       this.waiting?.count === other.waiting?.count &&

@@ -1,4 +1,4 @@
-import type { Master, ScanStep } from "@/lib/masters";
+import type { KeyReading, Master, ScanStep } from "@/lib/masters";
 import {
   confirmKey,
   hasLockWord,
@@ -9,7 +9,7 @@ import {
   TELLING_NAME,
 } from "@/lib/masters/layouts";
 import type { DropReason } from "./dropped-keys";
-import { hasOtherExpiry, type KeyExpiry, type StoredKey } from "./key-state";
+import { hasOtherExpiry, type KeyContent, type KeyExpiry, type StoredKey } from "./key-state";
 import type { KeyTable, Rank, Row } from "./key-table";
 import type { Patterns } from "./patterns";
 import { SeenValues } from "./seen-values";
@@ -96,6 +96,14 @@ export class Admission {
   resemblesLock(resource: string, key: StoredKey): boolean {
     return this.#isLock(resource, key) || looksLikeLock(resource, key.content);
   }
+
+  /** Whether a key is a confirmed lock, or becomes one as soon as a second master is read. */
+  readonly mayBeConfirmed = ({ resource, remainingMs }: KeyReading, content: KeyContent): boolean => {
+    const { patterns, findCertainty, masters } = this.#setup;
+    if (patterns.confirms(resource) || findCertainty?.(resource) === "confirmed") return true;
+    if (confirmKey(resource, content) !== null) return true;
+    return masters.length > 1 && isConfirmedByAgreement(resource, content, remainingMs !== null);
+  };
 
   #rankKey(resource: string, key: StoredKey, node: number): Rank | null {
     const { table, masters } = this.#setup;

@@ -216,7 +216,7 @@ export class NodeColumn {
         continue;
       }
       const before = row?.seen[nodeIndex] ?? null;
-      const key = storedKeyOf(reading, times, layouts, row?.content);
+      const key = storedKeyOf(reading, times, layouts, row?.content, this.#setup.admission.mayBeConfirmed);
       const isNearEnd = remainingMs !== null && remainingMs < NEAR_END_MS;
       const isOther = before?.type !== key?.type || before?.fingerprint !== key?.fingerprint;
       const wasUnread = row !== undefined && this.#isUnread(row);
@@ -312,7 +312,7 @@ export class NodeColumn {
     const { roundTripMs } = answer;
     const states = new Map<string, NodeKeyState>();
     for (const reading of answer.readings) {
-      const key = storedKeyOf(reading, times, this.#setup.layouts);
+      const key = storedKeyOf(reading, times, this.#setup.layouts, null, this.#setup.admission.mayBeConfirmed);
       states.set(reading.resource, { node: this.master.id, key, silent: refusalOf(key), roundTripMs });
     }
     for (const resource of resources.filter((each) => !states.has(each))) {
@@ -348,7 +348,8 @@ export class NodeColumn {
       const row = table.find(resource);
       if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
       if (this.#belongs(resource, type, row)) {
-        this.#put(reading, row, storedKeyOf(reading, times, layouts, row?.content), reports?.get(resource));
+        const key = storedKeyOf(reading, times, layouts, row?.content, this.#setup.admission.mayBeConfirmed);
+        this.#put(reading, row, key, reports?.get(resource));
       } else if (row !== undefined) this.#put(reading, row, null);
     }
     return answer;

@@ -6,17 +6,19 @@ import {
   type Bytes,
   classifyValue,
   type Identity,
+  isRandomTokenLayout,
   type Layouts,
   type Recognition,
   type ValueKind,
 } from "@/lib/masters/layouts";
+import { readHolderName } from "./holder-name";
 
 /** A jump of the remaining time counts as one from this size on, milliseconds: below it is rounding and network. */
 export const JUMP_MS = 50;
 
 /** One key on one node, as it was last read. Holds the fingerprint, never the token. */
 export interface KeyState
-  extends Pick<KeyContent, "type" | "fingerprint" | "recognition" | "clientTag" | "valueKind">,
+  extends Pick<KeyContent, "type" | "fingerprint" | "recognition" | "clientTag" | "valueKind" | "holderName">,
     Pick<ReplyTimes, "sentAt" | "receivedAt" | "isFound"> {
   /** The node's own fingerprint, where `unifyFingerprints` replaced it. */
   readonly ownFingerprint?: string;
@@ -108,6 +110,10 @@ export class StoredKey implements KeyState {
     return this.content.valueKind;
   }
 
+  get holderName(): string | null | undefined {
+    return this.content.holderName;
+  }
+
   get sentAt(): MonotonicMs {
     return this.times.sentAt;
   }
@@ -130,9 +136,25 @@ export function storedKeyOf(
   times: ReplyTimes,
   layouts: Layouts,
   known: KeyContent | null = null,
+  mayKeepName?: NameFilter,
 ): StoredKey | null {
   if (reading.type === "none") return null;
-  return new StoredKey(contentOf(reading, layouts, known, times.nodeTimeMs), reading.remainingMs, times);
+  const content = contentOf(reading, layouts, known, times.nodeTimeMs);
+  const isNamed = content.holderName === null && mayKeepName?.(reading, content) === true;
+  return new StoredKey(isNamed ? addHolderName(content, reading) : content, reading.remainingMs, times);
+}
+
+/** Whether a key is known to be a lock. The values of other keys are not kept in any form. */
+type NameFilter = (reading: KeyReading, content: KeyContent) => boolean;
+
+function addHolderName(content: KeyContent, { resource, value }: KeyReading): KeyContent {
+  return { ...content, holderName: (value === null ? null : readHolderName(resource, value)) ?? undefined };
+}
+
+/** The name in the value that has this fingerprint; null without one. */
+export function findHolderName(states: readonly NodeKeyState[], fingerprint: string | null): string | null {
+  for (const { key } of states) if (key?.holderName && key.fingerprint === fingerprint) return key.holderName;
+  return null;
 }
 
 /** A key that a scan found keeps that flag at later readings, until its token changes. */
@@ -160,6 +182,7 @@ export function isRenewed(before: KeyExpiry, after: KeyExpiry): boolean {
 export function isChanged(before: KeyState | null, after: KeyState | null): boolean {
   if (before === null || after === null) return before !== after;
   if (before.type !== after.type || before.fingerprint !== after.fingerprint) return true;
+  if (after.holderName && !before.holderName) return true;
   return hasOtherExpiry(before, after) || earliestEnd(after) > earliestEnd(before) + JUMP_MS;
 }
 
@@ -179,6 +202,8 @@ export interface KeyContent {
   readonly recognition: Recognition | null;
   readonly clientTag?: ClientTag | null | undefined;
   readonly valueKind?: ValueKind | undefined;
+  /** See `readHolderName`. Null: the value may have one, but the key was not known to be a lock when it was read. */
+  readonly holderName?: string | null | undefined;
   /** Of a short string: a hash of its value and of whether it expires; null for other keys. */
   readonly mark: number | null;
   /** The key is there, but the console's user may not read what is in it. */
@@ -206,7 +231,15 @@ export function contentOf(reading: KeyReading, layouts: Layouts, known: KeyConte
   const recognition = identity === null ? null : sharedRecognition(escapeHolder(addRefusals(identity)));
   const valueKind = classifyValue(value, recognition?.id);
   const clientTag = value === null ? null : parseToken(value);
-  return { type, fingerprint, recognition, clientTag, valueKind, mark, isForbidden };
+  const content = { type, fingerprint, recognition, clientTag, valueKind, mark, isForbidden };
+  // A layout knows what its values say, so ordinary tokens cost neither a field nor a test.
+  const isUnparsed =
+    value !== null && owner === value && !clientTag && (recognition === null || mayHideName(recognition));
+  return isUnparsed ? { ...content, holderName: null } : content;
+}
+
+function mayHideName({ id, holderLabel }: Recognition): boolean {
+  return holderLabel === null && !isRandomTokenLayout(id);
 }
 
 function addRefusals({ recognition, isRevocable, release }: Identity): Recognition {

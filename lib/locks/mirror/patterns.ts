@@ -1,10 +1,16 @@
 import { globMatcher, isHelperKey } from "@/lib/masters/layouts";
 import type { LockRules } from "../rules";
 
+/** A pattern that matches every name says nothing about any of them. */
+export function listConfirmingMatchers(patterns: readonly string[]): ((key: string) => boolean)[] {
+  return patterns.filter((pattern) => /[^*?:]/.test(pattern)).map(globMatcher);
+}
+
 /** Which keys the inventory keeps, and which patterns no key has matched yet. */
 export class Patterns {
   readonly all: readonly string[];
   readonly #matchers: readonly ((key: string) => boolean)[];
+  readonly #confirming: readonly ((key: string) => boolean)[];
   readonly #unmatched: Map<string, (key: string) => boolean>;
   readonly #rules: LockRules | undefined;
 
@@ -12,6 +18,7 @@ export class Patterns {
     this.#rules = rules;
     this.all = patterns;
     this.#matchers = patterns.map(globMatcher);
+    this.#confirming = listConfirmingMatchers(patterns);
     this.#unmatched = new Map(patterns.map((pattern) => [pattern, globMatcher(pattern)]));
   }
 
@@ -25,6 +32,11 @@ export class Patterns {
 
   isMarkedAs(kind: "locks" | "not_locks", resource: string): boolean {
     return this.#rules?.match(resource)?.kind === kind;
+  }
+
+  /** Whether a rule or a configured pattern confirms the name. */
+  confirms(resource: string): boolean {
+    return this.isMarkedAs("locks", resource) || this.#confirming.some((matches) => matches(resource));
   }
 
   /** Patterns that no key has matched since the start. */

@@ -270,6 +270,7 @@ function fieldsOf(key: KeyState): KeyState {
     isFound,
     clientTag,
     valueKind: key.valueKind,
+    holderName: key.holderName,
   };
 }
 

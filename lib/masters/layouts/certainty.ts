@@ -63,6 +63,11 @@ export function classifyValue(value: Bytes | null, layoutId: string | undefined)
   return FLAG_OR_COUNT.test(value) ? "other" : "identifier";
 }
 
+/** Whether the values of a layout are tokens without readable parts. */
+export function isRandomTokenLayout(layoutId: string): boolean {
+  return layoutId !== "own-token" && TOKEN_LAYOUTS.has(layoutId);
+}
+
 /** Whether a value looks like application data, and no lock library is known to write it. */
 export function isDocument(value: Bytes | null, recognition: Recognition | null): boolean {
   if (recognition !== null && isLibrarySpecific(recognition)) return false;

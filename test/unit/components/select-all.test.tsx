@@ -62,6 +62,16 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
     expect(screen.queryByText(/exceed the limit/)).toBeNull();
   });
 
+  it("selects all locks of a named holder for one action, beyond the usual limit", async () => {
+    const holder = { fingerprint: "1c77d0ab", label: "import-worker", isValue: true } as const;
+    const named = many.map((lock) => ({ ...lock, holder }));
+    open((query) => lockList(query.get("q")?.includes("holder:1c77d0ab") ? named : named.slice(0, 2)));
+    await userEvent.click(await screen.findByLabelText("Select orders:001"));
+    await userEvent.click(screen.getByText("Select all of this holder"));
+    await screen.findByText("501 selected");
+    expect(screen.getByText(/^Force-expire…/, { ignore: "[data-row] *" }).getAttribute("aria-disabled")).toBeNull();
+  });
+
   it("says how many of those that fit cannot be selected", async () => {
     open(() => lockList([...many.slice(0, 3), foreign]));
     await clickAll();

@@ -1,0 +1,40 @@
+import { type Bytes, hasDataWord, hasLockWord } from "@/lib/masters/layouts";
+
+const LENGTH_MAX = 120;
+const MASK = "…";
+/** JSON, markup, PHP's serialization, a URL, or bytes that are not printable. */
+const DOCUMENT = /^[{[<]|^[aObis]:\d+[:;]|:\/\/|[^ -~]/;
+/** Every holder may write these: a single word such as `locked`, or a state. */
+const CONSTANT = /^"?(?:[a-z]*|(?:in|is|my|redis)[-_ ](?:progress|use|locked|lock|running)|lock[-_ ]value)"?$/i;
+const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
+/** Base64 and nanoid have separators within the random part. */
+const CHUNK = /[\w+/=-]{16,}/g;
+/** A run of letters in both cases that is not made of words is random. */
+const CAMEL_CASE = /^(?:[A-Z]{2,4}(?=[A-Z][a-z]{4}))?[A-Z]?[a-z]{2,}(?:\d*[A-Z][a-z]{2,})*(?:ID|[A-Z])?\d*$/;
+const LONG_RUN = /[a-z\d]{8,}/gi;
+/** Such as `importWorker`, `worker01` or `DESKTOP`. */
+const WORD = /^(?:(?:[A-Z]?[a-z]{2,15})(?:[A-Z][a-z]{2,15})*|[A-Z]{3,15})\d{0,4}$/;
+const HEX = /^[\da-f]+$/i;
+const READABLE = /(?<![a-zA-Z\d])(?:[A-Z]?[a-z]{2}|[A-Z]{2})[a-zA-Z]|\d+(?:\.\d+){3}/;
+
+/** A value as the name of its holder, with the random parts masked; null for a constant, a document or a random token. */
+export function readHolderName(resource: string, value: Bytes): string | null {
+  if (value.length > LENGTH_MAX || DOCUMENT.test(value) || CONSTANT.test(value)) return null;
+  // A broad rule also confirms sessions and credentials.
+  if (hasDataWord(resource) && !hasLockWord(resource)) return null;
+  const masked = value
+    .replace(UUID, MASK)
+    .replace(CHUNK, (chunk) => (chunk.split(/[\W_]/).some(isScrambled) ? maskChunk(chunk) : chunk))
+    .replace(LONG_RUN, (run) => (WORD.test(run) && !HEX.test(run) ? run : MASK))
+    .trim();
+  return READABLE.test(masked) ? masked : null;
+}
+
+function isScrambled(run: string): boolean {
+  return /[a-z]/.test(run) && /[A-Z]/.test(run) && !CAMEL_CASE.test(run);
+}
+
+/** Keeps leading words in lower case, as in `worker-V1StGXR8_Z5jdHi6B-myT`. */
+function maskChunk(chunk: string): string {
+  return `${/^(?:(?=[a-z]*[aeiou])[a-z]{4,}[-_/])*/.exec(chunk)?.[0] ?? ""}${MASK}`;
+}
