@@ -50,6 +50,16 @@ async function expectClientFeatures(name: string): Promise<void> {
 test("client status, waiters, trace and release requests work across members", () =>
   expectClientFeatures("invoice:{a}"));
 
+test("a trace without a name finds refused keys on every shard", async () => {
+  const { client } = redis();
+  const names = TAGS.map((tag) => `printer:${tag}`);
+  for (const name of names) await client.set(name, TOKEN, "PX", 60_000);
+  const timer = setInterval(() => names.map((name) => client.set(name, crypto.randomUUID(), "PX", 60_000, "NX")), 100);
+  onTestFinished(() => clearInterval(timer));
+  const { refused } = await post("trace", { durationMs: 2000 });
+  expect(refused).toEqual(expect.arrayContaining(names.map((resource) => expect.objectContaining({ resource }))));
+});
+
 test("a user who may not read the topology is told what to grant, and needs no restart", async () => {
   const grant = (...rules: string[]) =>
     Promise.all(redis().servers.map(({ client }) => client.call("ACL", "SETUSER", "limited", ...rules)));

@@ -24,7 +24,7 @@ const CHANGES: Readonly<Record<string, Change>> = {
   "POST /locks/{id}/release": { role: "operator", bodyFor: () => ({ token: "unknown" }) },
   "POST /locks/{id}/force-expire": lock,
   "POST /locks/{id}/revoke": lock,
-  "POST /trace": { role: "admin", bodyFor: () => ({ durationMs: 1 }) },
+  "POST /trace": { role: "admin" },
   "POST /locks/{id}/trace": { role: "admin", bodyFor: () => ({ durationMs: 1 }) },
   "POST /locks/{id}/request-release": lock,
   "POST /locks/{id}/notes": { role: "operator", bodyFor: () => ({ text: "seen" }) },

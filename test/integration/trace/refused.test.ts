@@ -3,6 +3,7 @@ import { createRequire } from "node:module";
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
 import { causeListSchema, lockDetailSchema, refusedKeysSchema, resourceIdOf } from "@/lib/contract";
+import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
 import { until } from "../../support/until";
@@ -86,6 +87,17 @@ test("confirms no data and raises no issue, and lists no lock that is always fre
   ]);
   expect(await listIssues()).toEqual([]);
   expect(api.recordText()).not.toMatch(/idempotency|mail:sent/);
+});
+
+test("an idle time is unknown while the reads of another console may reset it", async () => {
+  await connect("setup").set("lock:job", randomUUID());
+  const [own] = (await getCluster()).masters;
+  await own?.read(["lock:job"]);
+  await until(async () => (await own?.readIdle?.(["lock:job"])) != null, "an idle time");
+  const other = connect("other-console");
+  await other.call("CLIENT", "TRACKING", "ON", "BCAST");
+  const hasNoTouch = await other.call("CLIENT", "NO-TOUCH", "ON").then(Boolean, () => false);
+  expect((await own?.readIdle?.(["lock:job"])) !== null).toBe(hasNoTouch);
 });
 
 test("repeated access is noticed without a trace, also while the lock's page is open", async () => {

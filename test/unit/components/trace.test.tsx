@@ -1,0 +1,44 @@
+import { screen, within } from "@testing-library/react";
+import userEvent from "@testing-library/user-event";
+import { afterEach, expect, it } from "vitest";
+import { LockView } from "@/components/locks/detail/lock-view";
+import { RefusedKeysButton } from "@/components/locks/trace/refused-keys";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
+
+afterEach(clearBrowser);
+
+const RUN = { node: "a", durationMs: 5000, endedBy: "duration", notes: [] };
+const CLIENT = { address: "10.0.0.7:50211", name: "web" };
+
+it("offers a rule only for a refused key that is neither confirmed nor the field of a hash", async () => {
+  const key = (resource: string, isConfirmed: boolean, field: string | null = null) => ({
+    ...{ id: resource, resource, field, isConfirmed, hasSameHolder: true, attempts: 9 },
+    clients: [{ ...CLIENT, attempts: 9 }],
+  });
+  const refused = [key("migrations", true), key("printer", false), key("results", false, "lock.mail")];
+  stubApi({ "GET /cluster": () => [clusterOf()], "POST /trace": () => [{ ...RUN, refused }] });
+  show(<RefusedKeysButton />);
+  await userEvent.click(screen.getByRole("button", { name: "Trace refused keys…" }));
+  await userEvent.click(await screen.findByRole("button", { name: "Start trace" }));
+  const items = within(await screen.findByRole("list", { name: "Refused keys" })).getAllByRole("listitem");
+  expect(items.map((item) => within(item).queryByRole("button", { name: "Locks" }) !== null)).toEqual([
+    false,
+    true,
+    false,
+  ]);
+  expect(items[0]?.textContent).toContain("9 attempts by 10.0.0.7:50211 (web)");
+  expect(items[2]?.textContent).toContain("field lock.mail");
+});
+
+it("a lock's page keeps its last trace, and proposes a duration that spans a renewal", async () => {
+  const clients = [{ ...CLIENT, role: "holder" as const, commands: 1 }];
+  const trace = { at: 1000, durationMs: 5000, waiters: 2, waitedMs: 4000, clients };
+  const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), { trace, traceMs: 12_000 });
+  stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/job": () => [lock] });
+  show(<LockView id="job" resource="job" variant="panel" />);
+  expect((await screen.findByRole("region", { name: "Holder" })).textContent).toContain("10.0.0.7:50211 (web)");
+  expect(screen.getByRole("region", { name: "Last trace" }).textContent).toContain("2 connections refused");
+  await userEvent.click(screen.getByRole("button", { name: "Trace…" }));
+  expect(await screen.findByRole("combobox", { name: "Duration" })).toHaveProperty("value", "12000");
+});
