@@ -16,6 +16,7 @@ export { drain, undrain } from "./guard/operator-changes";
 export { ServerIds } from "./guard/server-ids";
 export { swapsFromInfo } from "./health/facts";
 export { type LossCause, Losses } from "./health/losses";
+export { withNextStep } from "./health/next-step";
 export type {
   ChangesBeforeLoss,
   DrainAnswer,

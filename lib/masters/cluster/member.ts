@@ -1,5 +1,5 @@
 import { nodeId } from "@/lib/engine/core";
-import { type ClientFactory, type Connection, VotingNode } from "@/lib/engine/redis/node-api";
+import { type ClientFactory, type Connection, VotingNode, withNextStep } from "@/lib/engine/redis/node-api";
 import { NoTouch } from "../reading/no-touch";
 import type { MemberInfo } from "./topology";
 
@@ -27,7 +27,9 @@ export class Member extends VotingNode {
 
   /** Why commands are not sent to it; null when they are. */
   get outage(): string | null {
-    if (this.reads.isDown) return this.reads.reason;
+    const { isDown, cause, reason } = this.reads;
+    // The URL's settings fit the configured member, so it is not obvious that they are the cure.
+    if (isDown) return ["cert_name", "unknown_ca"].includes(cause.code) ? withNextStep(cause) : reason;
     return this.info.hasFailed ? "the cluster reports it as failed" : null;
   }
 

@@ -40,6 +40,7 @@ export class PlainReader {
   #isMixed = false;
   /** Only GETRANGE keeps a long value from being sent whole. */
   #mayReadPart = true;
+  #hasMemory = true;
   /** Types whose content the user may not read. Each refusal is an entry in the server's ACL log. */
   readonly #unreadTypes = new Set<string>();
 
@@ -98,8 +99,9 @@ export class PlainReader {
     const command = SIZE_COMMANDS[type];
     if (command === undefined || this.#unreadTypes.has(type)) return { elements: null };
     try {
-      const usage = this.#ask("MEMORY", "USAGE", key, "SAMPLES", ELEMENTS_MAX);
-      const [size, bytes] = (await Promise.all([this.#ask(command, key), usage])).map(Number) as [number, number];
+      const [size, bytes] = await Promise.all([this.#ask(command, key).then(Number), this.#measure(key)]);
+      if (bytes === null)
+        return { elements: { size, words: beginningOf(await this.#readUnmeasured(key, type, size)) } };
       const isSmall = bytes * Math.min(1, ELEMENTS_MAX / size) <= LOCK_BYTES_MAX;
       return { elements: { size, words: isSmall ? beginningOf(await this.#wordsOf(key, type, size)) : [] } };
     } catch (error) {
@@ -107,6 +109,33 @@ export class PlainReader {
       this.#unreadTypes.add(type);
       return { elements: null };
     }
+  }
+
+  /** The memory that a key takes, bytes; null where the server does not tell, as some managed ones. */
+  async #measure(key: Argument): Promise<number | null> {
+    if (!this.#hasMemory) return null;
+    try {
+      return Number(await this.#ask("MEMORY", "USAGE", key, "SAMPLES", ELEMENTS_MAX));
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      this.#hasMemory = false;
+      return null;
+    }
+  }
+
+  /** Documents are kept in hash values and list items, so these are not transferred unless they are known to be short. No lock is a list. */
+  async #readUnmeasured(key: Argument, type: string, size: number): Promise<readonly Bytes[]> {
+    if (type === "list") return [];
+    if (type !== "hash") return this.#wordsOf(key, type, size);
+    const fields = size <= ELEMENTS_MAX ? bytesIn(await this.#ask("HKEYS", key)) : ["mode"];
+    const pairs = fields.map(async (field) => {
+      const name = Buffer.from(field, "latin1");
+      const length = Number(await this.#ask("HSTRLEN", key, name));
+      if (length === 0 && size > ELEMENTS_MAX) return [];
+      const [value = ""] = length <= ELEMENT_BYTES_MAX ? bytesIn(await this.#ask("HMGET", key, name)) : [];
+      return [field, value];
+    });
+    return (await Promise.all(pairs)).flat();
   }
 
   /** The words of `Elements`. */

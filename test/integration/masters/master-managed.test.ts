@@ -1,5 +1,6 @@
 import { afterAll, afterEach, describe, expect, test } from "vitest";
-import type { MasterNode } from "@/lib/masters";
+import { asSighting, type MasterNode } from "@/lib/masters";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { MasterWorld, RELEASE, request, TOKEN } from "../../support/engine/test-master";
 import type { TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -124,4 +125,38 @@ describe("a server on which the restart guard cannot work says so, and votes wit
       expect.stringMatching(/^INFO has no maxmemory_policy/),
     ]);
   });
+});
+
+test("a one-shard cluster without MEMORY has its hashes read, but not their long values, and its locks released", async () => {
+  const server = await world.server("--cluster-enabled", "yes", "--rename-command", "MEMORY", "");
+  const { client } = server;
+  await client.call("CLUSTER", "ADDSLOTS", ...Array(16_384).keys());
+  await until(async () => String(await client.call("CLUSTER", "INFO")).includes("state:ok"), "the cluster");
+  const holder = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:42";
+  await client.hset("orders", holder, "1");
+  await client.hset("user:1", "photo", "x".repeat(100_000));
+  const node = world.master(server.url);
+  await until(() => node.status().shards?.[0]?.problem === null, "the shard");
+  const answer = await node.read(["orders", "user:1"]);
+  const readings = answer.kind === "readings" ? answer.readings : [];
+  expect(readings.map(({ elements }) => elements?.words)).toEqual([
+    [holder, "1"],
+    ["photo", ""],
+  ]);
+  const [release] = readings.map((reading) => KNOWN_LAYOUTS.identify(asSighting(reading))?.release());
+  expect(release?.kind === "recipe" && (await node.releaseLock(release.recipe))).toEqual({ kind: "done" });
+  expect(await client.exists("orders")).toBe(0);
+});
+
+test("a server with disabled scripts names that cause, and is still read", async () => {
+  const server = await serverWithout("EVAL EVALSHA");
+  const proxy = await world.proxy(server);
+  proxy.replace(/-ERR unknown command .eval[^\r]*/gi, "-ERR This instance has Lua scripting support disabled");
+  await server.client.set("r", TOKEN);
+  const node = await world.connected(proxy.url);
+  expect(node.status()).toMatchObject({
+    condition: "unsafe",
+    faults: [expect.stringMatching(/^Scripts are disabled/)],
+  });
+  expect(await node.read(["r"])).toMatchObject({ readings: [{ value: TOKEN }] });
 });

@@ -69,6 +69,22 @@ describe("a master with TLS", () => {
     await faultOf(`${url}&servername=redis.internal&fingerprint=${"0".repeat(64)}`, /has the fingerprint/);
   });
 
+  test("that is a cluster member may have the certificate of the URL's host, but no other", async () => {
+    const [port, certificate] = [await freePort(), ca.issue("cluster", { names: "DNS:localhost" })];
+    const settings = "--cluster-enabled yes --tls-cluster yes --cluster-announce-ip 127.0.0.1".split(" ");
+    const { client } = await world.server(...tlsArguments(port, certificate, ca, "no"), ...settings);
+    await client.call("CLUSTER", "ADDSLOTS", ...Array(16_384).keys());
+    const node = world.master(`rediss://localhost:${port}?cacert=${ca.cert}`);
+    await expect
+      .poll(() => node.status(), { timeout: 10_000 })
+      .toMatchObject({ state: "up", shards: [{ address: `127.0.0.1:${port}`, problem: null }] });
+
+    const other = ca.issue("other", { names: "DNS:other.example" });
+    await client.config("SET", "tls-cert-file", other.cert, "tls-key-file", other.key);
+    await client.call("CLIENT", "KILL", "TYPE", "normal");
+    await expect.poll(() => node.status().faults.join(), { timeout: 10_000 }).toMatch(/not for 127.0.0.1.*servername=/);
+  });
+
   test("receives no password or command unless it has the pinned certificate", async ({ onTestFinished }) => {
     const cert = readFileSync(client.cert);
     let received = "";

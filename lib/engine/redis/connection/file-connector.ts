@@ -68,6 +68,9 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
 
     #openTls({ host = "localhost", port }: { readonly host?: string | undefined; readonly port: number }): TLSSocket {
       const { servername = host, fingerprint } = tlsFiles;
+      // Members of a cluster may announce addresses, and share the certificate of the host in the URL.
+      const { tls } = this.#options;
+      const urlHost = tlsFiles.servername ?? (typeof tls === "object" ? tls.servername : undefined) ?? host;
       const { cacert, cert, key } = tlsFiles;
       const secureContext = readLocalFiles({ cacert, cert, key }, () => secureContextOf(tlsFiles));
       const socket = connectTls({
@@ -79,7 +82,7 @@ export function fileConnector(tlsFiles: NodeFiles & ServerIdentity): NonNullable
         rejectUnauthorized: solePin === undefined,
         checkServerIdentity: (_, certificate) =>
           fingerprint === undefined
-            ? checkServerIdentity(servername, certificate)
+            ? checkServerIdentity(urlHost, certificate) && checkServerIdentity(servername, certificate)
             : checkFingerprint(fingerprint, certificate),
       });
       socket.once("connect", () => {

@@ -87,6 +87,8 @@ function deniedCommands(names: readonly string[] = []): string | null {
 
 function withoutScripts(words: string): string | null {
   if (/NOPERM/.test(words)) return `no permission to run scripts (${words}): grant +eval +evalsha +script|load`;
+  if (/script.* disabled/i.test(words))
+    return `scripts are disabled (${words}), so locks can be read but not changed: enable them, in Garnet with --lua`;
   if (!/unknown command/.test(words)) return null;
   return `scripts are unavailable (${words}): use a Redis server without a proxy or a renamed EVAL`;
 }

@@ -18,7 +18,7 @@ const STEPS: Readonly<Record<CauseCode, string>> = {
   cert_expired: "renew the server certificate",
   cert_not_yet_valid: "synchronize this machine's clock (NTP), or correct the certificate",
   unknown_ca:
-    "set cacert in its URL to the CA certificate file, or REDLOCK_TLS_CA if the URL has no cacert, cert or key",
+    "set cacert in its URL to the CA certificate file, or REDLOCK_TLS_CA if the URL has no cacert, cert or key, or pin the certificate with ?fingerprint=SHA256",
   cert_name: "add ?servername=NAME to its URL with a name from the certificate, or pin it with ?fingerprint=SHA256",
   cert_pin: "if the certificate was replaced on purpose, update fingerprint in its URL",
   client_cert:

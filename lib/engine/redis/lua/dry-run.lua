@@ -35,7 +35,8 @@ local function need(name, ...)
     grants[#grants + 1] = '+' .. name
   elseif string.find(words, 'channel') then
     grants[#grants + 1] = '&redlock:{guard}:handed:*'
-  elseif string.find(words, 'access') then
+  -- Dragonfly refuses every undeclared key, whatever the permissions. The lock scripts declare theirs.
+  elseif string.find(words, 'access') and not string.find(words, 'undeclared') then
     grants[#grants + 1] = '~redlock:{guard}:*'
   end
 end

@@ -1127,7 +1127,7 @@ local function need(name, ...)
     grants[#grants + 1] = '+' .. name
   elseif string.find(words, 'channel') then
     grants[#grants + 1] = '&redlock:{guard}:handed:*'
-  elseif string.find(words, 'access') then
+  elseif string.find(words, 'access') and not string.find(words, 'undeclared') then
     grants[#grants + 1] = '~redlock:{guard}:*'
   end
 end
