@@ -47,3 +47,10 @@ export function describeClient({ name, pid, host }: Pick<HolderClient, "name" | 
 export function formatAdvice({ action, reason, check }: Advice, label: string = ADVICE_LABELS[action]): string {
   return `${label}. ${reason}${check === null ? "" : ` Check first: ${check}`}`;
 }
+
+/** The warnings of a force-expire that say why clients may still be blocked although the key is gone. */
+export function listStillBlocked<Warning extends { readonly kind: string }>(
+  answer: { readonly warnings?: readonly Warning[] | undefined } | null,
+): Warning[] {
+  return answer?.warnings?.filter(({ kind }) => kind === "waiters_not_woken" || kind === "queue_blocked") ?? [];
+}

@@ -4,6 +4,7 @@
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
 
 export { boundValidityMs } from "./assess/actions";
+export { explainFairQueue } from "./assess/phrases";
 export { Discovery } from "./discovery/discovery";
 export { entriesByLock } from "./holds/operator-actions";
 export { maskIds } from "./holds/patterns";
@@ -17,3 +18,4 @@ export type { LockDifference } from "./publisher";
 export { isPatternWithin, LockRules } from "./rules";
 export { waitAtMost } from "./timing";
 export { readTopology, type Topology } from "./topology";
+export { type FairQueue, readFairQueues } from "./waits/fair-queues";

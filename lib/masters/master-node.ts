@@ -17,13 +17,14 @@ import {
   whileAnswering,
   withinLimit,
 } from "@/lib/engine/redis/node-api";
-import type { ReleaseRecipe, WaiterSource } from "@/lib/masters/layouts";
+import type { ReleaseRecipe } from "@/lib/masters/layouts";
 import { ClientAccess } from "./client-access";
 import { ClusterIds } from "./cluster/cluster-ids";
 import { RedisCluster } from "./cluster/redis-cluster";
-import { releaseAcrossSlots } from "./cluster/release";
+import { limitToSlot } from "./cluster/release";
 import { ShardFeed } from "./cluster/shard-feed";
 import { FailoverWatch } from "./failover-watch";
+import { finishRelease } from "./finish-release";
 import { type KeyScanner, ServerKeyScanner } from "./key-scanner";
 import { COMPARE_AND_SWAP, READ_EXPIRY, RELEASE_BY_RECIPE } from "./lua/scripts.generated";
 import type {
@@ -44,9 +45,11 @@ import { NoTouch } from "./reading/no-touch";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
 import { RecentChanges } from "./reading/recent-changes";
 import { Tracking } from "./reading/tracking";
-import { readWaiters } from "./reading/waiter-reader";
+import { type Audience, readWaiters } from "./reading/waiter-reader";
 import { recipeInput } from "./scripts";
 import { type TraceAnswer, type TraceRequest, trace } from "./trace/trace";
+
+const ACROSS_SLOTS = "the keys of this lock are in different hash slots, so they cannot be compared atomically";
 
 /** One Redis or Valkey master, or one whole Redis Cluster, with everything that a console reads and changes on it. */
 export class MasterNode extends VotingNode implements Master {
@@ -249,11 +252,21 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   async releaseLock(recipe: ReleaseRecipe): Promise<ChangeAnswer> {
-    const release = (part: ReleaseRecipe): Promise<ChangeAnswer> => this.#change(RELEASE_BY_RECIPE, recipeInput(part));
-    if (this.#cluster !== null) return releaseAcrossSlots(recipe, release, this.#cluster.send);
-    const answer = await release(recipe);
-    if (answer.kind === "done") await this.grantNextWaiter(keyFromBytes(Buffer.from(recipe.key, "latin1")));
-    return answer;
+    const isCluster = this.#cluster !== null;
+    const scripted = isCluster ? limitToSlot(recipe) : recipe;
+    if (scripted === null) return { kind: "error", reason: ACROSS_SLOTS };
+    const { answer, failed } = await this.#change(RELEASE_BY_RECIPE, recipeInput(scripted));
+    if (answer.kind !== "done") return answer;
+    const done = scripted.steps.filter((_, index) => !failed.includes(index + 1));
+    const [wakeFailure] = await Promise.all([
+      finishRelease(
+        { missed: recipe.steps.filter((step) => !done.includes(step)), sharded: isCluster ? recipe.steps : [] },
+        { send: this.#route(this.locks).send, count: (audience) => this.waiters(audience) },
+        this.limits.actionMs,
+      ),
+      this.grantNextWaiter(keyFromBytes(Buffer.from(recipe.key, "latin1"))),
+    ]);
+    return wakeFailure === null ? answer : { ...answer, wakeFailure };
   }
 
   async grantNextWaiter(resource: string): Promise<void> {
@@ -272,14 +285,14 @@ export class MasterNode extends VotingNode implements Master {
     return this.grantNextWaiter(resource);
   }
 
-  compareAndSwap(
+  async compareAndSwap(
     resource: string,
     seen: Buffer,
     replacement: Buffer,
     expiresAt?: readonly number[],
   ): Promise<ChangeAnswer> {
     const args = [seen, replacement, ...(expiresAt === undefined ? [] : [expiresAt.join()])];
-    return this.#change(COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args });
+    return (await this.#change(COMPARE_AND_SWAP, { keys: [keyArgument(resource)], args })).answer;
   }
 
   async readExpiry(resource: string): Promise<number | null> {
@@ -291,20 +304,20 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   /**
-   * Changes the lock of any client by a script that returns 0 done, 1 changed or 2 gone. On the connection of the votes, so that the change is executed
-   * after the requests made before it.
+   * Changes the lock of any client by a script that returns 0 done, 1 changed or 2 gone, and then the numbers of its failed steps. On the
+   * connection of the votes, so that the change is executed after the requests made before it.
    */
-  async #change(script: Script, input: ScriptInput): Promise<ChangeAnswer> {
+  async #change(script: Script, input: ScriptInput): Promise<{ answer: ChangeAnswer; failed: readonly unknown[] }> {
     const locks = this.#route(this.locks);
-    if (locks.isDown) return { kind: "unreachable", reason: this.locks.reason };
+    if (locks.isDown) return { answer: { kind: "unreachable", reason: this.locks.reason }, failed: [] };
     const reply = await whileAnswering(locks, runScript(locks.send, script, input), this.limits.actionMs);
-    if (reply.kind === "timeout") return reply;
-    if (reply.kind !== "answer") return faultOf(reply);
-    const kind = (["done", "changed", "gone"] as const)[Number(reply.value)];
-    return kind === undefined ? UNEXPECTED : { kind };
+    if (reply.kind !== "answer") return { answer: reply.kind === "timeout" ? reply : faultOf(reply), failed: [] };
+    const [code, ...failed] = [reply.value].flat();
+    const kind = (["done", "changed", "gone"] as const)[Number(code)];
+    return { answer: kind === undefined ? UNEXPECTED : { kind }, failed };
   }
 
-  waiters(source: WaiterSource): Promise<WaiterAnswer> {
+  waiters(source: Audience): Promise<WaiterAnswer> {
     return withinLimit(this.#cluster?.readWaiters(source) ?? readWaiters(this.reads, source), this.limits.readMs);
   }
 

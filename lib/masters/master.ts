@@ -78,7 +78,11 @@ export type ScanAnswer =
   | Fault;
 
 export type ChangeAnswer =
-  | { readonly kind: "done" }
+  | {
+      readonly kind: "done";
+      /** Why clients that wait for the lock may not have been woken. */
+      readonly wakeFailure?: string;
+    }
   /** The key has another value than the one that was read before. */
   | { readonly kind: "changed" }
   | { readonly kind: "gone" }
@@ -93,6 +97,8 @@ export type WaiterAnswer =
       readonly entries: readonly Buffer[] | null;
       /** One per entry, where the queue is a sorted set. */
       readonly scores: readonly number[] | null;
+      /** The ACL rule without which the count may be too low. */
+      readonly missingGrant?: string;
     }
   | Fault;
 

@@ -1,6 +1,6 @@
 import { CircleCheck, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { capitalize } from "@/lib/contract";
+import { capitalize, listStillBlocked } from "@/lib/contract";
 import type { BulkReport, TakeAwayVerb } from "@/lib/web";
 import { CopyButton } from "../../ui/copy-button";
 import { OverlapWarning } from "./cautions";
@@ -63,12 +63,14 @@ export function ActionResult({ verb, reports, preview }: Props): ReactNode {
   );
 }
 
-function formatTitle({ outcome, emergency }: BulkReport): string {
+function formatTitle({ outcome, emergency, answer }: BulkReport): string {
   if (emergency) return "Refused: audit log unavailable";
-  return capitalize(OUTCOME_LOOKS[outcome].did);
+  const title = capitalize(OUTCOME_LOOKS[outcome].did);
+  return listStillBlocked(answer).length > 0 ? `${title}, but clients may still be blocked` : title;
 }
 
 function isComplete(report: BulkReport): boolean {
+  if (listStillBlocked(report.answer).length > 0) return false;
   return ["expired", "revoked", "gone"].includes(report.outcome) && listNodes(report, "changed").length === 0;
 }
 
@@ -79,6 +81,7 @@ function listNotes(report: BulkReport, preview: BulkReport): string[] {
   const added = others.filter((node) => !kept.includes(node));
   return [
     report.reason,
+    ...listStillBlocked(report.answer).map(({ text }) => text),
     unreachable.length > 0 &&
       `Unreachable: ${unreachable.join(", ")}. The key may remain there. Check the lock after recovery.`,
     kept.length > 0 && `Another token remains on ${kept.join(", ")} and still blocks clients there.`,

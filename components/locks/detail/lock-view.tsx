@@ -106,9 +106,9 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
   );
 }
 
-/** A free lock has advice only while it has an issue. */
-function isAssessed({ verdict, severity }: LockDetail): boolean {
-  return verdict !== "free" || severity !== null;
+/** A free lock has advice only while it has an issue, or cannot be acquired. */
+function isAssessed({ verdict, severity, advice }: LockDetail): boolean {
+  return verdict !== "free" || severity !== null || advice.action !== "none";
 }
 
 type DetailsProps = { readonly lock: Timed<LockDetail>; readonly heading: "h2" | "h3" };

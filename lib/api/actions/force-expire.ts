@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { AppError, endpoint } from "@/lib/contract";
+import { explainFairQueue, type FairQueue, readFairQueues } from "@/lib/locks";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
 import { auditClient, notifyHolder } from "./holder";
@@ -17,6 +18,7 @@ import {
   type SeenLock,
   type SeenNode,
   seenLockAnswer,
+  type Warning,
 } from "./seen-lock";
 
 export const forceExpireAnswerSchema = z.strictObject({
@@ -46,7 +48,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
   answer: forceExpireAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
     const { fingerprint, reason, nodes = "all", dryRun } = body;
-    const expire = () => expireSeenLock(context, { ...body, resource });
+    const expire = () => expireSeenLock(context, { ...body, resource, isSingle: true });
     const intent = { action: "lock.force_expired", target: resource, reason, details: { fingerprint, nodes } } as const;
     if (dryRun) return (await expire()).answer;
     try {
@@ -54,7 +56,9 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
     } catch (error) {
       if (!AppError.is(error) || error.code !== "record_unavailable" || context.caller.isEmergency) throw error;
       // Without the audit log, only its expiry identifies a lock that has no unique token.
-      const preview = await expireSeenLock(context, { ...body, resource, dryRun: true }).catch(() => null);
+      const preview = await expireSeenLock(context, { ...body, resource, isSingle: true, dryRun: true }).catch(
+        () => null,
+      );
       const expiry = body.expiry ?? preview?.answer.expiry;
       const { message, details } = offerEmergencyCommand(error, context, { ...body, resource, expiry });
       throw new AppError(error.code, message, { details, cause: error });
@@ -65,25 +69,37 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
 /** The same without the record. */
 export async function expireSeenLock(
   context: ActionContext,
-  request: ChosenLock & { readonly nodes?: readonly string[] | "all" },
+  request: ChosenLock & { readonly nodes?: readonly string[] | "all"; readonly isSingle?: boolean },
 ): Promise<Done<ForceExpireAnswer>> {
   const { resource, fingerprint, nodes = "all", dryRun } = request;
-  const lock = await readSeenLock(context, request);
+  const lock = await readSeenLock(context, request, request.isSingle);
   const chosen = nodes === "all" ? lock.nodes : chosenNodes(lock.nodes, nodes);
   const oldHolderMs = oldHolderMayActForMs(context, lock);
   const token = auditToken(lock, context.cluster.wallClock());
+  const queue = await findBlockingQueue(context, lock);
+  const asleep: string[] = [];
   const results = await changeNodes(context, resource, chosen, {
     done: "deleted",
-    apply: ({ master, recipe }) => master.releaseLock({ ...recipe, expiresAt: lock.expiresAt }),
+    async apply({ master, recipe }) {
+      const released = await master.releaseLock({ ...recipe, expiresAt: lock.expiresAt });
+      if (released.kind === "done" && released.wakeFailure) asleep.push(`${master.id} (${released.wakeFailure})`);
+      return released;
+    },
     isDryRun: dryRun,
   });
+  const keysFreeMs = freeFromMs(lock, results);
+  const queueFreeMs = queue === undefined ? 0 : queue.clearsInMs;
+  const warnings = [...lock.cautions.warnings];
+  if (asleep.length > 0) warnings.push(warnOfSleepers(asleep.sort()));
+  if (queue !== undefined) warnings.push({ kind: "queue_blocked", text: explainFairQueue(queue) });
   const answer = {
     outcome: outcomeOf(lock, chosen, results),
     dryRun,
     oldHolderMayActForMs: oldHolderMs,
-    freeFromMs: freeFromMs(lock, results),
+    freeFromMs: keysFreeMs === null || queueFreeMs === null ? null : Math.max(keysFreeMs, queueFreeMs),
     nodes: results,
     ...lock.cautions,
+    warnings,
   };
   if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
   return {
@@ -91,6 +107,22 @@ export async function expireSeenLock(
     outcome: answer.outcome,
     details: { fingerprint, nodes: results, ...token, ...auditClient(lock.client) },
   };
+}
+
+function warnOfSleepers(places: readonly string[]): Warning {
+  const text = `Waiters may not have been woken on ${places.join(", ")}. They retry at their own timeout, which can take as long as the old TTL. To wake them next time, check the permissions of the console's Redis user.`;
+  return { kind: "waiters_not_woken", text };
+}
+
+/** The queue whose dead waiters keep the lock from the living ones once its key is gone. */
+async function findBlockingQueue(
+  { cluster }: ActionContext,
+  { resource, nodes }: SeenLock,
+): Promise<FairQueue | undefined> {
+  if (!nodes.some(({ recipe }) => recipe.steps.some(({ kind }) => kind === "publish_to_each"))) return undefined;
+  const masters = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
+  const queues = await readFairQueues(resource, { masters, layouts: cluster.layouts }, cluster.wallClock());
+  return queues.find(({ dead }) => dead > 0);
 }
 
 /** @throws AppError not_found for a name that is not configured */

@@ -10,6 +10,7 @@ import {
   isDocument,
   isHelperKey,
   isUniqueToken,
+  NUMBER_LAYOUT_ID,
   type ReleaseRecipe,
 } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";
@@ -22,13 +23,24 @@ const READING_AGE_MS_MAX = 100;
 const HELPER_REASON = "This is a lock library's helper key, not a lock. Deleting it may break that library's locks.";
 
 const warningSchema = z.strictObject({
-  kind: z.enum(["may_not_be_lock", "constant_value", "holders_indistinguishable", "holder_not_notified", "no_ttl"]),
+  kind: z.enum([
+    "may_not_be_lock",
+    "constant_value",
+    "holders_indistinguishable",
+    "holder_not_notified",
+    "no_ttl",
+    "waiters_not_woken",
+    "queue_blocked",
+  ]),
   text: z.string(),
 });
 export type Warning = z.infer<typeof warningSchema>;
 
 const MAY_NOT_BE_LOCK =
   "This key may not be a lock. If it is a session, credential or cache entry, this action destroys its value permanently.";
+
+const MAY_BE_COUNTER =
+  "The value is a number, and only a rule calls it a lock. If it is a semaphore, latch or counter, deleting it corrupts the count.";
 
 /** Why the key may not be a lock; null if it is one. */
 function findDoubt({ rule, certainty, confirmedBy }: LockDetail, hasDocument: boolean): string | null {
@@ -123,10 +135,15 @@ export const seenLockAnswer = {
 /**
  * Reads a resource on all nodes and finds the lock that the operator saw.
  *
+ * @param allowsNumber accepts a number that a rule calls a lock, and no layout a counter
  * @throws AppError lock_changed when no node holds it any more, quorum_unreachable when too few answered to know,
  *   layout_refused when this client's locks must not be touched from outside
  */
-export async function readSeenLock(context: ActionContext, chosen: ChosenLock): Promise<SeenLock> {
+export async function readSeenLock(
+  context: ActionContext,
+  chosen: ChosenLock,
+  allowsNumber = false,
+): Promise<SeenLock> {
   const { resource, fingerprint } = chosen;
   const [first, detail] = await Promise.all([
     readNodes(context, resource).then((nodes) => ({ nodes, at: performance.now() })),
@@ -142,7 +159,8 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
   if (match === undefined || match.key === null) throw notHeld(resource, read);
 
   const { key, identity } = match;
-  const recipe = recipeOf(key, identity);
+  const isNumber = allowsNumber && identity?.recognition.id === NUMBER_LAYOUT_ID && detail.rule?.kind === "locks";
+  const recipe = recipeOf(key, isNumber ? null : identity);
   const { originals, singleServer } = readTopology(context.cluster.masters);
   const nodes = read.map((node): SeenNode => {
     const isSeen = isSameLock(node, match);
@@ -150,7 +168,7 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
       ...node,
       isSeen,
       original: originals.get(node.master.id),
-      recipe: isSeen && node.key !== null ? recipeOf(node.key, node.identity) : recipe,
+      recipe: isSeen && node.key !== null ? recipeOf(node.key, isNumber ? null : node.identity) : recipe,
     };
   });
   const counted = nodes.filter(({ master }) => singleServer === null || master.id === singleServer);
@@ -158,7 +176,7 @@ export async function readSeenLock(context: ActionContext, chosen: ChosenLock): 
   const isUnique = isUniqueToken(identity?.owner ?? key.value ?? "", identity?.recognition.id);
   const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
   const expiresAt = isUnique ? undefined : await verifyExpiry(context, chosen, holding);
-  const doubt = findDoubt(detail, isDocument(key.value, identity?.recognition ?? null));
+  const doubt = isNumber ? MAY_BE_COUNTER : findDoubt(detail, isDocument(key.value, identity?.recognition ?? null));
   const warnings: Warning[] = doubt === null ? [] : [{ kind: "may_not_be_lock", text: doubt }];
   if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
   // In a split, the chosen token may not be that of the listed holder.

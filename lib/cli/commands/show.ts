@@ -126,7 +126,8 @@ async function printSimilarKeys(
   given: Pick<Arguments, "values" | "output" | "signal">,
   session: Session,
 ): Promise<{ readonly scope: Scope | null; readonly similarKeys?: SimilarKeys }> {
-  if (lock.verdict !== "free") return { scope: null };
+  // Clients that wait for the name show that it is the right one.
+  if (lock.verdict !== "free" || lock.waiters.count) return { scope: null };
   const write = given.values.json === true ? given.output.note : given.output.print;
   const { lines, similarKeys } = await findSimilarKeys(lock.resource, given, session);
   for (const line of lines) write(line);

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import type { ForceExpireAnswer, RevokeAnswer } from "@/lib/api/actions";
-import { NODE_RESULT_LABELS, resourceIdOf } from "@/lib/contract";
+import { listStillBlocked, NODE_RESULT_LABELS, resourceIdOf } from "@/lib/contract";
 import { describeClients } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
 import { createEmergencyCall, noteEmergencyAudit } from "../emergency";
@@ -94,7 +94,9 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       if (unconfirmed !== null) printCautions({ ...unconfirmed, dryRun: false }, output);
       const answer = await act(false);
       output.answer(answer, () => printAnswer(verb, answer, session, output));
-      if (!mustAsk && unconfirmed === null) printCautions(answer, output);
+      // The preview cannot know of a failed wake-up.
+      const unseen = answer.warnings?.filter(({ kind }) => kind === "waiters_not_woken");
+      printCautions(!mustAsk && unconfirmed === null ? answer : { ...answer, warnings: unseen }, output);
       if (answer.outcome === "partial") output.note(explainPartial(answer, fingerprint));
       if (values.emergency === true) await noteEmergencyAudit(session, output);
       return answer.outcome === "none" ? EXIT.refused : answer.outcome === "partial" ? EXIT.unknown : EXIT.done;
@@ -173,7 +175,8 @@ function printAnswer(
   if (verb === "force-expire" && oldHolderMayActForMs !== 0)
     output.print("It may overlap with the next holder, unless the resource checks fencing tokens.");
   output.print(`Available in: ${freeFromMs === null && hasNoTtl ? "never, unless force-expired" : time(freeFromMs)}`);
-  if (!dryRun) output.print(`Outcome: ${OUTCOME_LABELS[outcome]}`);
+  const doubt = listStillBlocked({ warnings }).length > 0 ? ", but clients may still be blocked" : "";
+  if (!dryRun) output.print(`Outcome: ${OUTCOME_LABELS[outcome]}${doubt}`);
 }
 
 function printCautions({ warnings = [], check, dryRun }: ForceExpireAnswer | RevokeAnswer, output: Output): void {

@@ -10,6 +10,7 @@ import { findHoldLimitMs } from "./limits";
 import {
   describeNextSteps,
   EXPIRES_SOON_MS,
+  explainFairQueue,
   investigate,
   nameHolder,
   none,
@@ -35,6 +36,8 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
         ? "The server cannot be read, so the holder is unknown. Restore the connection first."
         : "Too few nodes are available to tell who holds the lock. Restore the nodes first.",
     );
+  if (facts.fairQueue !== undefined)
+    return wait(`No key, but the lock is not available. ${explainFairQueue(facts.fairQueue)}`);
   if (series !== undefined && worst === undefined && !facts.isRevoked) return adviseOn(series);
   if (facts.verdict.kind === "free")
     return none(

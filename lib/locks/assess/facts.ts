@@ -4,6 +4,7 @@ import type { Recognition } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
 import type { ResourceFacts } from "../holds/holds";
 import type { SeriesFacts } from "../holds/series";
+import type { FairQueue } from "../waits/fair-queues";
 import type { Traced } from "../waits/traces";
 import type { Deadlock } from "../waits/wait-graph";
 
@@ -39,6 +40,8 @@ export interface LockFacts {
   /** Clients that were seen to wait behind this holder. */
   readonly waiting: Waiting | null;
   readonly deadlock: Deadlock | null;
+  /** The queue that blocks a name without a key. Only read for the detail of one lock. */
+  readonly fairQueue?: FairQueue | undefined;
   /** The latest trace of this hold. */
   readonly trace: Traced | null;
   /** See `AccessWatch`. */

@@ -1,6 +1,7 @@
 // The building blocks of advice.
 
-import { type Advice, describeClient } from "@/lib/contract";
+import { type Advice, countOf, describeClient, formatDuration, readableKey } from "@/lib/contract";
+import type { FairQueue } from "../waits/fair-queues";
 import type { LockFacts } from "./facts";
 
 /** Waiting this long for a key to expire is quicker and safer than any action. */
@@ -63,4 +64,17 @@ export function adviseOnNodes(facts: LockFacts, areTtlsUneven = false): SafeAdvi
   if (!differ && nodes.some(({ notCounted, quarantined }) => notCounted !== undefined || quarantined))
     return investigate("The nodes agree, but not all of their votes count. Check the condition of each node.");
   return investigate("The nodes do not all report the same key and TTL. Check them and the client's connections.");
+}
+
+/** Without the time, which would be wrong a second later. */
+export function describeFairQueue({ key, dead }: FairQueue): string {
+  const head =
+    dead === 0 ? "a connected waiter, which acquires next" : `${countOf(dead, "waiter")} with no known connection`;
+  return `The fair lock queue ${readableKey(key)} is headed by ${head}.`;
+}
+
+export function explainFairQueue(queue: FairQueue): string {
+  if (queue.dead === 0) return describeFairQueue(queue);
+  const end = queue.clearsInMs === null ? "at an unknown time" : `in ${formatDuration(queue.clearsInMs)}`;
+  return `${describeFairQueue(queue)} Clients of the fair lock are refused until these entries time out, ${end}.`;
 }

@@ -8,9 +8,10 @@ import { describeTimeline } from "../holds/timeline";
 import type { InventoryOptions } from "../inventory-options";
 import { type AssessedLock, toLockState } from "../lock-state";
 import { readTopology } from "../topology";
+import { readFairQueues } from "../waits/fair-queues";
 import { hintsOf } from "./hints";
 import { nextChanceOf, obstaclesOf } from "./obstacles";
-import { waitersOf } from "./waiters";
+import { describeQueued, waitersOf } from "./waiters";
 
 /** A lock with everything its own page shows. Reads its waiters from the nodes. */
 export async function detailOf(
@@ -23,7 +24,12 @@ export async function detailOf(
   const { usual, length, lastRenewedAt } = facts.hold;
   const lock = toLockState(assessed, context);
   const topology = readTopology(masters);
-  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node));
+  // A node that did not reply would only delay the page.
+  const keyless = masters.filter(({ id }) => lock.nodes.some(({ node, reading }) => node === id && reading === "free"));
+  const queues =
+    lock.verdict === "free" ? await readFairQueues(lock.resource, { masters: keyless, layouts }, context.readAt) : [];
+  const [fairQueue] = queues;
+  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues);
   const deciding = { ...lock, nodes: [...selectDeciding(lock.nodes, topology)] };
   return {
     ...lock,
@@ -33,18 +39,18 @@ export async function detailOf(
     lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),
     mayNotBeLock: lock.certainty === "possible" && lock.nodes.some(({ type }) => type !== null),
     forceExpireUnfinished: facts.isForceExpireUnfinished || undefined,
-    advice: advise(facts, assessment),
+    advice: advise({ ...facts, fairQueue }, assessment),
     stuck: lock.status === "stuck",
     hasBaseline: findHoldLimitMs(facts.hold) !== null,
     oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(deciding) : undefined,
     hints: hintsOf(deciding, layouts),
     obstacles,
-    nextChance: nextChanceOf([...selectDeciding(obstacles, topology)]),
+    nextChance: nextChanceOf([...selectDeciding(obstacles, topology)], fairQueue),
     quorum: quorumOf(deciding.nodes.length),
     n: deciding.nodes.length,
     timeline: describeTimeline(holds, context.readAt),
     usual: { ...usual, expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) } },
-    waiters: await waitersOf(lock, { masters, layouts }),
+    waiters: fairQueue ? describeQueued(fairQueue) : await waitersOf(lock, { masters, layouts }),
     ownedByConsole: ownedByConsole(lock.resource),
   };
 }

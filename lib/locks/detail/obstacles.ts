@@ -1,6 +1,8 @@
 import type { LockDetail, LockState, Reading } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
+import { describeFairQueue } from "../assess/phrases";
+import type { FairQueue } from "../waits/fair-queues";
 
 type Obstacle = Omit<LockDetail["obstacles"][number], "node">;
 
@@ -24,16 +26,21 @@ const FREE: Obstacle = { canAcquire: true, reason: "No key.", freeInMs: 0 };
 export function obstaclesOf(
   lock: LockState,
   stateOf: (node: string) => NodeState | undefined,
+  queues: readonly FairQueue[] = [],
 ): LockDetail["obstacles"] {
   return lock.nodes.map((reading) => {
     const own = ofNode(reading, stateOf(reading.node));
-    const ofKey = ofReading(reading);
+    const queue = queues.find(({ node }) => node === reading.node);
+    const ofKey = queue === undefined ? ofReading(reading) : ofQueue(queue);
     return { node: reading.node, ...(own === null ? ofKey : both(own, ofKey)) };
   });
 }
 
 /** When a majority of nodes could grant the lock, if nothing else happens. */
-export function nextChanceOf(obstacles: LockDetail["obstacles"]): LockDetail["nextChance"] {
+export function nextChanceOf(obstacles: LockDetail["obstacles"], queue?: FairQueue): LockDetail["nextChance"] {
+  // Its clients may lock on that one server, so free nodes do not help them.
+  const queued = obstacles.find(({ node }) => node === queue?.node);
+  if (queued !== undefined) return { inMs: queued.freeInMs, text: queued.reason };
   const n = obstacles.length;
   const [only] = obstacles;
   if (n === 1 && only !== undefined) {
@@ -72,6 +79,10 @@ function ofNode({ quarantined }: Reading, node: NodeState | undefined): Obstacle
   if (node.refusesGrants !== null && (!node.needsGuard || node.refusesWrites))
     return barred(`Would refuse: ${node.refusesGrants}.`);
   return null;
+}
+
+function ofQueue(queue: FairQueue): Obstacle {
+  return { canAcquire: false, reason: describeFairQueue(queue), freeInMs: queue.clearsInMs };
 }
 
 function ofReading(reading: Reading): Obstacle {

@@ -1,8 +1,9 @@
 import type { HolderClient, LockDetail, LockState, WaitingClient } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { Master, WaiterAnswer } from "@/lib/masters";
-import type { Layouts, WaiterProbe } from "@/lib/masters/layouts";
+import type { Layouts, WaiterProbe, WaiterSource } from "@/lib/masters/layouts";
 import type { LockRow } from "../list/row";
+import type { FairQueue } from "../waits/fair-queues";
 import type { QueueReader } from "../waits/queues";
 
 type Waiters = LockDetail["waiters"];
@@ -30,14 +31,23 @@ export async function waitersOf(
   const probe = layouts.waiters({ layoutId: layout.id, key: resource });
   if (probe === null) return hidden(NOT_VISIBLE);
   let hasAnswer = false;
+  let missingGrant: string | undefined;
   for (const source of probe.sources) {
     const most = await readSource(masters, source, holder?.fingerprint);
     if (most === null) continue;
     hasAnswer = true;
-    if (most.count > 0) return seen(most, probe, source.kind === "blocked_clients");
+    missingGrant ??= most.missingGrant;
+    if (most.count > 0) return seen(most, probe, !isOwn(source));
   }
+  if (missingGrant !== undefined) return hidden(`Waiters unknown: grant the console's Redis user ${missingGrant}.`);
   if (!hasAnswer) return hidden("Waiters unknown: no node responded, or the console's Redis user lacks permission.");
   return probe.isComplete ? { ...NOBODY, visible: true, count: 0, note: probe.note } : hidden(NOT_VISIBLE);
+}
+
+/** The waiters for a name without a key. */
+export function describeQueued({ waiters }: FairQueue): Waiters {
+  const note = "From the fair lock queue, where a dead waiter stays until it times out.";
+  return { ...NOBODY, visible: true, count: waiters, note };
 }
 
 /** Adds the waits that clients report. A fair waiter is also in the queue, so the counts are not added up. */
@@ -54,11 +64,15 @@ export function addWaitingClients(
   return { ...queued, note: holder.status === "unknown" ? NOT_ASKED : NONE_REPORTED, clients };
 }
 
-/** Reads only queues: subscribers and blocked clients may be waiting for another lock. */
+/** Whether everyone in it waits for this lock, and not possibly for another. */
+function isOwn(source: WaiterSource): boolean {
+  return source.kind === "subscribers" ? source.isShared !== true : source.kind !== "blocked_clients";
+}
+
 export function createQueueReader(masters: readonly Master[], layouts: Layouts): QueueReader {
   const findQueues = ({ layout, resource }: LockRow): WaiterProbe["sources"] => {
     const probe = layout === null ? null : layouts.waiters({ layoutId: layout.id, key: resource });
-    return probe?.sources.filter(({ kind }) => kind === "list" || kind === "sorted_set") ?? [];
+    return probe?.sources.filter(isOwn) ?? [];
   };
   return {
     hasQueue: (lock) => findQueues(lock).length > 0,
@@ -83,11 +97,12 @@ async function readSource(
 }
 
 /** Some clients keep the holder in the queue as well. */
-function without({ kind, count, entries, scores }: Seen, holder: string | undefined): Seen {
+function without({ kind, count, entries, scores, missingGrant }: Seen, holder: string | undefined): Seen {
   const isOther = (entries ?? []).map((entry) => fingerprintOf(entry) !== holder);
   const others = entries?.filter((_, index) => isOther[index]) ?? null;
   return {
     kind,
+    missingGrant,
     count: count - ((entries?.length ?? 0) - (others?.length ?? 0)),
     entries: others,
     scores: scores?.filter((_, index) => isOther[index]) ?? null,

@@ -16,13 +16,13 @@ interface Queue extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
 export type FindWaitingSince = (resource: string, now: number) => number;
 
 export interface QueueReader {
-  /** Whether the lock's library can store a queue in Redis. */
+  /** Whether the lock's library shows its waiters in Redis: in a queue, or on a channel of this lock alone. */
   hasQueue(lock: LockRow): boolean;
   /** Null when no node responds. */
   countWaiters(lock: LockRow): Promise<number | null>;
 }
 
-/** Finds fair queues that do not move, by checking a bounded number of locks per second. */
+/** Finds waiters that do not move, by checking a bounded number of locks per second. */
 export class QueueWatch {
   readonly #rows: ReadonlyMap<string, LockRow>;
   readonly #findWaitingSince: FindWaitingSince;

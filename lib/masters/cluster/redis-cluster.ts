@@ -9,10 +9,10 @@ import {
   type TimeLimits,
   withinLimit,
 } from "@/lib/engine/redis/node-api";
-import type { WaiterSource } from "@/lib/masters/layouts";
+import type { Bytes } from "@/lib/masters/layouts";
 import { createFailedScanner, type KeyScanner, ServerKeyScanner } from "../key-scanner";
 import type { WaiterAnswer } from "../master";
-import { readWaiters } from "../reading/waiter-reader";
+import { type Audience, readWaiters } from "../reading/waiter-reader";
 import type { ClusterIds } from "./cluster-ids";
 import type { Member } from "./member";
 import { Members } from "./members";
@@ -20,6 +20,10 @@ import { Router } from "./router";
 import { ShardReader } from "./shard-reader";
 import { describeCluster } from "./status";
 import { hashSlot } from "./topology";
+
+const NOBODY = { kind: "waiters", count: 0, entries: null, scores: null } as const;
+/** A refused command is tried again after this time: each refusal is an entry in the server's ACL log. */
+const REFUSED_AGAIN_MS = 60_000;
 
 interface ClusterSetup {
   readonly id: NodeId;
@@ -43,6 +47,7 @@ export class RedisCluster {
   readonly #votes: ClusterVotes;
   #clusterId: string | null = null;
   #summary = "";
+  #shardedRefusal: { readonly answer: WaiterAnswer; readonly until: number } = { answer: NOBODY, until: 0 };
 
   constructor(setup: ClusterSetup) {
     const { createClient, sendToSeed, limits } = setup;
@@ -80,14 +85,31 @@ export class RedisCluster {
     return reply?.kind === "error" ? (this.members.findTarget(reply.reason) ?? owner) : owner;
   }
 
-  async readWaiters(source: WaiterSource): Promise<WaiterAnswer> {
-    if (source.kind !== "blocked_clients") return readWaiters({ send: this.send, isUsable: true, reason: "" }, source);
-    let count = 0;
-    for (const answer of await Promise.all(this.members.primaries.map(({ reads }) => readWaiters(reads, source)))) {
-      if (answer.kind !== "waiters") return answer;
-      count += answer.count;
-    }
-    return { kind: "waiters", count, entries: null, scores: null };
+  async readWaiters(source: Audience): Promise<WaiterAnswer> {
+    if (source.kind === "blocked_clients") return countOn(this.members.primaries, source);
+    if (source.kind === "patterns") return countOn(this.members.reachable, source);
+    if (source.kind === "shard_subscribers") return this.#countSharded(source.channel);
+    const read = readWaiters({ send: this.send, isUsable: true, reason: "" }, source);
+    if (source.kind !== "subscribers" || source.isShared) return read;
+    const [ordinary, sharded] = await Promise.all([read, this.#countSharded(source.channel)]);
+    if (ordinary.kind !== "waiters") return ordinary;
+    return sharded.kind === "waiters" ? { ...sharded, count: sharded.count + ordinary.count } : sharded;
+  }
+
+  /** Clients subscribe to a sharded channel on any member of its shard. */
+  async #countSharded(channel: Bytes): Promise<WaiterAnswer> {
+    if (performance.now() < this.#shardedRefusal.until) return this.#shardedRefusal.answer;
+    await this.members.ready;
+    const owner = this.members.findOwner(hashSlot(Buffer.from(channel, "latin1")));
+    if (owner === undefined) return { kind: "unreachable", reason: "no primary is known for the channel's hash slot" };
+    const replicas = this.members.reachable.filter(({ info }) => info.primaryId === owner.info.id);
+    const answer = await countOn([owner, ...replicas], { kind: "shard_subscribers", channel });
+    if (answer.kind !== "error" || !/NOPERM|unknown (?:sub)?command/i.test(answer.reason)) return answer;
+    // Before Redis 7 there are no sharded channels, and an ACL that lists subcommands refuses this one all the same.
+    const isSupported = !/unknown/i.test(answer.reason) && !/^[1-6]\./.test(owner.status().version ?? "");
+    const known = isSupported ? { ...NOBODY, missingGrant: "+pubsub|shardnumsub" } : NOBODY;
+    this.#shardedRefusal = { answer: known, until: performance.now() + REFUSED_AGAIN_MS };
+    return known;
   }
 
   async createKeyScanners(): Promise<readonly KeyScanner[]> {
@@ -152,6 +174,15 @@ export class RedisCluster {
     this.#summary = summary;
     this.#setup.onChange();
   }
+}
+
+async function countOn(members: readonly Member[], source: Audience): Promise<WaiterAnswer> {
+  let count = 0;
+  for (const answer of await Promise.all(members.map(({ reads }) => readWaiters(reads, source)))) {
+    if (answer.kind !== "waiters") return answer;
+    count += answer.count;
+  }
+  return { ...NOBODY, count };
 }
 
 function checkSlots(resources: readonly string[]): Fault | null {

@@ -74,9 +74,24 @@ export type WaiterSource =
   /** A sorted set, in which the first waiter has the lowest score. */
   | { readonly kind: "sorted_set"; readonly key: Bytes }
   /** Subscribers of a channel. One subscription may stand for several threads of a process. */
-  | { readonly kind: "subscribers"; readonly channel: Bytes }
+  | {
+      readonly kind: "subscribers";
+      readonly channel: Bytes;
+      /** The channel serves other locks too. */
+      readonly isShared?: true;
+    }
   /** Clients in a blocking command. The server only has one count for all of them. */
   | { readonly kind: "blocked_clients" };
+
+/** A queue that outlives the lock's key. */
+export interface FairQueueKeys {
+  /** A list, with the first waiter at its head. */
+  readonly queue: Bytes;
+  /** A sorted set of the same entries, with the epoch milliseconds at which each is dropped. */
+  readonly timeouts: Bytes;
+  /** A living waiter subscribes to `channel:<entry>`. */
+  readonly channel: Bytes;
+}
 
 /** How to find the waiters for one lock. */
 export interface WaiterProbe {
@@ -104,6 +119,8 @@ export interface Layout {
   identify(sighting: Sighting): Identified | null;
   /** Where the waiters for a lock can be read. Left out where they cannot. */
   waiters?(key: string): WaiterProbe | null;
+  /** Given where a dead waiter keeps other clients from acquiring. */
+  fairQueue?(key: string): FairQueueKeys;
 }
 
 /** The description of a layout with string keys. */

@@ -102,14 +102,19 @@ export const uuidTokens: readonly Layout[] = [
     confidence: "possible",
     value: /^[0-9a-f]{8}-[0-9a-f]{4}-[1-7][0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/i,
     wake: (key) =>
-      springRegistries(key)
-        .flatMap((registry) => [`${registry}-channel`, `${registry}-channel:${bytesOf(key)}`])
-        .map((channel) => ({ kind: "publish", channel, message: bytesOf(key) })),
+      springRegistries(key).flatMap((registry) => [
+        { kind: "publish", channel: `${registry}-channel`, message: bytesOf(key) },
+        { kind: "publish", channel: `${registry}-channel:${bytesOf(key)}`, message: bytesOf(key), isPattern: true },
+      ]),
     waiters(key) {
       const registries = springRegistries(key);
       if (registries.length === 0) return null;
       return {
-        sources: registries.map((registry) => ({ kind: "subscribers", channel: `${registry}-channel` })),
+        sources: registries.map((registry) => ({
+          kind: "subscribers",
+          channel: `${registry}-channel`,
+          isShared: true,
+        })),
         isComplete: false,
         note: "Subscribers of Spring's lock registry, which may be waiting for any of its locks. Other clients do not record waiters.",
         nameOf: () => null,

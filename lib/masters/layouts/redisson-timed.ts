@@ -1,6 +1,6 @@
 import { type Bytes, bytesOf, isText } from "./bytes";
 import { countOf, isComplete, type Layout, ownerOfMembers, pairsOf } from "./layout";
-import { beside, describeClient, HOLDER, nameOf, PROBE, UNLOCK_MESSAGE } from "./redisson";
+import { describeClient, HOLDER, nameOf, notify, PROBE } from "./redisson";
 import { NOBODY_HOLDS, recipe, refused, SEMAPHORE_REASON } from "./release";
 import { livesUntil, livingAt } from "./times";
 
@@ -54,7 +54,7 @@ const multiLock: Layout = {
             ...holders
               .flatMap(({ name, expiryField, countField }) => [name, expiryField, countField])
               .map((element) => ({ kind: "remove" as const, key: own, element })),
-            { kind: "publish", channel: beside("redisson_lock__channel", key), message: UNLOCK_MESSAGE },
+            notify("redisson_lock__channel", key),
           ],
         );
       },

@@ -1,6 +1,6 @@
 import { type Bytes, bytesOf } from "./bytes";
 import { jointOwner, type Layout, pairsOf, type WaiterProbe } from "./layout";
-import { recipe, refused, TOO_MANY } from "./release";
+import { type ReleaseStep, recipe, refused, TOO_MANY } from "./release";
 
 // Redisson: a hash with the lock's name, on one server or, as a RedLock, on a majority of several. Each Redisson client has its own id, and a RedLock
 // uses one client per server. So the owner is different on each node, but the thread is the same.
@@ -12,7 +12,7 @@ const WRITER = /^([0-9a-f]{8})-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}:
 const REENTRIES_MAX = 64;
 
 /** The message that notifies the waiters for a lock. */
-export const UNLOCK_MESSAGE = "0";
+const UNLOCK_MESSAGE = "0";
 const WRITE_UNLOCK_MESSAGE = "1";
 
 /** RLock, fair lock, fenced lock and spin lock: one field, `<client>:<thread>`, with the number of nested entries. */
@@ -38,13 +38,12 @@ const lock: Layout = {
           [{ kind: "element", key: bytesOf(key), element: field }],
           [
             { kind: "delete", key: bytesOf(key) },
-            { kind: "publish", channel: beside("redisson_lock__channel", key), message: UNLOCK_MESSAGE },
+            notify("redisson_lock__channel", key),
             // Each waiter for a fair lock listens on a channel of its own, and checks itself whether it is next.
             {
+              ...notify("redisson_lock__channel", key),
               kind: "publish_to_each",
               queue: beside("redisson_lock_queue", key),
-              channel: beside("redisson_lock__channel", key),
-              message: UNLOCK_MESSAGE,
             },
           ],
         ),
@@ -56,6 +55,11 @@ const lock: Layout = {
       { kind: "list", key: beside("redisson_lock_queue", key) },
       { kind: "subscribers", channel: beside("redisson_lock__channel", key) },
     ],
+  }),
+  fairQueue: (key) => ({
+    queue: beside("redisson_lock_queue", key),
+    timeouts: beside("redisson_lock_timeout", key),
+    channel: beside("redisson_lock__channel", key),
   }),
 };
 
@@ -100,7 +104,7 @@ const readLock: Layout = {
               })),
             ]),
             { kind: "delete_if_only", key: own, field: "mode" },
-            { kind: "publish", channel: beside("redisson_rwlock", key), message: UNLOCK_MESSAGE },
+            notify("redisson_rwlock", key),
           ],
         );
       },
@@ -131,10 +135,7 @@ const writeLock: Layout = {
         recipe(
           key,
           [{ kind: "element", key: bytesOf(key), element: field }],
-          [
-            { kind: "delete", key: bytesOf(key) },
-            { kind: "publish", channel: beside("redisson_rwlock", key), message: WRITE_UNLOCK_MESSAGE },
-          ],
+          [{ kind: "delete", key: bytesOf(key) }, notify("redisson_rwlock", key, WRITE_UNLOCK_MESSAGE)],
         ),
     };
   },
@@ -153,6 +154,15 @@ export const PROBE = {
     return match === null ? null : nameOf(match);
   },
 };
+
+/** The step that wakes the waiters on one of a lock's channels. */
+export function notify(
+  prefix: string,
+  key: string,
+  message: Bytes = UNLOCK_MESSAGE,
+): Extract<ReleaseStep, { kind: "publish" }> {
+  return { kind: "publish", channel: beside(prefix, key), message, isSharded: true };
+}
 
 function readWriteWaiters(key: string): WaiterProbe {
   return { ...PROBE, sources: [{ kind: "subscribers", channel: beside("redisson_rwlock", key) }] };
@@ -173,7 +183,7 @@ function hasMode(sighting: Parameters<typeof pairsOf>[0], mode: "read" | "write"
 }
 
 /** The name that Redisson gives to a key or channel that belongs to another key: with hash-tag braces, unless the key has some already. */
-export function beside(prefix: string, key: string): Bytes {
+function beside(prefix: string, key: string): Bytes {
   return `${prefix}:${braced(key)}`;
 }
 

@@ -8,6 +8,13 @@ type Expectation =
   /** A field of a hash (with this value, when given), or a member of a set or sorted set. */
   | { readonly kind: "element"; readonly key: Bytes; readonly element: Bytes; readonly value?: Bytes };
 
+interface Message {
+  readonly channel: Bytes;
+  readonly message: Bytes;
+  /** On a Redis Cluster, its listeners may use SSUBSCRIBE. */
+  readonly isSharded?: true;
+}
+
 /** One step, done after all conditions were met. An element that no longer exists is not an error. */
 export type ReleaseStep =
   | { readonly kind: "delete"; readonly key: Bytes }
@@ -17,9 +24,13 @@ export type ReleaseStep =
   | { readonly kind: "delete_if_only"; readonly key: Bytes; readonly field: Bytes }
   /** Makes the key a list with this one item, for clients that wait with a blocking pop. */
   | { readonly kind: "signal"; readonly key: Bytes; readonly item: Bytes; readonly ttlMs: number }
-  | { readonly kind: "publish"; readonly channel: Bytes; readonly message: Bytes }
+  | (Message & {
+      readonly kind: "publish";
+      /** Its listeners subscribe to a pattern, so they are not among the channel's subscribers. */
+      readonly isPattern?: boolean;
+    })
   /** Publishes to `channel:<item>` for each item of a list, since the waiters at its head may have died. */
-  | { readonly kind: "publish_to_each"; readonly queue: Bytes; readonly channel: Bytes; readonly message: Bytes };
+  | (Message & { readonly kind: "publish_to_each"; readonly queue: Bytes });
 
 /** How to release one lock on one node in one atomic step. Contains the token: secret. */
 export interface ReleaseRecipe {

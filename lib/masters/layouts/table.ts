@@ -2,7 +2,15 @@ import { type DeclaredLayout, declaredLayout } from "./declared";
 import { frameworkLocks } from "./frameworks";
 import { globMatcher } from "./glob";
 import { isBeyondNames } from "./helper-keys";
-import { type Identity, type Layout, type Recognition, type Sighting, stringLayout, type WaiterProbe } from "./layout";
+import {
+  type FairQueueKeys,
+  type Identity,
+  type Layout,
+  type Recognition,
+  type Sighting,
+  stringLayout,
+  type WaiterProbe,
+} from "./layout";
 import { customLocks } from "./lock-words";
 import { operatorRevoke } from "./operator";
 import { alphabetTokens, hexTokens, uuidTokens } from "./random-tokens";
@@ -13,19 +21,22 @@ import { syncguard } from "./syncguard";
 import { tellingTokens } from "./telling-tokens";
 import { wellKnownKeys } from "./well-known-keys";
 
+/** Layout of a number that no library explains. A rule for its name lifts the refusal of a force-expire. */
+export const NUMBER_LAYOUT_ID = "number";
+
 /**
  * A number is not a token but a count, such as the permits of a Redisson semaphore or the count of a redlock4j latch, even with an expiry and the
  * same on all masters. Longer numbers may be a time or random. Applications also write `1` into a key that they call a lock.
  */
 const number = stringLayout({
-  id: "number",
+  id: NUMBER_LAYOUT_ID,
   label: "numeric value",
   confidence: "possible",
   counts: "never",
   value: /^-?\d{1,12}$/,
   isLikely: ({ key }) => !/(?<![bc])lock|mutex/i.test(key),
   refusal:
-    "The value is a number: deleting it could corrupt a semaphore, latch or counter. If your client stores locks this way, describe them in REDLOCK_LAYOUTS.",
+    "The value is a number: deleting it could corrupt a semaphore, latch or counter. If your client stores locks this way, add a rule to force-expire them one at a time, or describe them in REDLOCK_LAYOUTS.",
 });
 
 /** The built-in layouts, the most specific first. The first that recognises a key is used. */
@@ -65,6 +76,8 @@ export interface Layouts {
   mayReturn(layoutId: string): boolean;
   /** Where the waiters for a lock can be read; null = nowhere. */
   waiters(lock: { readonly layoutId: string; readonly key: string }): WaiterProbe | null;
+  /** The queues that can block a name. Without a key, its library is unknown. */
+  fairQueues(key: string): readonly FairQueueKeys[];
 }
 
 /** @param declared layouts that an operator has described, which come before all others */
@@ -99,6 +112,7 @@ export function layoutsWith(declared: readonly DeclaredLayout[]): Layouts {
     waiters({ layoutId, key }) {
       return layouts.find(({ id }) => id === layoutId)?.waiters?.(key) ?? null;
     },
+    fairQueues: (key) => layouts.flatMap((layout) => layout.fairQueue?.(key) ?? []),
   };
 }
 

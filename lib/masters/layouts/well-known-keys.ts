@@ -36,7 +36,9 @@ export const wellKnownKeys: readonly Layout[] = [
     label: "ShedLock",
     confidence: "probable",
     key: /^job-lock:/,
-    value: /^ADDED:/,
+    value: /^ADDED:(?:([0-9T:.Z+-]+)@([^:]+)$)?/,
+    holder: ([, since, host]) => (host === undefined ? null : `${host}, since ${since}`),
+    holderProcess: ([, , host]) => host ?? null,
   }),
   stringLayout({
     id: "redis-semaphore",

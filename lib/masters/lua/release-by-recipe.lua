@@ -1,10 +1,10 @@
 --[[
   Releases a lock of any client by a recipe from layouts/. If all expectations are met, every step runs; otherwise none.
 
-  Errors in steps on anything but the lock's key are ignored. The user may lack permission to publish (a new Redis 7
-  user has no channels) or to use the client's helper keys, and a script does not undo earlier writes: the lock would be
-  released and the reply an error. Waiters then continue after their own timeout. Only the lock's key is declared,
-  because the server refuses the whole call for any key that is not permitted.
+  Errors in steps on anything but the lock's key are reported, not raised. The user may lack permission to publish (a new
+  Redis 7 user has no channels) or to use the client's helper keys, and a script does not undo earlier writes: the lock
+  would be released and the reply an error. Only the lock's key is declared, because the server refuses the whole call
+  for any key that is not permitted.
 
   Input:
     KEYS[1]    the lock's key
@@ -13,9 +13,10 @@
                Not JSON, because Debian 11's Redis 6.0 has no cjson.
 
   Reply:
-    0  released
-    1  an expectation is not met
-    2  no such key
+    0                 released
+    { 0, step, ... }  released, but these steps failed, counted from 1
+    1                 an expectation is not met
+    2                 no such key
 ]]
 --- @include "../../engine/redis/lua/includes/inspect-key"
 --- @include "includes/expiry"
@@ -40,6 +41,7 @@ local act = {
   delete = function(it) redis.call('DEL', it.key) end,
   remove = function(it)
     local kind = keyType(it.key)
+    if kind == 'unknown' then error('unreadable') end
     if kind == 'hash' then redis.call('HDEL', it.key, it.element) end
     if kind == 'zset' then redis.call('ZREM', it.key, it.element) end
     if kind == 'set' then redis.call('SREM', it.key, it.element) end
@@ -56,9 +58,11 @@ local act = {
   end,
   publish = function(it) redis.call('PUBLISH', it.channel, it.message) end,
   publish_to_each = function(it)
-    if keyType(it.queue) ~= 'list' then return end
+    local kind = keyType(it.queue)
+    if kind == 'unknown' then error('unreadable') end
+    if kind ~= 'list' then return end
     for _, item in ipairs(redis.call('LRANGE', it.queue, 0, WOKEN_MAX - 1)) do
-      redis.pcall('PUBLISH', it.channel .. ':' .. item, it.message)
+      redis.call('PUBLISH', it.channel .. ':' .. item, it.message)
     end
   end
 }
@@ -78,7 +82,12 @@ for _, it in ipairs(recipe.expects) do
   if not expect[it.kind](it) then return 1 end
 end
 if ARGV[1] ~= 'any' and not expiresAtOneOf(KEYS[1], ARGV[1]) then return 1 end
-for _, it in ipairs(recipe.steps) do
-  if it.key == KEYS[1] then act[it.kind](it) else pcall(act[it.kind], it) end
+local reply = { 0 }
+for index, it in ipairs(recipe.steps) do
+  if it.key == KEYS[1] then
+    act[it.kind](it)
+  elseif not pcall(act[it.kind], it) then
+    reply[#reply + 1] = index
+  end
 end
-return 0
+return #reply > 1 and reply or 0

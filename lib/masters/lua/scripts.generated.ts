@@ -241,6 +241,7 @@ local act = {
   delete = function(it) redis.call('DEL', it.key) end,
   remove = function(it)
     local kind = keyType(it.key)
+    if kind == 'unknown' then error('unreadable') end
     if kind == 'hash' then redis.call('HDEL', it.key, it.element) end
     if kind == 'zset' then redis.call('ZREM', it.key, it.element) end
     if kind == 'set' then redis.call('SREM', it.key, it.element) end
@@ -257,9 +258,11 @@ local act = {
   end,
   publish = function(it) redis.call('PUBLISH', it.channel, it.message) end,
   publish_to_each = function(it)
-    if keyType(it.queue) ~= 'list' then return end
+    local kind = keyType(it.queue)
+    if kind == 'unknown' then error('unreadable') end
+    if kind ~= 'list' then return end
     for _, item in ipairs(redis.call('LRANGE', it.queue, 0, WOKEN_MAX - 1)) do
-      redis.pcall('PUBLISH', it.channel .. ':' .. item, it.message)
+      redis.call('PUBLISH', it.channel .. ':' .. item, it.message)
     end
   end
 }
@@ -278,7 +281,12 @@ for _, it in ipairs(recipe.expects) do
   if not expect[it.kind](it) then return 1 end
 end
 if ARGV[1] ~= 'any' and not expiresAtOneOf(KEYS[1], ARGV[1]) then return 1 end
-for _, it in ipairs(recipe.steps) do
-  if it.key == KEYS[1] then act[it.kind](it) else pcall(act[it.kind], it) end
+local reply = { 0 }
+for index, it in ipairs(recipe.steps) do
+  if it.key == KEYS[1] then
+    act[it.kind](it)
+  elseif not pcall(act[it.kind], it) then
+    reply[#reply + 1] = index
+  end
 end
-return 0`);
+return #reply > 1 and reply or 0`);

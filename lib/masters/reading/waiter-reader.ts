@@ -1,11 +1,17 @@
 import { type Connection, faultOf, type Reply, UNEXPECTED } from "@/lib/engine/redis/node-api";
-import type { WaiterSource } from "@/lib/masters/layouts";
+import type { Bytes, WaiterSource } from "@/lib/masters/layouts";
 import { WAITERS_MAX, type WaiterAnswer } from "../master";
+
+/** Who may be waiting for a wake-up. Of patterns, the server only has one count for all channels. */
+export type Audience =
+  | WaiterSource
+  | { readonly kind: "shard_subscribers"; readonly channel: Bytes }
+  | { readonly kind: "patterns" };
 
 /** Reads one key in which waiters can be found. */
 export async function readWaiters(
   { send, isUsable, reason }: Pick<Connection, "send" | "isUsable" | "reason">,
-  source: WaiterSource,
+  source: Audience,
 ): Promise<WaiterAnswer> {
   if (!isUsable) return { kind: "unreachable", reason };
   const last = WAITERS_MAX - 1;
@@ -17,12 +23,18 @@ export async function readWaiters(
         await Promise.all([send("ZRANGE", bytes(source.key), 0, last, "WITHSCORES"), send("ZCARD", bytes(source.key))]),
       );
     case "subscribers":
-      return countIn(await send("PUBSUB", "NUMSUB", bytes(source.channel)), (value) =>
-        Array.isArray(value) ? Number(value[1]) : Number.NaN,
+    case "shard_subscribers":
+      return countIn(
+        await send("PUBSUB", source.kind === "subscribers" ? "NUMSUB" : "SHARDNUMSUB", bytes(source.channel)),
+        (value) => (Array.isArray(value) ? Number(value[1]) : Number.NaN),
       );
     case "blocked_clients":
       return countIn(await send("INFO", "clients"), (value) =>
         Number(/^blocked_clients:(\d+)/m.exec(String(value))?.[1]),
+      );
+    case "patterns":
+      return countIn(await send("INFO", "stats"), (value) =>
+        Number(/^pubsub_patterns:(\d+)/m.exec(String(value))?.[1]),
       );
     default:
       return source satisfies never;

@@ -9,6 +9,7 @@ import {
   get,
   listVerdicts,
   post,
+  readLock,
   readStatus,
   SEEN,
   startOnRedisCluster,
@@ -59,6 +60,33 @@ test("a force-expire wakes a waiter whose signal key is on another shard", async
   const woken = client.blpop(`lock-signal:${name}`, 20);
   expect(await act(`lock:${name}`, "force-expire", SEEN)).toMatchObject({ outcome: "expired" });
   expect(await woken).toEqual([`lock-signal:${name}`, "1"]);
+});
+
+test("a Redisson waiter on a sharded channel is counted and woken, or the missing permission is reported", async () => {
+  const { client, member, servers } = redis();
+  const setRights = (...rights: string[]) =>
+    Promise.all(servers.map((server) => server.client.call("ACL", "SETUSER", "console", ...rights)));
+  const waiter = member(0).client.duplicate();
+  onTestFinished(async () => {
+    waiter.disconnect();
+    await setRights("+@all");
+  });
+  await waiter.ssubscribe("redisson_lock__channel:{b}");
+  const forceExpire = async () => {
+    await client.hset("b", "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:42", "1");
+    const { holder, waiters } = await readLock("b");
+    return { waiters, ...(await act("b", "force-expire", { ...SEEN, fingerprint: holder?.fingerprint })) };
+  };
+  const heard = new Promise((resolve) => waiter.once("smessage", (_, message) => resolve(message)));
+  expect(await forceExpire()).toMatchObject({ waiters: { count: 1 }, outcome: "expired", warnings: [] });
+  expect(await heard).toBe("0");
+
+  await setRights("-spublish", "-pubsub|shardnumsub");
+  expect(await forceExpire()).toMatchObject({
+    waiters: { count: null, note: expect.stringContaining("+pubsub|shardnumsub") },
+    outcome: "expired",
+    warnings: [{ kind: "waiters_not_woken", text: expect.stringContaining("SPUBLISH: no permission") }],
+  });
 });
 
 test("resources in different hash slots are refused with the remedy", async () => {

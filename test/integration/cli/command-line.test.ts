@@ -11,7 +11,7 @@ import { HoldRecorder } from "@/lib/history";
 import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
 import { recordIn } from "../../support/console/record";
 import { Authority, tlsArguments } from "../../support/servers/certificates";
-import { freePort, startRedisServers } from "../../support/servers/redis-server";
+import { freePort, startRedisServers, type TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
 let commands: CommandLine;
@@ -184,6 +184,26 @@ describe("the command line", () => {
       reason: "its worker is dead",
       outcome: "expired",
     });
+  });
+
+  test("force-expire and why do not call a lock available while its waiters sleep behind a dead one", async () => {
+    const { client, url } = commands.servers[0] as TestServer;
+    const [holder = "", dead = "", living] = [1, 2, 3].map((id) => `6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:${id}`);
+    await client.call("ACL", "SETUSER", "mute", "on", ">secret", "~*", "+@all", "resetchannels");
+    await client.hset("settle", holder, "1");
+    await client.rpush("redisson_lock_queue:{settle}", dead, String(living));
+    await client.zadd("redisson_lock_timeout:{settle}", Date.now() + 900_000, dead);
+    const waiter = client.duplicate();
+    onTestFinished(() => waiter.disconnect());
+    await waiter.subscribe(`redisson_lock__channel:{settle}:${living}`);
+    const nodes = ["--nodes", url.replace("//", "//mute:secret@")];
+    const words = ["force-expire", "settle", "--holder", fingerprintOf(holder), "--reason", "stuck", "--yes"];
+    const { out, err } = await run([...words, ...nodes]);
+    expect(out).toContain("but clients may still be blocked");
+    expect(err).toMatch(/Warning: The fair lock queue.*Warning: Waiters may not have been woken/s);
+    expect((await run(["why", "settle", ...nodes])).out).toMatch(
+      /: no\. The fair lock queue.*^Advice: Wait.*redisson_lock_queue:\{settle\}.* in 1\dm/ms,
+    );
   });
 
   test("why says whether a client could acquire the lock; a revoked one cannot be extended", async () => {

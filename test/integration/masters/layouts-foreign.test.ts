@@ -2,7 +2,7 @@ import { Redis } from "ioredis";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { dataOf, errorOf } from "../../support/console/api";
+import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { until } from "../../support/until";
 
@@ -158,7 +158,7 @@ test("Spring's registry hears of the key on its channel", async () => {
   await server("a").client.set(key, CLIENT, "PX", 60_000);
   expect((await detail(key)).waiters.visible).toBe(false);
   await waiter.subscribe("jobs-channel");
-  expect((await detail(key)).waiters).toMatchObject({ visible: true, count: 1 });
+  expect((await detail(key)).waiters).toMatchObject({ visible: true, count: 1, atMost: true });
   await forced(key);
   await until(() => heard.length > 0, "the message to the registry");
   expect(heard).toEqual([`jobs-channel ${key}`]);
@@ -194,4 +194,59 @@ test("the queue of redlock4j's fair lock is shown by fingerprints without the ho
   await forced("orders");
   expect(await server("c").client.zrange("orders:queue", "0", "-1")).toEqual([next]);
   expect((await list()).locks).toEqual([]);
+});
+
+test("subscribers count as waiting only if their channel belongs to one lock", async () => {
+  // Without a TTL, both are checked at once.
+  await everywhere((client) => client.hset("orders", "mode", "read", `${CLIENT}:42`, "1"));
+  await everywhere((client) => client.set("jobs:lock", CLIENT));
+  await waiter.subscribe("redisson_rwlock:{orders}", "jobs-channel");
+  const findWaiting = async () => (await list("?sort=resource")).locks.map(({ waiting }) => waiting?.count ?? 0);
+  await expect.poll(findWaiting, { timeout: 15_000 }).toEqual([0, 1]);
+});
+
+test("dead waiters at the head of a fair queue block a lock without a key until they time out", async () => {
+  const { client } = server("a");
+  const [over = "", dead = "", living = ""] = [1, 2, 3].map((thread) => `${CLIENT}:${thread}`);
+  const now = Date.now();
+  await client.hset("settle:42", `${CLIENT}:42`, "1");
+  await client.rpush("redisson_lock_queue:{settle:42}", over, dead, living);
+  await client.zadd("redisson_lock_timeout:{settle:42}", now - 60_000, over, now + 900_000, dead, now + 3e6, living);
+  await waiter.subscribe(`redisson_lock__channel:{settle:42}:${living}`);
+  const clears = expect.closeTo(900_000, -5);
+  expect(await forced("settle:42")).toMatchObject({
+    outcome: "expired",
+    freeFromMs: clears,
+    warnings: [{ kind: "queue_blocked" }],
+  });
+  expect(await detail("settle:42")).toMatchObject({
+    verdict: "free",
+    advice: {
+      action: "wait",
+      reason: expect.stringMatching(/redisson_lock_queue:\{settle:42\}.* 1 waiter .* in 1\dm/),
+    },
+    obstacles: [{ canAcquire: false, freeInMs: clears }, { canAcquire: true }, { canAcquire: true }],
+    nextChance: { inMs: clears },
+    waiters: { count: 2 },
+  });
+  await client.zadd("redisson_lock_timeout:{settle:42}", 1, dead, 2, living);
+  expect(await detail("settle:42")).toMatchObject({ advice: { action: "none" }, nextChance: { inMs: 0 } });
+});
+
+test("a number that a rule calls a lock is force-expired singly with a warning, unless it is a known counter", async () => {
+  const [key, counter] = ["bull:mail:de:user-7", "bull:mail:de:semaphore"];
+  await server("a").client.mset(key, 1, counter, 1);
+  const body = { fingerprint: fingerprintOf("1"), reason: "stuck job" };
+  const refusal = { code: "layout_refused" };
+  expect(await errorOf(act(key, "force-expire", body))).toMatchObject(refusal);
+  await callApi("rules", { method: "POST", body: { pattern: "bull:mail:de:*", kind: "locks" } });
+  expect((await detail(key)).actions).toMatchObject({ force_expire: { allowed: true } });
+  expect(await errorOf(act(counter, "force-expire", body))).toMatchObject(refusal);
+  expect(await errorOf(act(key, "revoke", body))).toMatchObject(refusal);
+  const items = [{ resource: key, fingerprint: body.fingerprint }];
+  const bulk = await callApi("locks/bulk/force-expire", { method: "POST", body: { items, reason: body.reason } });
+  expect(await bulk.text()).toContain(refusal.code);
+  const { outcome, warnings } = await dataOf(act(key, "force-expire", body), forceExpireAnswerSchema);
+  expect([outcome, warnings?.[0]?.text]).toEqual(["expired", expect.stringContaining("The value is a number")]);
+  expect(await server("a").client.keys("bull:*")).toEqual([counter]);
 });

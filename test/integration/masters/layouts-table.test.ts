@@ -72,6 +72,10 @@ const ROWS: Readonly<Record<string, Row>> = {
   ShedLock: string("job-lock:default:report", `ADDED:2025-12-01T06:00:00.000Z@web-01:${UUID}`, "shedlock", {
     holder: "web-01, since 2025-12-01T06:00:00.000Z",
   }),
+  "ShedLock before 6.7": string("job-lock:default:report", "ADDED:2025-12-01T06:00:00.000Z@web-01", "shedlock-key", {
+    holder: "web-01, since 2025-12-01T06:00:00.000Z",
+  }),
+  "Spring's cache": string("UserCache~lock", "", "spring-cache"),
   "redis-py": string("orders", "32e39800ce4f11f0925a0242ac110002", "redis-py", {
     holder: "MAC 02:42:ac:11:00:02, since 2025-12-01T00:46:40.000Z",
   }),

@@ -49,6 +49,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   "laravel-job": "shop_cache:laravel_unique_job:<NAME> <ALNUM16>",
   "phpredis-session": "PHPREDIS_SESSION:<NAME>_LOCK <HOST>|<PID>",
   resque: "resque:lock:<NAME> true",
+  "spring-cache": '<NAME>~lock ""',
   "gitlab-lease": "gitlab:exclusive_lease:<NAME> <UUID>",
   shedlock: "job-lock:<NAME> ADDED:<TIME>@<HOST>:<UUID>",
   "distributed-lock-net-writer-waiting": "<NAME>.writer <HOST>_<PID>_<HEX32>_WRITERWAITING",
@@ -118,7 +119,9 @@ test("docs/libraries.md shows how the console treats an example of every layout;
       .split(" ");
     keys.push(key);
     const command = WRITE_COMMANDS[type] ?? "";
-    const write = client.multi().call(command, key, ...args.map((arg) => Buffer.from(arg, "latin1")));
+    const write = client
+      .multi()
+      .call(command, key, ...args.map((arg) => Buffer.from(arg === '""' ? "" : arg, "latin1")));
     await (id === "semaphore-counter" ? write : write.pexpireat(key, END_MS)).exec();
 
     const { layout, certainty, holder } = await detail(key);

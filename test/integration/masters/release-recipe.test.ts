@@ -1,7 +1,8 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { asSighting, type MasterNode } from "@/lib/masters";
 import { KNOWN_LAYOUTS, type ReleaseRecipe } from "@/lib/masters/layouts";
 import { MasterWorld } from "../../support/engine/test-master";
+import { requireDeclaredKeys } from "../../support/servers/declared-keys";
 import type { TestServer } from "../../support/servers/redis-server";
 
 const world = new MasterWorld();
@@ -90,13 +91,56 @@ test("a script of many steps, and a token of raw bytes", async () => {
   expect(await node.releaseLock(await recipeFor("raw"))).toEqual({ kind: "done" });
 });
 
-test.each([
-  ["publish", ["~*", "+@all", "resetchannels"]],
-  ["touch other keys", ["~orders*", "+@all", "allchannels"]],
-])("a login that may not %s releases all the same", async (_, rights) => {
-  await server.client.call("ACL", "SETUSER", "console", "reset", "on", ">secret", ...rights);
-  const restricted = await world.connected(server.url.replace("redis://", "redis://console:secret@"));
+function connectWaiter(): TestServer["client"] {
+  const waiter = server.client.duplicate();
+  onTestFinished(() => waiter.disconnect());
+  return waiter;
+}
+
+async function connectAs(rights: string): Promise<MasterNode> {
+  await server.client.call("ACL", "SETUSER", "console", "reset", "on", ">secret", ...rights.split(" "));
+  return world.connected(server.url.replace("redis://", "redis://console:secret@"));
+}
+
+test("a login that may not publish releases all the same, and reports it only if someone may be listening", async () => {
+  const restricted = await connectAs("~* +@all resetchannels");
+  const release = async (): Promise<unknown[]> => {
+    await server.client.hset("orders", `${CLIENT}:42`, "1");
+    await server.client.set("jobs:7", CLIENT, "EX", 60);
+    return Promise.all(["orders", "jobs:7"].map(async (key) => restricted.releaseLock(await recipeFor(key))));
+  };
+  expect(await release()).toEqual([{ kind: "done" }, { kind: "done" }]);
+  const waiter = connectWaiter();
+  await waiter.subscribe("redisson_lock__channel:{orders}");
+  await waiter.psubscribe("jobs-channel:*");
+  expect(await release()).toEqual(Array(2).fill({ kind: "done", wakeFailure: "PUBLISH: no permission" }));
+  expect(await server.client.dbsize()).toBe(0);
+});
+
+test("a login that may not read a fair queue releases all the same, and reports it", async () => {
+  const restricted = await connectAs("~orders* +@all allchannels");
   await server.client.hset("orders", `${CLIENT}:42`, "1");
-  expect(await restricted.releaseLock(await recipeFor("orders"))).toEqual({ kind: "done" });
+  const answer = await restricted.releaseLock(await recipeFor("orders"));
+  expect(answer).toEqual({ kind: "done", wakeFailure: "LRANGE: no permission" });
   expect(await server.client.exists("orders")).toBe(0);
+});
+
+test("a server that keeps scripts from undeclared keys has no fault, and its waiters are woken by plain commands", async () => {
+  const proxy = await requireDeclaredKeys(server);
+  onTestFinished(proxy.close);
+  const strict = await world.connected(proxy.url);
+  expect.soft(strict.status().faults).toEqual([]);
+  const { client } = server;
+  await client.set("lock:report", "AbCdEfGhIjKlMnOpQrSt+/12");
+  const popped = connectWaiter().blpop("lock-signal:report", 5);
+  expect(await strict.releaseLock(await recipeFor("lock:report"))).toEqual({ kind: "done" });
+  expect(await popped).toEqual(["lock-signal:report", "1"]);
+
+  await client.hset("orders", `${CLIENT}:42`, "1");
+  await client.rpush("redisson_lock_queue:{orders}", `${OTHER}:7`);
+  const waiter = connectWaiter();
+  await waiter.subscribe(`redisson_lock__channel:{orders}:${OTHER}:7`);
+  const heard = new Promise((resolve) => waiter.once("message", (_, message) => resolve(message)));
+  expect(await strict.releaseLock(await recipeFor("orders"))).toEqual({ kind: "done" });
+  expect(await heard).toBe("0");
 });

@@ -100,6 +100,17 @@ describe("force-expire", () => {
     });
   });
 
+  it("does not call it a success when waiters may not have been woken", async () => {
+    const warnings = [{ kind: "waiters_not_woken" as const, text: "Waiters may not have been woken on a." }];
+    const nodes = [{ node: "a", result: "deleted" as const, remainingMs: null, reason: null }];
+    stub((request) => answerTo(request, request.body.dryRun ? { nodes } : { nodes, warnings }));
+    show(<Dialog />);
+    await userEvent.click(await screen.findByRole("button", { name: "holder crashed" }));
+    await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
+    const title = await screen.findByText("Force-expired, but clients may still be blocked");
+    expect(title.parentElement?.textContent).toContain("Waiters may not have been woken on a.");
+  });
+
   it("takes a usual reason with one click, and adds the ticket to it", async () => {
     const seen = stub((request) => answerTo(request));
     show(<Dialog />);

@@ -21,8 +21,8 @@ function recipeOf(key: string, type: string, content: string | readonly string[]
 /** A recipe in one line per part, for reading. */
 const linesOf = ({ expects, steps }: ReleaseRecipe) =>
   [...expects, ...steps].map((part) =>
-    Object.values(part)
-      .filter((word) => word !== undefined)
+    Object.entries(part)
+      .flatMap(([name, word]) => (word === true ? name : (word ?? [])))
       .join(" | "),
   );
 
@@ -36,8 +36,8 @@ test.each([
     [
       `element | a{b}c | ${CLIENT}:42`,
       "delete | a{b}c",
-      "publish | redisson_lock__channel:a{b}c | 0",
-      "publish_to_each | redisson_lock_queue:a{b}c | redisson_lock__channel:a{b}c | 0",
+      "publish | redisson_lock__channel:a{b}c | 0 | isSharded",
+      "publish_to_each | redisson_lock__channel:a{b}c | 0 | isSharded | redisson_lock_queue:a{b}c",
     ],
   ],
   [
@@ -49,7 +49,7 @@ test.each([
       "remove | orders | A==",
       `remove | orders | A==:${CLIENT}:42:expire_time`,
       "remove | orders | A==:lock_count",
-      "publish | redisson_lock__channel:{orders} | 0",
+      "publish | redisson_lock__channel:{orders} | 0 | isSharded",
     ],
   ],
 ])("how to release %s", (_what, key, content, lines) => {

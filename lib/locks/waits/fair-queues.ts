@@ -1,0 +1,57 @@
+import { keyFromBytes } from "@/lib/engine/core";
+import type { Master } from "@/lib/masters";
+import type { FairQueueKeys, Layouts } from "@/lib/masters/layouts";
+
+/** A library's queue on one node, whose clients let only the first waiter acquire, even if the lock has no key. */
+export interface FairQueue {
+  readonly node: string;
+  readonly key: string;
+  readonly waiters: number;
+  /** Those at its head that are not known to be connected. */
+  readonly dead: number;
+  /** When the last of these times out, by the clock of its client; null if unknown, or if there is none. */
+  readonly clearsInMs: number | null;
+}
+
+/**
+ * The queues in which someone waits for a name, the one that clears last first. Not part of the loop, which follows no name without a key.
+ *
+ * @param wallNow epoch milliseconds
+ */
+export async function readFairQueues(
+  resource: string,
+  { masters, layouts }: { readonly masters: readonly Master[]; readonly layouts: Layouts },
+  wallNow: number,
+): Promise<FairQueue[]> {
+  const reads = layouts.fairQueues(resource).flatMap((keys) => masters.map((one) => readQueue(one, keys, wallNow)));
+  const rank = ({ dead, clearsInMs }: FairQueue): number => (dead === 0 ? 0 : (clearsInMs ?? Number.MAX_VALUE));
+  return (await Promise.all(reads)).flatMap((queue) => queue ?? []).sort((a, b) => rank(b) - rank(a));
+}
+
+async function readQueue(master: Master, keys: FairQueueKeys, wallNow: number): Promise<FairQueue | null> {
+  const queue = await master.waiters({ kind: "list", key: keys.queue });
+  if (queue.kind !== "waiters" || queue.count === 0) return null;
+  const timeouts = await master.waiters({ kind: "sorted_set", key: keys.timeouts });
+  const { entries: timed = null, scores = null } = timeouts.kind === "waiters" ? timeouts : {};
+  const listed = (queue.entries ?? []).map((entry) => {
+    const endsAt = scores?.[timed?.findIndex((other) => other.equals(entry)) ?? -1] ?? Number.POSITIVE_INFINITY;
+    return { channel: `${keys.channel}:${entry.toString("latin1")}`, leftMs: endsAt - wallNow };
+  });
+  // The next client that tries removes the entries at the head whose time is over.
+  const first = listed.findIndex(({ leftMs }) => leftMs > 0);
+  const over = first === -1 ? listed.length : first;
+  const waiters = queue.count - over;
+  if (waiters === 0) return null;
+  const left = listed.slice(over);
+  const answers = await Promise.all(left.map(({ channel }) => master.waiters({ kind: "subscribers", channel })));
+  const living = answers.findIndex((answer) => answer.kind === "waiters" && answer.count > 0);
+  const dead = living === -1 ? waiters : living;
+  const lastMs = Math.max(...left.slice(0, dead).map(({ leftMs }) => leftMs));
+  return {
+    node: master.id,
+    key: keyFromBytes(Buffer.from(keys.queue, "latin1")),
+    waiters,
+    dead,
+    clearsInMs: dead <= left.length && Number.isFinite(lastMs) ? Math.round(lastMs) : null,
+  };
+}
