@@ -1,6 +1,6 @@
 import { CircleCheck, CircleDashed, CircleOff, KeyRound, ServerOff } from "lucide-react";
 import type { DiscoveryAnswer } from "@/lib/contract";
-import { useForbiddenReason } from "@/lib/web";
+import { useForbiddenReason, useReview } from "@/lib/web";
 import { TimeAgo } from "../ui/clock-time";
 import { ButtonLink } from "../ui/link";
 import { Panel } from "../ui/panel";
@@ -11,13 +11,17 @@ import { PatternsPanel } from "./patterns-panel";
 type Props = { readonly answer: DiscoveryAnswer };
 
 export function DiscoveryResult({ answer }: Props) {
-  const { groups, moreGroups } = answer;
+  const { moreGroups } = answer;
+  const reviewed = useReview().data?.groups.map(({ pattern }) => pattern);
+  const groups = answer.groups.filter(
+    ({ pattern, certainty }) => certainty !== "possible" || !reviewed?.includes(pattern),
+  );
   return (
     <>
       <Panel title="Nodes sampled" aside={<SampledAgo at={answer.readAt} />}>
         <SampledNodes nodes={answer.nodes} />
       </Panel>
-      {groups.length === 0 ? (
+      {answer.groups.length === 0 ? (
         <div className="rounded-xl border border-line bg-panel">
           <NoGroups answer={answer} />
         </div>
@@ -26,6 +30,9 @@ export function DiscoveryResult({ answer }: Props) {
           <PatternsPanel answer={answer} />
           <Panel title="Key groups">
             <KeyGroups groups={groups} isEverythingRead={answer.current === null} />
+            {groups.length < answer.groups.length && (
+              <p className="mt-3 text-mute">The others are in the review above.</p>
+            )}
             {moreGroups > 0 && (
               <p className="mt-3 text-mute">
                 {moreGroups.toLocaleString("en-US")} lower-ranked {moreGroups === 1 ? "group" : "groups"} not shown

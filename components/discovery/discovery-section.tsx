@@ -1,27 +1,30 @@
 "use client";
 
-import { RefreshCw, Search } from "lucide-react";
+import { RefreshCw } from "lucide-react";
 import type { DiscoveryAnswer } from "@/lib/contract";
 import { type DiscoveryState, useDiscovery, useForbiddenReason } from "@/lib/web";
 import { LocksHeader } from "../locks/locks-header";
 import { Button } from "../ui/button";
-import { EmptyState, FailedState } from "../ui/states";
+import { Panel } from "../ui/panel";
+import { FailedState } from "../ui/states";
 import { DiscoveryResult } from "./discovery-result";
+import { ReviewPanel } from "./review-panel";
 
-/** Samples the keys of the nodes and shows which of them look like locks. */
+/** The review of possible locks, and a sample of the other keys. */
 export function DiscoverySection() {
   const state = useDiscovery();
   const { answer, isRunning, error } = state;
   const isLimited = useForbiddenReason("operator", null) !== null;
   return (
     <div className="grid gap-4">
-      <LocksHeader current="/discovery">
-        <SampleButton state={state} />
-      </LocksHeader>
-      <p className="text-mute">
-        Samples keys, groups them by name and type, and identifies likely locks. Read-only; values are not shown.
-        {isLimited && " You see only listed locks and the keys that you have permission to search."}
-      </p>
+      <LocksHeader current="/discovery" />
+      <ReviewPanel />
+      <Panel title="Other keys" aside={<SampleButton state={state} />}>
+        <p className="text-mute">
+          If a lock is not listed at all, sample the keys and mark its group. Read-only; values are not shown.
+          {isLimited && " You see only listed locks and the keys that you have permission to search."}
+        </p>
+      </Panel>
       <p role="status" className={isRunning ? "rounded-xl border border-line bg-panel px-4 py-3" : "sr-only"}>
         {isRunning && "Sampling about 2,000 keys per node…"}
         {!isRunning && answer !== null && summaryOf(answer)}
@@ -32,13 +35,6 @@ export function DiscoverySection() {
         </FailedState>
       )}
       {answer !== null && <DiscoveryResult answer={answer} />}
-      {answer === null && (
-        <div className="rounded-xl border border-line bg-panel">
-          <EmptyState icon={<Search />} title="No sample yet">
-            Sample keys, then mark each group as locks or not locks.
-          </EmptyState>
-        </div>
-      )}
     </div>
   );
 }
@@ -51,11 +47,7 @@ function summaryOf({ groups }: DiscoveryAnswer): string {
 function SampleButton({ state }: { readonly state: DiscoveryState }) {
   const { answer, isRunning, sample } = state;
   return (
-    <Button
-      look={answer === null ? "primary" : "plain"}
-      disabledReason={isRunning ? "sampling" : null}
-      onClick={sample}
-    >
+    <Button size="small" disabledReason={isRunning ? "sampling" : null} onClick={sample}>
       <RefreshCw aria-hidden className={isRunning ? "size-4 motion-safe:animate-spin" : "size-4"} />
       {answer === null ? "Sample keys" : "Sample again"}
     </Button>

@@ -7,7 +7,7 @@ const TABS = [
   { href: "/discovery", label: "Discovery" },
 ] as const;
 
-type Props = { readonly current: (typeof TABS)[number]["href"]; readonly children: ReactNode };
+type Props = { readonly current: (typeof TABS)[number]["href"]; readonly children?: ReactNode };
 
 /** Title and tabs of Locks. @param children the buttons of the current tab */
 export function LocksHeader({ current, children }: Props): ReactNode {

@@ -6,10 +6,16 @@ import { RefusedKeysButton } from "../locks/trace/refused-keys";
 import { ClockTime } from "../ui/clock-time";
 import { assessAllClear } from "./all-clear";
 
-type Props = { readonly cluster: Cluster; readonly confirmed: number; readonly possible: number };
+type Props = {
+  readonly cluster: Cluster;
+  readonly confirmed: number;
+  readonly possible: number;
+  /** False where the notice below it does. */
+  readonly offersTrace: boolean;
+};
 
 /** Shown while there are no issues. */
-export function NoIssues({ cluster, confirmed, possible }: Props): ReactNode {
+export function NoIssues({ cluster, confirmed, possible, offersTrace }: Props): ReactNode {
   const { data: incidents } = useIncidents();
   const latest = incidents?.incidents.find(({ kind }) => kind === "double_holder");
   const { isClear, title } = assessAllClear(cluster, possible);
@@ -27,7 +33,7 @@ export function NoIssues({ cluster, confirmed, possible }: Props): ReactNode {
           Last possible overlap: <ClockTime at={latest.at} />
         </p>
       )}
-      {!cluster.demonstration.available && <RefusedKeysButton size="small" />}
+      {offersTrace && !cluster.demonstration.available && <RefusedKeysButton size="small" />}
     </section>
   );
 }

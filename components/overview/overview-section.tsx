@@ -4,7 +4,16 @@ import clsx from "clsx";
 import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import type { CauseList, Cluster, ListFilter } from "@/lib/contract";
-import { type LockPage, presetCounts, type Timed, useCauses, useCluster, useLocks, WINDOW_ROWS } from "@/lib/web";
+import {
+  type LockPage,
+  presetCounts,
+  type Timed,
+  useCauses,
+  useCluster,
+  useLocks,
+  useReview,
+  WINDOW_ROWS,
+} from "@/lib/web";
 import { CurrentLocks } from "../locks/list/current-locks";
 import { PossibleLocksNotice } from "../locks/possible-locks";
 import { Loaded } from "../ui/states";
@@ -55,7 +64,11 @@ function Overview({ cluster, list, page }: Props): ReactNode {
   // On a phone, an open issue replaces the rest of the page.
   const outsidePanel = clsx("grid grid-cols-1 gap-3", isOpen && "max-md:hidden");
   const { available, running } = cluster.demonstration;
-  const { confirmed, possible } = page ?? list;
+  const { confirmed, possible: listed } = page ?? list;
+  const groups = useReview().data?.groups ?? [];
+  // Short-lived locks await their review between two holds too.
+  const possible = listed || groups.reduce((sum, { recent }) => sum + recent, 0);
+  const hasSuspects = groups.some(({ examples }) => examples.some(({ sign }) => sign !== null));
   const isInviting = list.total === 0 && page !== null && presetCounts(page).all === 0 && available && !running;
   const panel = useRef<HTMLDivElement>(null);
   const [openCount, setOpenCount] = useState(0);
@@ -83,11 +96,11 @@ function Overview({ cluster, list, page }: Props): ReactNode {
       >
         <div className={clsx(outsidePanel, hasPanel && "md:row-span-2")}>
           {list.total === 0 ? (
-            <NoIssues cluster={cluster} confirmed={confirmed} possible={possible} />
+            <NoIssues cluster={cluster} confirmed={confirmed} possible={possible} offersTrace={!hasSuspects} />
           ) : (
             <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
           )}
-          <PossibleLocksNotice count={possible} />
+          <PossibleLocksNotice count={possible} groups={groups} />
           <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
           {isInviting ? <DemonstrationInvitation cluster={cluster} /> : <CurrentLocks isCompact={hasPanel} />}
         </div>

@@ -5,7 +5,7 @@ import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { openOverlay } from "../ui/overlay";
 import { useAct } from "../ui/use-act";
-import { declareIntent, markPattern } from "./mark-pattern";
+import { declareIntent, markPatterns } from "./mark-pattern";
 import { RuleDialog } from "./rule-dialog";
 import { INTENTS, type Intent, RULE_LABELS } from "./rule-form";
 
@@ -22,7 +22,7 @@ export function MarkButtons({ pattern }: { readonly pattern: string }) {
           disabledReason={blocked}
           onClick={({ detail: clickCount }) => {
             // The second click of a double-click may hit the row that has moved into this place.
-            if (clickCount <= 1) act(() => markPattern(pattern, kind));
+            if (clickCount <= 1) act(() => markPatterns([pattern], kind));
           }}
         >
           {RULE_LABELS[kind]}

@@ -40,6 +40,7 @@ export * from "./person";
 export * from "./placement";
 export * from "./readable-key";
 export * from "./resource-id";
+export * from "./review";
 export * from "./rules";
 export * from "./search";
 export * from "./search-words";

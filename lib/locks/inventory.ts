@@ -14,6 +14,7 @@ import {
   maySeeLock,
   mergeHolds,
   type Reader,
+  type Review,
   type Scan,
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
@@ -109,6 +110,13 @@ export class Inventory {
   async causes(cluster: Cluster, isFresh = true): Promise<CausesNow> {
     if (isFresh) await this.#freshen();
     return this.#causes.at(cluster, this.#monitor.context());
+  }
+
+  /** The possible locks that someone may see, by name pattern. */
+  async review(reader: Reader): Promise<Review> {
+    await this.#freshen();
+    const { readAt, now } = this.#monitor.context();
+    return { readAt, ...this.#store.possible.review(reader, now) };
   }
 
   /** Every listed lock, as last read. */

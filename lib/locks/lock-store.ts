@@ -23,6 +23,7 @@ import { LockRow } from "./list/row";
 import { type AssessedLock, nameHolder, toLockState } from "./lock-state";
 import type { ChangeTimes } from "./mirror/column";
 import { earliestEnd, type NodeKeyState } from "./mirror/key-state";
+import { PossibleLocks } from "./review/review";
 import { type Claim, claimsAfter, isEnough, type Known } from "./verdict/claims";
 import {
   hasExpiryMoved,
@@ -73,6 +74,7 @@ interface Counted extends Judged {
 /** The listed locks. Turns each reading into the current hold and its assessment, without I/O. */
 export class LockStore {
   readonly holds: Holds;
+  readonly possible: PossibleLocks;
   readonly forced = new ForcedTokens();
   readonly traces = new Traces();
   readonly rows = new LockRows();
@@ -90,6 +92,7 @@ export class LockStore {
     this.#options = options;
     this.#confirmations = new Confirmations(options);
     this.holds = new Holds(options.rules);
+    this.possible = new PossibleLocks(this.rows.all, this.holds, options.rules);
   }
 
   /**
@@ -350,6 +353,7 @@ export class LockStore {
     const facts = this.holds.factsOf(resource);
     const end = this.holds.remove(resource, describeDisappearance(before.states, states, context, times), isRuledOut);
     this.#confirmations.noteEnd(before, remains ? "unknown" : end, facts);
+    if (!remains) this.possible.noteGone(before, context.now);
     return { kind: "removed" };
   }
 

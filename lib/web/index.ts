@@ -71,4 +71,5 @@ export { commandLabRun, isRunOn, startLabRun, stopLabRun, takeOverLabRun, useKep
 export { useIssueLock, useLock } from "./use-lock";
 export { type LockPage, presetCounts, useLockPage, useLocks, useLocksNamed } from "./use-locks";
 export { addNote, endNote, useNotes } from "./use-notes";
+export { useReview } from "./use-review";
 export { deleteRule, isApplyingOwnRule, loadRulePreview, saveRule, useRulePreview, useRules } from "./use-rules";

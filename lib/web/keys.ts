@@ -22,6 +22,7 @@ export const keys = {
   alerts: `${BASE}/alerts`,
   incidents: `${BASE}/incidents`,
   discovery: `${BASE}/discovery`,
+  review: `${BASE}/review`,
   rules: `${BASE}/rules`,
   historyStart: `${BASE}/history?from=0&to=0`,
   history: `${BASE}/history`,

@@ -57,5 +57,6 @@ async function showRules(list: RuleList): Promise<void> {
   await mutate(keys.rules, list, { revalidate: false });
   // A rule can apply to any lock on the page.
   void mutate((key) => typeof key === "string" && key.startsWith(keys.lock("")));
+  void mutate(keys.review);
   refresh([]);
 }

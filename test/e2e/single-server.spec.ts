@@ -53,7 +53,8 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await openPage(page, running.url);
     await expect(page.getByRole("main")).not.toContainText(/No issues|No locks held/);
     await expectNoQuorumTerms(page);
-    await page.getByRole("link", { name: "Review 3 possible locks" }).click();
+    await expect(page.getByRole("link", { name: "Review 3 possible locks" })).toBeVisible();
+    await openPage(page, `${running.url}/locks?show=possible`);
     await expect(page.getByRole("row", { name: "possible lock" })).toHaveText([
       /team:7:leader.*no TTL/,
       /session:1/,
@@ -71,7 +72,16 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await dialog.getByRole("button", { name: "Cancel" }).click();
   });
 
-  const hideSessions = page.getByRole("row", { name: "session:1" }).getByRole("button", { name: "Not locks" });
+  const patterns = page.getByRole("list", { name: "Patterns" }).getByRole("listitem");
+  const hideSessions = page.getByRole("button", { name: "Mark as not locks" });
+
+  await test.step("the review lists patterns, and sessions last", async () => {
+    await page.getByRole("link", { name: "Review 3 possible locks" }).click();
+    await expect(patterns).toHaveText([/team:\*:leader.*No TTL/, /session:\*.*Probably data/]);
+    await expectNoViolations(page);
+    await expectNoQuorumTerms(page);
+    await page.getByRole("checkbox", { name: "Select session:*" }).check();
+  });
 
   await test.step("without a preview, a rule needs confirmation", async () => {
     await page.route(/rules\/preview/, (route) => route.abort());
@@ -84,16 +94,16 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
   await test.step("one click saves a rule, and Undo removes it", async () => {
     await hideSessions.click();
     await expect(notifications).toContainText(/session:\*.*2 possible locks hidden/);
-    await expect(page.getByRole("button", { name: "possible 1" })).toBeVisible();
+    await expect(patterns).toHaveCount(1);
     await notifications.getByRole("button", { name: "Undo" }).click();
-    await expect(page.getByRole("button", { name: "possible 3" })).toBeVisible();
+    await expect(patterns).toHaveCount(2);
     await expect(notifications).not.toContainText("hidden");
   });
 
   await test.step("keys marked as not locks leave the list and stay in Redis", async () => {
     await hideSessions.click();
     await notifications.getByLabel("Close").click();
-    await expect(page.getByRole("button", { name: "possible 1" })).toBeVisible();
+    await expect(patterns).toHaveCount(1);
     expect(await server.client.exists("session:1", "session:2")).toBe(2);
   });
 
@@ -163,7 +173,8 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await page.getByRole("row", { name: "lock:*" }).getByRole("button", { name: "Not locks" }).click();
     await expect(dialog).toContainText("This hides 1 confirmed lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
-    await page.getByRole("row", { name: "session:*" }).getByRole("button", { name: "Not locks" }).click();
+    await page.getByRole("checkbox", { name: "Select session:*" }).check();
+    await hideSessions.click();
     await expect(page.getByRole("region", { name: "Rules" }).getByRole("listitem")).toHaveText([/team:/, /session:/]);
     await expect(notifications).toContainText("2 possible locks hidden");
   });

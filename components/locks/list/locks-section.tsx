@@ -49,7 +49,7 @@ export function LocksSection() {
             <PresetChips chosen={show} page={state.data} onChoose={(preset) => void setFilter({ show: preset })} />
             <ScanStatus scan={state.data.scan} />
           </div>
-          {show === "possible" && <PossibleLocksNotice isReviewing count={state.data.possible} />}
+          {show === "possible" && <PossibleLocksNotice count={state.data.possible} />}
           <LocksList
             page={state.data}
             isPending={state.isPending}

@@ -1,15 +1,16 @@
 import { Ellipsis } from "lucide-react";
 import { DropdownMenu } from "radix-ui";
 import { type FocusEvent, memo, type ReactNode, useRef, useState } from "react";
-import { type LockState, readableKey, suggestPattern } from "@/lib/contract";
-import { MarkButtons } from "../../rules/rule-buttons";
+import { type LockState, readableKey } from "@/lib/contract";
 import { Button } from "../../ui/button";
+import { Link } from "../../ui/link";
 import { MENU_ITEM, MenuContent } from "../../ui/menu";
+import { REVIEW_PATH } from "../possible-locks";
 import { listQuickActions, type QuickAction } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
 import { isPossibleLock } from "../verdicts";
 
-/** A possible lock may be other data, so it leads with its classification and has Force-expire in the menu. */
+/** A possible lock may be other data, so it leads to the review and has Force-expire in the menu. */
 export const RowActions = memo(function RowActions({ lock }: { readonly lock: LockState }): ReactNode {
   const blocked = useBlockedReason(lock.resource);
   const name = readableKey(lock.resource);
@@ -21,7 +22,14 @@ export const RowActions = memo(function RowActions({ lock }: { readonly lock: Lo
   return (
     <span className="flex shrink-0 items-center justify-end gap-1">
       {main === undefined ? (
-        <MarkButtons pattern={suggestPattern(lock.resource)} />
+        <Link
+          href={REVIEW_PATH}
+          prefetch={false}
+          aria-label={`Review ${name}`}
+          className="px-2.5 font-semibold text-[13px] text-accent leading-7 underline-offset-4 hover:underline"
+        >
+          Review
+        </Link>
       ) : (
         <Button
           size="small"

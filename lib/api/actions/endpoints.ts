@@ -36,6 +36,7 @@ import {
   readHistoryMoment,
   readHoldTimes,
   readLock,
+  reviewPossibleLocks,
 } from "./reads";
 import { release } from "./release";
 import { requestRelease } from "./request-release";
@@ -51,7 +52,7 @@ export const ENDPOINTS = [
   findKeys,
   ...[trace, traceRefused, listHolds, listStats, readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
   ...[listClients, readClient],
-  ...[listRules, previewRule, saveRule, removeRule],
+  ...[reviewPossibleLocks, listRules, previewRule, saveRule, removeRule],
   ...[listAlerts, mute, endMute, testWebhook],
   ...[listIncidents, discover, listActions, listHistory, readHistoryMoment, setDemonstration],
   ...[readLab, listLabScenarios, startLabScenario, startLabRun, readLabRun, stopLabRun, takeOverLabRun, commandLabRun],

@@ -24,6 +24,7 @@ import {
   mayUse,
   momentQuerySchema,
   namePatternOf,
+  reviewSchema,
   statsQuerySchema,
   statsSchema,
 } from "@/lib/contract";
@@ -147,6 +148,12 @@ export const discover = endpoint("GET /discovery", {
   answer: discoverySchema,
   run: async (_, { cluster: { discovery, inventory }, caller }: ActionContext) =>
     discovery.run((key) => inventory.isVisibleTo(caller.person, key)),
+});
+
+export const reviewPossibleLocks = endpoint("GET /review", {
+  summary: "List possible locks by name pattern with their evidence, the likeliest first",
+  answer: reviewSchema,
+  run: async (_, { cluster: { inventory }, caller }: ActionContext) => inventory.review(caller.person),
 });
 
 export const listActions = endpoint("GET /audit", {

@@ -55,6 +55,7 @@ async function sampled(...answers: readonly Answer[]) {
   const seen = stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /rules": () => [{ rules: [], warning: null }],
+    "GET /review": () => [{ readAt: 0, groups: [], moreGroups: 0 }],
     "GET /discovery": () => answers[asked++] ?? ERROR,
   });
   show(<DiscoverySection />);
@@ -70,7 +71,7 @@ const ERROR: Answer = [{ code: "internal", message: "Something went wrong.", req
 
 it("samples nothing before it is asked to", async () => {
   const seen = await sampled();
-  expect(screen.getByText("No sample yet")).toBeTruthy();
+  expect(screen.getByRole("button", { name: "Sample keys" })).toBeTruthy();
   expect(seen.map(({ path }) => path)).not.toContain("/discovery");
 });
 
@@ -137,7 +138,7 @@ it("says that it is at work and when it is done, and takes no second order meanw
   vi.stubGlobal("fetch", fetched);
   show(<DiscoverySection />);
   await userEvent.click(screen.getByRole("button", { name: "Sample keys" }));
-  await waitFor(() => expect(screen.getByRole("status").textContent).toContain("Sampling"));
+  await waitFor(() => expect(screen.getAllByRole("status").at(-1)?.textContent).toContain("Sampling"));
   const button = screen.getByRole("button", { name: /^Sample keys/ });
   expect(button.getAttribute("aria-disabled")).toBe("true");
   await userEvent.keyboard("{Enter}");
@@ -145,7 +146,7 @@ it("says that it is at work and when it is done, and takes no second order meanw
   expect(fetched.mock.calls.filter(([url]) => url.includes("/discovery"))).toHaveLength(1);
   settle(new Response(JSON.stringify({ data: answerOf() })));
   expect(await screen.findByText("jobs:*")).toBeTruthy();
-  expect(screen.getByRole("status").textContent).toBe("Sampled: 1 of 2 key groups look like locks.");
+  expect(screen.getAllByRole("status").at(-1)?.textContent).toBe("Sampled: 1 of 2 key groups look like locks.");
   // Who pressed it with the keyboard is still there.
   expect(document.activeElement?.textContent).toBe("Sample again");
 });

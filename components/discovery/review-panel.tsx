@@ -1,0 +1,147 @@
+"use client";
+
+import { type ReactNode, useState } from "react";
+import { countOf, REVIEW_SIGNS, type Review, type ReviewGroup, type Rule, readableKey } from "@/lib/contract";
+import { useReview } from "@/lib/web";
+import { RefusedKeysButton } from "../locks/trace/refused-keys";
+import { useBlockedReason } from "../locks/use-blocked-reason";
+import { markPatterns } from "../rules/mark-pattern";
+import { Button } from "../ui/button";
+import { Link } from "../ui/link";
+import { Panel, PanelWaiting } from "../ui/panel";
+import { ResourceName } from "../ui/resource-name";
+import { useAct } from "../ui/use-act";
+
+const LIKELIHOODS: Readonly<Record<ReviewGroup["likelihood"], string>> = {
+  likely: "Likely locks",
+  unclear: "May be locks",
+  data: "Probably data",
+};
+
+/** Confirms or hides the possible locks, by name pattern and in one step. */
+export function ReviewPanel(): ReactNode {
+  const state = useReview();
+  return (
+    <Panel title="Review possible locks" aside={<RefusedKeysButton size="small" />}>
+      {state.kind !== "ready" ? (
+        <PanelWaiting state={state} what="possible locks" />
+      ) : state.data.groups.length === 0 ? (
+        <p className="text-mute">No possible locks to review. Locks that are held briefly appear once they are seen.</p>
+      ) : (
+        <Patterns review={state.data} />
+      )}
+    </Panel>
+  );
+}
+
+function Patterns({ review: { groups, moreGroups } }: { readonly review: Review }): ReactNode {
+  // Once the user has chosen, new evidence must neither change the selection nor move rows under the pointer.
+  const [own, setOwn] = useState<{ readonly order: readonly string[]; readonly chosen: readonly string[] } | null>(
+    null,
+  );
+  const placeOf = ({ pattern }: ReviewGroup): number =>
+    (own?.order.indexOf(pattern) ?? -1) + 1 || Number.MAX_SAFE_INTEGER;
+  const shown = groups.toSorted((a, b) => placeOf(a) - placeOf(b));
+  const order = shown.map(({ pattern }) => pattern);
+  const chosen = shown.flatMap(({ pattern, likelihood }) =>
+    (own?.chosen.includes(pattern) ?? likelihood === "likely") ? pattern : [],
+  );
+  const choose = (patterns: readonly string[]): void => setOwn({ order, chosen: patterns });
+  const { isBusy, act } = useAct();
+  const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "checking the patterns" : null);
+  const reason = blocked ?? (chosen.length === 0 ? "select a pattern" : null);
+  const mark = (kind: Rule["kind"]): void => {
+    choose(chosen);
+    act(() => markPatterns(chosen, kind));
+  };
+  return (
+    <>
+      <p className="text-mute">
+        Possible locks raise no issues or alerts. Select your application's locks to confirm them.
+      </p>
+      <ul aria-label="Patterns" className="mt-1 divide-y divide-line">
+        {shown.map((group) => (
+          <Pattern
+            key={group.pattern}
+            group={group}
+            isChosen={chosen.includes(group.pattern)}
+            onChoose={(isOn) =>
+              choose(isOn ? [...chosen, group.pattern] : chosen.filter((each) => each !== group.pattern))
+            }
+          />
+        ))}
+      </ul>
+      {moreGroups > 0 && <p className="pb-2 text-mute">{countOf(moreGroups, "less likely pattern")} not shown</p>}
+      <div className="sticky bottom-0 -mb-2 flex flex-wrap items-center gap-2 border-line border-t bg-panel py-2">
+        <Button look="primary" disabledReason={reason} onClick={() => mark("locks")}>
+          Confirm {countOf(chosen.length, "pattern")}
+        </Button>
+        <Button disabledReason={reason} onClick={() => mark("not_locks")}>
+          Mark as not locks
+        </Button>
+        {chosen.length > 0 && (
+          <Button look="quiet" className="max-sm:hidden" onClick={() => choose([])}>
+            Clear
+          </Button>
+        )}
+        <span role="status" className="text-mute">
+          {isBusy && "Checking which keys match…"}
+        </span>
+      </div>
+    </>
+  );
+}
+
+type PatternProps = {
+  readonly group: ReviewGroup;
+  readonly isChosen: boolean;
+  readonly onChoose: (isOn: boolean) => void;
+};
+
+function Pattern({ group, isChosen, onChoose }: PatternProps): ReactNode {
+  const { pattern, keys, recent, likelihood, evidence, examples } = group;
+  const counts = [keys > 0 && countOf(keys, "key"), recent > 0 && `${recent} seen recently`].filter(Boolean).join(", ");
+  return (
+    <li className="grid gap-x-4 gap-y-0.5 py-2 md:grid-cols-[2fr_3fr]">
+      <div className="min-w-0">
+        <label className="flex min-h-6 cursor-pointer items-center gap-2.5">
+          <input
+            type="checkbox"
+            aria-label={`Select ${readableKey(pattern)}`}
+            className="size-4 shrink-0 accent-accent"
+            checked={isChosen}
+            onChange={({ target }) => onChoose(target.checked)}
+          />
+          <span className="line-clamp-3 break-all font-semibold">
+            <ResourceName name={pattern} />
+          </span>
+        </label>
+        <p className="pl-6.5 text-[13px] text-mute">
+          {LIKELIHOODS[likelihood]} · {counts}
+        </p>
+      </div>
+      <div className="min-w-0 max-md:pl-6.5">
+        <p>
+          {evidence.map(({ kind, text }, index) => (
+            <span key={kind}>
+              {index > 0 && " · "}
+              {REVIEW_SIGNS.some((sign) => sign === kind) ? <b className="text-risk">{text}</b> : text}
+            </span>
+          ))}
+        </p>
+        <p className="flex flex-wrap gap-x-3 text-[13px] text-mute">
+          {examples.map(({ id, resource, sign }) => (
+            <Link
+              key={id}
+              href={`/locks/${id}`}
+              prefetch={false}
+              className={`min-h-6 min-w-6 max-w-full truncate leading-6 underline underline-offset-4 ${sign === null ? "" : "text-risk"}`}
+            >
+              <ResourceName name={resource} />
+            </Link>
+          ))}
+        </p>
+      </div>
+    </li>
+  );
+}

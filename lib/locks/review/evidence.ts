@@ -1,0 +1,139 @@
+import {
+  countOf,
+  formatDuration,
+  type HoldRecord,
+  REVIEW_SIGNS,
+  type ReviewGroup,
+  type ReviewSign,
+  resourceIdOf,
+} from "@/lib/contract";
+import { hasLockWord } from "@/lib/masters/layouts";
+
+const EXAMPLES_MAX = 3;
+/** Locks mostly have TTLs up to this. Sessions and idempotency keys have many minutes or hours. */
+const SHORT_TTL_MS = 60_000;
+/** A name that is taken again within its TTL and within this time after an expiry was waited for. */
+const SOON_MS_MAX = 30_000;
+const REPEATS_MIN = 2;
+/** A timer's intervals differ by less than this share, plus the error of two readings. */
+const JITTER_SHARE = 0.1;
+const JITTER_MS = 500;
+
+/** What is known of one possible lock. Its value is not. */
+export interface Candidate {
+  readonly resource: string;
+  readonly isToken: boolean;
+  /** The library whose format its value has. */
+  readonly library: string | null;
+  readonly isData: boolean;
+  readonly noExpiry: boolean;
+  /** Of its current hold. */
+  readonly signs: readonly ReviewSign[];
+  /** Oldest first. */
+  readonly holds: readonly HoldRecord[];
+}
+
+type Rated = Pick<ReviewGroup, "likelihood" | "evidence" | "examples"> & { readonly score: number };
+
+const WEIGHTS: Readonly<Record<ReviewGroup["evidence"][number]["kind"], number>> = {
+  accessed: 400,
+  renewed_long: 200,
+  expiring: 100,
+  renewed: 8,
+  released: 4,
+  lock_word: 2,
+  token: 1,
+  ttl: 0,
+  // If it is a lock, it blocks forever.
+  no_ttl: 1,
+  data_name: 0,
+};
+const LIKELY_SCORE = 50;
+const DATA_SCORE = -1000;
+
+/** The evidence for the possible locks of one pattern, and its rank. @param dataShare of all its names, not only of the candidates */
+export function ratePattern(candidates: readonly Candidate[], dataShare: number): Rated {
+  // Sessions are renewed, and cache entries are read, expire and return.
+  const named = candidates.filter(({ isData }) => !isData);
+  const signed = named.map((each) => ({
+    ...each,
+    signs: keepsExpiring(each) ? [...each.signs, "expiring" as const] : each.signs,
+  }));
+  const withSign = (sign: ReviewSign): readonly Candidate[] => signed.filter(({ signs }) => signs.includes(sign));
+  const intervalsMs = named.flatMap(({ holds }) => holds.flatMap(findRegularInterval));
+  const ttlsMs = candidates.flatMap(({ holds }) => holds.at(-1)?.ttlMs ?? []);
+  const library = named.find((each) => each.isToken && each.library !== null)?.library;
+  const endless = candidates.filter(({ noExpiry }) => noExpiry);
+  const retaken = named.filter(isReleasedAndRetaken);
+  const evidence: ReviewGroup["evidence"] = [];
+  const add = (kind: keyof typeof WEIGHTS, text: string, some: readonly unknown[] = candidates): void => {
+    const suffix = some.length < candidates.length ? ` (${countOf(some.length, "key")})` : "";
+    if (some.length > 0) evidence.push({ kind, text: text + suffix });
+  };
+  add("accessed", "Another client keeps accessing it", withSign("accessed"));
+  add("renewed_long", "Renewed for minutes without a release", withSign("renewed_long"));
+  add("expiring", "Keeps expiring and being taken again", withSign("expiring"));
+  if (intervalsMs.length > 0) add("renewed", `Renewed every ${formatRange(intervalsMs)}`);
+  add("released", "Released and taken again", retaken);
+  if (candidates.some(({ isToken }) => isToken)) add("token", library ? `Token like ${library}` : "Random token");
+  add(
+    "lock_word",
+    "Lock word in the name",
+    candidates.filter(({ resource }) => hasLockWord(resource)),
+  );
+  if (ttlsMs.length > 0) add("ttl", `TTL ${formatRange(ttlsMs)}`);
+  add("no_ttl", "No TTL", endless);
+  if (dataShare > 0)
+    add("data_name", `${dataShare < 1 ? "Some are named" : "Named"} like sessions, caches or other data`);
+
+  const has = (...kinds: (keyof typeof WEIGHTS)[]): boolean => evidence.some(({ kind }) => kinds.includes(kind));
+  const isShort = ttlsMs.length > 0 && Math.max(...ttlsMs) <= SHORT_TTL_MS;
+  // A key that is only read often may be a setting or an API key. A rate limit has a short TTL, but no token.
+  const actsAsLock = has("renewed", "released") || (has("token") && (isShort || has("expiring")));
+  const isLikely = dataShare === 0 && actsAsLock && !has("no_ttl");
+  const likelihood = dataShare >= 0.5 && !has(...REVIEW_SIGNS) ? "data" : isLikely ? "likely" : "unclear";
+  const base = likelihood === "data" ? DATA_SCORE : isLikely ? LIKELY_SCORE : 0;
+  const score = evidence.reduce((sum, { kind }) => sum + WEIGHTS[kind], base);
+
+  const examples = new Map<string, ReviewSign | null>();
+  for (const sign of [...REVIEW_SIGNS, null])
+    for (const { resource } of sign === null ? candidates : withSign(sign))
+      if (examples.size < EXAMPLES_MAX && !examples.has(resource)) examples.set(resource, sign);
+  return {
+    likelihood,
+    evidence,
+    score,
+    examples: Array.from(examples, ([resource, sign]) => ({ id: resourceIdOf(resource), resource, sign })),
+  };
+}
+
+/** A cooldown or a rate limit expires and returns as well, but has no token. */
+function keepsExpiring({ holds, isToken }: Candidate): boolean {
+  const retaken = holds.filter(({ end, endedAt, ttlMs }, index) => {
+    const gapMs = (holds[index + 1]?.startedAt ?? Number.POSITIVE_INFINITY) - (endedAt ?? 0);
+    return end === "expired" && gapMs <= Math.min(SOON_MS_MAX, ttlMs ?? 0);
+  });
+  return isToken && retaken.length >= REPEATS_MIN;
+}
+
+function isReleasedAndRetaken({ holds }: Candidate): boolean {
+  const isRetaken = ({ end }: HoldRecord, index: number): boolean => end === "released" && index < holds.length - 1;
+  return holds.filter(isRetaken).length >= REPEATS_MIN;
+}
+
+function findRegularInterval({ renewedAt }: HoldRecord): number[] {
+  const intervalsMs = renewedAt.slice(1).map(({ at }, index) => at - (renewedAt[index]?.at ?? at));
+  const [least, most] = [Math.min(...intervalsMs), Math.max(...intervalsMs)];
+  const isRegular =
+    intervalsMs.length >= REPEATS_MIN && most - least <= JITTER_SHARE * most + Math.min(JITTER_MS, least / 2);
+  return isRegular ? [(least + most) / 2] : [];
+}
+
+function formatRange(valuesMs: readonly number[]): string {
+  const format = (ms: number): string => {
+    const stepMs = ms < 1000 ? 100 : ms < 120_000 ? 1000 : 60_000;
+    return formatDuration(Math.max(stepMs, Math.round(ms / stepMs) * stepMs));
+  };
+  const [least, most] = [format(Math.min(...valuesMs)), format(Math.max(...valuesMs))];
+  return least === most ? least : `${least} to ${most}`;
+}

@@ -1,0 +1,114 @@
+import { maySeeLock, REVIEW_SIGNS, type Reader, type Review, type ReviewSign, suggestPattern } from "@/lib/contract";
+import { hasDataWord, hasLockWord } from "@/lib/masters/layouts";
+import { has } from "../assess/facts";
+import type { Holds } from "../holds/holds";
+import type { LockRow } from "../list/row";
+import { RecentMap } from "../recent-map";
+import type { LockRules } from "../rules";
+import { type Candidate, ratePattern } from "./evidence";
+
+const GROUPS_MAX = 100;
+/** Names whose holds are examined, of each pattern. As many more may have a sign. */
+const EXAMINED_MAX = 50;
+/** A name that is free stays in the review for this time. */
+const RECENT_MS = 15 * 60_000;
+const RECENT_PATTERNS_MAX = 1000;
+const RECENT_NAMES_MAX = 20;
+/** Data that viewers may see the names of. */
+const OTHER_DATA = /idempot|dedup|rate.?limit|throttl/i;
+
+type Shape = Pick<Candidate, "resource" | "isToken" | "library" | "isData">;
+
+interface Group {
+  keys: number;
+  recent: number;
+  dataNames: number;
+  readonly candidates: Candidate[];
+}
+
+/** Groups the possible locks by name pattern, including those that are between two holds. */
+export class PossibleLocks {
+  readonly #rows: ReadonlyMap<string, LockRow>;
+  readonly #holds: Holds;
+  readonly #rules: LockRules | undefined;
+  /** By pattern, so that a stream of one-time names does not push out a lock that is taken once a minute. */
+  readonly #recent = new RecentMap<Map<string, Shape & { readonly goneAt: number }>>(RECENT_PATTERNS_MAX);
+  /** Pages ask every few seconds, and most rows are the same then. */
+  readonly #names = new WeakMap<LockRow, { readonly pattern: string; readonly isData: boolean }>();
+
+  constructor(rows: ReadonlyMap<string, LockRow>, holds: Holds, rules: LockRules | undefined) {
+    this.#rows = rows;
+    this.#holds = holds;
+    this.#rules = rules;
+  }
+
+  /** A lock has left the list. */
+  noteGone(row: LockRow, now: number): void {
+    const { resource, confirmedBy } = row;
+    if (confirmedBy !== null || (isDataName(resource) && !hasLockWord(resource))) return;
+    const pattern = suggestPattern(resource);
+    const names = this.#recent.get(pattern) ?? new Map();
+    names.delete(resource);
+    names.set(resource, { ...describeShape(row), goneAt: now });
+    if (names.size > RECENT_NAMES_MAX) names.delete(names.keys().next().value);
+    this.#recent.set(pattern, names);
+  }
+
+  review(reader: Reader, now: number): Omit<Review, "readAt"> {
+    const groups = new Map<string, Group>();
+    const groupOf = (pattern: string): Group => {
+      const group = groups.get(pattern) ?? { keys: 0, recent: 0, dataNames: 0, candidates: [] };
+      groups.set(pattern, group);
+      return group;
+    };
+    for (const row of this.#rows.values()) {
+      if (row.confirmedBy !== null || row.verdict === "free") continue;
+      const { resource, noExpiry } = row;
+      const name = this.#names.get(row) ?? { pattern: suggestPattern(resource), isData: isDataName(resource) };
+      this.#names.set(row, name);
+      if (name.isData && !maySeeLock(reader, row)) continue;
+      const group = groupOf(name.pattern);
+      group.keys += 1;
+      group.dataNames += Number(name.isData);
+      const signs = name.isData ? [] : listSigns(row);
+      if (group.candidates.length < (signs.length > 0 ? 2 : 1) * EXAMINED_MAX)
+        group.candidates.push({ ...describeShape(row), noExpiry, signs, holds: this.#holds.list(resource) });
+    }
+    for (const [pattern, names] of this.#recent.entries()) {
+      for (const [resource, { goneAt, ...shape }] of names) {
+        const holds = this.#holds.list(resource);
+        // Its behavior can confirm a later hold, which may have ended too.
+        if (now - goneAt > RECENT_MS || holds.at(-1)?.observedBy) names.delete(resource);
+        const isOpen = names.has(resource) && !this.#rows.has(resource) && !this.#rules?.match(resource);
+        if (!isOpen || !maySeeLock(reader, { resource, certainty: "possible" })) continue;
+        const group = groupOf(pattern);
+        group.recent += 1;
+        group.dataNames += Number(shape.isData);
+        group.candidates.push({ ...shape, noExpiry: false, signs: [], holds });
+      }
+    }
+    const rated = Array.from(groups, ([pattern, { keys, recent, dataNames, candidates }]) => ({
+      pattern,
+      keys,
+      recent,
+      ...ratePattern(candidates, dataNames / (keys + recent)),
+    })).sort((a, b) => b.score - a.score || (a.pattern < b.pattern ? -1 : 1));
+    const shown = rated.slice(0, GROUPS_MAX).map(({ score: _, ...group }) => group);
+    return { groups: shown, moreGroups: rated.length - shown.length };
+  }
+}
+
+function isDataName(resource: string): boolean {
+  return hasDataWord(resource) || OTHER_DATA.test(resource);
+}
+
+function describeShape({ resource, states, recognition }: LockRow): Shape {
+  const isToken = states.some(({ key }) => key?.valueKind === "token");
+  const library =
+    recognition === null || recognition.counts !== undefined ? null : recognition.label.replace(/ \(.*/, "");
+  return { resource, isToken, library, isData: isDataName(resource) };
+}
+
+function listSigns({ assessment: { conditions } }: LockRow): readonly ReviewSign[] {
+  return conditions.length === 0 ? [] : REVIEW_SIGNS.filter((sign) => has(conditions, sign));
+}

@@ -1,0 +1,91 @@
+import { screen, waitFor } from "@testing-library/react";
+import userEvent from "@testing-library/user-event";
+import { Toaster } from "sonner";
+import { afterEach, expect, it, vi } from "vitest";
+import { ReviewPanel } from "@/components/discovery/review-panel";
+import { PossibleLocksNotice } from "@/components/locks/possible-locks";
+import type { ReviewGroup } from "@/lib/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf } from "../../support/fakes/view-fixtures";
+
+afterEach(clearBrowser);
+
+function groupOf(pattern: string, likelihood: ReviewGroup["likelihood"]): ReviewGroup {
+  return { pattern, likelihood, keys: 2, recent: 0, evidence: [], examples: [] };
+}
+
+/** @returns the patterns of the saved rules */
+function open(warned: string | null, refused: string | null = null): ReadonlySet<string> {
+  const saved = new Set<string>();
+  const listRules = () => ({
+    rules: Array.from(saved, (pattern) => ({ id: pattern, pattern, kind: "locks" })),
+    warning: null,
+  });
+  const groups = [
+    groupOf("invoice", "likely"),
+    groupOf("printer", "likely"),
+    groupOf("u", "unclear"),
+    groupOf("sess", "data"),
+  ];
+  Element.prototype.setPointerCapture ??= vi.fn();
+  stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "GET /review": () => [{ readAt: 0, groups, moreGroups: 0 }],
+    "GET /rules/preview": ({ query }) => {
+      const warnings = query.get("pattern") === warned ? ["This rule would also confirm 9 keys."] : [];
+      return [{ confirmed: 0, possible: 2, examples: [], replaces: null, warnings, notes: [] }];
+    },
+    "POST /rules": ({ body: { pattern } }) => {
+      if (pattern === refused) return [{ code: "internal", message: "It broke.", requestId: "r-1" }, 500];
+      saved.add(String(pattern));
+      return [listRules()];
+    },
+    ...Object.fromEntries(
+      groups.map(({ pattern }) => [`DELETE /rules/${pattern}`, () => [saved.delete(pattern) && listRules()] as const]),
+    ),
+  });
+  show(
+    <>
+      <ReviewPanel />
+      <Toaster />
+    </>,
+  );
+  return saved;
+}
+
+const confirm = async (): Promise<void> => userEvent.click(await screen.findByText("Confirm 2 patterns"));
+
+it("confirms the likely patterns together, and undoes them together", async () => {
+  const saved = open(null);
+  await confirm();
+  await screen.findByText("4 possible locks confirmed.");
+  expect([...saved]).toEqual(["invoice", "printer"]);
+  await userEvent.click(screen.getByText("Undo"));
+  await waitFor(() => expect(saved.size).toBe(0));
+});
+
+it("saves nothing before a warning is answered", async () => {
+  const saved = open("invoice");
+  await confirm();
+  await screen.findByText("This rule would also confirm 9 keys.");
+  expect(saved.size).toBe(0);
+  await userEvent.click(screen.getByText("Save 1 rule without warnings"));
+  await waitFor(() => expect([...saved]).toEqual(["printer"]));
+});
+
+it("says so when only some rules were saved", async () => {
+  open(null, "printer");
+  await confirm();
+  expect((await screen.findByText(/^Only 1 of 2 rules were saved/)).textContent).toContain("It broke.");
+});
+
+it("names a possible lock with a sign of trouble, and offers the trace", () => {
+  stubApi({ "GET /cluster": () => [clusterOf()] });
+  const examples = [
+    { id: "a", resource: "job:1", sign: "accessed" },
+    { id: "b", resource: "job:2", sign: null },
+  ] as const;
+  show(<PossibleLocksNotice count={2} groups={[{ ...groupOf("job:*", "unclear"), examples: [...examples] }]} />);
+  expect(screen.getByRole("listitem").textContent).toMatch(/^job:1 Another client/);
+  expect(screen.getByRole("button", { name: /^Trace refused keys/ })).toBeTruthy();
+});
