@@ -46,6 +46,8 @@ const UNEVEN_LASTS_MS = 1000;
 /** An unidentified holder without a known hold time is suspect after this many renewals and this time. */
 const ENDLESS_RENEWALS = 10;
 const ENDLESS_MS = 5 * 60_000;
+/** A lock that has no TTL by design has outlived its normal hold after this time. */
+const BRIEF_MS = 60_000;
 /** How soon to look again while unread changes could disprove a condition. */
 const UNPROVEN_MS = 250;
 
@@ -101,7 +103,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "no_expiry",
-    detect: ({ verdict }) => verdict.noExpiry,
+    detect: (facts) => facts.verdict.noExpiry && (facts.layout?.isBrief !== true || detectHeldFor(facts, BRIEF_MS)),
     rating: { status: "no_expiry", severity: "critical" },
     issue: "no_expiry",
     evidence({ nodes, nodeCount }) {
@@ -119,7 +121,9 @@ export const CONDITIONS: readonly ConditionRow[] = [
           )
         : (adviseOnMinority(facts) ??
           investigate(
-            "The key has no TTL, which says nothing about its holder. Find out which application wrote it and whether it is still in use.",
+            facts.layout?.isBrief
+              ? `A ${facts.layout.label} is normally held for a moment. It has no TTL, so it blocks its clients indefinitely if its holder died. Check whether a process crashed or is still working under it. If none is working, force-expire it.`
+              : "The key has no TTL, which says nothing about its holder. Find out which application wrote it and whether it is still in use.",
           )),
   },
   {

@@ -70,7 +70,14 @@ export const frameworkLocks: readonly Layout[] = [
     heldUntil: ([seconds]) => livesUntil(`${seconds}999`),
   }),
   // The locking RedisCacheWriter: `<cache>~lock`, empty, and by default without a TTL. Every use of the cache waits for it.
-  frameworkLock({ ...WITHOUT_TOKEN, id: "spring-cache", label: "Spring cache lock", key: /.~lock$/, value: /^$/ }),
+  frameworkLock({
+    ...WITHOUT_TOKEN,
+    id: "spring-cache",
+    label: "Spring cache lock",
+    key: /.~lock$/,
+    value: /^$/,
+    isBrief: true,
+  }),
   // ExclusiveLease.throttle uses the same prefix for rate limits.
   frameworkLock({
     id: "gitlab-lease",

@@ -45,6 +45,8 @@ export interface Recognition {
   readonly heldUntil?: number;
   /** Different clients may write the same value, such as `1`, so equal values on several masters do not prove that one client wrote them. */
   readonly mayRepeat?: boolean;
+  /** Its clients set no TTL by default, and hold it only for a moment. */
+  readonly isBrief?: boolean;
   /** As in `Identity`. Only the console's mirror sets this and `refusal`, and only where it is false. */
   readonly isRevocable?: boolean;
   /** Why the lock must not be released from outside. */
@@ -125,7 +127,7 @@ export interface Layout {
 
 /** The description of a layout with string keys. */
 export interface StringLayout
-  extends Pick<Recognition, "id" | "label" | "confidence" | "mayRepeat">,
+  extends Pick<Recognition, "id" | "label" | "confidence" | "mayRepeat" | "isBrief">,
     Partial<Pick<Layout, "locksOn" | "mayReturn" | "waiters">> {
   /** Must match the key when given. */
   readonly key?: Pick<RegExp, "test">;
@@ -171,6 +173,7 @@ export function stringLayout(layout: StringLayout): Layout {
         holderProcess: match === "key" ? undefined : layout.holderProcess?.(match),
         counts: isTelling ? undefined : layout.counts,
         mayRepeat: layout.mayRepeat,
+        isBrief: layout.isBrief,
         heldUntil: match === "key" ? undefined : layout.heldUntil?.(match),
         owner: value,
         isRevocable: layout.isRevocable ?? refusal === undefined,

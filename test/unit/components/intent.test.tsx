@@ -113,3 +113,16 @@ it("editing a rule keeps its intent", async () => {
   await userEvent.click(await screen.findByRole("button", { name: "Save rule" }));
   await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:*", intent: "leader", ...SETTINGS }]));
 });
+
+it("a lock without a key shows its advice and is not called available while a queue blocks it", async () => {
+  const lock = lockDetail(lockView("free", ["-", "-", "-", "-", "-"]), {
+    advice: { action: "wait", reason: "No key, but the lock is not available.", check: null },
+    heldForAtLeastMs: 0,
+    freeFromMs: 0,
+    nextChance: { inMs: 900_000, text: "The fair lock queue is headed by 4 waiters." },
+  });
+  serve({}, lock);
+  show(<LockView id="job" resource={lock.resource} variant="page" />);
+  expect((await screen.findByRole("region", { name: "Advice" })).textContent).toContain("not available");
+  expect(screen.getByRole("region", { name: "Validity" }).textContent).toMatch(/Available in1\d.*headed by 4/);
+});

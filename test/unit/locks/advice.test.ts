@@ -5,6 +5,7 @@ import { listActions } from "@/lib/locks/assess/actions";
 import { advise } from "@/lib/locks/assess/advice";
 import { assess, describeEvidence } from "@/lib/locks/assess/assess";
 import type { HolderFacts } from "@/lib/locks/clients/directory";
+import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { runs } from "../../support/soak";
 import { type FactChanges, factsOf, OVERDUE } from "./facts-rig";
 import { onAll } from "./lock-store-rig";
@@ -194,4 +195,19 @@ test.each<[string, string, FactChanges, string]>([
 ])("the evidence %s gives its numbers", (kind, text, changes, sentence) => {
   const facts = factsOf(expand(text), changes);
   expect(describeEvidence(facts, assess(facts))).toMatchObject([{ kind, text: sentence }]);
+});
+
+test("a lock that has no TTL by design is an issue only once it lasts", () => {
+  const sighting = { key: "UserCache~lock", type: "string", value: "", elements: null, hasExpiry: false };
+  const layout = KNOWN_LAYOUTS.identify(sighting)?.recognition ?? null;
+  const held = factsOf(expand("A A A A A"), { layout });
+  const after = (heldMs: number) => ({
+    ...held,
+    heldMs,
+    verdict: { ...held.verdict, noExpiry: true, freeFromMs: null },
+  });
+  expect(assess(after(5000))).toMatchObject({ issue: null, reassessAt: 55_000 });
+  const lasting = after(61_000);
+  expect(assess(lasting).issue).toMatchObject({ kind: "no_expiry", severity: "critical" });
+  expect(advise(lasting, assess(lasting)).reason).toMatch(/^A Spring cache lock is normally held for a moment/);
 });
