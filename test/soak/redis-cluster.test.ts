@@ -55,7 +55,11 @@ test("a trace without a name finds refused keys on every shard", async () => {
   const names = TAGS.map((tag) => `printer:${tag}`);
   for (const name of names) await client.set(name, TOKEN, "PX", 60_000);
   const timer = setInterval(() => names.map((name) => client.set(name, crypto.randomUUID(), "PX", 60_000, "NX")), 100);
-  onTestFinished(() => clearInterval(timer));
+  onTestFinished(async () => {
+    clearInterval(timer);
+    // The trace has confirmed them, so later tests would count them.
+    await Promise.all(names.map((name) => client.del(name)));
+  });
   const { refused } = await post("trace", { durationMs: 2000 });
   expect(refused).toEqual(expect.arrayContaining(names.map((resource) => expect.objectContaining({ resource }))));
 });
