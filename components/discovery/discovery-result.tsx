@@ -1,5 +1,5 @@
 import { CircleCheck, CircleDashed, CircleOff, KeyRound, ServerOff } from "lucide-react";
-import type { DiscoveryAnswer } from "@/lib/contract";
+import { type DiscoveryAnswer, suggestPattern } from "@/lib/contract";
 import { useForbiddenReason, useReview } from "@/lib/web";
 import { TimeAgo } from "../ui/clock-time";
 import { ButtonLink } from "../ui/link";
@@ -14,7 +14,8 @@ export function DiscoveryResult({ answer }: Props) {
   const { moreGroups } = answer;
   const reviewed = useReview().data?.groups.map(({ pattern }) => pattern);
   const groups = answer.groups.filter(
-    ({ pattern, certainty }) => certainty !== "possible" || !reviewed?.includes(pattern),
+    ({ examples, certainty }) =>
+      certainty !== "possible" || !examples.some((name) => reviewed?.includes(suggestPattern(name))),
   );
   return (
     <>

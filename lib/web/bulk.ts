@@ -69,7 +69,7 @@ interface BulkOptions {
 /** Locks in one request of a dry run. Small, so that it shows progress. The action itself is one request, and so one entry in the record. */
 const DRY_RUN_ITEMS = 20;
 
-/** A request may take several timeouts of slow nodes. */
+/** A request may take several timeouts of slow nodes, for each `BULK_ITEMS_MAX` locks. */
 const EXTRA_TIMEOUT_MS = 60_000;
 
 /** Errors after which the server may have executed the request. */
@@ -150,7 +150,10 @@ async function sendChunk(
     items: chunk.map(({ resource, fingerprint, expiry }) => ({ resource, fingerprint, expiry })),
   };
   const send = (sent: BulkBody): Promise<BulkAnswer> =>
-    call(`POST /locks/bulk/${verb}`, { body: sent, extraTimeoutMs: EXTRA_TIMEOUT_MS });
+    call(`POST /locks/bulk/${verb}`, {
+      body: sent,
+      extraTimeoutMs: EXTRA_TIMEOUT_MS * Math.ceil(chunk.length / BULK_ITEMS_MAX),
+    });
   const stop = () => {
     // Without an answer the action goes on, and its own request says so.
     send({ ...body, stop: true }).catch(() => undefined);
