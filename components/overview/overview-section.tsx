@@ -67,7 +67,8 @@ function Overview({ cluster, list, page }: Props): ReactNode {
   const { confirmed, possible: listed } = page ?? list;
   const groups = useReview().data?.groups ?? [];
   // Short-lived locks await their review between two holds too.
-  const possible = listed || groups.reduce((sum, { recent }) => sum + recent, 0);
+  const possible =
+    listed || groups.reduce((sum, { recent, likelihood }) => sum + (likelihood === "likely" ? recent : 0), 0);
   const hasSuspects = groups.some(({ examples }) => examples.some(({ sign }) => sign !== null));
   const isInviting = list.total === 0 && page !== null && presetCounts(page).all === 0 && available && !running;
   const panel = useRef<HTMLDivElement>(null);

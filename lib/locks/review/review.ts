@@ -44,8 +44,10 @@ export class PossibleLocks {
 
   /** A lock has left the list. */
   noteGone(row: LockRow, now: number): void {
-    const { resource, confirmedBy } = row;
-    if (confirmedBy !== null || (isDataName(resource) && !hasLockWord(resource))) return;
+    const { resource, confirmedBy, verdict } = row;
+    // Keys on a minority are what a failed attempt leaves, also of a lock that its masters confirm.
+    if (confirmedBy !== null || verdict === "leftover" || verdict === "split") return;
+    if (isDataName(resource) && !hasLockWord(resource)) return;
     const pattern = suggestPattern(resource);
     const names = this.#recent.get(pattern) ?? new Map();
     names.delete(resource);
@@ -77,8 +79,9 @@ export class PossibleLocks {
     for (const [pattern, names] of this.#recent.entries()) {
       for (const [resource, { goneAt, ...shape }] of names) {
         const holds = this.#holds.list(resource);
-        // Its behavior can confirm a later hold, which may have ended too.
-        if (now - goneAt > RECENT_MS || holds.at(-1)?.observedBy) names.delete(resource);
+        // A later hold may have been confirmed, and have ended too.
+        const wasConfirmed = holds.length > 0 && holds.at(-1) === this.#holds.list(resource, true).at(-1);
+        if (now - goneAt > RECENT_MS || wasConfirmed) names.delete(resource);
         const isOpen = names.has(resource) && !this.#rows.has(resource) && !this.#rules?.match(resource);
         if (!isOpen || !maySeeLock(reader, { resource, certainty: "possible" })) continue;
         const group = groupOf(pattern);
