@@ -34,8 +34,11 @@ export function getCauseLook(cause: Cause): KindLook & { readonly color: string 
 }
 
 /** "10 waiting for 40s". The API gives a warning about waiters the kind `stuck`, but the holder may just be slow. */
-function describeBlocking({ blocking, waiting }: Cause): string | null {
+function describeBlocking({ blocking, waiting, evidence }: Cause): string | null {
   if (!blocking || !waiting?.count) return null;
+  // A trace does not tell for how long they have waited.
+  if (evidence.includes("clients_refused") && !evidence.includes("queue_stalled"))
+    return `${waiting.count.toLocaleString("en-US")} refused in a trace`;
   return `${waiting.count.toLocaleString("en-US")} waiting for ${formatDuration(waiting.longestMs)}`;
 }
 
@@ -104,7 +107,12 @@ export function causeFacts(cause: Cause): string {
   if (cause.service !== undefined) return `${count}: ${readableKey(names ?? "")}`;
   const isBlocking = describeBlocking(cause) !== null;
   const signs = evidence
-    .filter((sign) => sign !== "no_expiry" && sign !== "minority" && !(isBlocking && sign === "queue_stalled"))
+    .filter(
+      (sign) =>
+        sign !== "no_expiry" &&
+        sign !== "minority" &&
+        !(isBlocking && (sign === "queue_stalled" || sign === "clients_refused")),
+    )
     .map((sign) => EVIDENCE_WORDS[sign]);
   const facts = [
     ...(isBlocking ? [nameLocks(cause)] : []),

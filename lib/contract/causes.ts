@@ -117,6 +117,8 @@ const followedSchema = z.strictObject({
   resource: z.string(),
   /** How many of them another client has held since. */
   taken: z.number().int().nonnegative(),
+  /** How many of them are held with the removed value again. */
+  returned: z.number().int().positive().optional(),
   /** Time from the action to the first of these holders, milliseconds; null without one, or when unknown. */
   firstAfterMs: remainingMs.nullable(),
 });

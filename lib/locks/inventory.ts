@@ -19,7 +19,7 @@ import {
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
   shiftHold,
-  type Trace,
+  type TraceFinding,
 } from "@/lib/contract";
 import type { NodeId } from "@/lib/engine/core";
 import type { Client } from "./clients/client";
@@ -43,6 +43,7 @@ import { CLIENTS_MS_MAX, Monitor } from "./monitor";
 import type { LockDifference } from "./publisher";
 import { waitAtMost } from "./timing";
 import { buildBlockingTree } from "./waits/blocking";
+import type { Traced } from "./waits/traces";
 
 /** How long the start waits for the first scans, milliseconds. */
 const FIRST_READING_MS_MAX = 2000;
@@ -346,9 +347,15 @@ export class Inventory {
       if (this.#store.rows.all.has(resource)) this.#monitor.reassess(resource);
   }
 
-  /** Adds the connections to a trace that `noteAction` has been given. */
-  noteTracedClients(resource: string, clients: Trace["clients"]): void {
-    this.#store.traces.addClients(resource, clients);
+  /** See `Traces.add`. */
+  noteTrace(traced: Omit<Traced, "at">): void {
+    this.#store.traces.add({ ...traced, at: this.#options.clock.now() });
+    this.#monitor.reassess(traced.resource);
+  }
+
+  /** See `Traces.listBlocking`. */
+  listTracedBlocking(node: string, durationMs: number): readonly TraceFinding[] {
+    return this.#store.traces.listBlocking(node, durationMs);
   }
 
   /** See `suggestTraceMs`. */

@@ -30,7 +30,16 @@ export function LockCertainty({ lock }: { readonly lock: LockDetail }) {
           <p>
             <b>Confirmed</b> by {CONFIRMATION_TEXTS[confirmedBy]}.
           </p>
-          <AddRuleButton pattern={pattern} />
+          {confirmedBy === "trace" ? (
+            <>
+              <p>
+                Mark <ResourceName name={pattern} /> as:
+              </p>
+              <MarkButtons pattern={pattern} />
+            </>
+          ) : (
+            <AddRuleButton pattern={pattern} />
+          )}
         </>
       ) : (
         <>

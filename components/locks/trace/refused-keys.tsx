@@ -47,15 +47,21 @@ function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][numb
   return (
     <li className="wrap-anywhere grid gap-1 py-2">
       <p className="flex flex-wrap items-center gap-x-3">
-        <Link
-          href={`/locks/${id}`}
-          prefetch={false}
-          onClick={closeOverlay}
-          className="font-semibold underline underline-offset-4"
-        >
+        {field !== null ? (
           <ResourceName name={resource} />
-        </Link>
-        <Badge tone={isConfirmed ? "risk" : "plain"}>{isConfirmed ? "confirmed lock" : "may not be a lock"}</Badge>
+        ) : (
+          <Link
+            href={`/locks/${id}`}
+            prefetch={false}
+            onClick={closeOverlay}
+            className="font-semibold underline underline-offset-4"
+          >
+            <ResourceName name={resource} />
+          </Link>
+        )}
+        <Badge tone={isConfirmed ? "risk" : "plain"}>
+          {isConfirmed ? "confirmed lock" : field === null ? "may not be a lock" : "hash"}
+        </Badge>
       </p>
       <p className="text-mute">
         {countOf(attempts, "attempt")} by {named.join(", ")}

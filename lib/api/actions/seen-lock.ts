@@ -42,6 +42,9 @@ const MAY_NOT_BE_LOCK =
 const MAY_BE_COUNTER =
   "The value is a number, and only a rule calls it a lock. If it is a semaphore, latch or counter, deleting it corrupts the count.";
 
+const MAY_DEDUPLICATE =
+  "Only a trace suggests that this key is a lock. An idempotency key refuses a retry in the same way, and deleting it lets the duplicate run.";
+
 /** Why the key may not be a lock; null if it is one. */
 function findDoubt({ rule, certainty, confirmedBy }: LockDetail, hasDocument: boolean): string | null {
   if (rule?.kind === "not_locks")
@@ -177,7 +180,8 @@ export async function readSeenLock(
   const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
   const expiresAt = isUnique ? undefined : await verifyExpiry(context, chosen, holding);
   const doubt = isNumber ? MAY_BE_COUNTER : findDoubt(detail, isDocument(key.value, identity?.recognition ?? null));
-  const warnings: Warning[] = doubt === null ? [] : [{ kind: "may_not_be_lock", text: doubt }];
+  const caution = doubt ?? (detail.confirmedBy === "trace" ? MAY_DEDUPLICATE : null);
+  const warnings: Warning[] = caution === null ? [] : [{ kind: "may_not_be_lock", text: caution }];
   if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
   // In a split, the chosen token may not be that of the listed holder.
   const holder =

@@ -2,13 +2,15 @@
 
 import type { LockState, TraceFinding } from "@/lib/contract";
 import { asSighting, joinSpans, type Span, type TracedKey } from "@/lib/masters";
-import { classifyValue, hasDataWord, type Layouts } from "@/lib/masters/layouts";
+import { classifyValue, isNamedLikeData, type Layouts } from "@/lib/masters/layouts";
 
 /** Attempts run through a trace if there are this many, from its first third to its last. A shorter trace shows only a burst, or misses the waiters. */
 const ATTEMPTS_MIN = 3;
 const DURATION_MS_MIN = 900;
 /** Such keys refuse a second writer on purpose, and may hold the ID of a request. */
 const WRITTEN_ONCE = /idem|dedup|uniq|seen|processed|once|throttl|limit|cooldown|debounce/i;
+/** They also outlast any work, whatever their name. */
+const LOCK_TTL_MS_MAX = 60 * 60_000;
 
 export function countRefused({ clients }: TracedKey): number {
   return joinSpans(clients.map(({ refused }) => refused)).count;
@@ -32,11 +34,15 @@ export function toFinding(
     count >= ATTEMPTS_MIN && from <= durationMs / 3 && until >= (2 * durationMs) / 3;
   const refusals = clients.map(({ refused }) => refused).filter(({ count }) => count > 0);
   const isUnique = classifyValue(reading?.value ?? null, lock?.layout?.id) === "token";
+  const mayBeData =
+    isNamedLikeData(resource, lock?.layout?.id) ||
+    WRITTEN_ONCE.test(resource) ||
+    (reading?.remainingMs ?? 0) > LOCK_TTL_MS_MAX;
   return {
     ...{ resource, fingerprint, isUnique },
     waiters: refusals.length,
     waitedMs: Math.round(Math.max(0, ...refusals.map(({ from, until }) => until - from))),
     isBlocking: isThroughout(joinSpans(refusals)),
-    confirms: isUnique && refusals.some(isThroughout) && !hasDataWord(resource) && !WRITTEN_ONCE.test(resource),
+    confirms: isUnique && refusals.some(isThroughout) && !mayBeData,
   };
 }

@@ -114,22 +114,34 @@ async function runTrace(
     const refused = all.keys.filter((key) => countRefused(key) > 1 && mayRefuse(key, layouts));
     refused.sort((a, b) => countRefused(b) - countRefused(a));
     const keys = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
-    const locks = await inventory.readLocks(keys.map((key) => key.resource));
-    // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
-    const findings = keys.flatMap((key) => {
-      const lock = locks.get(key.resource);
-      const finding = toFinding(key, lock, all.durationMs);
-      return finding && (resource !== null || finding.confirms || lock?.certainty === "confirmed") ? finding : [];
-    });
     const { node, endedBy } = all;
+    const isComplete = resource === null && endedBy === "duration";
+    const earlier = isComplete ? inventory.listTracedBlocking(node, all.durationMs) : [];
+    const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
+    const locks = await inventory.readLocks([...keys, ...givenUp].map((each) => each.resource));
+    const findings = [
+      ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs) ?? []),
+      ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
+    ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
+    // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
+    const audited = findings.filter(
+      (finding) => resource !== null || finding.confirms || locks.get(finding.resource)?.certainty === "confirmed",
+    );
     const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
-    const details = { node, endedBy, durationMs: all.durationMs, connections, findings };
+    const details = { node, endedBy, durationMs: all.durationMs, connections, findings: audited };
     const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
     return { answer: { traced: { ...all, keys }, findings }, outcome, details };
   }).finally(() => tracing.delete(context.console));
-  const found = traced.keys.filter((key) => findings.some((finding) => finding.resource === key.resource));
-  for (const key of found) inventory.noteTracedClients(key.resource, toClients(key));
-  await inventory.refresh(found.map((key) => key.resource));
+  for (const finding of findings) {
+    const key = traced.keys.find((each) => each.resource === finding.resource);
+    inventory.noteTrace({
+      ...finding,
+      node: traced.node,
+      durationMs: traced.durationMs,
+      clients: key ? toClients(key) : [],
+    });
+  }
+  await inventory.refresh(findings.map((finding) => finding.resource));
   return traced;
 }
 

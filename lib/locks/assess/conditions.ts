@@ -21,6 +21,7 @@ import {
   forceExpire,
   hasLastingKey,
   IF_EXITED,
+  IF_HUNG,
   investigate,
   nameHolder,
   none,
@@ -327,7 +328,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     },
     advice: (facts) =>
       investigate(
-        `Clients were refused during a trace. The holder may be slow, hung or gone: check whether it is making progress. ${describeNextSteps(facts)}`,
+        `Clients were refused during a trace.${facts.hold.renewals === 0 ? " Unless the key is meant to refuse duplicates, its" : " The"} holder may be slow, hung or gone: check whether it is making progress. ${describeNextSteps(facts)}`,
       ),
   },
   {
@@ -511,7 +512,7 @@ function adviseOnMinority({ verdict, layout, nodes }: LockFacts): SafeAdvice | n
 function adviseOnUnidentified(facts: LockFacts): SafeAdvice | null {
   if (facts.holder !== null || facts.hold.renewals === 0) return null;
   return investigate(
-    `An unidentified holder keeps renewing the lock, and may be a leader. Check whether it is making progress. ${describeSearch(facts)}`,
+    `An unidentified holder keeps renewing the lock, and may be a leader. Check whether it is making progress. ${describeSearch(facts)} ${IF_HUNG}`,
   );
 }
 

@@ -19,6 +19,8 @@ export const forceExpire = (reason: string, check: string): SafeAdvice => ({ act
 export const IF_EXITED =
   "If it has exited and the lock is not meant to outlive it, force-expire the lock or wait for its TTL.";
 
+export const IF_HUNG = "If it hangs, stop its process: the lock then expires.";
+
 export function workStopped(holder: string): string {
   return `Has the work of ${holder} stopped, or are its writes protected by a fencing token?`;
 }
@@ -31,7 +33,8 @@ export function nameHolder({ holder }: LockFacts): string {
 export function describeNextSteps(facts: LockFacts): string {
   const { holder } = facts;
   if (holder?.client.status === "responsive") return "Its process is running, so look at its logs.";
-  return `${holder === null ? describeSearch(facts) : "Look at the logs of its process."} ${IF_EXITED}`;
+  if (holder !== null) return `Look at the logs of its process. ${IF_EXITED}`;
+  return [describeSearch(facts), ...(facts.hold.renewals > 0 ? [IF_HUNG] : []), IF_EXITED].join(" ");
 }
 
 /** How to find the process of a holder that does not identify itself. */

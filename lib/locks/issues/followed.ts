@@ -40,10 +40,15 @@ export class FollowedActions {
         const coversAction = holds.some(({ startedAt }) => startedAt <= at);
         if (next !== null) acquiredAt.set(resource, coversAction && next > at - RECORD_LATE_MS ? next : null);
       }
+      const returned = locks.filter(({ resource, fingerprints: [token] }) => {
+        const last = holdsOf(resource).at(-1);
+        return last?.kind === "hold" && last.end === null && last.fingerprint === token && last.startedAt >= at;
+      });
       const takenAt = [...acquiredAt.values()].filter((time) => time !== null);
       return {
         ...{ id, at, action, actor, reason, locks: locks.length, resource: locks[0]?.resource ?? entry.target },
         taken: acquiredAt.size,
+        returned: returned.length || undefined,
         firstAfterMs:
           takenAt.length === 0 || takenAt.length < acquiredAt.size ? null : Math.max(0, Math.min(...takenAt) - at),
       };

@@ -1,5 +1,5 @@
 import { maySeeLock, REVIEW_SIGNS, type Reader, type Review, type ReviewSign, suggestPattern } from "@/lib/contract";
-import { hasDataWord, hasLockWord } from "@/lib/masters/layouts";
+import { hasLockWord, isNamedLikeData } from "@/lib/masters/layouts";
 import { has } from "../assess/facts";
 import type { Holds } from "../holds/holds";
 import type { LockRow } from "../list/row";
@@ -15,7 +15,7 @@ const RECENT_MS = 15 * 60_000;
 const RECENT_PATTERNS_MAX = 1000;
 const RECENT_NAMES_MAX = 20;
 /** Data that viewers may see the names of. */
-const OTHER_DATA = /idempot|dedup|rate.?limit|throttl/i;
+const OTHER_DATA = /idempot|dedup|rate.?limit|throttl|presence|heartbeat|online/i;
 
 type Shape = Pick<Candidate, "resource" | "isToken" | "library" | "isData">;
 
@@ -47,7 +47,7 @@ export class PossibleLocks {
     const { resource, confirmedBy, verdict } = row;
     // Keys on a minority are what a failed attempt leaves, also of a lock that its masters confirm.
     if (confirmedBy !== null || verdict === "leftover" || verdict === "split") return;
-    if (isDataName(resource) && !hasLockWord(resource)) return;
+    if (isDataName(row) && !hasLockWord(resource)) return;
     const pattern = suggestPattern(resource);
     const names = this.#recent.get(pattern) ?? new Map();
     names.delete(resource);
@@ -66,9 +66,9 @@ export class PossibleLocks {
     for (const row of this.#rows.values()) {
       if (row.confirmedBy !== null || row.verdict === "free") continue;
       const { resource, noExpiry } = row;
-      const name = this.#names.get(row) ?? { pattern: suggestPattern(resource), isData: isDataName(resource) };
+      const name = this.#names.get(row) ?? { pattern: suggestPattern(resource), isData: isDataName(row) };
       this.#names.set(row, name);
-      if (name.isData && !maySeeLock(reader, row)) continue;
+      if (!maySeeLock(reader, row)) continue;
       const group = groupOf(name.pattern);
       group.keys += 1;
       group.dataNames += Number(name.isData);
@@ -101,15 +101,16 @@ export class PossibleLocks {
   }
 }
 
-function isDataName(resource: string): boolean {
-  return hasDataWord(resource) || OTHER_DATA.test(resource);
+function isDataName({ resource, layout }: LockRow): boolean {
+  return isNamedLikeData(resource, layout?.id) || OTHER_DATA.test(resource);
 }
 
-function describeShape({ resource, states, recognition }: LockRow): Shape {
+function describeShape(row: LockRow): Shape {
+  const { resource, states, recognition } = row;
   const isToken = states.some(({ key }) => key?.valueKind === "token");
   const library =
     recognition === null || recognition.counts !== undefined ? null : recognition.label.replace(/ \(.*/, "");
-  return { resource, isToken, library, isData: isDataName(resource) };
+  return { resource, isToken, library, isData: isDataName(row) };
 }
 
 function listSigns({ assessment: { conditions } }: LockRow): readonly ReviewSign[] {

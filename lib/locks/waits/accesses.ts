@@ -1,5 +1,5 @@
 import type { IdleTime, Master } from "@/lib/masters";
-import { hasDataWord } from "@/lib/masters/layouts";
+import { isNamedLikeData } from "@/lib/masters/layouts";
 import type { LockRow } from "../list/row";
 import { Rotation } from "./rotation";
 
@@ -103,7 +103,11 @@ export class AccessWatch {
       }
     };
     take(this.#confirmed, SAMPLED_MAX, (row) => row.certainty === "confirmed");
-    take(this.#possible, SAMPLED_MAX / 2, (row) => row.certainty === "possible" && !hasDataWord(row.resource));
+    take(
+      this.#possible,
+      SAMPLED_MAX / 2,
+      (row) => row.certainty === "possible" && !isNamedLikeData(row.resource, row.layout?.id),
+    );
     return kept;
   }
 

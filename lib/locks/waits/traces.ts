@@ -5,12 +5,15 @@ import { RecentMap } from "../recent-map";
 const RESOURCES_MAX = 1000;
 /** The console lists a key within this time of a trace that found it. */
 const LISTED_WITHIN_MS = 10_000;
+/** Two traces of one duration differ by less than this factor. */
+const LONGER = 1.1;
 
-const detailsSchema = z.object({ durationMs: z.number(), findings: z.array(traceFindingSchema) });
+const detailsSchema = z.object({ node: z.string(), durationMs: z.number(), findings: z.array(traceFindingSchema) });
 
 export interface Traced extends TraceFinding {
   /** Its end, monotonic milliseconds. */
   readonly at: number;
+  readonly node: string;
   readonly durationMs: number;
   /** Only the process that traced knows them, since the audit log gets no addresses. */
   readonly clients: Trace["clients"] | null;
@@ -23,19 +26,28 @@ export class Traces {
   /** @param epochOffsetMs see `ViewContext` @returns the locks that the entry is about */
   note({ action, phase, at, details }: AuditEntry, epochOffsetMs: number): readonly string[] {
     const trace = action === "lock.traced" && phase === "outcome" ? detailsSchema.safeParse(details).data : undefined;
-    return (trace?.findings ?? []).map((finding) => {
-      const before = this.#byResource.get(finding.resource);
-      const confirms = finding.confirms || (before?.fingerprint === finding.fingerprint && before.confirms);
-      const traced = { ...finding, confirms, at: at - epochOffsetMs, durationMs: trace?.durationMs ?? 0 };
-      if (traced.at > (before?.at ?? Number.NEGATIVE_INFINITY))
-        this.#byResource.set(finding.resource, { ...traced, clients: null });
-      return finding.resource;
-    });
+    if (trace === undefined) return [];
+    const { findings, ...run } = trace;
+    for (const finding of findings) {
+      const traced = { ...finding, ...run, at: at - epochOffsetMs, clients: null };
+      if (traced.at > (this.#byResource.get(finding.resource)?.at ?? Number.NEGATIVE_INFINITY)) this.add(traced);
+    }
+    return findings.map(({ resource }) => resource);
   }
 
-  addClients(resource: string, clients: Trace["clients"]): void {
-    const traced = this.#byResource.get(resource);
-    if (traced !== undefined) this.#byResource.set(resource, { ...traced, clients });
+  /** Adds what this process has traced, which includes more than the audit log. */
+  add(traced: Traced): void {
+    const confirms = traced.confirms || this.confirms(traced.resource, traced.fingerprint);
+    this.#byResource.set(traced.resource, { ...traced, confirms });
+  }
+
+  /** Those whose waiters a trace of this duration on this node would find again. */
+  listBlocking(node: string, durationMs: number): TraceFinding[] {
+    return [...this.#byResource.entries()].flatMap(([, traced]) =>
+      traced.isBlocking && traced.node === node && traced.durationMs <= durationMs * LONGER
+        ? traceFindingSchema.parse(traced)
+        : [],
+    );
   }
 
   /** A trace confirms a key while it keeps its value. */

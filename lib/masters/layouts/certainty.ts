@@ -116,6 +116,11 @@ export function hasDataWord(resource: string, pattern = ""): boolean {
   return resource.match(DATA_WORD)?.some((word) => !pattern.includes(word)) ?? false;
 }
 
+/** As `hasDataWord`. Laravel keeps its locks under the prefix of its cache, whose entries are serialized and so never have its token format. */
+export function isNamedLikeData(resource: string, layoutId: string | undefined): boolean {
+  return hasDataWord(resource, layoutId === "laravel" ? "cache" : "");
+}
+
 /**
  * Whether a value identifies one holder. `1`, `locked` or a host name does not: the next holder may write the same.
  *

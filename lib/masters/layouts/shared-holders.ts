@@ -29,6 +29,7 @@ const symfony: Layout = {
     return {
       confidence: isWrite ? "certain" : expiresWithLastMember(sighting) ? "probable" : "possible",
       holderLabel: holders.length === 0 ? NO_HOLDER : label,
+      holderProcess: null,
       heldUntil,
       owner: ownerOfMembers(sighting, holders),
       release() {

@@ -45,6 +45,19 @@ test("finds and confirms the lock that node-redlock is refused, without its name
   expect(api.recordText()).not.toMatch(new RegExp(`${held.value}|${refused[0]?.clients[0]?.address}`));
 });
 
+test("confirms a Laravel lock under the cache's prefix with a caution, and a later trace ends its warning", async () => {
+  const [name, waiter] = ["shop_cache:export", connect("waiter")];
+  await connect("setup").set(name, "k3J9xQ2mZp7LbT4w", "EX", 600);
+  const timer = setInterval(() => waiter.set(name, "Zp7LbT4wk3J9xQ2m", "EX", 600, "NX"), 50);
+  await trace().finally(() => clearInterval(timer));
+  const { holder, severity } = await readLock(name);
+  expect(severity).toBe("warning");
+  const preview = api.act(name, "force-expire", { fingerprint: holder?.fingerprint, reason: "test", dryRun: true });
+  expect(await (await preview).text()).toContain("idempotency key");
+  await trace();
+  expect(await readLock(name)).toMatchObject({ confirmedBy: "trace", severity: null });
+});
+
 test("counts the commands of a script for its caller, and names the field of a hash", async () => {
   const [admin, token] = [connect("setup"), randomUUID()];
   await admin.set("bull:mail:7:lock", token, "PX", 60_000);
@@ -70,6 +83,8 @@ test("counts the commands of a script for its caller, and names the field of a h
 test("confirms no data and raises no issue, and lists no lock that is always free", async () => {
   const admin = connect("setup");
   await admin.set("idempotency:42", randomUUID(), "EX", 600);
+  await admin.set("stripe:evt_42", randomUUID(), "EX", 86_400);
+  repeat("hooks", (client) => client.set("stripe:evt_42", randomUUID(), "EX", 86_400, "NX"));
   await admin.set("session:42", randomUUID(), "EX", 600);
   await admin.set("mail:sent:42", "1", "EX", 600);
   await admin.hset("queue:meta", "paused", "0");
@@ -84,9 +99,11 @@ test("confirms no data and raises no issue, and lists no lock that is always fre
   expect(refused.map(({ resource, isConfirmed }) => [resource, isConfirmed]).sort()).toEqual([
     ["idempotency:42", false],
     ["mail:sent:42", false],
+    ["stripe:evt_42", false],
   ]);
   expect(await listIssues()).toEqual([]);
-  expect(api.recordText()).not.toMatch(/idempotency|mail:sent/);
+  expect(await readLock("stripe:evt_42")).toMatchObject({ certainty: "possible", waiters: { count: 1 } });
+  expect(api.recordText()).not.toMatch(/idempotency|mail:sent|stripe/);
 });
 
 test("an idle time is unknown while the reads of another console may reset it", async () => {

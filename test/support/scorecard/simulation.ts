@@ -180,7 +180,7 @@ export class Simulation {
       isBlocking,
       confirms: isBlocking,
     };
-    this.#record("lock.traced", resource, "traced", { durationMs: 5000, findings: [finding] });
+    this.#record("lock.traced", resource, "traced", { node: "a", durationMs: 5000, findings: [finding] });
   };
 
   /** How long the longest current wait for a lock has lasted, milliseconds. */

@@ -33,6 +33,11 @@ test("the next holder is the first other token after the one that was freed", ()
   ]);
 });
 
+test("a value that is written again is reported, whether or not it is a token", () => {
+  const holds = [seen(AT - 5000, "old"), seen(AT + 4000, "old")];
+  expect(followed(entry({ fingerprint: "old" }), { a: holds })).toMatchObject([{ taken: 0, returned: 1 }]);
+});
+
 test("deleting leftover keys is not credited with an earlier acquire", () => {
   const holds = [seen(AT - 60_000, "old"), seen(AT - 41_000, "new"), seen(AT, "old", "unseen")];
   expect(followed(entry({ fingerprint: "old" }), { a: holds })).toMatchObject([{ firstAfterMs: null }]);
