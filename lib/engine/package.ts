@@ -19,11 +19,13 @@ export type {
   LockTransfer,
   NodeStatus,
   NodeWarning,
+  RedlockDiagnostics,
   RedlockEvents,
   RedlockWarning,
   ReleaseOutcome,
   Routine,
   UsingContext,
+  UsingOutcome,
 } from "@/lib/engine/core";
 export {
   describeBallots,

@@ -8,7 +8,7 @@ import {
   ReleaseRequestedError,
   type Token,
 } from "@/lib/engine/core";
-import { Redlock as MainRedlock, type RedlockSettings } from "@/lib/engine/redis";
+import { Redlock as MainRedlock, type RedlockSettings, systemClock } from "@/lib/engine/redis";
 import {
   ALREADY_EXPIRED,
   type Attempts,
@@ -255,7 +255,13 @@ export class Redlock extends EventEmitter {
       controller.abort(error);
     });
     // The engine's signal reads the clock, so it detects an expiry before a delayed timer does.
-    return Object.defineProperty(signal, "aborted", { get: () => handle.signal.aborted });
+    const throwIfAborted = (): void => {
+      if (handle.signal.aborted) throw signal.reason ?? handle.signal.reason;
+    };
+    return Object.defineProperties(signal, {
+      aborted: { get: () => handle.signal.aborted },
+      throwIfAborted: { value: throwIfAborted },
+    });
   }
 
   /**
@@ -278,7 +284,7 @@ export class Redlock extends EventEmitter {
       const mayRetry = isOutage || retryCount === -1 || retries++ < retryCount;
       if (isFinal || !mayRetry || this.#hasQuit) return { outcome, attempts };
       const delayMs = isOutage ? OUTAGE_DELAY_MS : retryDelay - retryJitter + Math.random() * 2 * retryJitter;
-      await new Promise((resolve) => setTimeout(resolve, Math.max(0, delayMs)));
+      await new Promise<void>((resolve) => systemClock.schedule(Math.max(0, delayMs), resolve, true));
     }
   }
 

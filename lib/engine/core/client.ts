@@ -44,12 +44,15 @@ export interface NodeGroup {
   onWarning?(listener: (warning: RedlockWarning) => void): void;
   status(): readonly NodeStatus[];
   bootstrap(): Promise<readonly BootstrapResult[]>;
-  close(): Promise<void>;
+  /** @param closesClients also those that the program has given */
+  close(closesClients: boolean): Promise<void>;
 }
 
 export interface ShutdownOptions {
   /** How long to wait for the program to release its locks, milliseconds. Default 5000. */
   readonly graceMs?: number;
+  /** With false, the given clients stay open for the rest of the program. Default true. */
+  readonly closeClients?: boolean;
 }
 
 const GRACE_MS = 5000;
@@ -114,15 +117,19 @@ export class RedlockClient extends RedlockEngine {
    * Refuses waiters and later calls, aborts the signal of every lock, waits up to `graceMs` for their release, then closes the connections. After that time
    * a lock whose `using` function still runs is left to expire, and the others are released. Locks with `intent: "expire"` are left alone. Never rejects.
    */
-  shutdown({ graceMs = GRACE_MS }: ShutdownOptions = {}): Promise<void> {
-    this.#closing ??= this.endLocks(graceMs).then(() => this.quit());
+  shutdown({ graceMs = GRACE_MS, closeClients = true }: ShutdownOptions = {}): Promise<void> {
+    this.#closing ??= this.endLocks(graceMs).then(() => (closeClients ? this.quit() : this.#close(false)));
     return this.#closing;
   }
 
   /** Closes its connections and, as in node-redlock, the given clients. Locks still held expire. Calls that wait for a lock fail. */
-  async quit(): Promise<void> {
+  quit(): Promise<void> {
+    return this.#close(true);
+  }
+
+  async #close(closesClients: boolean): Promise<void> {
     this.events.clear("error");
-    await this.#group.close();
+    await this.#group.close(closesClients);
     this.stopWaiting();
   }
 }

@@ -1,5 +1,6 @@
 import type { Wait } from "./activity";
 import type { BreakerNode } from "./breaker";
+import type { DiagnosticChannels } from "./diagnostics";
 import type { Events } from "./events";
 import type { WaiterNames } from "./fair-waiter";
 import type { FenceClock } from "./fence-clock";
@@ -44,6 +45,7 @@ export interface EngineOptions {
   readonly settings?: Partial<Settings>;
   /** Called after each acquire, extension and release. An error that it throws is ignored. */
   readonly onEvent?: (event: EngineEvent) => void;
+  readonly channels?: DiagnosticChannels;
   /** What represents a node in `ExecutionError.attempts`. Left out, its name. */
   readonly clientOf?: (node: NodeId) => unknown;
   /** Waits beyond the node timeout for votes that the quorum needs, unless `nodeTimeoutMs` is set. */
@@ -62,6 +64,7 @@ export interface Engine {
   /** The list from which `nodes` was made. */
   readonly lockNodes: readonly LockNode[];
   readonly identity: Identity | undefined;
+  readonly channels: DiagnosticChannels | undefined;
   /** Calls that wait for a lock, oldest first. */
   readonly waits: Set<Wait>;
   readonly clock: Clock;
@@ -155,6 +158,13 @@ export class Cancellations {
     const held: Holding[] = [];
     for (const { holding } of this.#byToken.values()) if (holding !== null) held.push(holding);
     return held;
+  }
+
+  /** Whether a valid lock has one of these resources. */
+  isHolding(resources: readonly string[]): boolean {
+    for (const { holding } of this.#byToken.values())
+      if (holding?.resources.some((name) => resources.includes(name)) && holding.remaining() > 0) return true;
+    return false;
   }
 
   /** Resolves when no request is in flight and no lock is held. Each request has a time limit. */

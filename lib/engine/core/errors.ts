@@ -72,19 +72,21 @@ export class ReleaseRequestedError extends Error {
   }
 }
 
+const HELD_HERE = ". The holder is this process, and locks are not reentrant";
 const FIRST_START = ". If no client can currently hold a lock, such as on first deployment, call bootstrap()";
 
 /** @param details with the reason of the caller's signal as cause, when that ended the wait */
 export function acquireError(
   resources: readonly string[],
   outcome: FailedAcquire,
-  details: ErrorDetails,
+  { isHeldHere = false, ...details }: ErrorDetails & { readonly isHeldHere?: boolean },
 ): ExecutionError {
   const tries = outcome.attempts === 1 ? "1 attempt" : `${outcome.attempts} attempts`;
   const why = details.cause instanceof ShutdownError ? details.cause.message : describeRefusal(outcome.refusal);
   const reason = `${why} (${describeBallots(outcome.ballots)})`;
   const isQuarantined = outcome.ballots.some(({ vote }) => vote.kind === "quarantined");
-  const message = `could not acquire ${resources.join(", ")} in ${tries}: ${reason}${isQuarantined ? FIRST_START : ""}`;
+  const note = isQuarantined ? FIRST_START : isHeldHere ? HELD_HERE : "";
+  const message = `could not acquire ${resources.join(", ")} in ${tries}: ${reason}${note}`;
   const count = (isCounted: (kind: string) => boolean): number =>
     outcome.ballots.filter(({ vote }) => isCounted(vote.kind)).length;
   // A deadline does not tell why the lock was not available. The votes do.

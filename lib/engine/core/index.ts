@@ -11,6 +11,7 @@ export {
   validityMs,
 } from "./arithmetic";
 export { type BootstrapResult, type NodeGroup, type NodeStatus, type NodeWarning, RedlockClient } from "./client";
+export type { RedlockDiagnostics } from "./diagnostics";
 export { formatCountdown, formatDuration } from "./duration";
 export type { EngineEvent, EngineOptions } from "./engine";
 export {
@@ -31,10 +32,9 @@ export type { Inspection, LockHolder } from "./inspect";
 export type { LockSignal, LockTransfer } from "./lock";
 export { Lock } from "./lock";
 export { nearestName } from "./near-names";
-export { type CallSettings, type Settings, TTL_MS_MAX, TTL_MS_MIN } from "./options";
+export { type CallSettings, type Resources, type Settings, TTL_MS_MAX, TTL_MS_MIN } from "./options";
 export type * from "./outcomes";
 export type * from "./ports";
-
 export { RedlockEngine } from "./redlock";
 export { bytesOfKey, canonicalKey, isGuardKey, keyFromBytes } from "./resource-key";
 export {

@@ -24,13 +24,22 @@ export function reportAcquired(holding: Holding, isTakeover: boolean): void {
 export function releaseAndReport(engine: Engine, key: LockKey, holding: Holding | null): Promise<ReleaseOutcome> {
   if (holding?.releasing) return holding.releasing;
   const { events } = engine;
-  if (!events.has("released") && !events.has("lost")) return releaseEverywhere(engine, key, holding);
+  const channel = engine.channels?.release;
+  if (!events.has("released") && !events.has("lost") && !channel?.hasSubscribers)
+    return releaseEverywhere(engine, key, holding);
+  const heldMs = holding && engine.clock.now() - holding.startedAt;
   const wasValid = holding !== null && holding.remaining() > 0;
   const releasing = releaseEverywhere(engine, key, holding);
   void releasing.then((outcome) => {
     const error = wasValid && holding.loss === null ? releaseLossError(key.resources, outcome) : null;
     if (error !== null) events.emit("lost", { resources: [...key.resources], error });
     events.emit("released", { resources: [...key.resources], outcome: outcome.kind });
+    channel?.publish({
+      resources: [...key.resources],
+      label: holding?.settings.label ?? null,
+      outcome: outcome.kind,
+      heldMs,
+    });
   });
   return releasing;
 }

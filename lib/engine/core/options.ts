@@ -15,6 +15,9 @@ export const NODE_TIMEOUT_MS = 50;
 /** Longest `clientName` and `label`, in UTF-16 units. */
 const TEXT_LENGTH_MAX = 200;
 
+/** One name, or several that are locked together. */
+export type Resources = string | readonly string[];
+
 /** How an engine behaves. The first five have the names of node-redlock 5, so that only imports change for its users. */
 export interface Settings {
   /** Allowed drift between clocks as a fraction of the ttl. Default 0.01. */
@@ -206,8 +209,10 @@ export function settingsOfCall(engine: Settings, given: CallSettings, defaults: 
  * @returns the resources without duplicates and sorted, so that all clients lock several resources in one order
  * @throws TypeError for an empty list or name; RangeError for a name longer than a Redis key can be, or with the prefix of the engine's own keys
  */
-export function checkResources(resources: readonly string[], bytesMax: number = KEY_BYTES_MAX): readonly string[] {
-  if (!Array.isArray(resources)) throw new TypeError(`resources must be an array of names, got ${typeof resources}`);
+export function checkResources(given: Resources, bytesMax: number = KEY_BYTES_MAX): readonly string[] {
+  const resources = typeof given === "string" ? [given] : given;
+  if (!Array.isArray(resources))
+    throw new TypeError(`resources must be a name or an array of names, got ${typeof resources}`);
   if (resources.length === 0) throw new TypeError("resources must name at least one resource, got an empty list");
   for (const resource of resources) {
     if (typeof resource !== "string" || resource === "") {

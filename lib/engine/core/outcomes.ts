@@ -42,6 +42,11 @@ export type AcquireOutcome<Held> = Counted<AcquireVote> & { readonly attempts: n
     | { readonly kind: "not_acquired"; readonly refusal: Refusal }
   );
 
+/** Of `tryUsing`. */
+export type UsingOutcome<Value> =
+  | { readonly kind: "done"; readonly value: Value }
+  | { readonly kind: "not_acquired"; readonly refusal: Refusal };
+
 export type ExtendOutcome = Counted<ExtendVote> &
   (
     | {

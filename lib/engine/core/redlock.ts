@@ -10,8 +10,16 @@ import { FenceClock } from "./fence-clock";
 import { type Inspection, inspectResource } from "./inspect";
 import { checkKey, Holding, holdingOf, Lock, type LockOperations, type LockTransfer } from "./lock";
 import { releaseAndReport, reportAcquired } from "./lock-events";
-import { type CallSettings, checkResources, checkTtl, type Settings, settingsFor, settingsOfCall } from "./options";
-import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome } from "./outcomes";
+import {
+  type CallSettings,
+  checkResources,
+  checkTtl,
+  type Resources,
+  type Settings,
+  settingsFor,
+  settingsOfCall,
+} from "./options";
+import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome, UsingOutcome } from "./outcomes";
 import { TimeLimit } from "./poll";
 import type { LockNode } from "./ports";
 import { releaseEverywhere } from "./release";
@@ -64,6 +72,7 @@ export class RedlockEngine implements LockOperations {
       clock,
       random,
       identity,
+      channels: options.channels,
       waits: new Set(),
       quorum: this.settings.quorum,
       waitsForQuorum: options.waitsForQuorum === true && settings?.nodeTimeoutMs === undefined,
@@ -80,19 +89,20 @@ export class RedlockEngine implements LockOperations {
     identity?.attach(new EngineActivity(this.#engine, identity));
   }
 
-  /** Tries to lock all of `resources` as one lock; once, unless `options` have a `retryCount` or `waitMs`. Rejects only for a bad argument. */
-  async tryAcquire(
-    resources: readonly string[],
-    ttlMs: number,
-    options: CallSettings = NONE,
-  ): Promise<AcquireOutcome<Lock>> {
+  /**
+   * Tries to lock all of `resources` as one lock; once, unless `options` have a `retryCount` or `waitMs`. Rejects only for a bad argument.
+   *
+   * @returns an object also when the lock was refused, so test its `kind`. `tryUsing` does that for you.
+   */
+  async tryAcquire(resources: Resources, ttlMs: number, options: CallSettings = NONE): Promise<AcquireOutcome<Lock>> {
+    const calledAt = this.#timeCall();
     const found = this.#findEngine();
     const engine = found instanceof Promise ? await found : found;
     const isPlain = options === NONE;
     const settings = isPlain ? this.#settingsOfTry : settingsOfCall(this.settings, options, { retryCount: 0 });
     const call = this.#callFor(resources, ttlMs, options, settings);
     const last = refuseAfterShutdown(engine, call, await acquireWithRetries(engine, call));
-    this.#reportAcquire(call, last);
+    this.#reportAcquire(call, last, calledAt);
     if (last.kind === "lost") return notAcquired(last);
     const [lock, { attempts, poll }] = [this.#lockOf(engine, call, last), last];
     return { kind: "acquired", lock, attempts, ballots: poll.ballots(), settled: () => poll.settled() };
@@ -103,17 +113,19 @@ export class RedlockEngine implements LockOperations {
    *
    * @throws ResourceLockedError when others hold it, otherwise ExecutionError; each contains the outcome
    */
-  async acquire(resources: readonly string[], ttlMs: number, settings: CallSettings = NONE): Promise<Lock> {
+  async acquire(resources: Resources, ttlMs: number, settings: CallSettings = NONE): Promise<Lock> {
+    const calledAt = this.#timeCall();
     const found = this.#findEngine();
     const engine = found instanceof Promise ? await found : found;
     const all = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
     const call = this.#callFor(resources, ttlMs, settings, all);
     const last = refuseAfterShutdown(engine, call, await acquireWithRetries(engine, call));
-    this.#reportAcquire(call, last);
+    this.#reportAcquire(call, last, calledAt);
     if (last.kind === "won") return this.#lockOf(engine, call, last);
     const cause = this.#engine.lines.isShutDown ? new ShutdownError() : settings.signal?.reason;
     throw acquireError(call.resources, notAcquired(last), {
       cause,
+      isHeldHere: engine.cancellations.isHolding(call.resources),
       attempts: statsOf(last, call.resources, this.#options.clientOf),
     });
   }
@@ -130,7 +142,7 @@ export class RedlockEngine implements LockOperations {
     const settings = holding?.settings ?? this.settings;
     checkTtl(ttlMs, settings);
     const outcome = await extendOnce(engine, { key: checkKey(key), holding, ttlMs, settings });
-    notify(this.#onEvent, { kind: "extend", resources: key.resources, outcome: outcome.kind });
+    this.#reportExtend(key, settings, outcome);
     if (holding === null && outcome.kind === "extended") {
       this.events.emit("extended", { resources: [...key.resources], validityMs: outcome.validityMs });
     }
@@ -145,7 +157,7 @@ export class RedlockEngine implements LockOperations {
     const { retryCount } = settings === NONE ? this.settings : settingsOfCall(this.settings, settings);
     const call = { key: holding, holding, ttlMs, settings: holding.settings, retryCount };
     const outcome = await extendWithRetries(holding.engine, call);
-    notify(this.#onEvent, { kind: "extend", resources: lock.resources, outcome: outcome.kind });
+    this.#reportExtend(lock, holding.settings, outcome);
     if (outcome.kind === "extended") return lock;
     throw extendError(lock.resources, outcome, { attempts: statsOf(outcome, lock.resources, this.#options.clientOf) });
   }
@@ -172,7 +184,7 @@ export class RedlockEngine implements LockOperations {
     const holding = holdingOf(lock);
     checkTtl(ttlMs, holding.settings);
     const onExtend = (outcome: ExtendOutcome): void => {
-      notify(this.#onEvent, { kind: "extend", resources: lock.resources, outcome: outcome.kind });
+      this.#reportExtend(lock, holding.settings, outcome);
       options.onExtend?.(outcome);
     };
     return keepExtending(holding.engine, holding, ttlMs, { ...options, onExtend });
@@ -184,15 +196,15 @@ export class RedlockEngine implements LockOperations {
    * Settles with the result of the routine. When the lock is lost the signal aborts, and the routine has to react. With `rejectOnLost`, a
    * LockLostError then replaces its return value.
    */
-  async using<Result>(resources: readonly string[], ttlMs: number, routine: Routine<Result>): Promise<Result>;
+  async using<Result>(resources: Resources, ttlMs: number, routine: Routine<Result>): Promise<Result>;
   async using<Result>(
-    resources: readonly string[],
+    resources: Resources,
     ttlMs: number,
     settings: CallSettings,
     routine: Routine<Result>,
   ): Promise<Result>;
   async using<Result>(
-    resources: readonly string[],
+    resources: Resources,
     ttlMs: number,
     settingsOrRoutine: CallSettings | Routine<Result>,
     maybeRoutine?: Routine<Result>,
@@ -203,6 +215,37 @@ export class RedlockEngine implements LockOperations {
     const lock = await this.acquire(resources, ttlMs, isShort ? {} : settingsOrRoutine);
     this.keepAlive(lock, ttlMs);
     return runUnderLock(holdingOf(lock).engine, lock, routine);
+  }
+
+  /**
+   * As `using`, but only if the lock is free: there is one attempt, unless `settings` have a `retryCount` or `waitMs`.
+   *
+   * @throws LockLostError when the lock was lost before `routine` ended, unless `rejectOnLost` is false in the call
+   */
+  async tryUsing<Result>(resources: Resources, ttlMs: number, routine: Routine<Result>): Promise<UsingOutcome<Result>>;
+  async tryUsing<Result>(
+    resources: Resources,
+    ttlMs: number,
+    settings: CallSettings,
+    routine: Routine<Result>,
+  ): Promise<UsingOutcome<Result>>;
+  async tryUsing<Result>(
+    resources: Resources,
+    ttlMs: number,
+    settingsOrRoutine: CallSettings | Routine<Result>,
+    maybeRoutine?: Routine<Result>,
+  ): Promise<UsingOutcome<Result>> {
+    const [settings, routine] =
+      typeof settingsOrRoutine === "function" ? [NONE, settingsOrRoutine] : [settingsOrRoutine, maybeRoutine];
+    if (typeof routine !== "function") throw new TypeError(`routine must be a function, got ${typeof routine}`);
+    const outcome = await this.tryAcquire(resources, ttlMs, {
+      ...settings,
+      rejectOnLost: settings?.rejectOnLost ?? true,
+    });
+    if (outcome.kind === "not_acquired") return { kind: "not_acquired", refusal: outcome.refusal };
+    const { lock } = outcome;
+    this.keepAlive(lock, ttlMs);
+    return { kind: "done", value: await runUnderLock(holdingOf(lock).engine, lock, routine) };
   }
 
   /** Reads whether a resource is locked, without changing it. Rejects only for a bad argument. */
@@ -279,12 +322,7 @@ export class RedlockEngine implements LockOperations {
   }
 
   /** @throws RangeError or TypeError for a bad argument */
-  #callFor(
-    given: readonly string[],
-    ttlMs: number,
-    { signal, waitMs = 0 }: CallSettings,
-    settings: Settings,
-  ): AcquireCall {
+  #callFor(given: Resources, ttlMs: number, { signal, waitMs = 0 }: CallSettings, settings: Settings): AcquireCall {
     checkTtl(ttlMs, settings);
     this.#checkFencing(settings);
     const resources = checkResources(given);
@@ -293,7 +331,28 @@ export class RedlockEngine implements LockOperations {
     return { resources, ttlMs, settings, signal, waitUntil };
   }
 
-  #reportAcquire({ resources }: AcquireCall, { kind, attempts }: Attempt): void {
+  /** Null unless someone listens. */
+  #timeCall(): number | null {
+    return this.#engine.channels?.acquire.hasSubscribers ? this.#engine.clock.now() : null;
+  }
+
+  #reportExtend({ resources }: LockKey, { label }: Settings, { kind: outcome }: ExtendOutcome): void {
+    notify(this.#onEvent, { kind: "extend", resources, outcome });
+    const channel = this.#engine.channels?.extend;
+    if (channel?.hasSubscribers) channel.publish({ resources: [resources].flat(), label: label ?? null, outcome });
+  }
+
+  #reportAcquire({ resources, settings }: AcquireCall, last: Attempt, calledAt: number | null): void {
+    const { kind, attempts } = last;
+    if (calledAt !== null) {
+      this.#engine.channels?.acquire.publish({
+        resources: [...resources],
+        label: settings.label ?? null,
+        outcome: last.kind === "won" ? "acquired" : last.refusal,
+        attempts,
+        waitMs: this.#engine.clock.now() - calledAt,
+      });
+    }
     if (this.#onEvent === undefined) return;
     notify(this.#onEvent, {
       kind: "acquire",

@@ -1,3 +1,4 @@
+import { inBackground } from "./background";
 import type { ClientLink } from "./client-link";
 import { withinLimit } from "./connection/time-limit";
 import type { BootstrapAnswer, MasterStatus } from "./master";
@@ -141,7 +142,10 @@ export class ApplicationNode extends VotingNode {
 
   #resume(): Promise<void> {
     this.#startTimer();
-    this.#resuming ??= withinLimit(this.#reopen(), RESUME_WITHIN_MS).then(() => {
+    this.#resuming ??= withinLimit(
+      inBackground(() => this.#reopen()),
+      RESUME_WITHIN_MS,
+    ).then(() => {
       const before = this.status();
       this.#lastStatus = null;
       this.#resuming = null;
@@ -175,7 +179,7 @@ export class ApplicationNode extends VotingNode {
   }
 
   #startTimer(): void {
-    if (!this.#isClosed) this.#timer ??= setInterval(() => this.#tick(), TICK_MS).unref();
+    if (!this.#isClosed) this.#timer ??= inBackground(() => setInterval(() => this.#tick(), TICK_MS).unref());
   }
 
   #stopTimer(): void {

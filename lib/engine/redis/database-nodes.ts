@@ -1,4 +1,5 @@
 import type { BootstrapResult, LockNode, NodeGroup, NodeStatus, RedlockWarning } from "@/lib/engine/core";
+import { inBackground } from "./background";
 import { linkTo } from "./client-link";
 import type { ClientNodes, NodeObserver } from "./client-nodes";
 import type { GivenClient } from "./given-clients";
@@ -35,7 +36,7 @@ export class DatabaseNodes implements NodeGroup {
     this.#given = given;
     this.#settings = settings;
     // Rejects what is not a client, before it is watched.
-    for (const client of given) if (typeof client !== "string") linkTo(client);
+    for (const client of given) if (typeof client !== "string") inBackground(() => linkTo(client));
     this.#selected = given.map(watchDatabase);
     this.#current = this.#join();
   }
@@ -78,9 +79,9 @@ export class DatabaseNodes implements NodeGroup {
     return this.current.bootstrap();
   }
 
-  async close(): Promise<void> {
+  async close(closesClients: boolean): Promise<void> {
     await this.disconnect();
-    await this.#current.group.quitClients();
+    if (closesClients) await this.#current.group.quitClients();
   }
 
   async disconnect(): Promise<void> {
@@ -100,7 +101,7 @@ export class DatabaseNodes implements NodeGroup {
 
   #join(): Membership {
     this.#databases = this.#selected.map(({ database }) => database);
-    const pooled = findNodes(this.#given, this.#databases, this.#settings);
+    const pooled = inBackground(() => findNodes(this.#given, this.#databases, this.#settings));
     const { group } = pooled;
     const known = this.#memberships.get(group);
     if (known !== undefined) return known;

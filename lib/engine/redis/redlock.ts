@@ -1,9 +1,16 @@
+import { channel } from "node:diagnostics_channel";
 import { RedlockClient, type Settings, TTL_MS_MAX } from "@/lib/engine/core";
 import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
 import type { GuardMode } from "./guard/guard";
 import { EngineIdentity } from "./identity/engine-identity";
 import { systemClock, systemRandom } from "./system";
+
+const CHANNELS = {
+  acquire: channel("redlock:acquire"),
+  extend: channel("redlock:extend"),
+  release: channel("redlock:release"),
+};
 
 export interface RedlockSettings extends Partial<Settings> {
   /**
@@ -56,6 +63,7 @@ export class Redlock extends RedlockClient {
         clock: systemClock,
         random: systemRandom,
         identity,
+        channels: CHANNELS,
         waitsForQuorum: true,
         wallClock: Date.now,
         settings: { ...settings, maxTtlMs: maxTtlOf(settings) },

@@ -10,6 +10,7 @@ import {
   type NodeStatus,
   nodeId,
   RedlockClient,
+  type Resources,
   type Settings,
 } from "@/lib/engine/core";
 import { SeededRandom } from "./seeded-random";
@@ -111,11 +112,7 @@ export class TestRedlock extends RedlockClient {
     };
   }
 
-  override tryAcquire(
-    resources: readonly string[],
-    ttlMs: number,
-    options?: CallSettings,
-  ): Promise<AcquireOutcome<Lock>> {
+  override tryAcquire(resources: Resources, ttlMs: number, options?: CallSettings): Promise<AcquireOutcome<Lock>> {
     return keepAliveFor(super.tryAcquire(resources, ttlMs, options));
   }
 
@@ -127,7 +124,7 @@ export class TestRedlock extends RedlockClient {
     return keepAliveFor(super.takeOver(transfer, ttlMs, settings));
   }
 
-  override acquire(resources: readonly string[], ttlMs: number, settings?: CallSettings): Promise<Lock> {
+  override acquire(resources: Resources, ttlMs: number, settings?: CallSettings): Promise<Lock> {
     return keepAliveFor(super.acquire(resources, ttlMs, settings));
   }
 }

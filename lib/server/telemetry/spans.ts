@@ -53,8 +53,8 @@ export class TracedEngine extends RedlockEngine {
     this.#tracer = tracer;
   }
 
-  override tryAcquire(resources: readonly string[], ttlMs: number, options?: CallSettings) {
-    return this.#trace("redlock.acquire", resources, () => super.tryAcquire(resources, ttlMs, options));
+  override tryAcquire(resources: string | readonly string[], ttlMs: number, options?: CallSettings) {
+    return this.#trace("redlock.acquire", [resources].flat(), () => super.tryAcquire(resources, ttlMs, options));
   }
 
   override tryExtend(key: LockKey, ttlMs: number) {

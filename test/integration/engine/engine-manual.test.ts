@@ -1,7 +1,9 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { Pool } from "pg";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { LockTransfer, Redlock } from "@/lib/engine/package";
 import { compileManual, type ManualPrograms } from "../../support/engine/manual-programs";
 import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";
@@ -52,6 +54,35 @@ test("quick start", async () => {
   await ship("42", [step, step]);
   expect(steps).toBe(2);
   await untilKeys(0);
+});
+
+test("telemetry: waits and holds become spans and histograms, without the token", async () => {
+  const { observeLocks } = await load<{ observeLocks(tracer: unknown, meter: unknown): void }>("telemetry");
+  const exporter = new InMemorySpanExporter();
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
+  const recorded: unknown[] = [];
+  const createHistogram = (name: string) => ({ record: (...values: unknown[]) => recorded.push([name, ...values]) });
+  const messages: unknown[] = [];
+  const note = (message: unknown) => messages.push(message);
+  for (const name of ["acquire", "extend", "release"]) subscribe(`redlock:${name}`, note);
+  observeLocks(provider.getTracer("test"), { createHistogram });
+  onTestFinished(async () => {
+    for (const name of ["acquire", "extend", "release"]) unsubscribe(`redlock:${name}`, note);
+    await provider.shutdown();
+  });
+
+  const lock = await redlock.acquire("stock", 5000, { label: "job 7" });
+  await redlock.tryAcquire("stock", 5000);
+  await lock.extend(5000);
+  await lock.release();
+  expect(exporter.getFinishedSpans().map(({ name, attributes }) => [name, attributes["lock.outcome"]])).toEqual([
+    ["lock.wait", "acquired"],
+    ["lock.wait", "held_by_other"],
+    ["lock.hold", "released"],
+  ]);
+  expect(recorded.at(-1)).toEqual(["lock.hold.duration", expect.any(Number), { outcome: "released" }]);
+  expect(messages).toContainEqual({ resources: ["stock"], label: "job 7", outcome: "extended" });
+  expect(JSON.stringify(messages)).not.toContain(lock.token);
 });
 
 test("await using releases the lock, even after an exception", async () => {

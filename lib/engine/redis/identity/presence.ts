@@ -1,4 +1,5 @@
 import type { LateRelease } from "@/lib/engine/core";
+import { inBackground } from "../background";
 import { hasAnswered } from "../connection/connection-reason";
 import { isDenied } from "../connection/denial";
 import { WRITE_CLIENT } from "../lua/scripts.generated";
@@ -70,7 +71,7 @@ export class Presences {
   }
 
   #add(client: ProcessClient): Presence {
-    const presence = new Presence(this.host, client, () => this.#byClient.delete(client));
+    const presence = inBackground(() => new Presence(this.host, client, () => this.#byClient.delete(client)));
     this.#byClient.set(client, presence);
     return presence;
   }
@@ -105,7 +106,7 @@ export class Presence {
     if (ttlMs <= this.#coveredTtlMs) return;
     this.#coveredTtlMs = ttlMs + REFRESH_MS;
     this.#keepUntil(performance.now() + ttlMs + RECORD_MARGIN_MS);
-    void this.announce();
+    void inBackground(() => this.announce());
   }
 
   recordLateRelease(release: Release): void {

@@ -42,7 +42,7 @@ test.each<[what: string, resources: unknown, ttlMs: unknown, settings: object, r
   ["no resource", [], 1000, {}, "TypeError: resources must name at least one resource, got an empty list"],
   ["a resource that is no string", [42], 1000, {}, "TypeError: resources must be non-empty strings, got 42"],
   ["a resource without a name", ["r", ""], 1000, {}, 'TypeError: resources must be non-empty strings, got ""'],
-  ["a bare string", "orders:42", 1000, {}, "TypeError: resources must be an array of names, got string"],
+  ["a number", 42, 1000, {}, "TypeError: resources must be a name or an array of names, got number"],
   ["a key on which locks rest", ["r", GUARD_KEYS[0]], 1000, {}, `${KEY_REASON} ${GUARD_KEYS[0]}`],
   ["the same by its bytes", ["r", GUARD_KEYS[1]], 1000, {}, `${KEY_REASON} ${GUARD_KEYS[1]}`],
   [
