@@ -18,7 +18,7 @@ const LOCKS = [
   { key: "PHPREDIS_SESSION:abc_LOCK", value: "web1|4242", holder: "web1, PID 4242" },
   { key: "shop:abc_LOCK", value: "web-2.example|7", holder: "web-2.example, PID 7" },
   { key: "lock.global.init", value: `2026-01-05T10:00:00::${UUID}` },
-  { key: "billingMutex", value: `web1:4242:${HEX32}` },
+  { key: "billingMutex", value: `web1:4242:${HEX32}`, holder: "web1:4242:…" },
   { key: "resque:lock:SyncJob:7", value: "true" },
   { key: "gitlab:exclusive_lease:geo_bulk:7", value: UUID, ttl: 3600 },
   { key: "app:jobs:gc:lock", value: "1", certainty: "possible" },

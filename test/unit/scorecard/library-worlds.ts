@@ -98,7 +98,10 @@ export const LIBRARY_WORLDS: readonly World[] = [
         simulation.worker("billing").acquire(LOCK, { ...RENEWING, rewrites: true });
         simulation.at(15, () => simulation[action](LOCK));
       },
-      expected: [{ during: [8, 14], only: { start: "early" }, ...NO_ISSUE, evidence: { token_returned: false } }, { during: [22, 60], ...STUCK, advice: "investigate", evidence: { token_returned: true } }],
+      expected: [
+        { during: [8, 14], only: { start: "early" }, ...NO_ISSUE, evidence: { token_returned: false } },
+        { during: [22, 60], ...STUCK, advice: "investigate", evidence: { token_returned: true } },
+      ],
     }),
   ),
   {
