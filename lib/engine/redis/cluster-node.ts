@@ -16,7 +16,7 @@ import { ClusterVotes, NO_FENCES, replyFromError } from "./cluster-votes";
 import type { Send } from "./connection/connection";
 import { NodeLimits } from "./connection/node-limits";
 import { withinLimit } from "./connection/time-limit";
-import { SharedCluster } from "./follow/shared-cluster";
+import { type ClusterUser, SharedCluster } from "./follow/shared-cluster";
 import { Presences } from "./identity/presence";
 import type { BootstrapAnswer, MasterStatus } from "./master";
 import { performance } from "./timers";
@@ -35,16 +35,19 @@ export class ClusterNode implements LockNode {
   readonly #cluster: SharedCluster;
   readonly #votes: ClusterVotes;
   readonly #listeners = new Set<() => void>();
-  readonly #notify = (): void => {
-    if (this.#cluster.isReady) this.presences.restore();
-    for (const listener of this.#listeners) listener();
+  readonly #user: ClusterUser = {
+    onChange: () => {
+      if (this.#cluster.isReady) this.presences.restore();
+      for (const listener of this.#listeners) listener();
+    },
+    onSuspend: () => withinLimit(this.presences.withdraw(), this.limits.voteMs),
   };
   #isClosed = false;
 
   constructor(id: NodeId, cluster: Cluster, nodeTimeoutMs?: number) {
     this.id = id;
     this.limits = new NodeLimits(nodeTimeoutMs);
-    this.#cluster = SharedCluster.join(cluster, this.#notify);
+    this.#cluster = SharedCluster.join(cluster, this.#user);
     this.#votes = new ClusterVotes(this.#send);
     this.presences = new Presences({
       database: 0,
@@ -56,6 +59,10 @@ export class ClusterNode implements LockNode {
       isBehindProxy: () => false,
     });
     this.firstContact = this.#cluster.firstContact;
+  }
+
+  use(): Promise<void> | null {
+    return this.#cluster.use();
   }
 
   async acquire(request: AcquireRequest): Promise<AcquireVote> {
@@ -88,7 +95,7 @@ export class ClusterNode implements LockNode {
   }
 
   status(): Pick<MasterStatus, "condition" | "isVoting" | "quarantinedForMs" | "faults"> {
-    const isVoting = this.#cluster.isReady && !this.#isClosed;
+    const isVoting = (this.#cluster.isReady || this.#cluster.isResting) && !this.#isClosed;
     const faults = isVoting ? [] : [`The cluster is not reachable: ${this.#cluster.reason}.`];
     return { condition: isVoting ? "admitted" : "unreachable", isVoting, quarantinedForMs: 0, faults };
   }
@@ -106,7 +113,7 @@ export class ClusterNode implements LockNode {
     const withdrawn = withinLimit(this.presences.close(), this.limits.voteMs);
     this.#isClosed = true;
     await Promise.all([withdrawn, this.#cluster.subscriber.closeIfUnused()]);
-    this.#cluster.leave(this.#notify);
+    this.#cluster.leave(this.#user);
   }
 
   #findOutage(request: ExtendRequest): Fault | null {

@@ -190,3 +190,23 @@ test("a Cluster client is recorded and replies", async () => {
   await redlock.quit();
   expect((await readRecord(lock.value, reader))?.closedAt).toBeGreaterThan(0);
 });
+
+test("the connections for a Cluster close with it, and a later release still arrives", async () => {
+  await expect.poll(() => member.client.cluster("INFO"), PATIENT).toContain("cluster_state:ok");
+  const listConnections = async () => String(await member.client.client("LIST")).match(/user=closing/g) ?? [];
+  await member.client.call("ACL", "SETUSER", "closing", "on", ">secret", "~*", "&*", "+@all");
+  const redisOptions = { username: "closing", password: "secret" };
+  const cluster = new Cluster([{ host: "127.0.0.1", port: member.port }], { redisOptions });
+  const redlock = create("closing", cluster);
+  const errors: unknown[] = [];
+  redlock.on("error", (error) => errors.push(error));
+  const lock = await redlock.acquire(["kept"], 60_000);
+  await waitForSubscription(lock.value, member.client);
+  await cluster.quit();
+  await expect.poll(listConnections, PATIENT).toEqual([]);
+  expect((await readRecord(lock.value, member.client))?.closedAt).toBeGreaterThan(0);
+
+  expect((await lock.release()).kind).toBe("released");
+  await expect.poll(listConnections, PATIENT).toEqual([]);
+  expect(errors).toEqual([]);
+});

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import type { Cluster, Redis, RedisOptions } from "ioredis";
 import { CONNECT_TIMEOUT_MS, SAFE_OPTIONS } from "../connection/client-options";
 import { connectionCause } from "../connection/connection-reason";
@@ -13,13 +14,23 @@ const KEEP_ALIVE_MS = 5000;
 /** Between two attempts to connect to the cluster, milliseconds. */
 const RECONNECT_MS = 500;
 
+/** Without a request for this long after the application has closed its Cluster, the duplicate disconnects, milliseconds. */
+const ABANDONED_MS = 2000;
+
+export interface ClusterUser {
+  /** The cluster has connected or lost its connection. */
+  onChange(): void;
+  /** The last chance to send before the duplicate disconnects. Must not reject. */
+  onSuspend(): Promise<unknown>;
+}
+
 const shared = new WeakMap<Cluster, SharedCluster>();
 
 function describeMember({ options: { host, port } }: Redis): string {
   return `${host}:${port}`;
 }
 
-/** The engine's one duplicate of an application's Cluster. While idle, it does not keep the process alive. */
+/** The engine's one duplicate of an application's Cluster. While idle, it does not keep the process alive, and it disconnects after the original. */
 export class SharedCluster {
   readonly firstContact: Promise<void>;
   /** Why the cluster is not ready. */
@@ -28,17 +39,20 @@ export class SharedCluster {
   readonly subscriber = new Subscriber((options) => this.#connectToMaster(options));
   readonly #given: Cluster;
   readonly #own: Cluster;
-  readonly #users = new Set<() => void>();
+  readonly #users = new Set<ClusterUser>();
   readonly #keepAlive = setTimeout(() => {}, KEEP_ALIVE_MS).unref();
+  readonly #abandoned = setTimeout(() => void this.#suspend(), ABANDONED_MS).unref();
+  #requests = 0;
+  #isSuspended = false;
+  #resuming: Promise<void> | null = null;
   #unanswered = 0;
   #downSince: number | null = performance.now();
   #lastMember: Redis | undefined;
 
-  /** @param onChange called when the cluster connects or closes; also identifies the user in `leave` */
-  static join(given: Cluster, onChange: () => void): SharedCluster {
+  static join(given: Cluster, user: ClusterUser): SharedCluster {
     const cluster = shared.get(given) ?? new SharedCluster(given);
     shared.set(given, cluster);
-    cluster.#users.add(onChange);
+    cluster.#users.add(user);
     return cluster;
   }
 
@@ -64,34 +78,59 @@ export class SharedCluster {
     runInRealTime(own);
     own.on("+node", (node: Redis) => this.#adopt(node, configured));
     // Not through `clusterRetryStrategy`, whose timer would keep the process alive and stop under fake timers.
-    own.on("end", () => setTimeout(() => this.#users.size > 0 && startConnecting(own), RECONNECT_MS).unref());
+    own.on("end", () => setTimeout(() => this.#reconnect(), RECONNECT_MS).unref());
     own.on("error", (error: unknown) => {
       this.reason = connectionCause(error).text;
     });
     this.firstContact = new Promise((resolve) => {
       const notify = (): void => {
+        if (this.#isSuspended) return;
         this.#downSince = this.isReady ? null : (this.#downSince ?? performance.now());
         // Connects to the masters now, so that the first vote does not spend its timeout on that.
         const pings = this.isReady ? own.nodes("master").map((node) => node.ping()) : [];
         void withinLimit(Promise.allSettled(pings), CONNECT_TIMEOUT_MS).then(() => resolve());
-        for (const onChange of this.#users) onChange();
+        for (const user of this.#users) user.onChange();
       };
       own.on("ready", notify).on("close", notify);
     });
-    given.prependListener("ready", this.#followConnect);
+    given.prependListener("ready", this.#followConnect).on("end", this.#followEnd);
     startConnecting(own);
   }
 
   /** The application's client has connected, possibly with a new login, or to another cluster behind the same startup nodes. */
   readonly #followConnect = (): void => {
-    if (this.#own.status === "end") startConnecting(this.#own);
+    void this.use();
+    this.#reconnect();
     if (!this.isReady) return;
     const theirs = new Set(this.#given.nodes().map(describeMember));
     if (!this.#own.nodes().some((node) => theirs.has(describeMember(node)))) this.#own.disconnect();
   };
 
+  readonly #followEnd = (): void => void this.#abandoned.refresh();
+
   get isReady(): boolean {
     return this.#own.status === "ready";
+  }
+
+  /** Disconnected on purpose, or connecting after that: not an outage. */
+  get isResting(): boolean {
+    return this.#isSuspended || this.#resuming !== null;
+  }
+
+  /** To be called before each request. @returns what the request must wait for, if the duplicate had disconnected. Never rejects. */
+  use(): Promise<void> | null {
+    this.#requests += 1;
+    if (this.#given.status === "end") this.#followEnd();
+    if (!this.#isSuspended) return this.#resuming;
+    this.#isSuspended = false;
+    this.#resuming = withinLimit(once(this.#own, "ready"), CONNECT_TIMEOUT_MS)
+      .catch(() => {})
+      .then(() => {
+        this.#resuming = null;
+        if (!this.isReady) for (const user of this.#users) user.onChange();
+      });
+    this.#reconnect();
+    return this.#resuming;
   }
 
   /** How long the cluster has not been ready, milliseconds. */
@@ -110,11 +149,26 @@ export class SharedCluster {
     }
   }
 
-  leave(onChange: () => void): void {
-    if (!this.#users.delete(onChange) || this.#users.size > 0) return;
+  leave(user: ClusterUser): void {
+    if (!this.#users.delete(user) || this.#users.size > 0) return;
     shared.delete(this.#given);
-    this.#given.off("ready", this.#followConnect);
+    this.#given.off("ready", this.#followConnect).off("end", this.#followEnd);
     clearTimeout(this.#keepAlive);
+    clearTimeout(this.#abandoned);
+    this.#own.disconnect();
+  }
+
+  #reconnect(): void {
+    if (this.#users.size > 0 && !this.#isSuspended && this.#own.status === "end") startConnecting(this.#own);
+  }
+
+  async #suspend(): Promise<void> {
+    if (this.#given.status !== "end" || this.#isSuspended) return;
+    const requests = this.#requests;
+    await Promise.all([...this.#users].map((user) => user.onSuspend()));
+    await this.subscriber.closeIfUnused();
+    if (requests !== this.#requests || this.#unanswered > 0 || this.#resuming !== null) return this.#followEnd();
+    this.#isSuspended = true;
     this.#own.disconnect();
   }
 
