@@ -1,6 +1,6 @@
 // The packed engine in programs of other people: each supported version of Node, unbundled and bundled.
 
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -61,6 +61,10 @@ beforeAll(async () => {
   );
   const bin = (name: string) => join(folder, "node_modules/.bin", name);
   await run(folder, RUN_MS_MAX, bin("esbuild"), "common.cjs", "--bundle", "--platform=node", "--outfile=esbuild.cjs");
+  const manual = readFileSync("docs/engine.md", "utf8");
+  const [, flags = "", banner = ""] = /^esbuild app\.ts (.+) --banner:js='(.+)'$/m.exec(manual) ?? [];
+  const esm = ["module.mjs", ...flags.split(" "), `--banner:js=${banner}`, "--outfile=esbuild.mjs"];
+  await run(folder, RUN_MS_MAX, bin("esbuild"), ...esm);
   const options = [
     "--mode=production",
     "--target=node",
@@ -81,6 +85,7 @@ describe.each(NODES)("in Node %s", (version) => {
     ["an ES module", "module.mjs"],
     ["a CommonJS module", "common.cjs"],
     ["a program bundled by esbuild", "esbuild.cjs"],
+    ["an ES module bundled by esbuild as in the manual", "esbuild.mjs"],
     ["a program bundled by webpack", "webpack.cjs"],
   ])("%s takes and releases a lock on three masters", async (_, program) => {
     const node = join(folder, version, "node_modules/.bin/node");
