@@ -63,6 +63,9 @@ test.skipIf(!findProgram("alertmanager")).each([150, 3000])(
     await world.redis.set("lock:ledger", randomUUID());
     await world.untilMessages(2);
     await until(async () => (await manager.alerts()).length === 2, "both alerts in Alertmanager");
+    // A message whose reply the console has not recorded is sent again after the restart.
+    const listDeliveries = async () => (await first.call("GET /alerts", {})).deliveries;
+    await until(async () => (await listDeliveries()).every(({ state }) => state === "delivered"), "the replies");
     await first.stop();
 
     const { call } = await world.startConsole();

@@ -167,8 +167,9 @@ export class Health {
     return isAnswered && !this.#proxy.isActive ? { kind: "answer", value: null } : info;
   }
 
-  /** The first command on a new reading connection. */
-  onReadsConnect(send: Send): Promise<Reply> {
+  /** The first commands on a new reading connection. A proxy is checked now, before another command makes it close the connection. */
+  async onReadsConnect(send: Send): Promise<Reply> {
+    if (this.#proxy.isActive) await this.#proxy.verify(send);
     return send(this.#proxy.isActive ? "PING" : "TIME");
   }
 

@@ -11,11 +11,12 @@ const LOSSES_AFTER_SUCCESS = 5;
 /**
  * Support for proxies such as twemproxy, which close the connection on a command that they cannot route by a key.
  *
- * That looks like a network fault. So after a lost handshake the next one avoids such commands, and a probe then tries them on the reading
+ * That looks like a network fault. So after a lost handshake the next one avoids such commands, and they are then tried on the reading
  * connection, where a disconnect costs no vote.
  */
 export class ProxyFallback {
   #state: "off" | "suspected" | "confirmed" = "off";
+  #isCheckDue = false;
   #lossesLeft = 1;
 
   get isActive(): boolean {
@@ -35,15 +36,15 @@ export class ProxyFallback {
 
   noteHandshake(isAnswered: boolean): void {
     // Stays active after a loss too: two users of one socket would otherwise close it for each other in turn.
-    if (this.isActive) this.#state = "suspected";
-    else {
+    if (!this.isActive) {
       this.#lossesLeft = isAnswered ? LOSSES_AFTER_SUCCESS : this.#lossesLeft - 1;
       if (this.#lossesLeft <= 0) this.#state = "suspected";
     }
+    this.#isCheckDue = this.isActive;
   }
 
   async verify(send: Send): Promise<void> {
-    if (this.#state !== "suspected" || !hasAnswered(await send("PING"))) return;
+    if (!this.#isCheckDue || !hasAnswered(await send("PING"))) return;
     const replies = await Promise.all([
       send("TIME"),
       send("INFO", "server"),
@@ -52,6 +53,7 @@ export class ProxyFallback {
       send("EVAL", "return 1", 0),
     ]);
     this.#state = replies.every(hasAnswered) ? "off" : "confirmed";
+    this.#isCheckDue = false;
     this.#lossesLeft = LOSSES_AFTER_SUCCESS;
   }
 }
