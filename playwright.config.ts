@@ -11,8 +11,8 @@ process.env.CHROMIUM_PATH ||= await ensureChromium(import.meta.dirname);
 const LONG_FILES =
   /(bulk|clients|clusters|content-policy|lab|login|many-locks|overview|palette|proxy|shared-record|single-server|single-sign-on)\.spec/;
 
-/** These mostly wait, for over five minutes together. They run one after the other in an additional worker. */
-const WAITING_FILES = /(database-outage|proxy)\.spec/;
+/** Waits for three minutes, so it starts first, in an additional worker. */
+const WAITING_FILE = "proxy.spec.ts";
 
 const SOAK_TESTS = [LONG_FILES, /@long/];
 
@@ -35,7 +35,7 @@ export default defineConfig({
   },
   projects: [
     { name: "browser", grepInvert: SOAK_TESTS, workers: WORKERS },
-    { name: "soak-waiting", grep: SOAK_TESTS, testMatch: WAITING_FILES, workers: 1 },
-    { name: "soak", grep: SOAK_TESTS, testIgnore: WAITING_FILES, workers: WORKERS },
+    { name: "soak-waiting", grep: SOAK_TESTS, testMatch: WAITING_FILE, workers: 1 },
+    { name: "soak", grep: SOAK_TESTS, testIgnore: WAITING_FILE, workers: WORKERS },
   ],
 });
