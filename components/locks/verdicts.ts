@@ -86,6 +86,12 @@ export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = 
     "warning",
     "Other clients have been waiting for it. The holder may just be slow.",
   ),
+  blocked: defineLook(
+    "blocked",
+    Hourglass,
+    "warning",
+    "No key, but only the first waiter in its queue may acquire it.",
+  ),
   suspect: defineLook(
     "suspect",
     Hourglass,

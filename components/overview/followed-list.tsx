@@ -1,5 +1,5 @@
 import { Gavel } from "lucide-react";
-import { type Followed, formatDuration, resourceIdOf } from "@/lib/contract";
+import { type Followed, formatDuration, resourceIdOf, STILL_BLOCKED_LABELS } from "@/lib/contract";
 import { useLock } from "@/lib/web";
 import { OldHolderWarning } from "../locks/detail/holder-facts";
 import { TimeAgo } from "../ui/clock-time";
@@ -9,7 +9,7 @@ const OLD_HOLDERS = "A holder may consider its revoked lock valid until it expir
 
 type Props = { readonly followed: readonly Followed[]; readonly label?: string; readonly isInline?: boolean };
 
-/** The actions of the last minute, and what followed. */
+/** Recent actions, and what followed. */
 export function FollowedList({ followed, label = "Follow-up", isInline = false }: Props) {
   if (followed.length === 0) return null;
   return (
@@ -28,6 +28,12 @@ export function FollowedList({ followed, label = "Follow-up", isInline = false }
             {action.action === "lock.revoked" ? "revoked" : "force-expired"}
           </p>
           <p>{followedWords(action)}</p>
+          {action.stillBlocked !== undefined && (
+            <p className="font-semibold text-risk">
+              Clients may still be blocked: {action.stillBlocked.map((kind) => STILL_BLOCKED_LABELS[kind]).join("; ")}.
+              {action.stillBlocked.includes("waiters_not_woken") && " Restart them to have them retry now."}
+            </p>
+          )}
           {action.action === "lock.revoked" &&
             (action.locks === 1 ? <RevokedLock resource={action.resource} /> : <p>{OLD_HOLDERS}</p>)}
           <p className="text-[13px] text-mute">

@@ -1,6 +1,6 @@
 import { CircleCheck, CircleQuestionMark, ShieldBan, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Cause, LockDetail } from "@/lib/contract";
+import type { Cause, CauseList, LockDetail } from "@/lib/contract";
 import type { Loadable } from "@/lib/web";
 import { Button } from "../ui/button";
 import { causeTitle } from "./cause-words";
@@ -8,6 +8,7 @@ import { causeTitle } from "./cause-words";
 const OUTCOMES = {
   resolved: { title: "Resolved", icon: CircleCheck, color: "text-ok" },
   revoked: { title: "Revoked: waiting for expiry", icon: ShieldBan, color: "text-risk" },
+  blocked: { title: "Not resolved: clients may still be blocked", icon: TriangleAlert, color: "text-risk" },
   changed: { title: "Not resolved: the issue has changed", icon: TriangleAlert, color: "text-risk" },
   unknown: { title: "Unknown: the lock cannot be read", icon: CircleQuestionMark, color: "text-unk" },
   unlisted: { title: "Issue no longer listed", icon: CircleQuestionMark, color: "text-unk" },
@@ -16,7 +17,11 @@ const OUTCOMES = {
 type Outcome = keyof typeof OUTCOMES;
 
 /** An issue also leaves the list when its locks become unreadable or move to another issue, so the locks decide. */
-export function assessLockIssue(state: Loadable<LockDetail>, items: Cause["items"], causes: readonly Cause[]): Outcome {
+export function assessLockIssue(
+  state: Loadable<LockDetail>,
+  items: Cause["items"],
+  { causes, followed }: Pick<CauseList, "causes" | "followed">,
+): Outcome {
   if (state.kind === "loading") return "unlisted";
   if (state.kind === "failed" || state.staleBecause !== null || state.data.verdict === "possibly_held")
     return "unknown";
@@ -24,6 +29,9 @@ export function assessLockIssue(state: Loadable<LockDetail>, items: Cause["items
   const ids = new Set(items.map(({ id }) => id));
   const successors = causes.filter((cause) => cause.items.some(({ id }) => ids.has(id)));
   if (successors.some(({ trouble }) => trouble === null)) return "changed";
+  const isBlocked = (item: Cause["items"][number]): boolean =>
+    followed.some(({ resource, stillBlocked }) => resource === item.resource && stillBlocked !== undefined);
+  if (status === "blocked" || items.some(isBlocked)) return "blocked";
   // Only the lock on display was read; the issue's other locks may be on a failed node.
   const mayHideOthers = (cause: Cause): boolean =>
     cause.counts.possibly_held > 0 &&

@@ -74,11 +74,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
   return (
     <div className="grid min-w-0 grid-cols-1 gap-3" onClickCapture={selection.pin}>
       {selection.isOver ? (
-        <IssueOutcome
-          outcome={assessLockIssue(state, items, list.causes)}
-          next={list.causes[0]}
-          onChoose={selection.choose}
-        >
+        <IssueOutcome outcome={assessLockIssue(state, items, list)} next={list.causes[0]} onChoose={selection.choose}>
           {followed.length > 0 ? <FollowedList followed={followed} isInline /> : ending && <p>{ending.text}</p>}
         </IssueOutcome>
       ) : (

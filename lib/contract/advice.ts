@@ -48,9 +48,20 @@ export function formatAdvice({ action, reason, check }: Advice, label: string = 
   return `${label}. ${reason}${check === null ? "" : ` Check first: ${check}`}`;
 }
 
-/** The warnings of a force-expire that say why clients may still be blocked although the key is gone. */
+/** Why clients may still be blocked after a force-expire, although the key is gone. */
+export const STILL_BLOCKED_LABELS = {
+  waiters_not_woken: "waiters may not have been woken",
+  queue_blocked: "dead waiters block its queue",
+} as const;
+
+export type StillBlockedKind = keyof typeof STILL_BLOCKED_LABELS;
+
+export const STILL_BLOCKED_KINDS = Object.keys(STILL_BLOCKED_LABELS) as [StillBlockedKind, ...StillBlockedKind[]];
+
 export function listStillBlocked<Warning extends { readonly kind: string }>(
   answer: { readonly warnings?: readonly Warning[] | undefined } | null,
-): Warning[] {
-  return answer?.warnings?.filter(({ kind }) => kind === "waiters_not_woken" || kind === "queue_blocked") ?? [];
+): (Warning & { readonly kind: StillBlockedKind })[] {
+  const blocks = (warning: Warning): warning is Warning & { kind: StillBlockedKind } =>
+    warning.kind in STILL_BLOCKED_LABELS;
+  return answer?.warnings?.filter(blocks) ?? [];
 }

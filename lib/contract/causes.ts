@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { adviceSchema } from "./advice";
+import { adviceSchema, STILL_BLOCKED_KINDS } from "./advice";
 import { certaintyCountFields } from "./certainty";
 import { holderClientSchema } from "./clients";
 import { severitySchema, waitingSchema } from "./impact";
@@ -119,6 +119,8 @@ const followedSchema = z.strictObject({
   taken: z.number().int().nonnegative(),
   /** How many of them are held with the removed value again. */
   returned: z.number().int().positive().optional(),
+  /** Why the others may still be blocked although their keys are gone: the kinds of the action's warnings. */
+  stillBlocked: z.array(z.enum(STILL_BLOCKED_KINDS)).optional(),
   /** Time from the action to the first of these holders, milliseconds; null without one, or when unknown. */
   firstAfterMs: remainingMs.nullable(),
 });

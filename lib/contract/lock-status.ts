@@ -3,6 +3,7 @@ export const LOCK_STATUS_LABELS = {
   split: "split",
   stuck: "stuck",
   blocking: "blocking",
+  blocked: "blocked by its queue",
   suspect: "may be stuck",
   crash_loop: "crash loop",
   expiring: "expiring",
@@ -28,7 +29,8 @@ interface Shown {
 
 /** The verdict's label if the status does not imply it, as for a lock without TTL that is also split. */
 export function getSecondaryVerdict({ status, verdict }: Shown): string | null {
-  return status === verdict || status === "possible" || verdict === "held" ? null : LOCK_STATUS_LABELS[verdict];
+  const isImplied = status === verdict || status === "possible" || status === "blocked" || verdict === "held";
+  return isImplied ? null : LOCK_STATUS_LABELS[verdict];
 }
 
 /** For example "held", "stuck" or "no TTL (split)". */

@@ -334,7 +334,6 @@ export class Inventory {
   noteAction(entry: AuditEntry): void {
     const at = entry.at - epochOffsetOf(this.#monitor.context());
     for (const each of entriesByLock(entry)) this.#store.holds.noteAction({ ...each, at });
-    this.#causes.noteAction(entry);
     this.noteEarlierAction(entry);
   }
 
@@ -342,6 +341,7 @@ export class Inventory {
   noteEarlierAction(entry: AuditEntry): void {
     const epochOffsetMs = epochOffsetOf(this.#monitor.context());
     const entries = entriesByLock(entry);
+    this.#causes.noteAction(entry);
     for (const each of entries) this.#store.forced.note(each, epochOffsetMs);
     for (const resource of [...entries.map(({ target }) => target), ...this.#store.traces.note(entry, epochOffsetMs)])
       if (this.#store.rows.all.has(resource)) this.#monitor.reassess(resource);

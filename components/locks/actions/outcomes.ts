@@ -1,4 +1,4 @@
-import { countOf, listStillBlocked } from "@/lib/contract";
+import { countOf, listStillBlocked, STILL_BLOCKED_LABELS } from "@/lib/contract";
 import { BULK_OUTCOMES, type BulkOutcome, type BulkReport } from "@/lib/web";
 
 export const ACTIONS = {
@@ -94,9 +94,7 @@ export function detailOf(report: BulkReport): string {
       `${isDry ? "replace token" : "token replaced"} on ${countOf(revoked.length, "node")}, TTL kept`,
     changed.length > 0 && `other token on ${changed.join(", ")}: skipped`,
     silent.length > 0 && `${silent.join(", ")} unreachable: key may remain`,
-    ...listStillBlocked(report.answer).map(({ kind }) =>
-      kind === "queue_blocked" ? "dead waiters block its queue" : "waiters may not have been woken",
-    ),
+    ...listStillBlocked(report.answer).map(({ kind }) => STILL_BLOCKED_LABELS[kind]),
   ];
   return parts.filter((part) => part !== false).join("; ");
 }

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { AppError, endpoint } from "@/lib/contract";
+import { AppError, endpoint, listStillBlocked } from "@/lib/contract";
 import { explainFairQueue, type FairQueue, readFairQueues } from "@/lib/locks";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
@@ -10,6 +10,7 @@ import type { ChosenLock } from "./seen-expiry";
 import {
   auditToken,
   changeNodes,
+  findLongestTtlMs,
   freeFromMs,
   mayRemain,
   type NodeResult,
@@ -102,10 +103,15 @@ export async function expireSeenLock(
     warnings,
   };
   if (!dryRun) await Promise.all([notifyHolder(context, lock), context.cluster.inventory.refresh([resource])]);
+  const kinds = listStillBlocked(answer).map(({ kind }) => kind);
+  // A waiter that was not woken sleeps until the key would have expired, at most.
+  const sleepsMs = asleep.length === 0 ? 0 : findLongestTtlMs(lock);
+  const forMs = Math.max(sleepsMs, queueFreeMs ?? Number.POSITIVE_INFINITY);
+  const blocked = kinds.length > 0 && { stillBlocked: { kinds, forMs: Number.isFinite(forMs) ? forMs : null } };
   return {
     answer,
     outcome: answer.outcome,
-    details: { fingerprint, nodes: results, ...token, ...auditClient(lock.client) },
+    details: { fingerprint, nodes: results, ...token, ...blocked, ...auditClient(lock.client) },
   };
 }
 

@@ -403,12 +403,13 @@ function resultOf({ master }: SeenNode, done: Change["done"], answer: ChangeAnsw
 }
 
 /** The expiry tells a key that outlives the action from a renewed one. Left out unless this is a confirmed lock with a unique token. */
-export function auditToken(
-  { nodes, hasUniqueToken }: SeenLock,
-  now: number,
-): { readonly tokenExpiresAt?: number | null } {
-  if (!hasUniqueToken) return {};
-  const ttls = nodes.map(({ isSeen, key }) => (isSeen ? (key?.remainingMs ?? Number.POSITIVE_INFINITY) : 0));
-  const expiresAt = Math.round(now + Math.max(...ttls));
+export function auditToken(lock: SeenLock, now: number): { readonly tokenExpiresAt?: number | null } {
+  if (!lock.hasUniqueToken) return {};
+  const expiresAt = Math.round(now + findLongestTtlMs(lock));
   return { tokenExpiresAt: Number.isFinite(expiresAt) ? expiresAt : null };
+}
+
+/** Infinite if a key has no TTL. */
+export function findLongestTtlMs({ nodes }: SeenLock): number {
+  return Math.max(...nodes.map(({ isSeen, key }) => (isSeen ? (key?.remainingMs ?? Number.POSITIVE_INFINITY) : 0)));
 }

@@ -99,7 +99,8 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       printCautions(!mustAsk && unconfirmed === null ? answer : { ...answer, warnings: unseen }, output);
       if (answer.outcome === "partial") output.note(explainPartial(answer, fingerprint));
       if (values.emergency === true) await noteEmergencyAudit(session, output);
-      return answer.outcome === "none" ? EXIT.refused : answer.outcome === "partial" ? EXIT.unknown : EXIT.done;
+      if (answer.outcome === "none") return EXIT.refused;
+      return answer.outcome === "partial" || listStillBlocked(answer).length > 0 ? EXIT.unknown : EXIT.done;
     },
   };
 }

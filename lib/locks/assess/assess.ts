@@ -16,6 +16,7 @@ export function findRow({ kind }: Pick<Condition, "kind">): ConditionRow {
 
 /** The only place that decides a lock's status, severity and issue. */
 export function assess(facts: LockFacts): Assessment {
+  if (facts.fairQueue !== undefined) return { ...assess({ ...facts, fairQueue: undefined }), status: "blocked" };
   if (facts.verdict.kind === "free" && facts.series === null) return { ...HEALTHY, status: "free" };
   const { conditions, reassessAt } = findConditions(facts);
   const active = conditions.filter(({ explainedBy }) => explainedBy === null);

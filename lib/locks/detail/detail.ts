@@ -2,6 +2,7 @@ import type { HoldRecord, LockDetail, LockState } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { boundValidityMs } from "../assess/actions";
 import { advise } from "../assess/advice";
+import { assess } from "../assess/assess";
 import { findHoldLimitMs } from "../assess/limits";
 import { selectDeciding, toEpoch, type ViewContext } from "../context";
 import { describeTimeline } from "../holds/timeline";
@@ -20,15 +21,17 @@ export async function detailOf(
   context: ViewContext,
   { masters, layouts, ownedByConsole }: Pick<InventoryOptions, "masters" | "layouts" | "ownedByConsole">,
 ): Promise<LockDetail> {
-  const { facts, assessment } = assessed;
-  const { usual, length, lastRenewedAt } = facts.hold;
-  const lock = toLockState(assessed, context);
+  const { resource, verdict, hold, nodes } = assessed.facts;
+  const { usual, length, lastRenewedAt } = hold;
   const topology = readTopology(masters);
   // A node that did not reply would only delay the page.
-  const keyless = masters.filter(({ id }) => lock.nodes.some(({ node, reading }) => node === id && reading === "free"));
+  const keyless = masters.filter(({ id }) => nodes().some(({ node, reading }) => node === id && reading === "free"));
   const queues =
-    lock.verdict === "free" ? await readFairQueues(lock.resource, { masters: keyless, layouts }, context.readAt) : [];
+    verdict.kind === "free" ? await readFairQueues(resource, { masters: keyless, layouts }, context.readAt) : [];
   const [fairQueue] = queues;
+  const facts = { ...assessed.facts, fairQueue };
+  const assessment = fairQueue === undefined ? assessed.assessment : assess(facts);
+  const lock = toLockState({ ...assessed, facts, assessment }, context);
   const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues);
   const deciding = { ...lock, nodes: [...selectDeciding(lock.nodes, topology)] };
   return {
@@ -39,7 +42,7 @@ export async function detailOf(
     lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),
     mayNotBeLock: lock.certainty === "possible" && lock.nodes.some(({ type }) => type !== null),
     forceExpireUnfinished: facts.isForceExpireUnfinished || undefined,
-    advice: advise({ ...facts, fairQueue }, assessment),
+    advice: advise(facts, assessment),
     stuck: lock.status === "stuck",
     hasBaseline: findHoldLimitMs(facts.hold) !== null,
     oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(deciding) : undefined,

@@ -198,8 +198,10 @@ describe("the command line", () => {
     await waiter.subscribe(`redisson_lock__channel:{settle}:${living}`);
     const nodes = ["--nodes", url.replace("//", "//mute:secret@")];
     const words = ["force-expire", "settle", "--holder", fingerprintOf(holder), "--reason", "stuck", "--yes"];
-    const { out, err } = await run([...words, ...nodes]);
+    const { out, err, code } = await run([...words, ...nodes]);
+    expect(code).toBe(3);
     expect(out).toContain("but clients may still be blocked");
+    expect((await run(["show", "settle", ...nodes])).out).toContain("settle: blocked by its queue\n");
     expect(err).toMatch(/Warning: The fair lock queue.*Warning: Waiters may not have been woken/s);
     expect((await run(["why", "settle", ...nodes])).out).toMatch(
       /: no\. The fair lock queue.*^Advice: Wait.*redisson_lock_queue:\{settle\}.* in 1\dm/ms,

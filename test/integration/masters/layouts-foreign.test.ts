@@ -221,6 +221,7 @@ test("dead waiters at the head of a fair queue block a lock without a key until 
   });
   expect(await detail("settle:42")).toMatchObject({
     verdict: "free",
+    status: "blocked",
     advice: {
       action: "wait",
       reason: expect.stringMatching(/redisson_lock_queue:\{settle:42\}.* 1 waiter .* in 1\dm/),

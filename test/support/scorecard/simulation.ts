@@ -166,6 +166,13 @@ export class Simulation {
     if (this.now < until) this.clock.schedule(300, () => this.retryUnseen(resource, until));
   };
 
+  /** What a killed waiter of Redisson's fair lock leaves behind. */
+  readonly leaveInFairQueue = (resource: string, timeout: number): void => {
+    const entries = new Map([["6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:1", this.#wallClock() + 1000 * timeout]]);
+    for (const key of [`redisson_lock_queue:{${resource}}`, `redisson_lock_timeout:{${resource}}`])
+      for (const master of this.masters) master.set(key, entries, Number.POSITIVE_INFINITY);
+  };
+
   /** Records a trace of five seconds, throughout which these connections were refused. */
   readonly trace = (resource: string, waiters: number): void => {
     const fingerprint = fingerprintOf(this.#findToken(resource) ?? "");

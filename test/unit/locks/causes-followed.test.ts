@@ -38,6 +38,14 @@ test("a value that is written again is reported, whether or not it is a token", 
   expect(followed(entry({ fingerprint: "old" }), { a: holds })).toMatchObject([{ taken: 0, returned: 1 }]);
 });
 
+test("an action that may have left clients blocked is shown until one acquires or they time out", () => {
+  const action = entry({ fingerprint: "old", stillBlocked: { kinds: ["waiters_not_woken"], forMs: 600_000 } });
+  const holds = [seen(AT - 5000, "old"), seen(AT + 4000, "new")];
+  expect(followed(action, {}, AT + 599_000)).toMatchObject([{ stillBlocked: ["waiters_not_woken"] }]);
+  expect(followed(action, {}, AT + 600_000)).toEqual([]);
+  expect(followed(action, { a: holds })).toMatchObject([{ taken: 1, stillBlocked: undefined }]);
+});
+
 test("deleting leftover keys is not credited with an earlier acquire", () => {
   const holds = [seen(AT - 60_000, "old"), seen(AT - 41_000, "new"), seen(AT, "old", "unseen")];
   expect(followed(entry({ fingerprint: "old" }), { a: holds })).toMatchObject([{ firstAfterMs: null }]);

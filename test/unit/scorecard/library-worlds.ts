@@ -33,6 +33,21 @@ export const LIBRARY_WORLDS: readonly World[] = [
     expected: [{ during: [1, 320], ...NO_ISSUE, advice: "none" }],
   },
   {
+    row: 24,
+    name: "waiters in a library's queue count like the engine's",
+    only: UNIDENTIFIED,
+    lateStart: 7,
+    story({ worker, at }) {
+      worker("export").acquire(LOCK, { ttl: 1800, releaseAfter: 60 });
+      at(5, () => worker("mail").wait(LOCK));
+    },
+    expected: [
+      { during: [1, 24], ...NO_ISSUE },
+      { during: [40, 59], ...BLOCKING, waiting: 1, evidence: { queue_stalled: true } },
+      { during: [63, 70], issues: [] },
+    ],
+  },
+  {
     row: 25,
     name: "a client that retries unseen is a hint, which ends when it gives up",
     only: UNIDENTIFIED,
@@ -104,6 +119,17 @@ export const LIBRARY_WORLDS: readonly World[] = [
       ],
     }),
   ),
+  {
+    row: 28,
+    name: "dead waiters at the head of a fair queue block a name without a key until they time out",
+    only: UNIDENTIFIED,
+    lateStart: 100,
+    story: ({ leaveInFairQueue }) => leaveInFairQueue(LOCK, 300),
+    expected: [
+      { during: [1, 298], issues: [], status: "blocked", advice: "wait" },
+      { during: [302, 310], issues: [], status: "free", advice: "none" },
+    ],
+  },
   {
     row: 29,
     name: "renewal and access raise no issue for a key that may not be a lock",
