@@ -103,7 +103,7 @@ export async function bulkTakeAway(
     } catch (cause) {
       const error = asApiError(cause);
       stoppedBecause = `Not started: ${error.message}`;
-      brought = chunk.map((item) => failedReport(item, error));
+      brought = chunk.map((item) => failedReport(item, error, options.dryRun));
     }
     reports.push(...brought);
     onReports?.(brought);
@@ -127,11 +127,12 @@ export async function takeAway(
     });
     return report(item, outcomeOf(answer), null, answer);
   } catch (cause) {
-    const { code, message, nextStep, requestId, details } = asApiError(cause);
+    const error = asApiError(cause);
+    const { code, requestId, details } = error;
     const offer = reportEmergencyOffer(item, details);
     if (offer !== null) return offer;
-    const text = `${message} ${nextStep}${requestId === null ? "" : ` Request ID: ${requestId}`}`;
-    return LOST_ANSWERS.includes(code) ? report(item, "unknown", text) : await reportError(item, code, text);
+    const text = `${describeFailure(error, dryRun)}${requestId === null ? "" : ` Request ID: ${requestId}`}`;
+    return mayHaveApplied(error, dryRun) ? report(item, "unknown", text) : await reportError(item, code, text);
   } finally {
     if (!dryRun) refresh([id]);
   }
@@ -219,9 +220,17 @@ async function isFree(id: string): Promise<boolean> {
   }
 }
 
-function failedReport(item: BulkItem, error: ApiError): BulkReport {
-  const isLost = LOST_ANSWERS.includes(error.code);
-  return report(item, isLost ? "unknown" : "failed", `${error.message} ${error.nextStep}`);
+function failedReport(item: BulkItem, error: ApiError, dryRun?: boolean): BulkReport {
+  return report(item, mayHaveApplied(error, dryRun) ? "unknown" : "failed", describeFailure(error, dryRun));
+}
+
+function mayHaveApplied({ code }: ApiError, dryRun = false): boolean {
+  return !dryRun && LOST_ANSWERS.includes(code);
+}
+
+/** The next step after a timeout is to check for a change, which a dry run cannot have made. */
+function describeFailure({ code, message, nextStep }: ApiError, dryRun = false): string {
+  return dryRun && code === "console_timeout" ? "The preview timed out." : `${message} ${nextStep}`;
 }
 
 function report(

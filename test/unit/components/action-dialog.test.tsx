@@ -148,6 +148,30 @@ describe("force-expire", () => {
     expect((await screen.findByRole("alert")).textContent).toMatch(/^Unknown.*r-1.*may have been applied/);
   });
 
+  const timeOut = (): never => {
+    throw new DOMException("", "TimeoutError");
+  };
+
+  it.each([1, 2])("says that nothing was changed when the preview of %i locks times out", async (count) => {
+    stubApi({ [`POST ${path}/force-expire`]: timeOut, "POST /locks/bulk/force-expire": timeOut });
+    const items = toActionItems(detail).flatMap((item) => [item, { ...item, id: "other", resource: "other" }]);
+    show(<ActionDialog verb="force-expire" items={items.slice(0, count)} />);
+    expect((await screen.findByRole("alert")).textContent).toMatch(/failed.*Nothing was changed/i);
+    const { textContent } = screen.getByRole("dialog");
+    expect(textContent).toContain("The preview timed out.");
+    expect(textContent).not.toMatch(/may (still )?have|unknown/i);
+    expect(screen.getByRole("button", { name: "Preview again" })).toBeTruthy();
+  });
+
+  it("says that the action may have completed when the action itself times out", async () => {
+    stub((request) => (request.body.dryRun ? answerTo(request) : timeOut()));
+    show(<Dialog />);
+    await userEvent.type(await screen.findByLabelText("Reason"), "hung{Enter}");
+    const { textContent } = await screen.findByRole("alert");
+    expect(textContent).toContain("may still have completed");
+    expect(textContent).not.toContain("Nothing was changed");
+  });
+
   it("names the reason where the layout must not be released from outside, and offers no second try", async () => {
     stub(() => [{ code: "layout_refused", message: "Redisson wakes its waiters itself.", requestId: "r" }, 409]);
     show(<Dialog />);
