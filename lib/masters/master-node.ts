@@ -98,14 +98,14 @@ export class MasterNode extends VotingNode implements Master {
     return this.locks.isOpen || this.reads.isOpen;
   }
 
-  #joinCluster({ createClient }: MasterNodeOptions, clusterIds: ClusterIds): RedisCluster {
+  #joinCluster({ createClient, guard }: MasterNodeOptions, clusterIds: ClusterIds): RedisCluster {
     const cluster = new RedisCluster({
       id: this.id,
       createClient,
       sendToSeed: (...words) => (this.locks.isOpen ? this.locks : this.reads).send(...words),
       limits: this.limits,
       clusterIds,
-      isGuarded: this.health.guard.isOn,
+      guard,
       onChange: () => this.#notify(),
     });
     this.#cluster = cluster;

@@ -1,5 +1,12 @@
 import { nodeId } from "@/lib/engine/core";
-import { type ClientFactory, type Connection, VotingNode, withNextStep } from "@/lib/engine/redis/node-api";
+import {
+  type ClientFactory,
+  type Connection,
+  type Guard,
+  type MasterStatus,
+  VotingNode,
+  withNextStep,
+} from "@/lib/engine/redis/node-api";
 import { NoTouch } from "../reading/no-touch";
 import type { MemberInfo } from "./topology";
 
@@ -15,14 +22,22 @@ export class Member extends VotingNode {
   /** A read that failed. The shard counts as unread until `retry` succeeds. */
   failure: { readonly reason: string; retry(): Promise<boolean> } | null = null;
 
-  constructor(info: MemberInfo, createSeedClient: ClientFactory) {
+  constructor(info: MemberInfo, createSeedClient: ClientFactory, seedGuard: Guard | undefined) {
     const { host, port, address } = info;
     // The path of a Unix socket would take precedence, and lead to the seed.
     const createClient: ClientFactory = (safe) => createSeedClient({ ...safe, host, port, path: undefined });
-    super({ id: nodeId(address), address, database: 0, createClient });
+    // A member is never guarded, but a read-only console must not try scripts on it: its user may lack the permission.
+    const guard = seedGuard?.isReadOnly ? { guard: seedGuard } : {};
+    super({ id: nodeId(address), address, database: 0, createClient, ...guard });
     this.createClient = createClient;
     this.noTouch = new NoTouch(this.reads, () => this.status().version);
     this.info = info;
+  }
+
+  /** Without scripts it refuses every change, but that does not bar the other shards. */
+  override status(): MasterStatus {
+    const status = super.status();
+    return { ...status, refusesGrants: this.health.missingRights ?? status.refusesGrants };
   }
 
   /** Why commands are not sent to it; null when they are. */

@@ -1,4 +1,4 @@
-import { type ClientFactory, keyArgument, type Send, withinLimit } from "@/lib/engine/redis/node-api";
+import { type ClientFactory, type Guard, keyArgument, type Send, withinLimit } from "@/lib/engine/redis/node-api";
 import type { ShardGap } from "../master";
 import { Member } from "./member";
 import { compareTopologies, countSlots, hashSlot, readTopology, SLOTS, servesSlot, type Topology } from "./topology";
@@ -11,6 +11,7 @@ interface Seed {
   readonly host: string;
   readonly send: Send;
   readonly createClient: ClientFactory;
+  readonly guard: Guard | undefined;
 }
 
 /** The current members of a cluster, and which of its shards can be read. */
@@ -180,7 +181,7 @@ export class Members {
     const connecting: Promise<unknown>[] = [];
     const next = topology.map((info) => {
       const key = `${info.id} ${info.address}`;
-      const member = this.#connected.get(key) ?? new Member(info, this.#seed.createClient);
+      const member = this.#connected.get(key) ?? new Member(info, this.#seed.createClient, this.#seed.guard);
       if (!this.#connected.has(key)) {
         this.#connected.set(key, member);
         member.onChange(() => this.notify());

@@ -2,6 +2,7 @@ import type { AcquireRequest, Fault, LockNode, NodeId } from "@/lib/engine/core"
 import {
   type ClientFactory,
   ClusterVotes,
+  type Guard,
   keyArgument,
   type MasterStatus,
   SAFE_OPTIONS,
@@ -32,7 +33,7 @@ interface ClusterSetup {
   readonly sendToSeed: Send;
   readonly limits: TimeLimits;
   readonly clusterIds: ClusterIds;
-  readonly isGuarded: boolean;
+  readonly guard: Guard | undefined;
   onChange(): void;
 }
 
@@ -50,10 +51,10 @@ export class RedisCluster {
   #shardedRefusal: { readonly answer: WaiterAnswer; readonly until: number } = { answer: NOBODY, until: 0 };
 
   constructor(setup: ClusterSetup) {
-    const { createClient, sendToSeed, limits } = setup;
+    const { createClient, sendToSeed, limits, guard } = setup;
     const { options } = createClient({ ...SAFE_OPTIONS, lazyConnect: true });
     this.#setup = setup;
-    this.members = new Members({ host: options.host ?? "localhost", send: sendToSeed, createClient });
+    this.members = new Members({ host: options.host ?? "localhost", send: sendToSeed, createClient, guard });
     this.members.onUpdate(() => this.#review());
     this.#router = new Router(this.members, { ...options, path: undefined });
     this.send = this.#router.send;
@@ -147,11 +148,11 @@ export class RedisCluster {
   }
 
   #findUnsafeReason(): string | null {
-    const { id, clusterIds, isGuarded } = this.#setup;
+    const { id, clusterIds, guard } = this.#setup;
     const twin = clusterIds.twinOf(id);
     if (twin !== null)
       return `the same Redis Cluster as node ${twin}, and a cluster has one vote: list one address per cluster`;
-    return isGuarded
+    return guard !== undefined && guard.mode !== "off"
       ? "cluster mode is on, which the restart guard does not support: set REDLOCK_GUARD=off to acquire locks"
       : null;
   }

@@ -160,3 +160,56 @@ test("a server with disabled scripts names that cause, and is still read", async
   });
   expect(await node.read(["r"])).toMatchObject({ readings: [{ value: TOKEN }] });
 });
+
+describe("a Redis Cluster whose second shard runs no scripts", () => {
+  /** Hash tags of the first and the second shard. */
+  const KEYS = ["{b}", "{a}"] as const;
+
+  async function startCluster(): Promise<readonly [TestServer, TestServer]> {
+    const first = await world.server("--cluster-enabled", "yes");
+    const renamed = ["EVAL", "EVALSHA"].flatMap((name) => ["--rename-command", name, ""]);
+    const second = await world.server("--cluster-enabled", "yes", ...renamed);
+    await first.client.call("CLUSTER", "ADDSLOTSRANGE", 0, 8191);
+    await second.client.call("CLUSTER", "ADDSLOTSRANGE", 8192, 16_383);
+    await first.client.call("CLUSTER", "MEET", "127.0.0.1", second.port);
+    for (const { client } of [first, second])
+      await until(async () => String(await client.call("CLUSTER", "INFO")).includes("state:ok"), "the cluster");
+    await second.client.set(KEYS[1], TOKEN);
+    return [first, second];
+  }
+
+  const untilRead = (node: MasterNode) =>
+    until(() => node.status().shards?.filter(({ problem }) => problem === null).length === 2, "both shards");
+
+  test("names the shard and the cause, is still read, and locks on the other shard", async () => {
+    const [first, second] = await startCluster();
+    const node = world.master(first.url);
+    await untilRead(node);
+    await expect
+      .poll(() => node.status())
+      .toMatchObject({
+        condition: "degraded",
+        faults: [expect.stringContaining(`Shard 127.0.0.1:${second.port}: scripts are unavailable`)],
+      });
+    expect(await node.read([KEYS[1]])).toMatchObject({ readings: [{ value: TOKEN }] });
+    expect(await node.acquire(request({ resources: [KEYS[0]] }))).toEqual({ kind: "granted" });
+  });
+
+  test("has no fault in a read-only console, which reads it without scripts", async () => {
+    const [first] = await startCluster();
+    const node = world.guarded(first.url, { mode: "off", isReadOnly: true });
+    await untilRead(node);
+    expect(await node.read([KEYS[1]])).toMatchObject({ readings: [{ value: TOKEN }] });
+    expect(await node.probe()).toMatchObject({ condition: "admitted", faults: [] });
+  });
+});
+
+test("a read-only console reads a server without scripts, and reports no fault", async () => {
+  const server = await serverWithout("EVAL EVALSHA");
+  const proxy = await world.proxy(server);
+  proxy.replace(/-ERR unknown command .eval[^\r]*/gi, "-ERR This instance has Lua scripting support disabled");
+  await server.client.set("r", TOKEN);
+  const node = world.guarded(proxy.url, { mode: "off", isReadOnly: true });
+  await expect.poll(() => node.read(["r"])).toMatchObject({ readings: [{ value: TOKEN }] });
+  expect(await node.probe()).toMatchObject({ condition: "admitted", faults: [] });
+});

@@ -173,6 +173,11 @@ export class Health {
     return send(this.#proxy.isActive ? "PING" : "TIME");
   }
 
+  /** See `Rights.missing`. */
+  get missingRights(): string | null {
+    return this.#rights.missing;
+  }
+
   get isBehindProxy(): boolean {
     return this.#proxy.isActive;
   }
