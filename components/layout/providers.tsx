@@ -28,7 +28,8 @@ export function Providers({ nonce, clusters, cliProgram, children }: Props) {
         </ClustersProvider>
       </NuqsAdapter>
       <Toaster
-        style={{ fontFamily: "inherit" }}
+        // A modal dialog turns off pointer events for the rest of the page, but toasts are shown above it.
+        style={{ fontFamily: "inherit", pointerEvents: "auto" }}
         position="bottom-right"
         toastOptions={{ className: "border-line! bg-raised! text-ink!" }}
       />

@@ -80,6 +80,11 @@ function focusMarkedField(event: Event): void {
   field.focus({ preventScroll: true });
 }
 
+/** A toast may offer to undo what was just done in the dialog. */
+function stayOpenForToast(event: Event): void {
+  if (event.target instanceof Element && event.target.closest("[data-sonner-toaster]")) event.preventDefault();
+}
+
 function DialogCard({ onClose, onClosed, className, children }: CardProps) {
   // Radix returns the focus only to its own trigger, which is not used here.
   const opener = useRef<Element | null>(null);
@@ -98,6 +103,7 @@ function DialogCard({ onClose, onClosed, className, children }: CardProps) {
         <RadixDialog.Content
           onOpenAutoFocus={focusMarkedField}
           onCloseAutoFocus={onCloseAutoFocus}
+          onInteractOutside={stayOpenForToast}
           className={`fixed left-1/2 z-50 -translate-x-1/2 rounded-xl border border-line bg-raised shadow-float ${className}`}
         >
           {children}

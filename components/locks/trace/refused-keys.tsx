@@ -1,7 +1,8 @@
 import type { ReactNode } from "react";
 import { countOf, type RefusedKeys, readableKey, suggestPattern } from "@/lib/contract";
-import { change } from "@/lib/web";
+import { change, useRules } from "@/lib/web";
 import { MarkButtons } from "../../rules/rule-buttons";
+import { RULE_LABELS } from "../../rules/rule-form";
 import { Badge } from "../../ui/badge";
 import { Button } from "../../ui/button";
 import { Link } from "../../ui/link";
@@ -43,6 +44,9 @@ export function RefusedKeysButton({ size }: { readonly size?: "small" }): ReactN
 function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][number] }): ReactNode {
   const { id, resource, field, attempts, clients, isConfirmed, hasSameHolder } = refused;
   const pattern = suggestPattern(resource);
+  // The result is a snapshot: it does not know of a rule that was saved from it.
+  const rule = useRules().data?.rules.find((each) => each.pattern === pattern);
+  const doubt = rule === undefined ? "may not be a lock" : `marked as ${RULE_LABELS[rule.kind].toLowerCase()}`;
   const named = clients.slice(0, CLIENTS_SHOWN).map(({ address, name }) => (name ? `${address} (${name})` : address));
   return (
     <li className="wrap-anywhere grid gap-1 py-2">
@@ -60,7 +64,7 @@ function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][numb
           </Link>
         )}
         <Badge tone={isConfirmed ? "risk" : "plain"}>
-          {isConfirmed ? "confirmed lock" : field === null ? "may not be a lock" : "hash"}
+          {isConfirmed ? "confirmed lock" : field === null ? doubt : "hash"}
         </Badge>
       </p>
       <p className="text-mute">
@@ -73,7 +77,8 @@ function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][numb
           The lock is the field <code>{readableKey(field)}</code> of this hash. Release it with its library's own tools.
         </p>
       ) : (
-        !isConfirmed && (
+        !isConfirmed &&
+        rule === undefined && (
           <p className="flex flex-wrap items-center gap-2">
             <span>
               Mark <ResourceName name={pattern} /> as:

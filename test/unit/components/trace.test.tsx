@@ -31,6 +31,22 @@ it("offers a rule only for a refused key that is neither confirmed nor the field
   expect(items[2]?.textContent).toContain("field lock.mail");
 });
 
+it("stops doubting a refused key once its pattern is marked as locks", async () => {
+  const key = { id: "job:1", resource: "job:1", field: null, isConfirmed: false, hasSameHolder: false, attempts: 9 };
+  const rules = [{ id: "1", pattern: "job:*", kind: "locks" }];
+  stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "GET /rules": () => [{ rules }],
+    "POST /trace": () => [{ ...RUN, refused: [{ ...key, clients: [{ ...CLIENT, attempts: 9 }] }] }],
+  });
+  show(<RefusedKeysButton />);
+  await userEvent.click(screen.getByRole("button", { name: "Trace refused keys…" }));
+  await userEvent.click(await screen.findByRole("button", { name: "Start trace" }));
+  const list = await screen.findByRole("list", { name: "Refused keys" });
+  await expect.poll(() => list.textContent).toContain("marked as locks");
+  expect(list.textContent).not.toContain("may not be a lock");
+});
+
 it("a lock's page keeps its last trace, and proposes a duration that spans a renewal", async () => {
   const clients = [{ ...CLIENT, role: "holder" as const, commands: 1 }];
   const trace = { at: 1000, durationMs: 5000, waiters: 2, waitedMs: 4000, clients };
