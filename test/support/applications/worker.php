@@ -1,5 +1,5 @@
 <?php
-// As worker.py, with Laravel's lock. That cannot be renewed, so the name `export` uses Symfony's.
+// As worker.py, with Laravel's lock. That cannot be renewed, so a name with `export` uses Symfony's.
 
 require 'Illuminate/autoload.php';
 require 'Symfony/Component/Lock/autoload.php';
@@ -11,7 +11,7 @@ $redis = (new Illuminate\Redis\RedisManager($app, 'phpredis', ['default' => ['ho
 $symfony = new Symfony\Component\Lock\LockFactory(new Symfony\Component\Lock\Store\RedisStore($redis->client()));
 
 while (true) {
-    $isSymfony = str_ends_with($name, 'export');
+    $isSymfony = str_contains($name, 'export');
     $lock = $isSymfony ? $symfony->createLock($name, $ttl, false) : new Illuminate\Cache\RedisLock($redis, $name, $ttl);
     $isSymfony ? $lock->acquire(true) : $lock->block(600);
     echo "acquired\n";
