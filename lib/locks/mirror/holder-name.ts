@@ -1,4 +1,4 @@
-import { type Bytes, hasDataWord, hasLockWord } from "@/lib/masters/layouts";
+import { type Bytes, hasDataWord, hasLockWord, isScrambled } from "@/lib/masters/layouts";
 
 const LENGTH_MAX = 120;
 const MASK = "…";
@@ -9,8 +9,6 @@ const CONSTANT = /^"?(?:[a-z]*|(?:in|is|my|redis)[-_ ](?:progress|use|locked|loc
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 /** Base64 and nanoid have separators within the random part. */
 const CHUNK = /[\w+/=-]{16,}/g;
-/** A run of letters in both cases that is not made of words is random. */
-const CAMEL_CASE = /^(?:[A-Z]{2,4}(?=[A-Z][a-z]{4}))?[A-Z]?[a-z]{2,}(?:\d*[A-Z][a-z]{2,})*(?:ID|[A-Z])?\d*$/;
 const LONG_RUN = /[a-z\d]{8,}/gi;
 /** Such as `importWorker`, `worker01` or `DESKTOP`. */
 const WORD = /^(?:(?:[A-Z]?[a-z]{2,15})(?:[A-Z][a-z]{2,15})*|[A-Z]{3,15})\d{0,4}$/;
@@ -28,10 +26,6 @@ export function readHolderName(resource: string, value: Bytes): string | null {
     .replace(LONG_RUN, (run) => (WORD.test(run) && !HEX.test(run) ? run : MASK))
     .trim();
   return READABLE.test(masked) ? masked : null;
-}
-
-function isScrambled(run: string): boolean {
-  return /[a-z]/.test(run) && /[A-Z]/.test(run) && !CAMEL_CASE.test(run);
 }
 
 /** Keeps leading words in lower case, as in `worker-V1StGXR8_Z5jdHi6B-myT`. */

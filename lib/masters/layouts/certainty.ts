@@ -52,6 +52,13 @@ const TIME = /^"?(?:\d{10,19}(?:\.\d+)?|\d{4}-\d\d-\d\d[T ][\d:.+Z-]+)"?$/;
 /** Letters and digits alternate in a ULID or a base-36 number, but not in a name. */
 const MIXED_RUN = /(?:\d[a-z]+\d*){3}/i;
 const MIXED_LENGTH_MIN = 10;
+/** A run of letters in both cases that is not made of words is random. */
+const CAMEL_CASE = /^(?:[A-Z]{2,4}(?=[A-Z][a-z]{4}))?[A-Z]?[a-z]{2,}(?:\d*[A-Z][a-z]{2,})*(?:ID|[A-Z])?\d*$/;
+const ALPHANUMERIC = /^[a-z\d]{16,64}$/i;
+
+export function isScrambled(run: string): boolean {
+  return /[a-z]/.test(run) && /[A-Z]/.test(run) && !CAMEL_CASE.test(run);
+}
 
 /** @param layoutId the layout that recognised the key, if any */
 export function classifyValue(value: Bytes | null, layoutId: string | undefined): ValueKind {
@@ -60,6 +67,7 @@ export function classifyValue(value: Bytes | null, layoutId: string | undefined)
   if (layoutId !== undefined && TOKEN_LAYOUTS.has(layoutId)) return "token";
   if (DOCUMENT.test(value)) return "other";
   if (isUniqueToken(value, layoutId) || (value.length >= MIXED_LENGTH_MIN && MIXED_RUN.test(value))) return "token";
+  if (ALPHANUMERIC.test(value) && isScrambled(value)) return "token";
   return FLAG_OR_COUNT.test(value) ? "other" : "identifier";
 }
 
