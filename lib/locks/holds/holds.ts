@@ -201,7 +201,11 @@ export class Holds {
     if (encodeCondition(open) === encodeCondition(condition)) return;
     this.#closeCondition(followed, now);
     followed.isNotable ||= assessed.isNotable;
-    if (condition !== null) hold.conditions = append(hold.conditions, { ...condition, from: now, until: null });
+    if (condition !== null) {
+      const { evidence, verdict, status, severity } = condition;
+      // Written out: V8 gives each result of a spread with added fields its own hidden class, which is larger than the object.
+      hold.conditions = append(hold.conditions, { evidence, verdict, status, severity, from: now, until: null });
+    }
     if (followed.isNotable) this.#offer(followed, now);
   }
 
