@@ -97,7 +97,9 @@ function Overview({ cluster, list, page }: Props): ReactNode {
       >
         <div className={clsx(outsidePanel, hasPanel && "md:row-span-2")}>
           {list.total === 0 ? (
-            <NoIssues cluster={cluster} confirmed={confirmed} possible={possible} offersTrace={!hasSuspects} />
+            list.followed.every(({ stillBlocked }) => stillBlocked === undefined) && (
+              <NoIssues cluster={cluster} confirmed={confirmed} possible={possible} offersTrace={!hasSuspects} />
+            )
           ) : (
             <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
           )}

@@ -185,7 +185,8 @@ export class Inventory {
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
     const notes = mayHaveClient ? [statusReason ?? [], this.clients.listNotes()].flat() : [];
     const holds = mergeHolds(earlier, this.#store.listHolds(resource, context));
-    const detail = await detailOf(assessed, holds, context, this.#options);
+    const facts = { ...assessed.facts, hasSleepers: this.#causes.hasSleepers(resource, context) };
+    const detail = await detailOf({ ...assessed, facts }, holds, context, this.#options);
     return {
       ...nameHolder(detail, states, shownTo),
       hints: [...detail.hints, ...describeForcedLeftovers(lock, (token) => this.#store.forced.has(resource, token))],

@@ -17,6 +17,9 @@ const WRITES_PER_SECOND = 200;
 const PEOPLE = 5;
 /** Caches and bounded lists fill during the first part of the load. The second part is checked for leaks. */
 const WARM_UP_MS = 0.4 * FOR_MS;
+/** Actions whose events the console keeps for pages that reconnect. */
+const KEPT_EVENTS = 500;
+const FILL_MS_MAX = 60_000;
 /** The heap under load is measured this long before the load ends. */
 const MEASURE_MS = 5000;
 /** Bounded lists still fill in the second part: about 1 MB was measured, and 5.6 MB with 400 bytes leaked by each change of a lock. */
@@ -50,6 +53,7 @@ test(
       await Promise.all(shown.map((page, index) => page.goto(console.url + BROWSER_PATHS[index])));
       const answered: Ledger = new Map();
       const load = { console, clients, pages, answered };
+      await fillBoundedLists(load);
       const warmUp = await applyLoad(load, WARM_UP_MS);
       const last = await applyLoad(load, FOR_MS - WARM_UP_MS);
       await clients.hold(LISTED_MIN);
@@ -75,6 +79,19 @@ interface Load {
   readonly clients: ReturnType<typeof startClients>;
   readonly pages: readonly StreamPage[];
   readonly answered: Ledger;
+}
+
+/** By work done, and before the cores are occupied: in a fixed time, a starved console would fill them only during the measurement. */
+async function fillBoundedLists({ console, clients, answered }: Load): Promise<void> {
+  const filled = new AbortController();
+  const people = Array.from({ length: PEOPLE }, (_, index) =>
+    useLocks(console, answered, `lock:person:${index}`, filled.signal),
+  );
+  const endsAt = performance.now() + FILL_MS_MAX;
+  while ([...answered.values()].flat().length < KEPT_EVENTS && performance.now() < endsAt)
+    await clients.write(WRITES_PER_SECOND, 5000);
+  filled.abort();
+  await Promise.all(people);
 }
 
 /**

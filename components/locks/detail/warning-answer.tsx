@@ -2,7 +2,7 @@ import type { ReactNode } from "react";
 import { escapeGlob, type LockDetail } from "@/lib/contract";
 import { useCauses } from "@/lib/web";
 import { getSeriesPattern } from "../../overview/cause-words";
-import { HoldTimeButton, IntentButton } from "../../rules/rule-buttons";
+import { HoldTimeButton, IntentButton, MarkButtons } from "../../rules/rule-buttons";
 import { mayExpireOnPurpose, toRulePattern } from "../../rules/rule-form";
 
 type Props = { readonly lock: LockDetail };
@@ -15,6 +15,14 @@ export function WarningAnswer({ lock }: Props): ReactNode {
   if (kinds.includes("expiring")) return mayExpireOnPurpose(lock) && <ExpiryAnswer lock={lock} />;
   // A leader's standbys make it `stuck` after a while.
   if (lock.severity === null || kinds.length === 0 || !kinds.every((kind) => MAY_BE_NORMAL.includes(kind))) return null;
+  // Every rule below would make it a lock for good, and a retried idempotency key looks the same.
+  if (lock.confirmedBy === "trace" && lock.renewals === 0)
+    return (
+      <div className="flex flex-wrap items-center gap-2">
+        <span className="text-[13px] text-mute">Only a trace suggests a lock. Mark this name as:</span>
+        <MarkButtons pattern={escapeGlob(lock.resource)} />
+      </div>
+    );
   return (
     <div className="flex flex-wrap items-center gap-2">
       <span className="text-[13px] text-mute">If this is intended, save a rule:</span>

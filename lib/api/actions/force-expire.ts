@@ -116,7 +116,7 @@ export async function expireSeenLock(
 }
 
 function warnOfSleepers(places: readonly string[]): Warning {
-  const text = `Waiters may not have been woken on ${places.join(", ")}. They retry at their own timeout, which can take as long as the old TTL. Restart them to have them retry now. To wake them next time, check the permissions of the console's Redis user.`;
+  const text = `Waiters may not have been woken on ${places.join(", ")}. They retry at their own timeout, which can take as long as the old TTL. Restart them to have them retry now. To wake them next time, grant the console's Redis user the library's channels and keys, such as &redisson_* for Redisson.`;
   return { kind: "waiters_not_woken", text };
 }
 

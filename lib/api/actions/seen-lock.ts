@@ -180,7 +180,7 @@ export async function readSeenLock(
   const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
   const expiresAt = isUnique ? undefined : await verifyExpiry(context, chosen, holding);
   const doubt = isNumber ? MAY_BE_COUNTER : findDoubt(detail, isDocument(key.value, identity?.recognition ?? null));
-  const caution = doubt ?? (detail.confirmedBy === "trace" ? MAY_DEDUPLICATE : null);
+  const caution = doubt ?? (detail.confirmedBy === "trace" && detail.renewals === 0 ? MAY_DEDUPLICATE : null);
   const warnings: Warning[] = caution === null ? [] : [{ kind: "may_not_be_lock", text: caution }];
   if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
   // In a split, the chosen token may not be that of the listed holder.

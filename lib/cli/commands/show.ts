@@ -117,7 +117,8 @@ function printAssessment(lock: LockDetail, scope: Scope | null, output: Output):
       `Last trace, ${time(lock.readAt - lock.trace.at)} ago: ${countOf(lock.trace.waiters, "connection")} refused.`,
     );
   for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
-  const advice = (lock.severity === null && scope?.advice) || formatAdvice(lock.advice, labelAdvice(lock.advice, lock));
+  const advice =
+    (lock.advice.action === "none" && scope?.advice) || formatAdvice(lock.advice, labelAdvice(lock.advice, lock));
   output.print(`Advice: ${plain(advice)}`);
 }
 

@@ -38,6 +38,10 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
     );
   if (facts.fairQueue !== undefined)
     return wait(`No key, but the lock is not available. ${explainFairQueue(facts.fairQueue)}`);
+  if (facts.hasSleepers && facts.verdict.kind === "free")
+    return investigate(
+      "No key, but a force-expire failed to wake the waiters, and no client was seen to acquire since. Restart any that still wait.",
+    );
   if (series !== undefined && worst === undefined && !facts.isRevoked) return adviseOn(series);
   if (facts.verdict.kind === "free")
     return none(

@@ -42,6 +42,8 @@ export interface LockFacts {
   readonly deadlock: Deadlock | null;
   /** The queue that blocks a name without a key. Only read for the detail of one lock. */
   readonly fairQueue?: FairQueue | undefined;
+  /** A force-expire failed to wake its waiters, and none has acquired since. Also only for the detail. */
+  readonly hasSleepers?: boolean;
   /** The latest trace of this hold. */
   readonly trace: Traced | null;
   /** See `AccessWatch`. */

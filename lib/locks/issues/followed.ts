@@ -44,6 +44,17 @@ export class FollowedActions {
       .slice(0, ACTIONS_MAX);
   }
 
+  /** Whether the waiters that a force-expire failed to wake may still be asleep. Parameters as in `list`. */
+  hasSleepers(resource: string, now: number, holdsOf: (resource: string) => readonly HoldRecord[]): boolean {
+    if (!this.#actions.some(({ locks }) => locks.some((lock) => lock.stillBlocked && lock.resource === resource)))
+      return false;
+    this.list(now, holdsOf);
+    return this.#actions.some((taken) => {
+      const locks = taken.locks.filter((lock) => lock.resource === resource);
+      return findStillBlocked({ ...taken, locks }, now)?.includes("waiters_not_woken");
+    });
+  }
+
   /** Newest first. @param now epoch milliseconds, as in the holds */
   list(now: number, holdsOf: (resource: string) => readonly HoldRecord[]): Followed[] {
     this.#actions = this.#actions.filter(

@@ -36,6 +36,11 @@ export class Causes {
     this.#followed.note(entry);
   }
 
+  /** See `FollowedActions.hasSleepers`. */
+  hasSleepers(resource: string, context: ViewContext): boolean {
+    return this.#followed.hasSleepers(resource, context.readAt, (name) => this.#store.listHolds(name, context));
+  }
+
   at(cluster: Cluster, context: ViewContext) {
     const { readAt, now } = context;
     const store = this.#store;

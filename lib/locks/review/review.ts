@@ -15,7 +15,7 @@ const RECENT_MS = 15 * 60_000;
 const RECENT_PATTERNS_MAX = 1000;
 const RECENT_NAMES_MAX = 20;
 /** Data that viewers may see the names of. */
-const OTHER_DATA = /idempot|dedup|rate.?limit|throttl|presence|heartbeat|online/i;
+const OTHER_DATA = /idem|dedup|rate.?limit|throttl|presence|heartbeat|online/i;
 
 type Shape = Pick<Candidate, "resource" | "isToken" | "library" | "isData">;
 

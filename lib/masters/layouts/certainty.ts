@@ -115,6 +115,7 @@ export function findResemblance(
   resource: string,
   keys: readonly (KeyShape | null)[],
 ): "token" | "lock_word" | undefined {
+  if (isHelperKey(resource)) return undefined;
   if (hasLockWord(resource)) return "lock_word";
   return keys.some((key) => key?.valueKind === "token") ? "token" : undefined;
 }

@@ -206,6 +206,10 @@ describe("the command line", () => {
     expect((await run(["why", "settle", ...nodes])).out).toMatch(
       /: no\. The fair lock queue.*^Advice: Wait.*redisson_lock_queue:\{settle\}.* in 1\dm/ms,
     );
+    await client.del("redisson_lock_queue:{settle}");
+    const later = (await run(["why", "settle", ...nodes])).out;
+    expect(later).toMatch(/^Advice: Investigate.*failed to wake the waiters/m);
+    expect(later).not.toContain("possible lock");
   });
 
   test("why says whether a client could acquire the lock; a revoked one cannot be extended", async () => {
