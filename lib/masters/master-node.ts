@@ -109,7 +109,7 @@ export class MasterNode extends VotingNode implements Master {
       onChange: () => this.#notify(),
     });
     this.#cluster = cluster;
-    this.direct.cluster = cluster.votes;
+    this.verbs.cluster = cluster.votes;
     this.sendToCluster = cluster.send;
     for (const reopen of this.#feeds) reopen();
     return cluster;

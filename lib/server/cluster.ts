@@ -60,7 +60,7 @@ export function openCluster(
   const [incidents, recorder] = [incidentsOf(masters), new HoldRecorder(store)];
   const tally = new Tally(incidents);
   const identity = new EngineIdentity(clientName);
-  const engine = console.tracing.engineOf(identity.announceOn(masters), {
+  const engine = console.tracing.engineOf(masters, {
     ...engineOptions(config, maxTtlMs, tally),
     identity,
   });

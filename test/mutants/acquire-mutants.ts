@@ -119,7 +119,7 @@ export const ACQUIRE_MUTANTS: readonly Mutant[] = [
   {
     name: "requests are never cancelled",
     seenIn: "the prototype of this engine",
-    edits: [["engine/core/acquire.ts", "return this.isSettled || this.cancellation.isCancelled;", "return false;"]],
+    edits: [["engine/core/acquire.ts", "return this.isSettled || this.cancellation.isCancelled || ", "return "]],
     caughtBy: "a request is cancelled once its time limit is over",
   },
 ];

@@ -9,7 +9,7 @@ export const FAIR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "a waiter that gives up stays in the queues",
-    edits: [["engine/core/acquire.ts", "else fairWaiter?.leave();", "else fairWaiter?.stopListening();"]],
+    edits: [["engine/core/retry.ts", "else fairWaiter?.leave();", "else fairWaiter?.stopListening();"]],
     caughtBy: "that gives up leaves every queue",
   },
   {

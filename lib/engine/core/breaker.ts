@@ -4,22 +4,21 @@ import type {
   AcquireRequest,
   AcquireVote,
   Clock,
-  DirectVerbs,
-  ExtendRequest,
-  ExtendVote,
   Fault,
   HandOver,
   HealRequest,
-  HealVote,
   LockNode,
   ReleaseRequest,
   ReleaseVote,
   VoteSink,
 } from "./ports";
 import type { MonotonicMs, NodeId, Token } from "./units";
+import { type RequestOf, type Sender, toFault, toSender, type VerbName, type VoteOf } from "./verbs";
 
 /** An unresponsive node is sent one trial request per this many time limits, in case the replies it still owes were lost. */
 const TRIAL_PERIOD_LIMITS = 100;
+
+const CLOSED: Fault = { kind: "unreachable", reason: "closed" };
 
 const UNMEASURED = { voteMs: NODE_TIMEOUT_MS };
 
@@ -37,7 +36,8 @@ export class BreakerNode implements VoteSink<unknown> {
   readonly id: NodeId;
   readonly handOver: HandOver | undefined;
   readonly #node: LockNode;
-  readonly #direct: DirectVerbs;
+  readonly #sender: Sender;
+  readonly #owner: { readonly isClosed: boolean };
   readonly #clock: Clock;
   readonly #limits: { readonly voteMs: number };
   /** When the oldest request without a reply was sent; null while the node is responsive. */
@@ -46,21 +46,15 @@ export class BreakerNode implements VoteSink<unknown> {
   /** Tokens whose acquire was not sent, and when their keys would have expired. */
   readonly #unsentTokens = new Map<Token, number>();
 
-  readonly #settled = <Vote>(vote: Vote): Vote => {
-    this.#unresponsiveSince = null;
-    return vote;
-  };
-  /** `LockNode` forbids to throw and to reject. An implementation that does so costs one vote, not the process. */
-  readonly #failed = (cause: unknown): Fault => {
-    this.#unresponsiveSince = null;
-    return { kind: "error", reason: reasonOf(cause) };
-  };
-
-  /** @param fixedMs time limit of a request, milliseconds; left out, the node's own `limits` */
-  constructor(node: LockNode, clock: Clock, fixedMs?: number) {
+  /**
+   * @param owner sends nothing once it is closed, although other engines may go on using the node
+   * @param fixedMs time limit of a request, milliseconds; left out, the node's own `limits`
+   */
+  constructor(node: LockNode, clock: Clock, owner: { readonly isClosed: boolean }, fixedMs?: number) {
     this.id = node.id;
     this.handOver = node.handOver;
-    this.#direct = node.direct ?? directVerbsOf(node, clock);
+    this.#sender = toSender(node, clock);
+    this.#owner = owner;
     this.#node = node;
     this.#clock = clock;
     this.#limits = fixedMs === undefined ? (node.limits ?? UNMEASURED) : { voteMs: fixedMs };
@@ -94,6 +88,16 @@ export class BreakerNode implements VoteSink<unknown> {
   }
 
   /** @returns the fault when the request was not sent; otherwise null, and `sink` gets the vote and must call `markResponsive` */
+  send<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): Fault | null {
+    return this.#openCircuit() ?? this.#pass(verb, request, sink, nodeIndex);
+  }
+
+  /** As `send`. */
   acquire(request: AcquireRequest, sink: VoteSink<AcquireVote>, nodeIndex: number): Fault | null {
     const fault = this.#openCircuit();
     if (fault !== null) {
@@ -102,54 +106,40 @@ export class BreakerNode implements VoteSink<unknown> {
     }
     // An acquire that waited for the node needs its release after all.
     if (this.#unsentTokens.size > 0) this.#unsentTokens.delete(request.token);
-    try {
-      this.#direct.acquire(request, sink, nodeIndex);
-      return null;
-    } catch (cause) {
-      return this.#failed(cause);
-    }
+    return this.#pass("acquire", request, sink, nodeIndex);
   }
 
-  /** As `acquire`. */
-  extend(request: ExtendRequest, sink: VoteSink<ExtendVote>, nodeIndex: number): Fault | null {
-    const fault = this.#openCircuit();
-    if (fault !== null) return fault;
-    try {
-      this.#direct.extend(request, sink, nodeIndex);
-      return null;
-    } catch (cause) {
-      return this.#failed(cause);
-    }
-  }
-
-  /** As `acquire`. Without a sink the vote is ignored. */
+  /** As `send`. Without a sink the vote is ignored. */
   release(request: ReleaseRequest, sink: VoteSink<ReleaseVote> = this, nodeIndex = 0): Fault | null {
     // After its first round a fair waiter may have left an earlier token there, or be in the queue.
-    const wasUnsent = this.#unsentTokens.delete(request.token) && (request.queue?.round ?? 1) === 1;
+    const wasUnsent =
+      this.#unsentTokens.size > 0 && this.#unsentTokens.delete(request.token) && (request.queue?.round ?? 1) === 1;
     if (this.#unresponsiveSince !== null && wasUnsent) return this.#unreachable(this.#unresponsiveSince);
+    return this.#pass("release", request, sink, nodeIndex);
+  }
+
+  /** Resolves with the reply, or at once if nothing was sent. */
+  async heal(request: HealRequest): Promise<void> {
+    if (this.#openCircuit() !== null) return;
+    this.#unsentTokens.delete(request.token);
+    await new Promise((resolve) => this.#pass("heal", request, { vote: resolve }, 0) && resolve(null));
+    this.markResponsive();
+  }
+
+  #pass<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): Fault | null {
+    if (this.#owner.isClosed) return CLOSED;
     try {
-      this.#direct.release(request, sink, nodeIndex);
+      this.#sender.send(verb, request, sink, nodeIndex);
       return null;
     } catch (cause) {
-      return this.#failed(cause);
-    }
-  }
-
-  heal(request: HealRequest): Promise<HealVote> {
-    return this.ask((node) => {
-      this.#unsentTokens.delete(request.token);
-      return node.heal(request);
-    });
-  }
-
-  /** Sends a request by a promise method of the node. Never rejects. */
-  ask<Vote>(request: (node: LockNode) => Promise<Vote>): Promise<Vote | Fault> {
-    const fault = this.#openCircuit();
-    if (fault !== null) return Promise.resolve(fault);
-    try {
-      return request(this.#node).then(this.#settled<Vote>, this.#failed);
-    } catch (cause) {
-      return Promise.resolve(this.#failed(cause));
+      // `LockNode` forbids to throw. An implementation that does so costs one vote, not the process.
+      this.markResponsive();
+      return toFault(cause);
     }
   }
 
@@ -176,22 +166,4 @@ export class BreakerNode implements VoteSink<unknown> {
     }
     this.#unsentTokens.set(token, now + ttlMs);
   }
-}
-
-/** For a node that has only the promise methods. */
-function directVerbsOf(node: LockNode, clock: Clock): DirectVerbs {
-  const failed = (cause: unknown): Fault => ({ kind: "error", reason: reasonOf(cause) });
-  const pass = <Vote>(vote: Promise<Vote>, sink: VoteSink<Vote | Fault>, nodeIndex: number): void => {
-    const sentAt = clock.now();
-    void vote.catch(failed).then((answer) => sink.vote(nodeIndex, answer, clock.now() - sentAt));
-  };
-  return {
-    acquire: (request, sink, nodeIndex) => pass(node.acquire(request), sink, nodeIndex),
-    extend: (request, sink, nodeIndex) => pass(node.extend(request), sink, nodeIndex),
-    release: (request, sink, nodeIndex) => pass(node.release(request), sink, nodeIndex),
-  };
-}
-
-function reasonOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
 }

@@ -129,7 +129,7 @@ export class RedlockClient extends RedlockEngine {
 
   async #close(closesClients: boolean): Promise<void> {
     this.events.clear("error");
-    await this.#group.close(closesClients);
     this.stopWaiting();
+    await this.#group.close(closesClients);
   }
 }

@@ -83,6 +83,11 @@ export interface Engine {
   readonly fences: FenceClock | null;
 }
 
+/** Before a request that can create or prolong keys. */
+export function announce({ identity, lockNodes, lines }: Engine, token: Token, ttlMs: number): void {
+  if (!lines.isClosed) identity?.announce?.(lockNodes, token, ttlMs);
+}
+
 /** Shared by all requests of one token. After `cancel` none of them may send a further command, or it would arrive behind the release. */
 export class Cancellation {
   /** Requests that use it at the moment, and the lock. */

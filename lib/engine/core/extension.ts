@@ -1,6 +1,6 @@
 import { marginMs } from "./arithmetic";
 import type { BreakerNode } from "./breaker";
-import type { Engine } from "./engine";
+import { announce, type Engine } from "./engine";
 import { extendError, LockLostError } from "./errors";
 import type { Holding } from "./lock";
 import { answerMsMax, type Settings } from "./options";
@@ -184,6 +184,7 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
     this.resources = key.resources;
     this.token = key.token;
     this.ttlMs = ttlMs;
+    announce(engine, key.token, ttlMs);
   }
 
   isCancelled(): boolean {
@@ -191,7 +192,7 @@ class ExtendPoll extends Poll<ExtendVote, Decision> implements ExtendRequest {
   }
 
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {
-    return node.extend(this, this, nodeIndex);
+    return node.send("extend", this, this, nodeIndex);
   }
 
   protected override needsMoreVotes(votes: readonly VoteSoFar<ExtendVote>[]): boolean {

@@ -5,18 +5,9 @@ import type { FenceClock } from "./fence-clock";
 import { answerMsMax } from "./options";
 import type { Pending } from "./outcomes";
 import { Poll, TimeLimit } from "./poll";
-import type {
-  AcquireVote,
-  Ballot,
-  Clock,
-  Fault,
-  FenceProposal,
-  FenceReading,
-  LockNode,
-  RaiseFenceVote,
-  RestoreFenceVote,
-} from "./ports";
+import type { AcquireVote, Ballot, Clock, Fault, FenceProposal, RaiseFenceVote } from "./ports";
 import type { Token } from "./units";
+import type { RequestOf, VerbName, VoteOf } from "./verbs";
 
 /** Counters that were read more than this many time limits ago are not used; far less than the quarantine of a node that loses its data again. */
 const READING_LIMITS = 2;
@@ -53,12 +44,11 @@ export async function agreeOnFence(engine: Engine, lock: GrantedLock): Promise<A
   const fence = Math.max(...ballots.flatMap(({ vote }) => (vote.kind === "granted" ? [vote.fence ?? 0] : [])));
   const behind = engine.nodes.filter((_, index) => isBehind(ballots[index]?.vote, fence));
   if (behind.length > 0) {
-    const answers = await askAll<RaiseFenceVote>({
+    const answers = await askAll("raiseFence", {
       clock: engine.clock,
       nodes: behind,
       maxMs: answerMsMax(ttlMs),
-      ask: (node, isSettled) =>
-        node.raiseFence({ resources, token, fence, isCancelled: () => cancellation.isCancelled || isSettled() }),
+      request: (isSettled) => ({ resources, token, fence, isCancelled: () => cancellation.isCancelled || isSettled() }),
     });
     if (answers.some((answer) => answer.vote.kind !== "raised")) {
       return { kind: "failed", ballots: ballots.map((ballot) => withFault(ballot, answers)) };
@@ -126,7 +116,7 @@ function recoverFences(engine: Engine, fences: FenceClock): Promise<boolean> {
 async function recover(engine: Engine, fences: FenceClock): Promise<boolean> {
   const { clock, nodes, quorum, timeLimit } = engine;
   const startedAt = clock.now();
-  const readings = await askAll<FenceReading>({ clock, nodes, ask: (node) => node.readFence() });
+  const readings = await askAll("readFence", { clock, nodes, request: () => ({}) });
   const known: number[] = [];
   const lost: BreakerNode[] = [];
   for (const [index, node] of nodes.entries()) {
@@ -141,10 +131,10 @@ async function recover(engine: Engine, fences: FenceClock): Promise<boolean> {
   if (lost.length === 0 || !(isCertain || areTooManyLost)) return false;
   const fence = Math.max(fences.lastSeen, ...known);
   const isGuess = areTooManyLost && known.length > 0;
-  const answers = await askAll<RestoreFenceVote>({
+  const answers = await askAll("restoreFence", {
     clock,
     nodes: lost,
-    ask: (node, isSettled) => node.restoreFence({ fence, isGuess, isCancelled: isSettled }),
+    request: (isSettled) => ({ fence, isGuess, isCancelled: isSettled }),
   });
   return answers.some(({ vote }) => vote.kind === "restored");
 }
@@ -167,37 +157,32 @@ function faultOf(vote: Exclude<RaiseFenceVote, { readonly kind: "raised" }>): Fa
   return isFault ? vote : { kind: "error", reason: "the lock was lost before its fencing token was confirmed" };
 }
 
-interface Question<Vote> {
+interface Question<Name extends VerbName> {
   readonly nodes: readonly BreakerNode[];
   readonly clock: Clock;
   /** No node has longer than this, milliseconds. */
   readonly maxMs?: number;
-  /** Sends the request to one node. Once `isSettled` no answer counts any more. */
-  readonly ask: (node: LockNode, isSettled: () => boolean) => Promise<Vote>;
+  /** Once `isSettled` no answer counts any more. */
+  readonly request: (isSettled: () => boolean) => RequestOf<Name>;
 }
 
-/** Sends a request by the promise methods of some nodes. @returns their ballots, once each has answered or timed out */
-function askAll<Vote extends { readonly kind: string }>(
-  question: Question<Vote | Fault>,
-): Promise<readonly Ballot<Vote | Fault>[]> {
-  return new FencePoll<Vote>(question).start().settled();
+/** Sends a request to some nodes. @returns their ballots, once each has answered or timed out */
+function askAll<Name extends VerbName>(verb: Name, question: Question<Name>): Promise<readonly Ballot<VoteOf<Name>>[]> {
+  return new FencePoll(verb, question).start().settled();
 }
 
-class FencePoll<Vote extends { readonly kind: string }> extends Poll<Vote, never> {
-  readonly #question: Question<Vote | Fault>;
+class FencePoll<Name extends VerbName> extends Poll<VoteOf<Name>, never> {
+  readonly #verb: Name;
+  readonly #request: RequestOf<Name>;
 
-  constructor(question: Question<Vote | Fault>) {
-    const { nodes, clock, maxMs } = question;
+  constructor(verb: Name, { nodes, clock, maxMs, request }: Question<Name>) {
     super({ nodes, clock, timeLimit: new TimeLimit(clock, nodes, maxMs) });
-    this.#question = question;
+    this.#verb = verb;
+    this.#request = request(() => this.isSettled);
   }
 
-  protected send(node: BreakerNode, nodeIndex: number): null {
-    const { ask, clock } = this.#question;
-    void node
-      .ask((asked) => ask(asked, () => this.isSettled))
-      .then((vote) => this.record(nodeIndex, vote, clock.now() - this.startedAt));
-    return null;
+  protected send(node: BreakerNode, nodeIndex: number): Fault | null {
+    return node.send(this.#verb, this.#request, this, nodeIndex);
   }
 
   protected decide(): null {

@@ -22,6 +22,8 @@ export interface Identity {
   fingerprint(token: Token): Fingerprint;
   /** Called once, at the end of the engine's constructor. */
   attach(activity: Activity): void;
+  /** An acquire or an extension is about to be sent. The token may be another client's. Must not throw. */
+  announce?(nodes: readonly LockNode[], token: Token, ttlMs: number): void;
   /** This client now holds a lock whose token may name another one. Called after `takeOver` and each later extension. Must not throw. */
   recordTakeover(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
   /** The holder is releasing a lock whose validity has ended. Called once per lock. Must not throw. */

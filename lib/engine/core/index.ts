@@ -48,4 +48,15 @@ export {
   type Token,
 } from "./units";
 export type { Routine, UsingContext } from "./using";
+export {
+  type PromisedVerbs,
+  passVote,
+  type RequestOf,
+  type Sender,
+  SendingNode,
+  toSender,
+  type VerbName,
+  type Verbs,
+  type VoteOf,
+} from "./verbs";
 export { type NodeReading, type Verdict, type VerdictKind, verdictOf, verdictOnOneServer } from "./verdict";

@@ -187,10 +187,7 @@ export interface VoteSink<Vote> {
   vote(nodeIndex: number, vote: Vote, tookMs: number): void;
 }
 
-/**
- * The methods that decide the speed of a lock, with a callback instead of a promise: at ten requests per lock, promises were a large part of the client's
- * processor time. The same guarantees apply. Each request gets exactly one vote, at once or later, except as described for `downForMs`.
- */
+/** The verbs that decide the speed of a lock, with a callback instead of a promise. See `Sender`. */
 export interface DirectVerbs {
   acquire(request: AcquireRequest, sink: VoteSink<AcquireVote>, nodeIndex: number): void;
   extend(request: ExtendRequest, sink: VoteSink<ExtendVote>, nodeIndex: number): void;

@@ -1,4 +1,4 @@
-import { type AcquireCall, type Attempt, acquireWithRetries, type LostAttempt, type WonAttempt } from "./acquire";
+import type { AcquireCall, Attempt, LostAttempt, WonAttempt } from "./acquire";
 import { EngineActivity, trackWait } from "./activity";
 import { BreakerNode } from "./breaker";
 import { Cancellations, type Engine, type EngineOptions, notify } from "./engine";
@@ -23,6 +23,7 @@ import type { AcquireOutcome, ExtendOutcome, LockKey, ReleaseOutcome, UsingOutco
 import { TimeLimit } from "./poll";
 import type { LockNode } from "./ports";
 import { releaseEverywhere } from "./release";
+import { acquireWithRetries } from "./retry";
 import { endLocks } from "./shutdown";
 import { takeOverLock } from "./takeover";
 import type { NodeId } from "./units";
@@ -67,8 +68,9 @@ export class RedlockEngine implements LockOperations {
       this.#firstContact = null;
     };
     this.#firstContact = options.firstContact?.then(forget) ?? null;
+    const lines = new WaitingLines(clock);
     this.#engine = {
-      ...this.#wrapNodes(nodes),
+      ...this.#wrapNodes(nodes, lines),
       clock,
       random,
       identity,
@@ -78,7 +80,7 @@ export class RedlockEngine implements LockOperations {
       waitsForQuorum: options.waitsForQuorum === true && settings?.nodeTimeoutMs === undefined,
       cancellations: new Cancellations(),
       events: this.events,
-      lines: new WaitingLines(),
+      lines,
       running: new RunningFunctions(),
       waiterNames: new WaiterNames(random),
       defaultHandOverMs: settings?.handOverMs === undefined ? this.settings.handOverMs : null,
@@ -295,7 +297,7 @@ export class RedlockEngine implements LockOperations {
     return this.#engine.clock.schedule(graceMs, end, true);
   }
 
-  /** For a subclass that has closed its nodes: every caller that still waits for a lock makes one last attempt. */
+  /** For a subclass that closes its nodes: nothing more is sent, and every caller that still waits for a lock is refused. */
   protected stopWaiting(): void {
     this.#engine.lines.close();
   }
@@ -310,14 +312,14 @@ export class RedlockEngine implements LockOperations {
   #engineFor(nodes: readonly LockNode[]): Engine {
     const known = this.#engines.get(nodes);
     if (known !== undefined) return known;
-    const engine = { ...this.#engine, ...this.#wrapNodes(nodes) };
+    const engine = { ...this.#engine, ...this.#wrapNodes(nodes, this.#engine.lines) };
     this.#engines.set(nodes, engine);
     return engine;
   }
 
-  #wrapNodes(nodes: readonly LockNode[]): Pick<Engine, "nodes" | "lockNodes" | "timeLimit"> {
+  #wrapNodes(nodes: readonly LockNode[], lines: WaitingLines): Pick<Engine, "nodes" | "lockNodes" | "timeLimit"> {
     const { clock, settings } = this.#options;
-    const breakers = nodes.map((node) => new BreakerNode(node, clock, settings?.nodeTimeoutMs));
+    const breakers = nodes.map((node) => new BreakerNode(node, clock, lines, settings?.nodeTimeoutMs));
     return { nodes: breakers, lockNodes: nodes, timeLimit: new TimeLimit(clock, breakers) };
   }
 
@@ -365,6 +367,7 @@ export class RedlockEngine implements LockOperations {
   #lockOf(engine: Engine, call: AcquireCall, won: WonAttempt): Lock {
     const holding = new Holding(engine, call, won);
     this.#engine.cancellations.hold(holding);
+    engine.lines.noteGrant(call.resources);
     reportAcquired(holding, false);
     return new Lock(holding, this);
   }

@@ -18,17 +18,17 @@ export function releaseEverywhere(engine: Engine, key: LockKey, holding: Holding
   const isValid = holding.markReleased();
   if (!isValid && !holding.cancellation.isCancelled) reportIfLate(holding);
   holding.cancellation.cancel();
-  holding.releasing ??= sendRelease(engine, new ReleasePoll(engine, holding, holding, isValid));
+  holding.releasing ??= sendRelease(engine, new ReleasePoll(engine, holding, holding, isValid), holding.startedAt);
   engine.cancellations.letGo(holding);
   return holding.releasing;
 }
 
-function sendRelease(engine: Engine, poll: ReleasePoll): Promise<ReleaseOutcome> {
+function sendRelease(engine: Engine, poll: ReleasePoll, heldSince?: number): Promise<ReleaseOutcome> {
   // Before the first request: an acquire, extension or heal of this token that sends another command would land behind the release.
   engine.cancellations.take(poll.token).cancel();
   poll.start();
   // Each node executes in the order sent, so the next waiter can send its acquire at once.
-  engine.lines.wake(poll.resources);
+  engine.lines.noteRelease(poll.resources, heldSince);
   return poll.decision;
 }
 

@@ -1,4 +1,8 @@
 import type { Clock } from "./ports";
+import { Turns } from "./turns";
+
+/** Locks whose turns are remembered. Forgetting one starts a new turn. */
+const TURNS_MAX = 1000;
 
 interface Line {
   first: Waiter | undefined;
@@ -17,8 +21,30 @@ interface Line {
 export class WaitingLines {
   readonly #lines = new Map<string, Line>();
   readonly #fairLines = new Map<string, Line>();
+  /** Only of locks for which a caller has had to wait. They outlast the lines, which end with each grant. */
+  readonly #turns = new Map<string, Turns>();
+  readonly #clock: Clock;
   #isClosed = false;
   #isShutDown = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  findTurns(resources: readonly string[]): Turns | undefined {
+    return this.#turns.size === 0 ? undefined : this.#turns.get(lineName(resources));
+  }
+
+  addTurns(resources: readonly string[], isHeldHere: boolean): Turns {
+    const turns = new Turns(isHeldHere);
+    const [oldest = ""] = this.#turns.set(lineName(resources), turns).keys();
+    if (this.#turns.size > TURNS_MAX) this.#turns.delete(oldest);
+    return turns;
+  }
+
+  noteGrant(resources: readonly string[]): void {
+    this.findTurns(resources)?.noteGrant(this.#clock.now());
+  }
 
   /** Joins at the end. The caller must call `leave`, whatever happens. */
   join(resources: readonly string[], isFair: boolean): Waiter {
@@ -35,6 +61,7 @@ export class WaitingLines {
       if (next === undefined) lines.delete(name);
       else line.others?.delete(next);
       if (next?.wakesWhenFirst) next.wake();
+      else next?.onWake?.("moved");
     });
     if (line.first === undefined) {
       line.first = waiter;
@@ -46,17 +73,20 @@ export class WaitingLines {
     return waiter;
   }
 
-  /** Wakes the first waiters for these resources: they may be free. */
-  wake(resources: readonly string[]): void {
+  /** Wakes the first waiters for these resources, unless it is the turn of other processes. @param heldSince monotonic; undefined if not known */
+  noteRelease(resources: readonly string[], heldSince: number | undefined): void {
+    const turns = this.findTurns(resources);
+    const now = turns === undefined ? 0 : this.#clock.now();
+    const mayFollow = turns?.noteRelease(now - (heldSince ?? now), now) ?? true;
     if (this.#lines.size === 0 && this.#fairLines.size === 0) return;
     const name = lineName(resources);
-    for (const lines of [this.#lines, this.#fairLines]) {
-      const waiter = lines.get(name)?.first;
-      if (waiter?.wakesOnRelease) waiter.wake();
-    }
+    const [waiter, fairWaiter] = [this.#lines.get(name)?.first, this.#fairLines.get(name)?.first];
+    if (mayFollow) waiter?.wake();
+    else waiter?.onWake?.("moved");
+    if (fairWaiter?.wakesOnRelease) fairWaiter.wake();
   }
 
-  /** The connections are closed: every waiter makes one last attempt, however long it was prepared to wait. */
+  /** The connections are closing: every waiter makes one last attempt, however long it was prepared to wait. */
   close(): void {
     this.#isClosed = true;
     this.#wakeAll();
@@ -85,8 +115,8 @@ export class WaitingLines {
 
 /** One caller in a line. */
 export class Waiter {
-  /** Called when it is woken. */
-  onWake: (() => void) | null = null;
+  /** Ends its `pause`. */
+  onWake: ((end: PauseEnd) => void) | null = null;
   /** Whether a release in this process wakes it. */
   wakesOnRelease = true;
   /** Whether it is woken when it becomes the first. */
@@ -113,7 +143,7 @@ export class Waiter {
 
   wake(): void {
     this.#isWoken = true;
-    this.onWake?.();
+    this.onWake?.("woken");
   }
 
   /** An attempt begins. @param now monotonic, milliseconds */
@@ -122,9 +152,13 @@ export class Waiter {
     this.#line.triedAt = now;
   }
 
+  wakeFirst(): void {
+    this.#line.first?.wake();
+  }
+
   /** Wakes the first waiter if there was no attempt for `idleMs`: its retry delay may be longer than that of the waiters behind it. @param now monotonic */
   wakeIdleFirst(now: number, idleMs: number): void {
-    if (now - this.#line.triedAt > idleMs) this.#line.first?.wake();
+    if (now - this.#line.triedAt > idleMs) this.wakeFirst();
   }
 }
 
@@ -134,22 +168,26 @@ function lineName(resources: readonly string[]): string {
   return only === undefined || only.startsWith("[") ? JSON.stringify(resources) : only;
 }
 
+/** `moved`: the time of its next attempt may have changed. */
+type PauseEnd = "elapsed" | "woken" | "moved";
+
 /** Resolves after `delayMs`, or earlier when the signal aborts or the waiter is woken. Removes its timer and its listeners. */
 export function pause(
   clock: Clock,
   delayMs: number,
   { signal, waiter }: { readonly signal?: AbortSignal | undefined; readonly waiter?: Waiter } = {},
-): Promise<void> {
-  if (signal?.aborted || waiter?.takeWake()) return Promise.resolve();
+): Promise<PauseEnd> {
+  if (signal?.aborted || waiter?.takeWake()) return Promise.resolve("woken");
   return new Promise((resolve) => {
-    const finish = (): void => {
+    const finish = (end: PauseEnd): void => {
       cancelTimer();
-      signal?.removeEventListener("abort", finish);
+      signal?.removeEventListener("abort", onAbort);
       if (waiter !== undefined) waiter.onWake = null;
-      resolve();
+      resolve(end);
     };
-    const cancelTimer = clock.schedule(delayMs, finish, true);
-    signal?.addEventListener("abort", finish, { once: true });
+    const onAbort = (): void => finish("woken");
+    const cancelTimer = clock.schedule(delayMs, () => finish("elapsed"), true);
+    signal?.addEventListener("abort", onAbort, { once: true });
     if (waiter !== undefined) waiter.onWake = finish;
   });
 }

@@ -1,7 +1,9 @@
+import type { RequestOf, VerbName, VoteOf, VoteSink } from "@/lib/engine/core";
 import { inBackground } from "./background";
 import type { ClientLink } from "./client-link";
 import { withinLimit } from "./connection/time-limit";
 import type { BootstrapAnswer, MasterStatus } from "./master";
+import { sendWhenResumed } from "./resume";
 import { clearInterval, setInterval } from "./timers";
 import { type MasterNodeOptions, VotingNode } from "./voting-node";
 
@@ -46,6 +48,17 @@ export class ApplicationNode extends VotingNode {
     this.#quietTicks = 0;
     if (this.#link.isInDoubt && this.#resuming === null && !this.#isClosed) this.#suspend();
     return this.#lastStatus === null ? null : this.#resume();
+  }
+
+  override send<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): void {
+    const resuming = this.use();
+    if (resuming === null) super.send(verb, request, sink, nodeIndex);
+    else sendWhenResumed(resuming, { request, sink, nodeIndex }, () => super.send(verb, request, sink, nodeIndex));
   }
 
   /** Resolves when `status()` is no longer that of replaced connections. */

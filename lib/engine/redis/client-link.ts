@@ -11,7 +11,13 @@ import {
   type Target,
   targetOf,
 } from "./given-clients";
-import type { SharedSockets } from "./voting-node";
+
+/** Sockets that several nodes of one server use together. */
+export interface SharedSockets {
+  readonly votes: Transport;
+  readonly reads: Transport;
+  readonly subscriber: Subscriber;
+}
 
 /** How long a request waits for a reconnecting client before the engine resolves the address itself, milliseconds. */
 const CLIENT_TIMEOUT_MS = 250;

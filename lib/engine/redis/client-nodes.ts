@@ -8,8 +8,8 @@ import { Clocks } from "./guard/clocks";
 import { checkGuard, Guard, type GuardMode, memberOf, noGuard } from "./guard/guard";
 import { ServerIds } from "./guard/server-ids";
 import { quitClient } from "./quit-client";
-import type { RedlockSettings } from "./redlock";
 import { warnSelectedDatabase } from "./selected-database";
+import type { RedlockSettings } from "./settings";
 
 /** Default of `guard.maxTtlMs`. */
 const GUARDED_TTL_MS = 60_000;

@@ -1,16 +1,15 @@
 import type { Cluster } from "ioredis";
-import type {
-  AcquireRequest,
-  AcquireVote,
-  ExtendRequest,
-  ExtendVote,
-  Fault,
-  HealRequest,
-  HealVote,
-  LockNode,
-  NodeId,
-  ReleaseRequest,
-  ReleaseVote,
+import {
+  type ExtendRequest,
+  type Fault,
+  type NodeId,
+  type PromisedVerbs,
+  passVote,
+  type RequestOf,
+  SendingNode,
+  type VerbName,
+  type VoteOf,
+  type VoteSink,
 } from "@/lib/engine/core";
 import { ClusterVotes, NO_FENCES, replyFromError } from "./cluster-votes";
 import type { Send } from "./connection/connection";
@@ -19,6 +18,7 @@ import { withinLimit } from "./connection/time-limit";
 import { type ClusterUser, SharedCluster } from "./follow/shared-cluster";
 import { Presences } from "./identity/presence";
 import type { BootstrapAnswer, MasterStatus } from "./master";
+import { sendWhenResumed } from "./resume";
 import { performance } from "./timers";
 
 /**
@@ -27,7 +27,7 @@ import { performance } from "./timers";
  * Weaker than a single master: a replica that is promoted may lack the newest locks, and the restart guard cannot notice that. ioredis decides on which
  * connection a command is sent, and may send it again when a master is replaced.
  */
-export class ClusterNode implements LockNode {
+export class ClusterNode extends SendingNode {
   readonly id: NodeId;
   readonly limits: NodeLimits;
   readonly firstContact: Promise<void>;
@@ -42,9 +42,20 @@ export class ClusterNode implements LockNode {
     },
     onSuspend: () => withinLimit(this.presences.withdraw(), this.limits.voteMs),
   };
+  readonly #verbs: PromisedVerbs = {
+    acquire: async (request) =>
+      request.proposal ? NO_FENCES : (this.#findOutage(request) ?? this.#votes.acquire(request)),
+    extend: async (request) => this.#findOutage(request) ?? this.#votes.extend(request),
+    heal: async (request) => this.#findOutage(request) ?? this.#votes.heal(request),
+    release: (request) => this.#votes.release(request),
+    raiseFence: async () => NO_FENCES,
+    readFence: async () => NO_FENCES,
+    restoreFence: async () => NO_FENCES,
+  };
   #isClosed = false;
 
   constructor(id: NodeId, cluster: Cluster, nodeTimeoutMs?: number) {
+    super();
     this.id = id;
     this.limits = new NodeLimits(nodeTimeoutMs);
     this.#cluster = SharedCluster.join(cluster, this.#user);
@@ -61,37 +72,16 @@ export class ClusterNode implements LockNode {
     this.firstContact = this.#cluster.firstContact;
   }
 
-  use(): Promise<void> | null {
-    return this.#cluster.use();
-  }
-
-  async acquire(request: AcquireRequest): Promise<AcquireVote> {
-    if (request.proposal !== undefined) return NO_FENCES;
-    return this.#findOutage(request) ?? this.#votes.acquire(request);
-  }
-
-  async extend(request: ExtendRequest): Promise<ExtendVote> {
-    return this.#findOutage(request) ?? this.#votes.extend(request);
-  }
-
-  async heal(request: HealRequest): Promise<HealVote> {
-    return this.#findOutage(request) ?? this.#votes.heal(request);
-  }
-
-  async release(request: ReleaseRequest): Promise<ReleaseVote> {
-    return this.#votes.release(request);
-  }
-
-  async raiseFence() {
-    return NO_FENCES;
-  }
-
-  async readFence() {
-    return NO_FENCES;
-  }
-
-  async restoreFence() {
-    return NO_FENCES;
+  send<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): void {
+    const send = (): void => passVote(this.#verbs[verb](request), sink, nodeIndex, performance);
+    const resuming = this.#cluster.use();
+    if (resuming === null) send();
+    else sendWhenResumed(resuming, { request, sink, nodeIndex }, send);
   }
 
   status(): Pick<MasterStatus, "condition" | "isVoting" | "quarantinedForMs" | "faults"> {

@@ -3,15 +3,12 @@ import { inBackground } from "./background";
 import { linkTo } from "./client-link";
 import type { ClientNodes, NodeObserver } from "./client-nodes";
 import type { GivenClient } from "./given-clients";
-import type { ProcessClient } from "./identity/process-client";
-import { NodeLease } from "./node-lease";
 import { findNodes } from "./node-pool";
-import type { RedlockSettings } from "./redlock";
 import { type SelectedDatabase, watchDatabase } from "./selected-database";
+import type { RedlockSettings } from "./settings";
 
 interface Membership {
   readonly group: ClientNodes;
-  readonly nodes: readonly LockNode[];
   /** The pool refers to it only weakly. */
   readonly observer: NodeObserver;
   leave(): Promise<void>;
@@ -23,7 +20,6 @@ export class DatabaseNodes implements NodeGroup {
   readonly #given: readonly GivenClient[];
   readonly #selected: readonly SelectedDatabase[];
   readonly #settings: RedlockSettings;
-  readonly #client: ProcessClient | undefined;
   readonly #memberships = new Map<ClientNodes, Membership>();
   #databases: readonly (number | undefined)[] = [];
   #current: Membership;
@@ -31,8 +27,7 @@ export class DatabaseNodes implements NodeGroup {
   #onWarning: (warning: RedlockWarning) => void = () => {};
 
   /** @throws as `ClientNodes` */
-  constructor(given: readonly GivenClient[], settings: RedlockSettings, client?: ProcessClient) {
-    this.#client = client;
+  constructor(given: readonly GivenClient[], settings: RedlockSettings) {
     this.#given = given;
     this.#settings = settings;
     // Rejects what is not a client, before it is watched.
@@ -48,7 +43,7 @@ export class DatabaseNodes implements NodeGroup {
   }
 
   get nodes(): readonly LockNode[] {
-    return this.#current.nodes;
+    return this.#current.group.nodes;
   }
 
   get firstContact(): Promise<void> {
@@ -95,7 +90,7 @@ export class DatabaseNodes implements NodeGroup {
 
   #use(): readonly LockNode[] | Promise<readonly LockNode[]> {
     const contact = this.isClosed ? null : this.current.use();
-    const { nodes } = this.#current;
+    const { nodes } = this.#current.group;
     return contact === null ? nodes : contact.then(() => nodes);
   }
 
@@ -106,8 +101,7 @@ export class DatabaseNodes implements NodeGroup {
     const known = this.#memberships.get(group);
     if (known !== undefined) return known;
     const observer: NodeObserver = (status) => !this.isClosed && group === this.current && this.#report(status);
-    const nodes = group.nodes.map((node) => new NodeLease(node, this, this.#client));
-    const membership = { group, nodes, observer, leave: pooled.join(observer) };
+    const membership = { group, observer, leave: pooled.join(observer) };
     this.#memberships.set(group, membership);
     return membership;
   }

@@ -1,7 +1,7 @@
 // lib/engine/redis: Redis and Valkey masters as lock nodes. The only module that uses ioredis.
 // A command is sent at once or never, and at most once. One node executes commands in the order sent. An unconfirmed release is repeated until its
 // keys have expired. A node that is down or hung is reported at once. Nothing rejects.
-// Folders, lowest first: connection, scripts, guard, health, voting. voting-node.ts puts them together.
+// Two layers below the algorithm: the connection (connection, follow) and the node (scripts, guard, health, identity, voting). voting-node.ts puts them together.
 
 export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, type NodeEndpoint, parseNodeUrl } from "./connection/node-url";
@@ -16,6 +16,7 @@ export type {
   DrainAnswer,
   MasterStatus,
 } from "./master";
-export { Redlock, type RedlockSettings, type ScriptSettings } from "./redlock";
+export { Redlock, type ScriptSettings } from "./redlock";
+export type { RedlockSettings } from "./settings";
 export { systemClock, systemRandom } from "./system";
 export { type MasterNodeOptions, NODE_TIMEOUT_MS } from "./voting-node";

@@ -3,7 +3,7 @@
 import { linkTo } from "./client-link";
 import { ClientNodes, type NodeObserver } from "./client-nodes";
 import type { GivenClient } from "./given-clients";
-import type { RedlockSettings } from "./redlock";
+import type { RedlockSettings } from "./settings";
 import { clearTimeout, setTimeout } from "./timers";
 
 /** Nodes outlive their last garbage-collected instance by this long, for the next one, milliseconds. */

@@ -1,9 +1,9 @@
 import { channel } from "node:diagnostics_channel";
-import { RedlockClient, type Settings, TTL_MS_MAX } from "@/lib/engine/core";
+import { RedlockClient, TTL_MS_MAX } from "@/lib/engine/core";
 import { DatabaseNodes } from "./database-nodes";
 import type { GivenClient, IoredisClient } from "./given-clients";
-import type { GuardMode } from "./guard/guard";
 import { EngineIdentity } from "./identity/engine-identity";
+import type { RedlockSettings } from "./settings";
 import { systemClock, systemRandom } from "./system";
 
 const CHANNELS = {
@@ -11,18 +11,6 @@ const CHANNELS = {
   extend: channel("redlock:extend"),
   release: channel("redlock:release"),
 };
-
-export interface RedlockSettings extends Partial<Settings> {
-  /**
-   * The restart guard: a master that may have lost votes has none until every lock it may have forgotten has ended. Default off, since the first use
-   * of masters without a marker waits for a quarantine, unless `bootstrap` is called. Every client must use the same list of masters.
-   *
-   * `maxTtlMs` is the longest ttl of any client. When given, a longer one is refused; otherwise a longer one makes quarantines longer.
-   */
-  readonly guard?: { readonly mode: GuardMode; readonly maxTtlMs?: number };
-  /** Whether requests of the same turn of the event loop are sent to a node together. Default true. */
-  readonly coalesce?: boolean;
-}
 
 /** The third argument of node-redlock's constructor. */
 export interface ScriptSettings {
@@ -57,7 +45,7 @@ export class Redlock extends RedlockClient {
     if (changed !== undefined)
       throw new TypeError(`${changed[0]} cannot be changed: remove it from the third argument`);
     const identity = settings.identify === false ? undefined : new EngineIdentity(settings.clientName);
-    const nodes = new DatabaseNodes([...given], settings, identity?.client);
+    const nodes = new DatabaseNodes([...given], settings);
     try {
       super(nodes, {
         clock: systemClock,

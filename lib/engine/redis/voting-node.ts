@@ -1,28 +1,19 @@
-import type {
-  AcquireRequest,
-  AcquireVote,
-  ExtendRequest,
-  ExtendVote,
-  FenceReading,
-  HealRequest,
-  HealVote,
-  LockNode,
-  NodeId,
-  RaiseFenceRequest,
-  RaiseFenceVote,
-  ReleaseRequest,
-  ReleaseVote,
-  RestoreFenceRequest,
-  RestoreFenceVote,
-  VoteSink,
+import {
+  type NodeId,
+  type RequestOf,
+  SendingNode,
+  type VerbName,
+  type Verbs,
+  type VoteOf,
+  type VoteSink,
 } from "@/lib/engine/core";
+import type { SharedSockets } from "./client-link";
 import { type ClientFactory, Connection, type Send } from "./connection/connection";
 import { NodeLimits } from "./connection/node-limits";
 import { OnDemandConnection } from "./connection/on-demand";
 import type { Sentinels } from "./connection/sentinels";
 import { Subscriber } from "./connection/subscriber";
 import { withinLimit } from "./connection/time-limit";
-import type { Transport } from "./connection/transport";
 import { Clocks } from "./guard/clocks";
 import { type Guard, noGuard } from "./guard/guard";
 import { bootstrap } from "./guard/operator-changes";
@@ -45,13 +36,6 @@ const PROBE_EVERY_MS = 1000;
 
 /** How long `close` waits to record that an idle client has closed. */
 const WITHDRAW_TIMEOUT_MS = 250;
-
-/** Sockets that several nodes of one server use together. */
-export interface SharedSockets {
-  readonly votes: Transport;
-  readonly reads: Transport;
-  readonly subscriber: Subscriber;
-}
 
 export interface MasterNodeOptions {
   readonly id: NodeId;
@@ -85,11 +69,10 @@ export interface MasterNodeOptions {
  * Two connections: one for votes and all other changes of locks, whose order matters; the other for reading (keys, scans, probes), so that a slow
  * reply never delays a vote.
  */
-export class VotingNode implements LockNode {
+export class VotingNode extends SendingNode {
   readonly id: NodeId;
   readonly database: number;
   readonly limits: NodeLimits;
-  readonly direct: LockVerbs;
   readonly handOver: HandOverListener;
   readonly subscriber: Subscriber;
   readonly presences: Presences;
@@ -98,6 +81,7 @@ export class VotingNode implements LockNode {
   protected readonly health: Health;
   protected readonly locks: Connection;
   protected readonly reads: Connection;
+  protected readonly verbs: LockVerbs;
   protected readonly scripts: ScriptVerbs;
   /** Of the server that receives the votes. Probes reach another one if the address moved before their connection opened. */
   protected votingRunId: string | null = null;
@@ -123,6 +107,7 @@ export class VotingNode implements LockNode {
   });
 
   constructor(options: MasterNodeOptions, losses: Losses = new Losses()) {
+    super();
     const { id, address, database, createClient, sentinels, coalesce = true, probeEveryMs = PROBE_EVERY_MS } = options;
     const { serverIds = new ServerIds(), clocks = new Clocks(), guard = noGuard() } = options;
     const { sockets, selectedDatabase, quickStart = false } = options;
@@ -143,7 +128,7 @@ export class VotingNode implements LockNode {
       onRoundTrip: (roundTripMs, now) => limits.measured(roundTripMs, now),
       onConnect: async (send, socket) => {
         this.#wasOpen = false;
-        this.direct.onConnect(send);
+        this.verbs.onConnect(send);
         const reply = await this.health.onConnect(send, socket);
         this.votingRunId = this.health.status().runId;
         return reply;
@@ -155,7 +140,7 @@ export class VotingNode implements LockNode {
         if (this.locks.isOpen && !this.#wasOpen) this.#onOpen();
         this.health.review();
       },
-      beforeSend: () => this.direct.flush(),
+      beforeSend: () => this.verbs.flush(),
     });
     this.reads = new Connection({
       transport: sockets?.reads,
@@ -173,7 +158,7 @@ export class VotingNode implements LockNode {
     this.#cleanUp = new CleanUp(async (release) => releaseResultOf(await sendRelease(this.locks.send, release)));
     const setup = { connection: this.locks, limits, health: this.health, cleanUp: this.#cleanUp };
     this.scripts = new ScriptVerbs(setup);
-    this.direct = new LockVerbs(setup, this.scripts, coalesce);
+    this.verbs = new LockVerbs(setup, this.scripts, coalesce);
     this.subscriber = sockets?.subscriber ?? new Subscriber(createClient);
     this.handOver = new HandOverListener(this.subscriber, this.health.clock.time);
     const aside =
@@ -222,32 +207,14 @@ export class VotingNode implements LockNode {
     return this.#cleanUp.size;
   }
 
-  acquire(request: AcquireRequest): Promise<AcquireVote> {
-    return toPromise((sink) => this.direct.acquire(request, sink, 0));
-  }
-
-  extend(request: ExtendRequest): Promise<ExtendVote> {
-    return toPromise((sink) => this.direct.extend(request, sink, 0));
-  }
-
-  heal(request: HealRequest): Promise<HealVote> {
-    return toPromise((sink) => this.direct.heal(request, sink, 0));
-  }
-
-  release(request: ReleaseRequest): Promise<ReleaseVote> {
-    return toPromise((sink) => this.direct.release(request, sink, 0));
-  }
-
-  raiseFence(request: RaiseFenceRequest): Promise<RaiseFenceVote> {
-    return this.scripts.raiseFence(request);
-  }
-
-  readFence(): Promise<FenceReading> {
-    return this.scripts.readFence();
-  }
-
-  restoreFence(request: RestoreFenceRequest): Promise<RestoreFenceVote> {
-    return this.scripts.restoreFence(request);
+  send<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): void {
+    const verbs: Verbs = this.verbs;
+    verbs[verb](request, sink, nodeIndex);
   }
 
   status(): MasterStatus {
@@ -299,7 +266,7 @@ export class VotingNode implements LockNode {
   async close(): Promise<void> {
     if (this.#probing !== null) clearInterval(this.#probing);
     this.#probing = null;
-    this.direct.flush();
+    this.verbs.flush();
     const withdrawn = this.presences.close();
     if (this.aside?.isBusy) await withinLimit(withdrawn, WITHDRAW_TIMEOUT_MS);
     // Replies come in order, so all others are here when that to PING is.
@@ -315,8 +282,4 @@ export class VotingNode implements LockNode {
       this.handOver.close(),
     ]);
   }
-}
-
-function toPromise<Vote>(send: (sink: VoteSink<Vote>) => void): Promise<Vote> {
-  return new Promise((resolve) => send({ vote: (_, vote) => resolve(vote) }));
 }

@@ -15,11 +15,18 @@ import { defaultResource, detectResources, envDetector, resourceFromAttributes }
 import { BatchSpanProcessor, TraceIdRatioBasedSampler, TracerProvider } from "@opentelemetry/sdk-trace";
 import {
   type CallSettings,
-  type DirectVerbs,
+  type Clock,
   type EngineOptions,
   type LockKey,
   type LockNode,
+  type NodeId,
   RedlockEngine,
+  type RequestOf,
+  type Sender,
+  SendingNode,
+  toSender,
+  type VerbName,
+  type VoteOf,
   type VoteSink,
 } from "@/lib/engine/core";
 
@@ -47,7 +54,7 @@ export class TracedEngine extends RedlockEngine {
   constructor(nodes: readonly LockNode[], options: EngineOptions, tracer: Tracer) {
     const keptAlive = new KeptAlive(tracer);
     super(
-      nodes.map((node) => tracedNode(node, tracer, keptAlive)),
+      nodes.map((node) => new TracedNode(node, options.clock, tracer, keptAlive)),
       options,
     );
     this.#tracer = tracer;
@@ -122,46 +129,61 @@ class KeptAlive {
   }
 }
 
-function tracedNode(node: LockNode, tracer: Tracer, keptAlive: KeptAlive): LockNode {
-  const { id, handOver, limits, direct } = node;
-  if (direct === undefined) return node;
-  const traced = <Vote extends { readonly kind: string }>(
-    verb: keyof DirectVerbs,
+/** The same node, with a span for each acquire, extension and release. */
+class TracedNode extends SendingNode {
+  readonly id: NodeId;
+  readonly handOver: LockNode["handOver"];
+  readonly limits: LockNode["limits"];
+  /** Where the console's own client is announced. */
+  readonly presences: unknown;
+  readonly #sender: Sender;
+  readonly #tracer: Tracer;
+  readonly #keptAlive: KeptAlive;
+
+  constructor(node: LockNode & { readonly presences?: unknown }, clock: Clock, tracer: Tracer, keptAlive: KeptAlive) {
+    super();
+    this.id = node.id;
+    this.handOver = node.handOver;
+    this.limits = node.limits;
+    this.presences = node.presences;
+    this.#sender = toSender(node, clock);
+    this.#tracer = tracer;
+    this.#keptAlive = keptAlive;
+  }
+
+  send<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): void {
+    const isTraced = verb === "acquire" || verb === "extend" || verb === "release";
+    this.#sender.send(verb, request, isTraced ? this.#trace(verb, request as AnyRequest, sink) : sink, nodeIndex);
+  }
+
+  #trace<Vote extends { readonly kind: string }>(
+    verb: VerbName,
     request: AnyRequest,
     sink: VoteSink<Vote>,
-  ): VoteSink<Vote> => {
-    const own = operation.getStore() === undefined && verb === "extend" ? keptAlive.requested(request) : undefined;
-    const attributes = { "redlock.node": id, "redlock.request": verb };
-    const span = tracer.startSpan("redlock.vote", { kind: SpanKind.CLIENT, attributes }, parentContext(own));
+  ): VoteSink<Vote> {
+    const own =
+      operation.getStore() === undefined && verb === "extend" ? this.#keptAlive.requested(request) : undefined;
+    const attributes = { "redlock.node": this.id, "redlock.request": verb };
+    const span = this.#tracer.startSpan("redlock.vote", { kind: SpanKind.CLIENT, attributes }, parentContext(own));
     const end = (vote: string): void => {
       clearTimeout(timer);
       if (!span.isRecording()) return;
       span.setAttribute("redlock.vote", vote);
       span.end();
-      if (own !== undefined) keptAlive.answered(request);
+      if (own !== undefined) this.#keptAlive.answered(request);
     };
     // A node that hangs would keep its span from being sent.
-    const timer = setTimeout(end, limits?.voteMs, "timeout").unref();
+    const timer = setTimeout(end, this.limits?.voteMs, "timeout").unref();
     return {
       vote(nodeIndex, vote, tookMs) {
         end(vote.kind);
         sink.vote(nodeIndex, vote, tookMs);
       },
     };
-  };
-  return {
-    ...{ id, handOver, limits },
-    direct: {
-      acquire: (request, sink, index) => direct.acquire(request, traced("acquire", request, sink), index),
-      extend: (request, sink, index) => direct.extend(request, traced("extend", request, sink), index),
-      release: (request, sink, index) => direct.release(request, traced("release", request, sink), index),
-    },
-    acquire: (request) => node.acquire(request),
-    extend: (request) => node.extend(request),
-    heal: (request) => node.heal(request),
-    release: (request) => node.release(request),
-    raiseFence: (request) => node.raiseFence(request),
-    readFence: () => node.readFence(),
-    restoreFence: (request) => node.restoreFence(request),
-  };
+  }
 }

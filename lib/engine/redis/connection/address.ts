@@ -1,5 +1,5 @@
 import { isIP, type Socket } from "node:net";
-import type { Send } from "./connection";
+import type { Send } from "./reply";
 
 /** host:port, with brackets around an IPv6 address. */
 export function addressOf(host: string, port: number): string {

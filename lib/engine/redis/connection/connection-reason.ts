@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { type Cause, CauseError, serverCause } from "./cause";
-import type { Reply } from "./connection";
 import type { FileOptions } from "./file-connector";
+import type { Reply } from "./reply";
 
 /** Longest error message of a server that is passed on, characters. */
 const WORDS_MAX = 300;

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Redis, RedisOptions } from "ioredis";
+import type { Redis } from "ioredis";
 import { performance, setTimeout } from "../timers";
 import { type Cause, SILENT, serverCause } from "./cause";
 import {
@@ -11,8 +11,9 @@ import {
   isServerError,
   serverWords,
 } from "./connection-reason";
+import type { Reply, Send } from "./reply";
 import { SilenceWatch } from "./silence-watch";
-import { Transport, type TransportUser } from "./transport";
+import { type ClientFactory, Transport, type TransportUser } from "./transport";
 import { type Argument, bulk, WireCommand } from "./wire";
 
 export interface ConnectionSetup {
@@ -39,23 +40,10 @@ export interface ConnectionSetup {
   beforeSend?(): void;
 }
 
-export type ClientFactory = (options: RedisOptions) => Redis;
+export type { ClientFactory, Reply, Send };
 
 /** When a command has no reply after this time, the node counts as down, milliseconds. */
 export const DOWN_AFTER_MS = 1000;
-
-/** The result of one command. */
-export type Reply =
-  | { readonly kind: "answer"; readonly value: unknown }
-  /** The error message of the server. */
-  | { readonly kind: "error"; readonly reason: string }
-  /** There was no connection. The command is not executed. */
-  | { readonly kind: "not_sent"; readonly reason: string }
-  /** The connection closed before the reply. The command may have been executed, or may be executed when a hung server continues. */
-  | { readonly kind: "lost"; readonly reason: string };
-
-/** Sends one command; never rejects. */
-export type Send = (command: string, ...args: readonly Argument[]) => Promise<Reply>;
 
 /** When a command has no reply after this time, the connection is closed, milliseconds. TCP alone would take a quarter of an hour. */
 const GIVE_UP_AFTER_MS = 5000;

@@ -1,4 +1,4 @@
-import type { Reply } from "./connection";
+import type { Reply } from "./reply";
 
 /** Error messages of Redis and Valkey for a missing permission, for a command, for a key, and within a script. */
 const DENIED = /NOPERM|can't run this command|No permissions/i;

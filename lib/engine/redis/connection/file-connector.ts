@@ -7,7 +7,6 @@ import { clearTimeout, setTimeout, wallNow } from "../timers";
 import { serverName } from "./address";
 import { CauseError } from "./cause";
 import { CONNECT_TIMEOUT_MS } from "./client-options";
-import type { Sentinels } from "./sentinels";
 
 /** How long a server that accepted the connection has for the TLS handshake, milliseconds. Shorter than `connectTimeout`, whose error says less. */
 const HANDSHAKE_MS = 1500;
@@ -16,7 +15,14 @@ const HANDSHAKE_MS = 1500;
 export interface FileOptions extends RedisOptions {
   readonly passwordFile?: PasswordFile | undefined;
   /** In place of host and port. */
-  readonly masterOf?: Sentinels | undefined;
+  readonly masterOf?: MasterFinder | undefined;
+}
+
+/** See `Sentinels`. */
+interface MasterFinder {
+  readonly firstReplies: Promise<unknown>;
+  place(): { readonly host: string; readonly port: number };
+  watch(socket: Socket): void;
 }
 
 /**

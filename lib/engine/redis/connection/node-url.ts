@@ -1,10 +1,10 @@
 import { Redis } from "ioredis";
 import { type NodeId, nodeId } from "@/lib/engine/core";
 import { maskUrl, type NodeFiles, readNodeUrl } from "../../node-url";
-import type { MasterNodeOptions } from "../voting-node";
 import { addressOf, serverName } from "./address";
 import { type FileOptions, fileConnector, PasswordFile } from "./file-connector";
-import { Sentinels } from "./sentinels";
+import { type SentinelEndpoint, Sentinels } from "./sentinels";
+import type { ClientFactory } from "./transport";
 
 export { maskUrl };
 
@@ -23,12 +23,6 @@ export interface NodeEndpoint {
 
 /** `NodeEndpoint.place` of a master behind Sentinels begins with this. */
 export const BEHIND_SENTINELS = "sentinel ";
-
-export interface SentinelEndpoint {
-  /** host:port */
-  readonly address: string;
-  readonly connect: FileOptions;
-}
 
 /**
  * Reads the URL of one master: `redis://user:password@host:port/database#label`, `rediss://…?cacert=FILE&cert=FILE&key=FILE#label` for
@@ -81,11 +75,13 @@ function tlsOf(isTls: boolean, host: string, files: NodeFiles): FileOptions {
 }
 
 /** What a node needs of its URL. Connects to nothing yet. */
-export function nodeOf({
-  connect,
-  sentinels: endpoints,
-  ...rest
-}: NodeEndpoint): Pick<MasterNodeOptions, "id" | "address" | "database" | "createClient" | "sentinels"> {
+export function nodeOf({ connect, sentinels: endpoints, ...rest }: NodeEndpoint): Pick<
+  NodeEndpoint,
+  "id" | "address" | "database"
+> & {
+  readonly createClient: ClientFactory;
+  readonly sentinels?: Sentinels;
+} {
   if (endpoints === undefined) return { ...rest, createClient: (safe) => new Redis({ ...connect, ...safe }) };
   const sentinels = new Sentinels(rest.address, endpoints);
   const options: FileOptions = { ...connect, masterOf: sentinels };

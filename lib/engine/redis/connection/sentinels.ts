@@ -4,7 +4,13 @@ import { clearInterval, performance, setInterval, setTimeout } from "../timers";
 import { addressOf } from "./address";
 import { type Cause, CauseError } from "./cause";
 import { Connection, type Reply, type Send } from "./connection";
-import type { SentinelEndpoint } from "./node-url";
+import type { FileOptions } from "./file-connector";
+
+export interface SentinelEndpoint {
+  /** host:port */
+  readonly address: string;
+  readonly connect: FileOptions;
+}
 
 const ASK_EVERY_MS = 1000;
 

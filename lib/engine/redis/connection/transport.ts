@@ -1,11 +1,12 @@
-import type { Redis } from "ioredis";
+import type { Redis, RedisOptions } from "ioredis";
 import { clearTimeout, performance, setTimeout } from "../timers";
 import { SAFE_OPTIONS } from "./client-options";
-import type { ClientFactory } from "./connection";
 
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 1000;
 const CLOSE_WITHIN_MS = 1000;
+
+export type ClientFactory = (options: RedisOptions) => Redis;
 
 /** Receives the events of the current socket. */
 export interface TransportUser {

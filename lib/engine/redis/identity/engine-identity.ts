@@ -13,7 +13,6 @@ import { keyArgument } from "../connection/key-bytes";
 import { withinLimit } from "../connection/time-limit";
 import { fingerprintOf } from "../fingerprint";
 import { READ_BOUNDED } from "../lua/scripts.generated";
-import { NodeLease } from "../node-lease";
 import { nextToken } from "../system";
 import type { IdentityHost } from "./host";
 import { RECORD_MARGIN_MS } from "./presence";
@@ -22,7 +21,7 @@ import { isClientId, ownerKey, parseRecord, parseToken, RECORD_LENGTH_MAX, recor
 
 const READ_TIMEOUT_MS = 500;
 
-/** Identifies one engine as this process: `new RedlockEngine(identity.announceOn(nodes), { ...options, identity })`. */
+/** Identifies one engine as this process: `new RedlockEngine(nodes, { ...options, identity })`. */
 export class EngineIdentity implements Identity {
   readonly client: ProcessClient;
   /** Kept here for the engine's lifetime, since the client refers to it weakly. */
@@ -34,9 +33,14 @@ export class EngineIdentity implements Identity {
     this.client = ProcessClient.named(typeof clientName === "string" ? clientName : undefined);
   }
 
-  /** @returns the same nodes, on which acquires and extensions also maintain the client's record */
+  /** @deprecated the engine announces itself on the nodes as they are */
   announceOn(nodes: readonly LockNode[]): readonly LockNode[] {
-    return nodes.map((node) => (findPresences(node) ? new NodeLease(node, { isClosed: false }, this.client) : node));
+    return nodes;
+  }
+
+  /** The record is pipelined before the request, so it exists once the lock does. `inspect` extends with a random token, and must write nothing. */
+  announce(nodes: readonly LockNode[], token: Token, ttlMs: number): void {
+    if (token.startsWith(this.client.info.id)) for (const node of nodes) findPresences(node)?.cover(this.client, ttlMs);
   }
 
   token(intent: LockIntent | undefined): Token {

@@ -1,12 +1,18 @@
-import type {
-  AcquireRequest,
-  DirectVerbs,
-  ExtendRequest,
-  Fault,
-  HealRequest,
-  LockNode,
-  ReleaseRequest,
-  VoteSink,
+import {
+  type AcquireRequest,
+  type ExtendRequest,
+  type Fault,
+  type FenceReading,
+  type HealRequest,
+  type PromisedVerbs,
+  passVote,
+  type RaiseFenceRequest,
+  type RaiseFenceVote,
+  type ReleaseRequest,
+  type RestoreFenceRequest,
+  type RestoreFenceVote,
+  type Verbs,
+  type VoteSink,
 } from "@/lib/engine/core";
 import type { Reply, Send } from "../connection/connection";
 import type { Exchange } from "../guard/server-time";
@@ -18,14 +24,14 @@ import { releaseResultOf } from "./clean-up";
 import { cannotVote, describeOutage, judge, type Queued, type ScriptVerbs, type VotingSetup } from "./script-verbs";
 
 /**
- * Acquire, extend, heal and release on one connection.
+ * All verbs on one connection.
  *
  * They share the connection because it keeps their order: a release sent after an acquire is executed after it, even by a server that was hung in
  * between.
  */
-export class LockVerbs implements DirectVerbs {
+export class LockVerbs implements Verbs {
   /** Receives all requests instead, once the server is known to be one member of a Redis Cluster. */
-  cluster: Pick<LockNode, "acquire" | "extend" | "heal" | "release"> | null = null;
+  cluster: PromisedVerbs<"acquire" | "extend" | "heal" | "release"> | null = null;
   readonly #setup: VotingSetup;
   readonly #scripts: ScriptVerbs;
   readonly #keyPrefix: string;
@@ -35,7 +41,7 @@ export class LockVerbs implements DirectVerbs {
   #checkedInTurn = -1;
 
   /**
-   * @param scripts for fair locks
+   * @param scripts for fair locks and fence counters
    * @param coalesce whether requests of one turn of the event loop are sent together, see `Batcher`
    */
   constructor(setup: VotingSetup, scripts: ScriptVerbs, coalesce: boolean) {
@@ -87,6 +93,18 @@ export class LockVerbs implements DirectVerbs {
     if (this.cluster !== null) pass(this.cluster.release(request), sink, nodeIndex);
     else if (isQueued(request)) pass(this.#scripts.release(request), this.#releases.watch(request, sink), nodeIndex);
     else this.#batcher.add(itemOf(verb, request, sink, this.#keyPrefix), nodeIndex);
+  }
+
+  raiseFence(request: RaiseFenceRequest, sink: VoteSink<RaiseFenceVote>, nodeIndex: number): void {
+    pass(this.#scripts.raiseFence(request), sink, nodeIndex);
+  }
+
+  readFence(_: object, sink: VoteSink<FenceReading>, nodeIndex: number): void {
+    pass(this.#scripts.readFence(), sink, nodeIndex);
+  }
+
+  restoreFence(request: RestoreFenceRequest, sink: VoteSink<RestoreFenceVote>, nodeIndex: number): void {
+    pass(this.#scripts.restoreFence(request), sink, nodeIndex);
   }
 
   #requestVote(verb: Verb, request: AcquireRequest, sink: VoteSink<AnyVote>, nodeIndex: number): void {
@@ -143,7 +161,6 @@ function isQueued<Request extends AcquireRequest | ReleaseRequest>(request: Requ
   return request.queue !== undefined;
 }
 
-function pass<Vote>(vote: Promise<Vote>, sink: VoteSink<Vote>, nodeIndex: number): void {
-  const sentAt = performance.now();
-  void vote.then((answer) => sink.vote(nodeIndex, answer, performance.now() - sentAt));
+function pass<Vote>(vote: Promise<Vote>, sink: VoteSink<Vote | Fault>, nodeIndex: number): void {
+  passVote(vote, sink, nodeIndex, performance);
 }

@@ -1,0 +1,154 @@
+import {
+  type AcquireCall,
+  type Attempt,
+  attempt,
+  isStopped,
+  type LostAttempt,
+  TIMER_ERROR_MS,
+  type WonAttempt,
+} from "./acquire";
+import { trackWait } from "./activity";
+import type { Engine } from "./engine";
+import { FairWaiter } from "./fair-waiter";
+import { answerMsMax } from "./options";
+import type { Refusal } from "./outcomes";
+import type { Turns } from "./turns";
+import { pause, type Waiter } from "./waiting-line";
+
+/** Attempts whose votes are kept for `ExecutionError.attempts`: a caller may wait without limit. */
+const KEPT_ATTEMPTS = 100;
+
+/** Tries until an attempt wins or the retry limit, the deadline or the signal ends it. @returns the last attempt */
+export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<Attempt> {
+  const { fair, retryCount } = call.settings;
+  if (isStopped(engine, call)) return Promise.resolve(lostFor("aborted", 0, null));
+  if (retryCount === 0 && !fair) return attempt(engine, call);
+  const waiter = engine.lines.join(call.resources, fair);
+  const turns = engine.lines.findTurns(call.resources);
+  if (fair || !waiter.isFirst() || turns?.isPausing(engine.clock.now())) return waitInLine(engine, call, waiter, null);
+  turns?.noteAttempt(engine.clock.now());
+  const onError = (error: unknown): never => {
+    waiter.leave();
+    throw error;
+  };
+  // Most locks are free, so nothing is prepared for a wait before the first attempt has failed.
+  try {
+    return attempt(engine, call).then((first) => {
+      if (first.kind === "lost") return waitInLine(engine, call, waiter, first);
+      waiter.leave();
+      return first;
+    }, onError);
+  } catch (error) {
+    return onError(error);
+  }
+}
+
+/** @param first the attempt that has already failed */
+async function waitInLine(engine: Engine, call: AcquireCall, waiter: Waiter, first: LostAttempt | null) {
+  const fairWaiter = call.settings.fair ? new FairWaiter(engine, call, waiter) : undefined;
+  const endWait = trackWait(engine, call.resources, call.settings);
+  let last: Attempt | null = null;
+  try {
+    last = await retry(
+      engine,
+      { ...call, fairWaiter },
+      { waiter, turns: fairWaiter ? null : joinTurns(engine, call) },
+      first,
+    );
+    return last;
+  } finally {
+    endWait();
+    if (last?.kind === "won") fairWaiter?.stopListening();
+    else fairWaiter?.leave();
+    waiter.leave();
+  }
+}
+
+/** Of a caller that waits. A fair waiter has no turns: its order is kept on the nodes. */
+interface Place {
+  readonly waiter: Waiter;
+  readonly turns: Turns | null;
+}
+
+function joinTurns({ lines, cancellations }: Engine, { resources, settings }: AcquireCall): Turns {
+  const turns = lines.findTurns(resources) ?? lines.addTurns(resources, cancellations.isHolding(resources));
+  turns.setRetryDelay(settings.retryDelay);
+  return turns;
+}
+
+async function retry(engine: Engine, call: AcquireCall, place: Place, first: LostAttempt | null): Promise<Attempt> {
+  const { clock } = engine;
+  const { waiter, turns } = place;
+  const { retryCount, retryDelay, retryJitter } = call.settings;
+  let next: Attempt | null = first;
+  let last: LostAttempt | null = null;
+  const latest: LostAttempt["settled"][] = [];
+  let isLastInTime = false;
+  if (first !== null) turns?.noteRefusal(first, clock.now(), engine.random.fraction());
+  for (let attempts = 1; ; attempts += 1) {
+    if (next === null && isStopped(engine, call)) return lostFor("aborted", attempts - 1, last);
+    const isLastByCount = (retryCount >= 0 && attempts > retryCount) || engine.lines.isClosed;
+    // Every caller makes at least one attempt of its own, so the last one is made from any position in the line.
+    const isDue = next === null && turns?.isPausing(clock.now()) !== true;
+    if (next === null && ((isDue && waiter.isFirst()) || isLastByCount || isLastInTime))
+      next = await attemptInLine(engine, call, place);
+    else if (isDue && turns?.isInGap) waiter.wakeFirst();
+    else if (isDue && turns !== null) waiter.wakeIdleFirst(clock.now(), retryDelay + retryJitter);
+    if (next !== null) {
+      if (next.kind === "won") return { ...next, attempts, queue: call.fairWaiter?.queueEntry };
+      latest.push(next.settled);
+      if (latest.length > KEPT_ATTEMPTS) latest.shift();
+      last = { ...next, latest };
+      next = null;
+      if (last.refusal === "aborted" || isLastByCount) return lostFor(last.refusal, attempts, last);
+    }
+    const attemptMs = Math.min(engine.timeLimit.longestMs, answerMsMax(call.ttlMs));
+    const leftMs = call.waitUntil - clock.now() - attemptMs;
+    if (isLastInTime || (leftMs <= 0 && last !== null)) return lostFor("deadline", attempts, last);
+    const delayMs = call.fairWaiter?.delayMs(last) ?? retryDelayMs(engine, call);
+    const won = await waitForRetry(engine, call, place, Math.max(0, Math.min(delayMs, leftMs)));
+    if (won !== null) return { ...won, attempts: attempts + 1 };
+    // When it was woken early there is time for another attempt.
+    isLastInTime = delayMs >= leftMs && clock.now() >= call.waitUntil - attemptMs - TIMER_ERROR_MS;
+  }
+}
+
+async function attemptInLine(engine: Engine, call: AcquireCall, { waiter, turns }: Place): Promise<Attempt> {
+  const { clock, random } = engine;
+  waiter.beginAttempt(clock.now());
+  turns?.noteAttempt(clock.now());
+  const result = await attempt(engine, call);
+  if (result.kind === "lost") turns?.noteRefusal(result, clock.now(), random.fraction());
+  return result;
+}
+
+/** Meanwhile the first waiter makes the attempts that its turns ask for. They use up no retry, so a call waits as long as without them. */
+async function waitForRetry(
+  engine: Engine,
+  call: AcquireCall,
+  place: Place,
+  delayMs: number,
+): Promise<WonAttempt | null> {
+  const { clock } = engine;
+  const { waiter, turns } = place;
+  const retryAt = clock.now() + delayMs;
+  for (;;) {
+    const dueAt = turns !== null && waiter.isFirst() ? Math.min(retryAt, turns.nextAttemptAt) : retryAt;
+    const end = await pause(clock, Math.max(0, dueAt - clock.now()), { signal: call.signal, waiter });
+    if (end === "woken" || (end === "elapsed" && dueAt === retryAt) || isStopped(engine, call)) return null;
+    if (end === "moved") continue;
+    const result = await attemptInLine(engine, call, place);
+    if (result.kind === "won") return result;
+  }
+}
+
+/** Random, so that two clients do not stay in step and split the nodes between them for ever. */
+function retryDelayMs({ random }: Engine, { settings: { retryDelay, retryJitter } }: AcquireCall): number {
+  return Math.max(1, retryDelay + (random.fraction() * 2 - 1) * retryJitter);
+}
+
+/** @param last null when no node was asked */
+function lostFor(refusal: Refusal, attempts: number, last: LostAttempt | null): LostAttempt {
+  const { ballots, settled } = last ?? { ballots: [], settled: () => Promise.resolve([]) };
+  return { kind: "lost", attempts, ballots, settled, refusal, latest: last?.latest };
+}

@@ -1,0 +1,133 @@
+// Inside the engine each verb has one form: `send` with a callback. The two forms of `LockNode` are converted here, in both directions.
+
+import type {
+  AcquireRequest,
+  AcquireVote,
+  Clock,
+  DirectVerbs,
+  ExtendRequest,
+  ExtendVote,
+  Fault,
+  FenceReading,
+  HealRequest,
+  HealVote,
+  LockNode,
+  RaiseFenceRequest,
+  RaiseFenceVote,
+  ReleaseRequest,
+  ReleaseVote,
+  RestoreFenceRequest,
+  RestoreFenceVote,
+  VoteSink,
+} from "./ports";
+import type { NodeId } from "./units";
+
+interface Exchanges {
+  acquire: [AcquireRequest, AcquireVote];
+  extend: [ExtendRequest, ExtendVote];
+  heal: [HealRequest, HealVote];
+  release: [ReleaseRequest, ReleaseVote];
+  raiseFence: [RaiseFenceRequest, RaiseFenceVote];
+  readFence: [object, FenceReading];
+  restoreFence: [RestoreFenceRequest, RestoreFenceVote];
+}
+
+export type VerbName = keyof Exchanges;
+export type RequestOf<Name extends VerbName> = Exchanges[Name][0];
+export type VoteOf<Name extends VerbName> = Exchanges[Name][1] | Fault;
+
+/** A callback instead of a promise: at ten requests per lock, promises were a large part of the client's processor time. */
+export type Verbs<Names extends VerbName = VerbName> = {
+  readonly [Name in Names]: (request: RequestOf<Name>, sink: VoteSink<VoteOf<Name>>, nodeIndex: number) => void;
+};
+
+export type PromisedVerbs<Names extends VerbName = VerbName> = {
+  readonly [Name in Names]: (request: RequestOf<Name>) => Promise<VoteOf<Name>>;
+};
+
+/** The guarantees of `LockNode` apply. Each request gets exactly one vote, at once or later, except as described for `downForMs`. */
+export interface Sender {
+  send<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): void;
+}
+
+/** A node that implements `send`, and gets the methods of `LockNode` from it. */
+export abstract class SendingNode implements LockNode, Sender {
+  abstract readonly id: NodeId;
+  readonly direct: DirectVerbs = {
+    acquire: (...given) => this.send("acquire", ...given),
+    extend: (...given) => this.send("extend", ...given),
+    release: (...given) => this.send("release", ...given),
+  };
+
+  abstract send<Name extends VerbName>(
+    verb: Name,
+    request: RequestOf<Name>,
+    sink: VoteSink<VoteOf<Name>>,
+    nodeIndex: number,
+  ): void;
+
+  acquire(request: AcquireRequest): Promise<AcquireVote> {
+    return this.#ask("acquire", request);
+  }
+
+  extend(request: ExtendRequest): Promise<ExtendVote> {
+    return this.#ask("extend", request);
+  }
+
+  heal(request: HealRequest): Promise<HealVote> {
+    return this.#ask("heal", request);
+  }
+
+  release(request: ReleaseRequest): Promise<ReleaseVote> {
+    return this.#ask("release", request);
+  }
+
+  raiseFence(request: RaiseFenceRequest): Promise<RaiseFenceVote> {
+    return this.#ask("raiseFence", request);
+  }
+
+  readFence(): Promise<FenceReading> {
+    return this.#ask("readFence", {});
+  }
+
+  restoreFence(request: RestoreFenceRequest): Promise<RestoreFenceVote> {
+    return this.#ask("restoreFence", request);
+  }
+
+  #ask<Name extends VerbName>(verb: Name, request: RequestOf<Name>): Promise<VoteOf<Name>> {
+    return new Promise((resolve) => this.send(verb, request, { vote: (_, vote) => resolve(vote) }, 0));
+  }
+}
+
+/** Converts a node of the application's own. */
+export function toSender(node: LockNode, clock: Pick<Clock, "now">): Sender {
+  if (node instanceof SendingNode) return node;
+  const direct: Partial<Verbs> = node.direct ?? {};
+  const promised: PromisedVerbs = node;
+  return {
+    send(verb, request, sink, nodeIndex) {
+      if (direct[verb] !== undefined) (direct as Verbs)[verb](request, sink, nodeIndex);
+      else passVote(promised[verb](request), sink, nodeIndex, clock);
+    },
+  };
+}
+
+/** `LockNode` forbids to reject. An implementation that does so costs one vote, not the process. */
+export function passVote<Vote>(
+  vote: Promise<Vote>,
+  sink: VoteSink<Vote | Fault>,
+  nodeIndex: number,
+  clock: { now(): number },
+): void {
+  const sentAt = clock.now();
+  void vote.catch(toFault).then((answer) => sink.vote(nodeIndex, answer, clock.now() - sentAt));
+}
+
+export function toFault(cause: unknown): Fault {
+  return { kind: "error", reason: cause instanceof Error ? cause.message : String(cause) };
+}

@@ -1,0 +1,134 @@
+import { expect, test } from "vitest";
+import { type Lock, RedlockEngine } from "@/lib/engine/core";
+import { SeededRandom } from "@/lib/engine/testing";
+import { makeRig } from "@/test/support/engine/redlock-rig";
+
+const TTL_MS = 30_000;
+
+interface Load {
+  readonly callers: number;
+  readonly holdMs: number;
+  readonly pauseMs?: number;
+}
+
+/** Processes that compete for one lock on near servers, with default settings. */
+function createContest(masters: number, forMs: number) {
+  const { clock, servers, values } = makeRig(masters);
+  const random = new SeededRandom(1);
+  const sleep = (ms: number) => new Promise<void>((resolve) => clock.schedule(ms, resolve));
+  const join = () => {
+    const links = servers.map((server) => server.connect({ roundTripMs: 0.1 + 0.2 * random.fraction() }));
+    return { links, engine: new RedlockEngine(links, { clock, random }) };
+  };
+  /** Each call tries by itself, eleven times. */
+  const likeNodeRedlock = async <Won>(attempt: () => Promise<Won | null>): Promise<Won | null> => {
+    for (let retries = 0; ; retries += 1) {
+      const won = await attempt();
+      if (won !== null || retries === 10) return won;
+      await sleep(100 + 200 * random.fraction());
+    }
+  };
+  const run = async ({ callers, holdMs, pauseMs = 0 }: Load, library: "engine" | "node-redlock" = "engine") => {
+    const { engine } = join();
+    const tryOnce = () => engine.tryAcquire("r", TTL_MS).then((each) => (each.kind === "acquired" ? each.lock : null));
+    const acquire = (): Promise<Lock | null> =>
+      library === "engine" ? engine.acquire("r", TTL_MS).catch(() => null) : likeNodeRedlock(tryOnce);
+    let grants = 0;
+    const call = async () => {
+      while (clock.now() < forMs) {
+        const lock = await acquire();
+        if (lock === null) continue;
+        if (clock.now() < forMs) grants += 1;
+        await sleep(holdMs * (0.98 + 0.04 * random.fraction()));
+        await lock.release();
+        if (pauseMs > 0) await sleep(pauseMs);
+      }
+    };
+    await Promise.all(Array.from({ length: callers }, call));
+    return grants;
+  };
+  /** The share of node-redlock's calls that would find the lock free. */
+  const visit = async () => {
+    const isFree = async () => values("r").filter((value) => value === null).length > masters / 2 || null;
+    const calls = Array.from({ length: 400 }, async () => {
+      await sleep(1000 + (forMs - 4500) * random.fraction());
+      return likeNodeRedlock(isFree);
+    });
+    return (await Promise.all(calls)).filter(Boolean).length / calls.length;
+  };
+  return { clock, sleep, join, run, visit };
+}
+
+const CONTESTS = [
+  { processes: 5, callers: 10, holdMs: 5 },
+  { processes: 5, callers: 10, holdMs: 20, pauseMs: 10 },
+  { processes: 5, callers: 1, holdMs: 5 },
+  { processes: 2, callers: 10, holdMs: 5 },
+  { processes: 3, callers: 2, holdMs: 50 },
+  { processes: 1, callers: 50, holdMs: 5 },
+].flatMap((contest) => [1, 5].map((masters) => ({ ...contest, masters })));
+
+test.each(CONTESTS)(
+  "$processes processes with $callers callers that hold for $holdMs ms share a lock on $masters masters",
+  async ({ processes, masters, ...load }) => {
+    const forMs = 10_000;
+    const { clock, run } = createContest(masters, forMs);
+    const grants = await clock.until(Promise.all(Array.from({ length: processes }, () => run(load))));
+    const sum = grants.reduce((all, each) => all + each);
+    const jain = sum ** 2 / (processes * grants.reduce((all, each) => all + each ** 2, 0));
+    expect(jain).toBeGreaterThanOrEqual(0.9);
+    expect((sum * load.holdMs) / forMs).toBeGreaterThanOrEqual(0.85);
+  },
+);
+
+test.each([
+  { callers: 2, holdMs: 20, pauseMs: 10 },
+  { callers: 10, holdMs: 20, pauseMs: 10 },
+  { callers: 10, holdMs: 5 },
+  { callers: 2, holdMs: 20 },
+  { callers: 2, holdMs: 200, pauseMs: 10 },
+])(
+  "node-redlock finds the lock as often beside $callers callers that hold for $holdMs ms as beside its own",
+  async (load) => {
+    const measure = async (library: "engine" | "node-redlock") => {
+      const { clock, run, visit } = createContest(1, 15_000);
+      const [share] = await clock.until(Promise.all([visit(), run(load, library)]));
+      return share;
+    };
+    // Two samples of 400 calls differ by this much.
+    expect(await measure("engine")).toBeGreaterThan((await measure("node-redlock")) - 0.02);
+  },
+);
+
+test("a single caller gets the lock from a busy process within its default retries", async () => {
+  const { clock, sleep, join, run } = createContest(1, 20_000);
+  const { engine } = join();
+  const visit = async () => {
+    const outcomes = [];
+    while (clock.now() < 17_000) {
+      await sleep(700);
+      const outcome = await engine.tryAcquire("r", TTL_MS, { retryCount: 10 });
+      outcomes.push(outcome.kind);
+      if (outcome.kind === "acquired") await outcome.lock.release();
+    }
+    return outcomes;
+  };
+  const [outcomes] = await clock.until(Promise.all([visit(), run({ callers: 2, holdMs: 20, pauseMs: 10 })]));
+  expect(new Set(outcomes)).toEqual(new Set(["acquired"]));
+  expect(outcomes.length).toBeGreaterThan(12);
+});
+
+test("a burst of calls in one process is served without a pause", async () => {
+  const { clock, sleep, join } = createContest(1, 0);
+  const { engine } = join();
+  await clock.until(Promise.all(Array.from({ length: 30 }, () => engine.using("r", TTL_MS, () => sleep(5)))));
+  expect(clock.now()).toBeLessThan(30 * 5.5);
+});
+
+test("a waiter behind one long holder sends only its own retries", async () => {
+  const { clock, join } = createContest(1, 0);
+  const { engine, links } = join();
+  await clock.until(join().engine.acquire("r", TTL_MS));
+  await expect(clock.until(engine.acquire("r", TTL_MS))).rejects.toThrow("held");
+  expect(links[0]?.sent.acquire).toBe(11);
+});
