@@ -1,63 +1,69 @@
-// Fifty clients for one resource: `npm run bench -- contention [--json FILE] [--seconds 10] [--subjects engine,redlock-5,…]`
-// In one process, in five processes, and as fifty clients with connections of their own.
+// Callers that compete for one resource: `npm run bench -- contention [--json FILE] [--seconds 10] [--subjects engine-default,redlock-5,…]
+// [--masters 1,5] [--callers "5 × 10,…"]`. Every client retries ten times, about 200 ms apart.
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
 import { startRedisServers } from "../support/servers/redis-server";
 import { percentile, rounded, sleep } from "./support/bench";
-import { openSubject, SUBJECTS } from "./support/bench-subjects";
+import { openSubject } from "./support/bench-subjects";
 import { benchWords, listOf, numberOf } from "./support/bench-words";
 
-const NODES = 5;
-const CLIENTS = 50;
-const HOLD_MS = 5;
-const NODE_TIMEOUT_MS = 50;
+const SUBJECTS = ["engine-default", "engine-default-fair", "redlock-5", "redlock-4", "sesamecare", "redis-kit"];
 const RESOURCE = "bench:contended";
 /** Requests that a grant needs on each node: one to acquire and one to release. */
 const REQUESTS_NEEDED = 2;
 /** Clients that have just connected are not compared with each other: they begin together, so long after the last of them, milliseconds. */
 const SETTLE_MS = 1000;
-/** A worker that has not ended so long after its time is stuck, milliseconds: its clients wait for a minute at most. */
-const GRACE_MS = 70_000;
+/** A worker that has not ended so long after its time is stuck, milliseconds. */
+const GRACE_MS = 30_000;
 
-/** Who the clients are. */
-interface Setting {
-  readonly clientsAre: string;
-  readonly processes: number;
-  /** Clients that share an engine and its connections. */
-  readonly clientsPerEngine: number;
+/** The callers of one process, and their pause between a release and the next call. */
+interface Load {
+  readonly callers: number;
+  readonly holdMs: number;
+  readonly pauseMs: number;
 }
 
+interface Setting extends Load {
+  readonly name: string;
+  readonly processes: number;
+  /** Another process, which always uses redlock 5. */
+  readonly guest?: Load;
+}
+
+const BUSY = { holdMs: 5, pauseMs: 0 };
+const GUEST = { callers: 4, holdMs: 1, pauseMs: 1500 };
+
 const SETTINGS: readonly Setting[] = [
-  { clientsAre: "one process", processes: 1, clientsPerEngine: CLIENTS },
-  { clientsAre: "five processes", processes: 5, clientsPerEngine: CLIENTS / 5 },
-  { clientsAre: "independent", processes: 5, clientsPerEngine: 1 },
+  { name: "1 × 50", processes: 1, callers: 50, ...BUSY },
+  { name: "5 × 10", processes: 5, callers: 10, ...BUSY },
+  { name: "5 × 1", processes: 5, callers: 1, ...BUSY },
+  { name: "2 with pauses", processes: 1, callers: 2, holdMs: 20, pauseMs: 10, guest: GUEST },
+  { name: "10 without", processes: 1, callers: 10, ...BUSY, guest: GUEST },
 ];
 
 interface Row {
   readonly subject: string;
-  readonly clientsAre: string;
-  readonly processes: number;
-  readonly clients: number;
-  readonly grantsPerSecond: number;
-  /** If taking and giving back took no time. */
-  readonly possiblePerSecond: number;
-  /** Jain's index of the clients' grants: 1 = all alike. */
+  readonly masters: number;
+  readonly callers: string;
+  /** Of the grants that would be possible if taking and giving back took no time. */
+  readonly share: number;
+  /** Jain's index of the processes' grants: 1 = all alike. */
   readonly jain: number;
   readonly p99WaitMs: number;
-  /** Acquires that gave up. */
+  /** Share of the calls that gave up. */
   readonly failed: number;
-  /** Requests for the resource, over all nodes, beyond one acquire and one release per node. Joining a queue counts. */
+  /** Requests for the resource per node, beyond one acquire and one release. Joining a queue counts. */
   readonly wastedPerGrant: number;
+  readonly guestCalls: number | null;
+  readonly guestGranted: number | null;
 }
 
 /** What a worker process is to do. */
-interface Task {
+interface Task extends Load {
   readonly subject: string;
   readonly servers: readonly { readonly url: string; readonly port: number }[];
-  readonly clients: number;
-  readonly clientsPerEngine: number;
   readonly forMs: number;
 }
 
@@ -76,65 +82,62 @@ interface Report {
   readonly requests: number;
 }
 
-/** @returns a row per subject and setting */
+/** @returns a row per number of masters, setting and subject */
 export async function run(words: readonly string[]): Promise<readonly Row[]> {
-  const given = benchWords(words, ["--seconds", "--subjects"]);
+  const given = benchWords(words, ["--seconds", "--subjects", "--masters", "--callers"]);
   const forMs = numberOf(given, "--seconds", 10) * 1000;
-  const standard = SUBJECTS.filter((name) => !/one-by-one|guards-off|fencing|resp-bound/.test(name));
+  const names = listOf(
+    given,
+    "--callers",
+    SETTINGS.map(({ name }) => name),
+  );
   const rows: Row[] = [];
-  for (const setting of SETTINGS) {
-    for (const subject of listOf(given, "--subjects", standard)) {
-      // The queue of one process does not order the clients of another.
-      if (subject !== "queue-alone" || setting.processes === 1) rows.push(await play(subject, setting, forMs));
-    }
-  }
+  for (const masters of listOf(given, "--masters", ["1", "5"]).map(Number))
+    for (const setting of SETTINGS.filter(({ name }) => names.includes(name)))
+      for (const subject of listOf(given, "--subjects", SUBJECTS))
+        if (setting.guest === undefined || /^(engine-default|redlock-5)$/.test(subject))
+          rows.push(await play(subject, masters, setting, forMs));
   return rows;
 }
 
-async function play(subject: string, setting: Setting, forMs: number): Promise<Row> {
-  const { servers, stop } = await startRedisServers(NODES);
+async function play(subject: string, masters: number, setting: Setting, forMs: number): Promise<Row> {
+  const { servers, stop } = await startRedisServers(masters);
   try {
-    const { processes, clientsPerEngine, clientsAre } = setting;
-    const task: Task = {
-      subject,
-      servers: servers.map(({ url, port }) => ({ url, port })),
-      clients: CLIENTS / processes,
-      clientsPerEngine,
-      forMs,
-    };
+    const { name, processes, guest, ...load } = setting;
+    const task: Task = { subject, servers: servers.map(({ url, port }) => ({ url, port })), forMs, ...load };
     const workers = Array.from({ length: processes }, () => new Worker(task));
+    if (guest !== undefined) workers.push(new Worker({ ...task, ...guest, subject: "redlock-5" }));
     await Promise.all(workers.map((worker) => worker.isReady));
     await sleep(SETTLE_MS);
     const reports = await Promise.all(workers.map((worker) => worker.contend()));
-    const results = reports.flatMap((report) => report.results);
-    const requests = reports.reduce((all, report) => all + report.requests, 0);
-    const needed = subject === "queue-alone" ? 0 : REQUESTS_NEEDED;
-    const grants = results.map((result) => result.grants);
-    const sum = grants.reduce((all, each) => all + each, 0);
+    const visited = reports.splice(processes);
+    const count = (some: readonly Report[], field: "grants" | "failed" | "late"): number =>
+      sum(some.flatMap(({ results }) => results.map((result) => result[field])));
+    const grants = reports.map((report) => count([report], "grants"));
+    const granted = sum(grants);
+    const waitsMs = reports.flatMap(({ results }) => results.flatMap((result) => result.waitsMs));
     // Clients that wait at the end still get the lock, and their calls are counted.
-    const late = results.reduce((all, result) => all + result.late, 0);
-    const squares = grants.reduce((all, each) => all + each * each, 0);
+    const requests = sum(reports.map((report) => report.requests)) / (granted + count(reports, "late"));
+    const guestCalls = count(visited, "grants") + count(visited, "failed");
     return {
       subject,
-      clientsAre,
-      processes,
-      clients: CLIENTS,
-      grantsPerSecond: rounded(sum / (forMs / 1000)),
-      possiblePerSecond: 1000 / HOLD_MS,
-      jain: rounded(sum ** 2 / (CLIENTS * squares), 3),
-      p99WaitMs: rounded(
-        percentile(
-          results.flatMap(({ waitsMs }) => waitsMs),
-          0.99,
-        ),
-        0,
-      ),
-      failed: results.reduce((all, { failed }) => all + failed, 0),
-      wastedPerGrant: rounded(requests / (sum + late) - NODES * needed, 2),
+      masters,
+      callers: name,
+      share: rounded((granted * load.holdMs) / forMs, 2),
+      jain: rounded(granted ** 2 / (processes * sum(grants.map((each) => each ** 2))), 2),
+      p99WaitMs: rounded(percentile(waitsMs, 0.99), 0),
+      failed: rounded(count(reports, "failed") / (granted + count(reports, "failed")), 3),
+      wastedPerGrant: rounded(requests / masters - REQUESTS_NEEDED, 2),
+      guestCalls: guest === undefined ? null : guestCalls,
+      guestGranted: guest === undefined ? null : count(visited, "grants"),
     };
   } finally {
     await stop();
   }
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((all, each) => all + each, 0);
 }
 
 /**
@@ -186,21 +189,19 @@ class Worker {
 }
 
 /** Waits for the start message, then contends and prints the result of each client. */
-export async function work({ subject, servers, clients, clientsPerEngine, forMs }: Task): Promise<void> {
-  const setup = { retries: true, nodeTimeoutMs: NODE_TIMEOUT_MS };
-  const engines = await Promise.all(
-    Array.from({ length: clients / clientsPerEngine }, () => openSubject(subject, servers, setup)),
-  );
+export async function work({ subject, servers, callers, holdMs, pauseMs, forMs }: Task): Promise<void> {
+  const { take } = await openSubject(subject, servers, { retries: true });
   process.stdout.write("ready\n");
   await new Promise((resolve) => process.stdin.once("data", resolve));
   const requests = countRequests();
   const startedAt = performance.now();
-  const contend = async (index: number): Promise<Result> => {
-    const { take } = engines[Math.floor(index / clientsPerEngine)] ?? { take: () => Promise.reject(new Error("none")) };
+  const contend = async (): Promise<Result> => {
     const waitsMs: number[] = [];
     let failed = 0;
     let late = 0;
     while (performance.now() - startedAt < forMs) {
+      // Random, so that the callers with long pauses do not stay in step.
+      if (pauseMs > 0) await sleep(pauseMs > 100 ? 2 * pauseMs * Math.random() : pauseMs);
       const askedAt = performance.now();
       const release = await take(RESOURCE).catch(() => null);
       // Locks that are granted after the end do not count.
@@ -209,13 +210,13 @@ export async function work({ subject, servers, clients, clientsPerEngine, forMs 
       else if (isInTime) waitsMs.push(performance.now() - askedAt);
       if (release === null) continue;
       if (!isInTime) late += 1;
-      if (isInTime) await new Promise((resolve) => setTimeout(resolve, HOLD_MS));
+      if (isInTime) await sleep(holdMs);
       await release().catch(() => {
         failed += 1;
       });
     }
     return { grants: waitsMs.length, waitsMs, failed, late };
   };
-  const results = await Promise.all(Array.from({ length: clients }, (_, index) => contend(index)));
+  const results = await Promise.all(Array.from({ length: callers }, contend));
   process.stdout.write(JSON.stringify({ results, requests: requests() } satisfies Report), () => process.exit());
 }

@@ -10,11 +10,7 @@ const PUBLISHED = {
   throughput: headlineOf,
   lone: (rows) => markdownOf(guarded(rows)),
   degraded: (rows) => markdownOf(pivot(guarded(rows), "fault", acquiresOf)),
-  contention: (rows) => {
-    const clients = rows.filter(({ subject }) => subject !== "queue-alone");
-    const grantsAndWait = (row) => `${figure(row.grantsPerSecond)} / ${figure(row.p99WaitMs)} ms`;
-    return markdownOf(pivot(clients, "clientsAre", grantsAndWait));
-  },
+  contention: contentionOf,
   cost: (rows) => markdownOf(rows.map(({ commands: _, ...row }) => row)),
   // The larger size, all nodes, and under load.
   mirror: (rows) => listOf(rows.filter((row) => !LEFT_OUT_OF_MIRROR.test(`${row.method} ${row.what}`))),
@@ -24,6 +20,21 @@ const PUBLISHED = {
 /** @param {string} name of the benchmark @param {readonly object[]} rows @returns {string} in Markdown */
 export function publishedOf(name, rows) {
   return (PUBLISHED[name] ?? markdownOf)(rows);
+}
+
+/** A table for each number of masters, and one for the guest. */
+function contentionOf(rows) {
+  const percent = (share) => `${Math.round(100 * share)} %`;
+  const own = (row) => `${percent(row.share)} · ${row.jain.toFixed(2)} · ${percent(row.failed)}`;
+  const tables = [...new Set(rows.map(({ masters }) => masters))].map((masters) => {
+    const some = rows.filter((row) => row.masters === masters && row.guestCalls === null);
+    return `${masters === 1 ? "One master" : `${masters} masters`}:\n\n${markdownOf(pivot(some, "callers", own))}`;
+  });
+  const visited = rows
+    .filter(({ guestCalls }) => guestCalls !== null)
+    .map((row) => ({ ...row, column: `${row.callers}, ${row.masters === 1 ? "1 master" : `${row.masters} masters`}` }));
+  const guest = markdownOf(pivot(visited, "column", (row) => `${row.guestGranted} of ${row.guestCalls}`));
+  return [...tables, `Calls of redlock 5 that got the lock beside one busy process:\n\n${guest}`].join("\n\n");
 }
 
 /** Without the guard the figures are nearly the same, see `throughput`. */

@@ -88,7 +88,7 @@ function askedFor(words: readonly string[]) {
     masters: listOf(given, "--masters", ["5", "1"]).map(Number),
     subjects: listOf(given, "--subjects", [
       "engine-default",
-      ...SUBJECTS.filter((name) => !/guards-off|one-by-one|fair|queue/.test(name)),
+      ...SUBJECTS.filter((name) => !/guards-off|one-by-one/.test(name)),
     ]),
     concurrencies: listOf(given, "--concurrency", ["1", "10", "100", "1000"]).map(Number),
   };

@@ -7,7 +7,7 @@ import { Redlock as RedisKitRedlock } from "@redis-kit/lock";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { type CallSettings, RedlockEngine } from "@/lib/engine/core";
-import { Redlock } from "@/lib/engine/package";
+import { Redlock, type RedlockSettings } from "@/lib/engine/package";
 import { Guard, membersOf, noGuard, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters } from "@/lib/masters";
 import { readRecording } from "../../support/released";
@@ -18,8 +18,8 @@ import { until } from "../../support/until";
 /** Lifetime of the locks, milliseconds: none ends by itself. */
 const TTL_MS = 30_000;
 
-/** How long a client waits for a lock, milliseconds, where this can be set. */
-const WAIT_MS = 60_000;
+/** The default of node-redlock and of the engine. */
+const RETRIES = 10;
 
 /** Fifty clients that connect at once on a busy machine need their time, milliseconds. */
 const OPEN_MS_MAX = 60_000;
@@ -31,7 +31,7 @@ type Server = Pick<TestServer, "url" | "port">;
 
 /** How a subject is set up. */
 export interface SubjectSetup {
-  /** Whether it tries again when it is refused, as its defaults have it; else once. */
+  /** Whether it tries again `RETRIES` times when it is refused. */
   readonly retries: boolean;
   /** Time limit of the engine per node, milliseconds; left out, its default. Its peers have none. */
   readonly nodeTimeoutMs?: number;
@@ -50,6 +50,7 @@ type Open = (servers: readonly Server[], setup: SubjectSetup) => Promise<Omit<Su
 const PACKAGED: Readonly<Record<string, Open>> = {
   "engine-default": packaged(() => Redlock),
   "engine-anonymous": packaged(() => Redlock, { identify: false }),
+  "engine-default-fair": packaged(() => Redlock, { fair: true }),
   "engine-released": packaged(loadReleased),
 };
 
@@ -59,13 +60,11 @@ const OPEN: Readonly<Record<string, Open>> = {
   "engine-guards-off": engine({ isGuarded: false }),
   "engine-one-by-one": engine({ coalesce: false }),
   "engine-fencing": engine({ call: { fencing: true } }),
-  "engine-fair": engine({ call: { fair: true } }),
   "redlock-5": peer("redlock-5"),
   "redlock-4": peer("redlock-4"),
   sesamecare: peer("@sesamecare-oss/redlock"),
   "redis-kit": openRedisKit,
   "resp-bound": openBound,
-  "queue-alone": openQueue,
 };
 
 /** The subjects that follow a `SubjectSetup`. */
@@ -86,7 +85,7 @@ export async function cycle(subject: Subject, resource: string): Promise<void> {
 }
 
 /** As an application uses the package: its own ioredis clients, and default settings except for `options`. */
-function packaged(load: () => typeof Redlock, options?: { readonly identify: boolean }): Open {
+function packaged(load: () => typeof Redlock, options?: RedlockSettings): Open {
   return async (servers) => {
     const clients = servers.map(({ url }) => new Redis(url).on("error", ignore));
     const redlock = new (load())(clients, options);
@@ -134,7 +133,7 @@ function engine({ isGuarded = true, coalesce = true, call = {} }: EngineSetup): 
     const masters = createMasters(urls, { nodeTimeoutMs, guard, coalesce });
     await until(() => masters.every((master) => master.status().state !== "down"), "the nodes to be up", OPEN_MS_MAX);
     if (isGuarded) await Promise.all(masters.map((master) => master.bootstrap()));
-    const settings = { nodeTimeoutMs, retryCount: retries ? -1 : 0 };
+    const settings = { nodeTimeoutMs, retryCount: retries ? RETRIES : 0 };
     const ports = { clock: systemClock, random: systemRandom, wallClock: Date.now };
     const redlock = new RedlockEngine(masters, { ...ports, settings });
     // As the measured ones are: some locks need connections that others do not.
@@ -144,9 +143,8 @@ function engine({ isGuarded = true, coalesce = true, call = {} }: EngineSetup): 
       return outcome.kind === "acquired";
     };
     await until(isReady, "a first lock", OPEN_MS_MAX);
-    const ofCall = retries ? { ...call, waitMs: WAIT_MS } : call;
     // An empty object would cost a merge of settings for each call.
-    const given = Object.keys(ofCall).length === 0 ? undefined : ofCall;
+    const given = Object.keys(call).length === 0 ? undefined : call;
     return {
       async take(resource) {
         const lock = await redlock.acquire([resource], TTL_MS, given);
@@ -204,7 +202,7 @@ async function openRedisKit(servers: readonly Server[], { retries }: SubjectSetu
   for (const client of clients) client.on("error", ignore);
   await Promise.all(clients.map((client) => client.connect()));
   const given = clients as unknown as ConstructorParameters<typeof RedisKitRedlock>[0];
-  const redlock = new RedisKitRedlock(given, retries ? {} : { maxRetryAttempts: 0 });
+  const redlock = new RedisKitRedlock(given, { maxRetryAttempts: retries ? RETRIES : 0 });
   return {
     async take(resource) {
       const lock = await redlock.acquire(resource, TTL_MS);
@@ -230,23 +228,6 @@ async function openBound(servers: readonly Server[]): Promise<Omit<Subject, "nam
       };
     },
     close: async () => bound.close(),
-  };
-}
-
-/** A queue in this process and no server at all: what waiting for one's turn takes by itself, timers of Node included. */
-async function openQueue(): Promise<Omit<Subject, "name">> {
-  let last = Promise.resolve();
-  return {
-    async take() {
-      const before = last;
-      let leave = () => {};
-      last = new Promise((resolve) => {
-        leave = resolve;
-      });
-      await before;
-      return async () => leave();
-    },
-    close: async () => {},
   };
 }
 
