@@ -3,8 +3,13 @@ import type { Engine } from "./engine";
 import { extendError, LockLostError, ShutdownError } from "./errors";
 import { extendOnce } from "./extension";
 import { checkKey, Holding, type LockTransfer } from "./lock";
-import { checkTtl, type Settings } from "./options";
+import { checkTtl, type Settings, TTL_MS_MAX } from "./options";
+import type { ExtendOutcome } from "./outcomes";
+import { quorumWaitMs } from "./poll";
 import type { Token } from "./units";
+
+/** The pause before a release is repeated doubles from this, milliseconds. */
+const REPEAT_AFTER_MS_MIN = 10;
 
 /** Proves ownership with a quorum extension, which also gives the validity. A failure releases nothing. */
 export async function takeOverLock(
@@ -39,8 +44,43 @@ export async function takeOverLock(
     const holding = new Holding(engine, { resources, ttlMs, settings }, grant);
     cancellations.hold(holding);
     holding.isTakenOver = true;
+    holding.onEnd(() => void repeatRelease(holding, outcome));
     engine.identity?.recordTakeover(holding, ttlMs, engine.lockNodes);
     return holding;
+  } finally {
+    cancellations.drop(token);
+  }
+}
+
+/**
+ * Repeats the release on the nodes where the takeover did not find the key.
+ *
+ * An acquire returns with a quorum, so the giver's request may still be on its way to those nodes. It is on another connection than the release, and if it
+ * arrives second, it leaves a key without an owner. The giver cannot undo it: it does not know whether the lock is still in use.
+ */
+async function repeatRelease(holding: Holding, takeover: ExtendOutcome): Promise<void> {
+  const { engine, resources, token, startedAt } = holding;
+  const { cancellations, clock, lines, nodes } = engine;
+  // A node refuses an acquire that arrives after its sender has stopped waiting.
+  const lastArrivalAt = startedAt + quorumWaitMs(TTL_MS_MAX);
+  if (clock.now() >= lastArrivalAt) return;
+  // Makes a shutdown wait for the first repeat.
+  cancellations.take(token);
+  try {
+    const ballots = await takeover.settled();
+    const unconfirmed = nodes.filter((_, index) => ballots[index]?.vote.kind !== "extended");
+    if (unconfirmed.length === 0) return;
+    const release = await holding.releasing;
+    // After a detach or an unconfirmed release, a quorum may still have the token, and another process may hold the lock with it.
+    if (release?.kind !== "released") return;
+    await release.settled();
+    const repeat = (pauseMs: number): void => {
+      if (lines.isClosed) return;
+      for (const node of unconfirmed) node.release({ resources, token, keepTryingForMs: 0 });
+      const leftMs = Math.ceil(lastArrivalAt - clock.now());
+      if (leftMs > 0) clock.schedule(Math.min(pauseMs, leftMs), () => repeat(2 * pauseMs));
+    };
+    repeat(REPEAT_AFTER_MS_MIN);
   } finally {
     cancellations.drop(token);
   }
