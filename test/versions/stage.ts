@@ -22,6 +22,8 @@ export interface Stage {
 
 interface StageSetup {
   readonly program: string;
+  /** Names of the servers, if not those three. */
+  readonly nodes?: readonly string[];
   readonly serverArgs?: readonly string[];
   /** Of the console: `name:password@` and `/database`, or nothing. */
   readonly login?: string;
@@ -33,14 +35,14 @@ interface StageSetup {
 
 /** Starts servers and a console, lets `play` use them, and ends them whatever comes of it. */
 export async function onStage(setup: StageSetup, play: (stage: Stage) => Promise<void>): Promise<void> {
-  const { program, serverArgs = [], login = "", database = "", env = {}, prepare } = setup;
-  const { servers, stop } = await startRedisServers(NODES.length, serverArgs, {}, program);
+  const { program, nodes = NODES, serverArgs = [], login = "", database = "", env = {}, prepare } = setup;
+  const { servers, stop } = await startRedisServers(nodes.length, serverArgs, {}, program);
   const folder = mkdtempSync(join(tmpdir(), "redlock-versions-"));
   try {
     await prepare?.(servers);
     const urls = servers.map(({ port }) => `redis://${login}127.0.0.1:${port}${database}`);
     const { config, errors } = readEnvironment({
-      REDLOCK_NODES: urls.map((url, index) => `${url}#${NODES[index]}`).join(","),
+      REDLOCK_NODES: urls.map((url, index) => `${url}#${nodes[index]}`).join(","),
       REDLOCK_KEY_PATTERNS: "orders:* lock:*",
       REDLOCK_GUARD: "full",
       REDLOCK_NODE_TIMEOUT_MS: String(NODE_TIMEOUT_MS),
@@ -50,7 +52,7 @@ export async function onStage(setup: StageSetup, play: (stage: Stage) => Promise
     if (errors.length > 0) throw new Error(errors.join("\n"));
     const console = await openAsAdmin(config);
     try {
-      await until(() => console.cluster.status().up === NODES.length, "every node to be up");
+      await until(() => console.cluster.status().up === nodes.length, "every node to be up");
       await play({ servers, console, urls });
     } finally {
       await console.console.shutdown();

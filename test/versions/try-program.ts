@@ -1,3 +1,4 @@
+import { tryClusterDatabase } from "./cluster-database";
 import { bootstrap, MAIN_JOB, type Step } from "./main-job";
 import { type Role, type ServerVersion, userOnPage } from "./operators-page";
 import { tryRights } from "./rights";
@@ -5,8 +6,10 @@ import { onStage } from "./stage";
 
 const ROLES: Readonly<Record<string, Role>> = { "reader's rights": "Reader", "operator's rights": "Operator" };
 
+const CLUSTER_DATABASE = "database in cluster mode";
+
 /** What is tried on every program, in this order. */
-export const STEPS: readonly string[] = [...Object.keys(MAIN_JOB), ...Object.keys(ROLES)];
+export const STEPS: readonly string[] = [...Object.keys(MAIN_JOB), ...Object.keys(ROLES), CLUSTER_DATABASE];
 
 /**
  * Tries the console's main job on servers of one program, and the rights that the operator's page gives on it.
@@ -34,4 +37,5 @@ export async function tryProgram(
     const tried = async () => tryRights(program, role, userOnPage(role, version));
     await attempt(step, tried());
   }
+  await attempt(CLUSTER_DATABASE, tryClusterDatabase(program, version));
 }

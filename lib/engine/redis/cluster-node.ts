@@ -49,8 +49,11 @@ export class ClusterNode implements LockNode {
     this.limits = new NodeLimits(nodeTimeoutMs);
     this.#cluster = SharedCluster.join(cluster, this.#user);
     this.#votes = new ClusterVotes(this.#send);
+    const shared = this.#cluster;
     this.presences = new Presences({
-      database: 0,
+      get database() {
+        return shared.database;
+      },
       keyPrefix: String(cluster.options.keyPrefix ?? ""),
       subscriber: this.#cluster.subscriber,
       send: this.#send,

@@ -44,6 +44,7 @@ export class RedisCluster {
   readonly send: Send;
   readonly votes: Pick<LockNode, "acquire" | "extend" | "heal" | "release">;
   readonly #setup: ClusterSetup;
+  readonly #database: number;
   readonly #router: Router;
   readonly #votes: ClusterVotes;
   #clusterId: string | null = null;
@@ -54,6 +55,7 @@ export class RedisCluster {
     const { createClient, sendToSeed, limits, guard } = setup;
     const { options } = createClient({ ...SAFE_OPTIONS, lazyConnect: true });
     this.#setup = setup;
+    this.#database = options.db ?? 0;
     this.members = new Members({ host: options.host ?? "localhost", send: sendToSeed, createClient, guard });
     this.members.onUpdate(() => this.#review());
     this.#router = new Router(this.members, { ...options, path: undefined });
@@ -129,7 +131,7 @@ export class RedisCluster {
       reasons.push("hash slots are migrating, so a key may be missed");
     }
     return [
-      ...readable.map(({ createClient, address }) => new ServerKeyScanner(createClient, 0, address)),
+      ...readable.map(({ createClient, address }) => new ServerKeyScanner(createClient, this.#database, address)),
       ...reasons.map((reason) => createFailedScanner(null, reason)),
     ];
   }

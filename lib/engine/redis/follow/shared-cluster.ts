@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { Cluster, Redis, RedisOptions } from "ioredis";
 import { CONNECT_TIMEOUT_MS, SAFE_OPTIONS } from "../connection/client-options";
-import { connectionCause } from "../connection/connection-reason";
+import { connectionCause, isReplyTo } from "../connection/connection-reason";
 import { Subscriber } from "../connection/subscriber";
 import { withinLimit } from "../connection/time-limit";
 import type { Argument } from "../connection/wire";
@@ -35,6 +35,8 @@ export class SharedCluster {
   readonly firstContact: Promise<void>;
   /** Why the cluster is not ready. */
   reason = "connecting";
+  /** The database of the locks. Only Valkey 9 has others than 0 in cluster mode, and after a refused SELECT ioredis continues in 0. */
+  database = 0;
   /** On any one master: a Cluster delivers messages to all members. */
   readonly subscriber = new Subscriber((options) => this.#connectToMaster(options));
   readonly #given: Cluster;
@@ -76,6 +78,9 @@ export class SharedCluster {
     });
     this.#own = own;
     runInRealTime(own);
+    own.on("connecting", () => {
+      this.database = Number(configured.db ?? 0);
+    });
     own.on("+node", (node: Redis) => this.#adopt(node, configured));
     // Not through `clusterRetryStrategy`, whose timer would keep the process alive and stop under fake timers.
     own.on("end", () => setTimeout(() => this.#reconnect(), RECONNECT_MS).unref());
@@ -176,7 +181,8 @@ export class SharedCluster {
     const masters = this.#own.nodes("master");
     // Subscriptions start after a reply, so a member is known even while the cluster is down.
     const member = (masters[Math.floor(Math.random() * masters.length)] ?? this.#lastMember) as Redis;
-    const client = member.duplicate({ ...options, lazyConnect: true }) as Redis;
+    // Channels belong to no database, and a refused SELECT would end the connection.
+    const client = member.duplicate({ ...options, db: 0, lazyConnect: true }) as Redis;
     startConnecting(client);
     return client;
   }
@@ -191,6 +197,9 @@ export class SharedCluster {
     }
     runInRealTime(node);
     node.on("connect", () => node.stream.unref());
+    node.on("error", (error: unknown) => {
+      if (isReplyTo("select", error)) this.database = 0;
+    });
     // ioredis reads the slots on a short-lived duplicate.
     const duplicate = node.duplicate.bind(node);
     Reflect.set(node, "duplicate", (options: RedisOptions): Redis => {
