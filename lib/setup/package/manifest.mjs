@@ -26,7 +26,7 @@ export function engineManifest(project) {
   const description = "Redlock distributed locks on independent Redis or Valkey masters.";
   const dependencies = { ioredis: project.dependencies.ioredis };
   const paths = below("dist/engine/", { main, types, typesVersions, exports });
-  return { name: `${name}-engine`, description, ...pick(project), dependencies, ...paths };
+  return { name: `${name}-engine`, description, type: "commonjs", ...pick(project), dependencies, ...paths };
 }
 
 function pick(project) {

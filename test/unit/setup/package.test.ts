@@ -1,13 +1,16 @@
 // What `npm run package` adds to the program: licences and manuals. test/soak/package.test.ts installs the whole.
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, relative } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
+import { publint } from "publint";
 import { afterAll, expect, test } from "vitest";
 import { bundle } from "@/lib/setup/bundle.mjs";
 import { withLock } from "@/lib/setup/lock.mjs";
+import { bundleEngine } from "@/lib/setup/package/engine.mjs";
 import { thirdPartyLicenses } from "@/lib/setup/package/licenses.mjs";
+import { engineManifest } from "@/lib/setup/package/manifest.mjs";
 import { copyEngineManual, copyManuals } from "@/lib/setup/package/manuals.mjs";
 import { findBrokenLinks } from "../../support/markdown-links";
 
@@ -51,6 +54,17 @@ test("the licence of a package is there, however the package got into the consol
   expect(text).toContain("Notice of copied");
   expect(text).toContain("no-file\n\nLicense: MIT, Ann\n");
   expect(text).not.toContain("only-for-tests");
+});
+
+test("publint has no remark on the engine's package", async () => {
+  const pkgDir = join(base, "linted/engine");
+  const manifest = engineManifest(JSON.parse(readFileSync("package.json", "utf8")));
+  write({ "linted/engine/package.json": JSON.stringify(manifest) });
+  // The build loads the engine, which needs ioredis.
+  symlinkSync(resolve("node_modules"), join(base, "linted/node_modules"));
+  await bundleEngine(process.cwd(), pkgDir);
+  const { messages } = await publint({ pkgDir, pack: "npm" });
+  expect(messages).toEqual([]);
 });
 
 function filesIn(folder: string): string[] {
