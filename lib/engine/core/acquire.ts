@@ -162,7 +162,7 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
     this.resources = resources;
     this.token = engine.identity?.token(settings.intent) ?? engine.random.token();
     this.ttlMs = ttlMs;
-    this.cancellation = engine.cancellations.take(this.token);
+    this.cancellation = engine.cancellations.beginAttempt();
     this.proposal = proposal;
     this.queue = fairWaiter?.beginRound(this.token, this.cancellation);
     announce(engine, this.token, ttlMs);
@@ -201,7 +201,7 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
   }
 
   protected override whenSettled(votes: readonly VoteSoFar<AcquireVote>[]): void {
-    this.#engine.cancellations.drop(this.token);
+    this.#engine.cancellations.endAttempt(this.token, this.cancellation);
     if (this.proposal !== undefined) recoverAfterWin(this.#engine, votes);
   }
 }

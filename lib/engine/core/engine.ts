@@ -96,6 +96,8 @@ export class Cancellation {
   holding: Holding | null = null;
   /** Set by a shutdown that waits for the release. */
   onCancel: (() => void) | null = null;
+  /** It can be found by its token. */
+  isListed = false;
   #isCancelled = false;
 
   get isCancelled(): boolean {
@@ -116,14 +118,35 @@ export class Cancellation {
  */
 export class Cancellations {
   readonly #byToken = new Map<Token, Cancellation>();
+  #attempts = 0;
   #sweepAt = SWEEP_FROM;
   #onIdle: (() => void) | null = null;
+
+  /** For an acquire. Nobody knows its token before the grant, so it is only counted. Needs one call of `endAttempt` later. */
+  beginAttempt(): Cancellation {
+    const cancellation = new Cancellation();
+    cancellation.users = 1;
+    this.#attempts += 1;
+    return cancellation;
+  }
+
+  endAttempt(token: Token, cancellation: Cancellation): void {
+    this.#attempts -= 1;
+    if (cancellation.isListed) this.drop(token);
+    else cancellation.users -= 1;
+    if (this.#isIdle) this.#onIdle?.();
+  }
+
+  get #isIdle(): boolean {
+    return this.#attempts === 0 && this.#byToken.size === 0;
+  }
 
   /** Every call needs one call of `drop` later. */
   take(token: Token): Cancellation {
     let cancellation = this.#byToken.get(token);
     if (cancellation === undefined) {
       cancellation = new Cancellation();
+      cancellation.isListed = true;
       this.#byToken.set(token, cancellation);
     }
     cancellation.users += 1;
@@ -136,15 +159,16 @@ export class Cancellations {
     cancellation.users -= 1;
     if (cancellation.users > 0) return;
     this.#byToken.delete(token);
-    if (this.#byToken.size === 0) this.#onIdle?.();
+    cancellation.isListed = false;
+    if (this.#isIdle) this.#onIdle?.();
   }
 
   /** Lists a lock until `letGo`. Here and not in a list of its own, which would add a tenth to the processor time of a lock. */
   hold(holding: Holding): void {
     const { cancellation, token } = holding;
     if (this.#byToken.size >= this.#sweepAt) this.#sweep();
-    // All nodes may have answered already.
-    if (cancellation.users === 0) this.#byToken.set(token, cancellation);
+    if (!cancellation.isListed) this.#byToken.set(token, cancellation);
+    cancellation.isListed = true;
     cancellation.users += 1;
     cancellation.holding = holding;
   }
@@ -174,7 +198,7 @@ export class Cancellations {
 
   /** Resolves when no request is in flight and no lock is held. Each request has a time limit. */
   async idle(): Promise<void> {
-    if (this.#byToken.size === 0) return;
+    if (this.#isIdle) return;
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });

@@ -222,8 +222,11 @@ export class Holding implements LockKey {
 
   /** Milliseconds for which this lock may still be relied on; 0 once it has ended. */
   remaining(): number {
+    if (this.#end !== null) return 0;
+    const remainingMs = this.#deadline - this.#clock.now();
+    if (remainingMs > 0) return remainingMs;
     this.#refresh();
-    return this.#end === null ? this.#deadline - this.#clock.now() : 0;
+    return 0;
   }
 
   /** @throws LockLostError when it has ended, also when it was released */

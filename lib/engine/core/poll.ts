@@ -83,8 +83,13 @@ export abstract class Poll<Vote extends { readonly kind: string }, Decision> imp
     const isShorter = maxMs < longestMs;
     this.#timeLimit = isShorter ? new TimeLimit(clock, nodes, maxMs) : timeLimit;
     this.#unanswered = nodes.length;
-    this.#votes = new Array<VoteSoFar<Vote>>(nodes.length).fill(PENDING);
-    this.#tookUs = new Array<number>(nodes.length).fill(NOT_ANSWERED);
+    this.#votes = new Array<VoteSoFar<Vote>>(nodes.length);
+    this.#tookUs = new Array<number>(nodes.length);
+    // Not `fill`, which leaves the compiled code.
+    for (let index = 0; index < nodes.length; index += 1) {
+      this.#votes[index] = PENDING;
+      this.#tookUs[index] = NOT_ANSWERED;
+    }
     this.decision = new Promise((resolve) => {
       this.#resolve = resolve;
     });
