@@ -6,7 +6,7 @@ import {
   setBounded,
   type WaitingClient,
 } from "@/lib/contract";
-import type { Clock } from "@/lib/engine/core";
+import { type Clock, quorumOf } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";
 import type { LockRow } from "../list/row";
@@ -18,6 +18,10 @@ import { Messenger, type SendResult } from "./messenger";
 import { type ClientNode, ClientRecords } from "./records";
 
 const POLL_EVERY_MS = 1000;
+/** While there is nothing to report, clients are asked at this interval. They keep a late release for three times as long. */
+const QUIET_ROLL_CALL_MS = 30_000;
+/** They are asked with every poll for this time after the last reason, since a holder may release just after its lock has expired. */
+const BUSY_FOR_MS = 10_000;
 const PAUSE_MS_MIN = 200;
 /** Checks whose result rarely changes run in one of this many polls. */
 const SLOW_POLLS = 10;
@@ -70,6 +74,8 @@ export class ClientRegistry implements ClientDirectory {
   readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
   /** Since when the connection to each node is unbroken. */
   readonly #connectedAt = new Map<string, number>();
+  #busyAt = Number.NEGATIVE_INFINITY;
+  #rollCalledAt = Number.NEGATIVE_INFINITY;
   #polls = 0;
   #nextPrefixPoll = 0;
   #polling: Promise<void> | null = null;
@@ -215,13 +221,35 @@ export class ClientRegistry implements ClientDirectory {
     await records.readUnread();
     if (this.#polls >= this.#nextPrefixPoll) await this.#findKeyPrefix();
     if (records.clients.size === 0 || this.#isStopped) this.#messenger.stopListening();
-    else {
+    else if (await this.#isRollCallDue(startedAt)) {
+      const isAfterPause = startedAt - this.#rollCalledAt >= SLOW_POLLS * POLL_EVERY_MS;
+      this.#rollCalledAt = startedAt;
       await this.#messenger.callRoll();
       await this.#checkLocks();
-      await this.#checkSilent(startedAt, isThorough);
+      await this.#checkSilent(startedAt, isThorough || isAfterPause);
       this.#indexWaiters();
       this.#publish();
     }
+  }
+
+  /** Without a lock, a waiter or a client in doubt, a roll call would only wake idle processes. */
+  async #isRollCallDue(now: number): Promise<boolean> {
+    const clients = [...this.records.clients.values()];
+    const isOfInterest = ({ holds, waits, isUndecided, view, reportedAt }: Client): boolean =>
+      isUndecided ||
+      (view.status === "responsive" && (holds.size + waits.length > 0 || reportedAt < this.#rollCalledAt));
+    // Without a quorum, clients wait for locks that nobody holds.
+    const isTroubled = this.#nodes.filter((node) => node.status().isVoting).length < quorumOf(this.#nodes.length);
+    if (this.#setup.rows.size > 0 || isTroubled || clients.some(isOfInterest)) this.#busyAt = now;
+    if (now - this.#busyAt < BUSY_FOR_MS || now - this.#rollCalledAt >= QUIET_ROLL_CALL_MS - POLL_EVERY_MS / 2)
+      return true;
+    // The nodes show who has left or returned, without a message to any client.
+    const ids = clients.map(({ info }) => info.id);
+    const subscribed = await Promise.all(this.#nodes.map((node) => node.clients.findSubscribed(ids)));
+    if (subscribed.every((found) => found === null)) return false;
+    return clients.some(
+      ({ info, absentSince }) => subscribed.some((found) => found?.has(info.id)) !== (absentSince === null),
+    );
   }
 
   /** Fingerprints are short, so an entry that outlives its lock could match another one. */
