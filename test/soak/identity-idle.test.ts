@@ -57,9 +57,9 @@ test.concurrent("an active client restores its record after FLUSHALL", async ({ 
   const redlock = new Redlock([new Redis({ port })]);
   onTestFinished(() => redlock.quit());
   const id = (await redlock.acquire(["flushed"], 60_000)).value.slice(0, 12);
-  await expect.poll(() => client.info("commandstats"), PATIENT).toMatch(/cmdstat_dbsize:calls=[2-9]/);
+  await expect.poll(() => client.get(recordKey(id)), PATIENT).toContain('"subscribed"');
   await client.flushall();
-  await expect.poll(() => client.exists(recordKey(id)), PATIENT).toBe(1);
+  await expect.poll(() => redlock.using(["next"], 10_000, () => client.exists(recordKey(id))), PATIENT).toBe(1);
 });
 
 test

@@ -22,6 +22,10 @@ export interface Identity {
   fingerprint(token: Token): Fingerprint;
   /** Called once, at the end of the engine's constructor. */
   attach(activity: Activity): void;
+  /** The lock's keys may now last for `ttlMs`. Called after each acquire, takeover and extension, before the holder learns of it. Must not throw. */
+  recordGrant(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
+  /** A release has shown that the lock is gone. Called before the caller learns of it. Must not throw. */
+  recordRelease(key: LockKey, isTakenOver: boolean, nodes: readonly LockNode[]): void;
   /** This client now holds a lock whose token may name another one. Called after `takeOver` and each later extension. Must not throw. */
   recordTakeover(key: LockKey, ttlMs: number, nodes: readonly LockNode[]): void;
   /** The holder is releasing a lock whose validity has ended. Called once per lock. Must not throw. */

@@ -209,6 +209,7 @@ export class Holding implements LockKey {
     this.queue = win.queue;
     this.#deadline = win.deadline;
     this.#ttlMs = call.ttlMs;
+    engine.identity?.recordGrant(this, call.ttlMs, engine.lockNodes);
   }
 
   /** The longest ttl requested so far: no key of this lock can live longer. */
@@ -278,6 +279,7 @@ export class Holding implements LockKey {
     this.#ttlMs = Math.max(this.#ttlMs, ttlMs);
     this.#extensions += 1;
     const { events, identity, lockNodes } = this.engine;
+    identity?.recordGrant(this, this.#ttlMs, lockNodes);
     if (this.isTakenOver) identity?.recordTakeover(this, this.#ttlMs, lockNodes);
     if (events.has("extended"))
       events.emit("extended", { resources: [...this.resources], validityMs: this.remaining() });

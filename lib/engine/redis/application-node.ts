@@ -7,7 +7,10 @@ import { type MasterNodeOptions, VotingNode } from "./voting-node";
 
 const TICK_MS = 1000;
 
-/** Ticks without a request until probing stops, with the guard off. */
+/** With the guard off, ticks for which a probe or handshake is recent enough for a vote. */
+const FRESH_TICKS = 2;
+
+/** Ticks without a request until the node stops reconnecting and following a fault, with the guard off. */
 const IDLE_TICKS = 25;
 
 /** The same once the application has closed its client, also with the guard on. */
@@ -17,8 +20,8 @@ const CLOSED_TICKS = 2;
 const RESUME_WITHIN_MS = 3000;
 
 /**
- * A master as an application uses it. It is probed while there are locks, and gets no commands while it is idle. The first request after that waits
- * for a new handshake, so that no vote relies on an old role, clock reading or run_id.
+ * A master as an application uses it. With the guard off it is probed only while it is in use or in trouble. A request after a pause waits for a new
+ * handshake, so that no vote relies on an old role, clock reading or run_id.
  */
 export class ApplicationNode extends VotingNode {
   readonly #link: ClientLink;
@@ -28,6 +31,10 @@ export class ApplicationNode extends VotingNode {
   #replacements = 0;
   #timer: NodeJS.Timeout | null = null;
   #quietTicks = 0;
+  /** Since the last probe or handshake. */
+  #uncheckedTicks = 0;
+  /** `status()` was asked for since the last probe. */
+  #isWatched = false;
   /** The last status, while the connections are suspended or resuming. */
   #lastStatus: MasterStatus | null = null;
   #resuming: Promise<void> | null = null;
@@ -44,7 +51,9 @@ export class ApplicationNode extends VotingNode {
   /** To be called before each request. @returns what the request must wait for, if the node was idle or its client is reconnecting. Never rejects. */
   use(): Promise<void> | null {
     this.#quietTicks = 0;
-    if (this.#link.isInDoubt && this.#resuming === null && !this.#isClosed) this.#suspend();
+    // A connection that is not open has its handshake ahead.
+    const isStale = this.#uncheckedTicks >= FRESH_TICKS && this.locks.isOpen;
+    if ((isStale || this.#link.isInDoubt) && this.#resuming === null && !this.#isClosed) this.#suspend();
     return this.#lastStatus === null ? null : this.#resume();
   }
 
@@ -57,8 +66,9 @@ export class ApplicationNode extends VotingNode {
     return this.#lastStatus ?? super.status();
   }
 
-  /** Checks an idle node again if its last status was a fault: a readiness check would otherwise never see it recover. */
+  /** Asks for a probe, of an idle node only if its last status was a fault: a readiness check would otherwise never see it recover. */
   refreshFault(): void {
+    this.#isWatched = true;
     if (this.#lastStatus?.isVoting === false && !this.#link.isClosed) void this.#resume();
   }
 
@@ -100,7 +110,14 @@ export class ApplicationNode extends VotingNode {
     if (isAbandoned && !this.aside?.isBusy && !this.#hasWork) this.#disconnect();
     else if (this.#lastStatus !== null) return;
     else if (this.#quietTicks >= IDLE_TICKS && !this.#isGuarded && !this.#hasWork) this.#suspend();
-    else void this.#probe();
+    else if (this.#isProbeDue()) void this.#probe();
+  }
+
+  /** Counts a tick. Steady use renews the reading as it expires, so that only a request after a pause waits for one. */
+  #isProbeDue(): boolean {
+    this.#uncheckedTicks += 1;
+    if (this.#isGuarded || this.#hasWork || this.health.isTroubled) return true;
+    return this.#uncheckedTicks >= FRESH_TICKS && (this.#quietTicks === 1 || this.#isWatched);
   }
 
   /** A vote may still be awaited, or a release has yet to reach the server. The latter is given up with the client. */
@@ -109,6 +126,8 @@ export class ApplicationNode extends VotingNode {
   }
 
   async #probe(): Promise<void> {
+    this.#uncheckedTicks = 0;
+    this.#isWatched = false;
     // A reading connection that opens starts a probe itself.
     if (!this.reads.resume()) await this.health.probe(true);
     if (this.#lastStatus !== null || !this.locks.isOpen) return;
@@ -149,6 +168,7 @@ export class ApplicationNode extends VotingNode {
       const before = this.status();
       this.#lastStatus = null;
       this.#resuming = null;
+      this.#uncheckedTicks = 0;
       const { condition, warnings } = this.status();
       if (this.#isClosed || (condition === before.condition && warnings?.length === before.warnings?.length)) return;
       for (const listener of [...this.#onResume]) listener();

@@ -44,7 +44,11 @@ test("background work does not run in the context of the request that created th
     return Reflect.apply(write, this, args);
   });
   onTestFinished(() => spy.mockRestore());
-  await until(() => writes.filter(({ text }) => /dbsize/i.test(text)).length >= 2, "two health checks");
+  await until(() => {
+    // An engine that is neither used nor watched sends no health checks.
+    requests.run("request", () => redlock.status());
+    return writes.filter(({ text }) => /commandstats/.test(text)).length >= 2;
+  }, "two health checks");
   expect(writes.filter(({ context }) => context !== undefined)).toEqual([]);
 });
 

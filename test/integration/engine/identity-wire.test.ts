@@ -21,6 +21,7 @@ import {
 import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
 
 const PATIENT = { timeout: 10_000 };
+const MONTH_MS = 30 * 24 * 3_600_000;
 
 let groups: TestServers[];
 let server: TestServer;
@@ -150,6 +151,36 @@ test("a takeover changes the holder", async () => {
   expect((await taker.inspect("moved")).holder?.client?.name).toBe("giver");
   await taker.takeOver(await lock.detach(), 60_000);
   expect((await taker.inspect("moved")).holder?.client?.name).toBe("taker");
+});
+
+test("records last as long as a long lock that is held, and no longer", async () => {
+  const client = connect({ db: 4 });
+  const [giver, taker] = [create("long giver", client), create("long taker", client)];
+  const findLongKeys = async (): Promise<string[]> => {
+    const keys = await client.keys("redlock:*");
+    const ttls = await Promise.all(keys.map((key) => client.pttl(key)));
+    return keys.filter((_, index) => (ttls[index] ?? 0) > 900_000).sort();
+  };
+  const first = await giver.acquire(["first"], MONTH_MS);
+  const second = await giver.acquire(["second"], MONTH_MS / 2);
+  const giverId = first.value.slice(0, 12);
+  const giverKeys = [recordKey(giverId), INDEX_KEY];
+  await expect.poll(() => client.pttl(recordKey(giverId)), PATIENT).toBeGreaterThan(MONTH_MS);
+  expect((await taker.tryAcquire(["first"], MONTH_MS)).kind).toBe("not_acquired");
+  expect(await findLongKeys()).toEqual(giverKeys);
+
+  await first.release();
+  await expect.poll(() => client.pttl(recordKey(giverId)), PATIENT).toBeLessThan(MONTH_MS * 0.6);
+  expect(await client.pttl(recordKey(giverId))).toBeGreaterThan(MONTH_MS / 2);
+  await second.release();
+  await expect.poll(findLongKeys, PATIENT).toEqual([]);
+  expect(Number(await client.zscore(INDEX_KEY, giverId))).toBeLessThan(Date.now() + 1_000_000);
+
+  const taken = await taker.takeOver((await giver.acquire(["moved"], 60_000)).detach(), MONTH_MS);
+  await expect.poll(findLongKeys, PATIENT).toHaveLength(3);
+  await taken.release();
+  await expect.poll(findLongKeys, PATIENT).toEqual([]);
+  expect(await client.keys("*owner*")).toEqual([]);
 });
 
 test("identify: false and inspect write no record", async () => {

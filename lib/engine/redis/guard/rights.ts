@@ -6,6 +6,11 @@ import type { Guard } from "./guard";
 /** The rights are tried again with every 20th probe, since they can change while a connection is open. */
 const PROBES_PER_CHECK = 20;
 
+/** Whether a script can ask what its user may run, so that the check takes two commands instead of 25. */
+export function canAskForRights(version: string | null): boolean {
+  return version !== null && (version.startsWith("valkey") || Number.parseInt(version, 10) >= 7);
+}
+
 /** The permissions of the user on one node. */
 export class Rights {
   #missing: string | null = null;

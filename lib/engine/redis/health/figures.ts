@@ -44,15 +44,26 @@ export async function readInfoAndSettings(send: Send): Promise<Pick<Figures, "in
   };
 }
 
-/** The least that must be known before a vote: the role and identity of the server. */
+/** All that an application needs without the guard. Settings are read only to explain why the server may refuse writes. */
 export async function readInfo(send: Send): Promise<Pick<Figures, "info" | "hello">> {
-  const info = await send("INFO");
-  return { info, hello: await readHello(send, info) };
+  const [info, calls] = await Promise.all([send("INFO"), send("INFO", "commandstats")]);
+  const hello = await readHello(send, info);
+  if (info.kind !== "answer") return { info, hello };
+  const text = `${info.value}${calls.kind === "answer" ? calls.value : ""}`;
+  const settings = /^(rdb_last_bgsave_status:err|min_slaves_good_slaves:)/m.test(text)
+    ? await Promise.all([send("CONFIG", "GET", "save"), send("CONFIG", "GET", "*-write*")])
+    : [];
+  return { hello, info: { kind: "answer", value: text + settings.map(linesOf).join("") } };
 }
 
 async function readHello(send: Send, info: Reply): Promise<Reply | null> {
   const hasRole = info.kind === "answer" && /^role:/m.test(String(info.value));
   return hasAnswered(info) && !hasRole ? send("HELLO", 2) : null;
+}
+
+/** Of all databases. */
+function countKeys(info: string): number {
+  return Array.from(info.matchAll(/^db\d+:keys=(\d+)/gm)).reduce((sum, [, keys]) => sum + Number(keys), 0);
 }
 
 /** Settings in the format of INFO; empty where CONFIG is refused. */
@@ -78,7 +89,12 @@ export class KnownFigures {
   }
 
   /** @param facts from the same probe */
-  learn(facts: Facts, { info, keys, fsync, save }: Figures): void {
+  learn(facts: Facts, figures: Figures | Pick<Figures, "info">): void {
+    if (!("keys" in figures)) {
+      if (figures.info.kind === "answer") this.keys = countKeys(String(figures.info.value));
+      return;
+    }
+    const { info, keys, fsync, save } = figures;
     if (keys !== null) this.keys = keys;
     // Without CONFIG (a missing permission, or a provider that renamed it) only the persistence stays unknown.
     if (info.kind !== "answer") return;

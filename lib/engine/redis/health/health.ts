@@ -12,10 +12,10 @@ import { ClockWatch } from "../guard/clock-watch";
 import type { Clocks } from "../guard/clocks";
 import type { Guard } from "../guard/guard";
 import { CHECK_WITHIN_MS, NodeGuard } from "../guard/node-guard";
-import { Rights } from "../guard/rights";
+import { canAskForRights, Rights } from "../guard/rights";
 import type { ServerIds } from "../guard/server-ids";
 import { timeOf } from "../guard/server-time";
-import { ACQUIRE, ADMIT, RELEASE } from "../lua/scripts.generated";
+import { ACQUIRE, ADMIT, EXTEND, RELEASE } from "../lua/scripts.generated";
 import type { MasterStatus } from "../master";
 import { runScript, type Script } from "../scripts/script";
 import { LOCK_SCRIPTS } from "../scripts/verbs";
@@ -48,7 +48,7 @@ export interface HealthOptions {
   readonly clocks: Clocks;
   readonly guard: Guard;
   readonly sentinels?: Sentinels | undefined;
-  /** With the guard off, leaves to the first probe whatever the first lock does not need. */
+  /** With the guard off, reads only what votes and warnings need, and leaves rare scripts to be loaded by their first use. */
   readonly quickStart?: boolean | undefined;
 }
 
@@ -81,6 +81,8 @@ export class Health {
   readonly #needsGuard: boolean;
   /** The handshake left scripts and permissions to a probe. */
   #isSetupDue = false;
+  /** Of the last handshake. One that is repeated on the same socket finds the scripts still loaded. */
+  #socket: Socket | null = null;
   #lastSummary = "";
 
   constructor(options: HealthOptions) {
@@ -147,11 +149,13 @@ export class Health {
   async onConnect(unadapted: Send, socket: Socket): Promise<Reply> {
     const send = this.#proxy.adapt(unadapted);
     const sentAt = systemClock.now();
-    this.#isSetupDue = this.#isQuick || this.#proxy.isActive;
+    const isRepeated = this.#isQuick && socket === this.#socket;
+    this.#socket = socket;
+    if (!isRepeated) this.#isSetupDue = this.#isQuick || this.#proxy.isActive;
     socket.cork();
     const replies = Promise.all([
       this.#readFirstTime(send),
-      this.#isSetupDue ? this.#loadScripts(send, [ACQUIRE, RELEASE]) : this.#setUp(send),
+      isRepeated || (this.#isSetupDue ? this.#loadScripts(send, [ACQUIRE, EXTEND, RELEASE]) : this.#setUp(send)),
       // Only the guard uses this.
       this.guard.isOn && isDirect(send, socket),
       this.#isQuick ? readInfo(send) : readInfoAndSettings(send),
@@ -163,6 +167,9 @@ export class Health {
     if (this.guard.isOn) return info;
     const isAnswered = hasAnswered(hello ?? info);
     this.#proxy.noteHandshake(isAnswered);
+    // There may never be a probe. Where the check has to run every command, a single lock goes without it.
+    if (this.#isQuick && isAnswered && (isRepeated || canAskForRights(this.#facts.version)))
+      void this.#checkRights(send).then(() => this.review());
     // A server that turns a connection away sends one error. Several replies show that it only refuses INFO.
     return isAnswered && !this.#proxy.isActive ? { kind: "answer", value: null } : info;
   }
@@ -176,6 +183,14 @@ export class Health {
   /** See `Rights.missing`. */
   get missingRights(): string | null {
     return this.#rights.missing;
+  }
+
+  /** Whether the node has a fault or an open question that only a probe can end. */
+  get isTroubled(): boolean {
+    const outlook = this.#outlook();
+    const { state, condition } = votingStatus(outlook);
+    if (state !== "up" || condition !== "admitted" || grantRefusal(outlook) !== null) return true;
+    return this.#unsafePeriods.reason !== null || (this.#proxy.isActive && !this.#proxy.isConfirmed);
   }
 
   get isBehindProxy(): boolean {
@@ -268,8 +283,12 @@ export class Health {
 
   #setUp(send: Send): Promise<void> {
     this.#isSetupDue = false;
-    this.#loadScripts(send, LOCK_SCRIPTS);
+    if (!this.#isQuick) this.#loadScripts(send, LOCK_SCRIPTS);
     return this.#rights.check(send);
+  }
+
+  #checkRights(send: Send, isOpen = true): Promise<void> {
+    return this.#isSetupDue && isOpen && !this.#proxy.isActive ? this.#setUp(send) : this.#rights.checkSometimes(send);
   }
 
   #listWarnings(): readonly NodeWarning[] {
@@ -300,11 +319,11 @@ export class Health {
     // Written separately, or the other commands would count as part of its round trip.
     const time = this.#proxy.isActive ? null : this.clock.read(send);
     const sentAt = systemClock.now();
-    const [figures] = await Promise.all([reads.together(() => readFigures(send)), time]);
+    const reading = reads.together(() => (this.#isQuick ? readInfo(send) : readFigures(send)));
+    const [figures] = await Promise.all([reading, time]);
     this.#learn(figures.info, figures.hello, sentAt);
     this.#figures.learn(this.#facts, figures);
-    if (this.#isSetupDue && reads.isOpen && !this.#proxy.isActive) await this.#setUp(send);
-    else await this.#rights.checkSometimes(send);
+    await this.#checkRights(send, reads.isOpen);
     if (!isRoutine || this.#unsafePeriods.cause !== null || this.guard.isCheckDue()) await this.#checkMarker(reads);
     this.review();
   }

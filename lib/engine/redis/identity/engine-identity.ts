@@ -16,7 +16,7 @@ import { READ_BOUNDED } from "../lua/scripts.generated";
 import { NodeLease } from "../node-lease";
 import { nextToken } from "../system";
 import type { IdentityHost } from "./host";
-import { RECORD_MARGIN_MS } from "./presence";
+import { RECORD_MARGIN_MS, SHORT_TTL_MS_MAX } from "./presence";
 import { findPresences, ProcessClient } from "./process-client";
 import { isClientId, ownerKey, parseRecord, parseToken, RECORD_LENGTH_MAX, recordKey, tokenPrefix } from "./protocol";
 
@@ -54,6 +54,18 @@ export class EngineIdentity implements Identity {
   attach(activity: Activity): void {
     this.#activity = activity;
     this.client.add(this.#activity);
+  }
+
+  recordGrant({ token }: LockKey, ttlMs: number, nodes: readonly LockNode[]): void {
+    if (ttlMs <= SHORT_TTL_MS_MAX) return;
+    this.client.addLongLock(token, ttlMs);
+    for (const node of nodes) findPresences(node)?.coverHeld(this.client, ttlMs);
+  }
+
+  recordRelease({ token }: LockKey, isTakenOver: boolean, nodes: readonly LockNode[]): void {
+    this.client.removeLongLock(token);
+    if (!isTakenOver) return;
+    for (const node of nodes) void findPresences(node)?.host.send("DEL", ownerKey(fingerprintOf(token)));
   }
 
   recordTakeover({ token }: LockKey, ttlMs: number, nodes: readonly LockNode[]): void {

@@ -22,6 +22,9 @@ const REFRESH_MS = 60_000;
 /** Added to a lock's TTL for that of the record. */
 export const RECORD_MARGIN_MS = 5 * REFRESH_MS;
 
+/** A TTL up to this is covered before the request. A longer one is covered only from its grant to its release, which costs two more writes. */
+export const SHORT_TTL_MS_MAX = 10 * REFRESH_MS;
+
 /** A first subscription is given up after this many lost handshakes. */
 const LOSSES_MAX = 2;
 
@@ -44,9 +47,18 @@ export class Presences {
     this.host = host;
   }
 
-  /** Makes the client's record outlive a lock with this TTL. Usually sends nothing. */
+  /** Makes the client's record outlive a lock that is about to be requested, as far as `SHORT_TTL_MS_MAX`. Usually sends nothing. */
   cover(client: ProcessClient, ttlMs: number): void {
-    if (!this.#isClosed) (this.#byClient.get(client) ?? this.#add(client)).cover(ttlMs);
+    this.#find(client)?.cover(Math.min(ttlMs, SHORT_TTL_MS_MAX));
+  }
+
+  /** The same for a lock that the client has. A long one must be known to `ProcessClient.addLongLock`. */
+  coverHeld(client: ProcessClient, ttlMs: number): void {
+    this.#find(client)?.cover(ttlMs);
+  }
+
+  #find(client: ProcessClient): Presence | null {
+    return this.#isClosed ? null : (this.#byClient.get(client) ?? this.#add(client));
   }
 
   /** Also announces a client whose record has expired since its last lock. */
@@ -109,6 +121,13 @@ export class Presence {
     void inBackground(() => this.announce());
   }
 
+  /** After the release of a long lock. @param ttlMsMax see `ProcessClient.findRecordTtlMax` */
+  shorten(ttlMsMax: number): void {
+    if (this.#expiresAt - performance.now() <= ttlMsMax + REFRESH_MS) return;
+    this.#coveredTtlMs = 0;
+    void inBackground(() => this.#write(null));
+  }
+
   recordLateRelease(release: Release): void {
     if (this.#lateReleases.push({ ...release, at: performance.now() }) > LATE_RELEASES_MAX) this.#lateReleases.shift();
   }
@@ -149,6 +168,8 @@ export class Presence {
 
   /** @returns whether the server responded and permits the record */
   async #write(closedAt: number | null): Promise<boolean> {
+    const ttlMsMax = this.#client.findRecordTtlMax();
+    this.#expiresAt = Math.min(this.#expiresAt, performance.now() + ttlMsMax);
     const ttlMs = Math.ceil(this.#expiresAt - performance.now());
     if (ttlMs <= 0) return false;
     const source = [this, ...this.#findSiblings()].find((one) => one.#subscription === "subscribed") ?? this;
@@ -165,8 +186,11 @@ export class Presence {
       JSON.stringify(record),
       ttlMs,
       wallNow(),
+      ttlMsMax,
     );
-    if (reply.kind === "answer" && typeof reply.value === "number") this.#keepUntil(performance.now() + reply.value);
+    // The lock that needed this TTL may have been released meanwhile.
+    if (reply.kind === "answer" && typeof reply.value === "number")
+      this.#keepUntil(performance.now() + Math.min(reply.value, this.#client.findRecordTtlMax()));
     if (reply.kind === "error" && isDenied(reply.reason)) return false;
     this.#hasWriteFailed = reply.kind !== "answer";
     return hasAnswered(reply);
@@ -226,6 +250,7 @@ export class Presence {
   #tick(): void {
     this.#coveredTtlMs = 0;
     this.#retryInTicks -= 1;
+    this.#client.forgetExpiredLocks();
     if (performance.now() > this.#expiresAt - 2 * REFRESH_MS && this.#client.isOverrunning(this.host)) this.cover(1);
     else if (performance.now() > this.#expiresAt) this.#end();
     // A client that holds nothing tries again with its next lock.

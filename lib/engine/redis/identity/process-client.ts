@@ -4,7 +4,7 @@ import { basename, dirname, isAbsolute, sep } from "node:path";
 import type { Activity, HoldReport, LockNode, WaitReport } from "@/lib/engine/core";
 import { performance } from "../timers";
 import type { IdentityHost } from "./host";
-import type { Presence, Presences } from "./presence";
+import { type Presence, type Presences, RECORD_MARGIN_MS, SHORT_TTL_MS_MAX } from "./presence";
 import {
   type ClientInfo,
   type ClientReply,
@@ -33,6 +33,9 @@ const droppedClients = new FinalizationRegistry<string>((name) => {
   if (clients.get(name)?.deref() === undefined) clients.delete(name);
 });
 
+/** Kept from being collected: a successor with the same ID would shorten the record under their locks. */
+const clientsWithLongLocks = new Set<ProcessClient>();
+
 export function findPresences(node: LockNode & { readonly presences?: Presences | undefined }): Presences | undefined {
   return node.presences;
 }
@@ -44,6 +47,8 @@ export class ProcessClient {
   readonly #engines = new Set<WeakRef<Activity>>();
   readonly #dropped = new FinalizationRegistry<WeakRef<Activity>>((engine) => this.#engines.delete(engine));
   readonly #handled = new Set<string>();
+  /** By token, when the keys expire. Not taken from the engines' holds: a lock that was detached or left at `quit()` still needs the record. */
+  readonly #longLocks = new Map<string, number>();
 
   static named(name: string = defaultName()): ProcessClient {
     return clients.get(name)?.deref() ?? new ProcessClient(name);
@@ -66,6 +71,32 @@ export class ProcessClient {
     const engine = new WeakRef(activity);
     this.#engines.add(engine);
     this.#dropped.register(activity, engine);
+  }
+
+  addLongLock(token: string, ttlMs: number): void {
+    this.#longLocks.set(token, performance.now() + ttlMs);
+    clientsWithLongLocks.add(this);
+  }
+
+  /** Shortens the records if they lasted for this lock. */
+  removeLongLock(token: string): void {
+    if (this.#longLocks.size === 0 || !this.#longLocks.delete(token)) return;
+    const ttlMsMax = this.findRecordTtlMax();
+    for (const presence of this.presences) presence.shorten(ttlMsMax);
+  }
+
+  forgetExpiredLocks(): void {
+    const now = performance.now();
+    for (const [token, expiresAt] of this.#longLocks) if (expiresAt < now) this.#longLocks.delete(token);
+    if (this.#longLocks.size === 0) clientsWithLongLocks.delete(this);
+  }
+
+  /** No lock of this client needs its record for longer. Short locks are not listed, so there may always be one. */
+  findRecordTtlMax(): number {
+    const now = performance.now();
+    let ttlMs = SHORT_TTL_MS_MAX;
+    for (const expiresAt of this.#longLocks.values()) ttlMs = Math.max(ttlMs, expiresAt - now);
+    return Math.ceil(ttlMs) + RECORD_MARGIN_MS;
   }
 
   isHolding(host: IdentityHost): boolean {

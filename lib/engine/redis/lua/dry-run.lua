@@ -1,6 +1,7 @@
 --[[
   Runs the commands of the lock scripts once, on keys of its own. ACL DRYRUN would need Redis 7 and another permission,
-  and no list shows what a proxy allows. Errors for other reasons (memory, disk, replica) are ignored.
+  and no list shows what a proxy allows. Errors for other reasons (memory, disk, replica) are ignored. From Redis 7 on,
+  only the commands that the server does not confirm are run, since their errors show what is missing.
 
   Takes no keys or arguments: the server would refuse the whole call for a declared key that the user may not access.
 
@@ -11,9 +12,18 @@
 ]]
 
 local key, denied, missing = 'redlock:{guard}:dry', {}, {}
+local canAsk, ask = pcall(function() return redis.acl_check_cmd end)
+local function errorOf(...)
+  if canAsk and ask then
+    local isKnown, isAllowed = pcall(ask, ...)
+    if isKnown and isAllowed == true then return '' end
+  end
+  local reply = redis.pcall(...)
+  return type(reply) == 'table' and reply.err or ''
+end
+
 local function try(name, ...)
-  local reply = redis.pcall(name, ...)
-  local words = type(reply) == 'table' and reply.err or ''
+  local words = errorOf(name, ...)
   if string.find(words, 'run th') then denied[#denied + 1] = name end
   if string.find(words, 'Unknown Redis command') then missing[#missing + 1] = name end
 end
@@ -29,8 +39,7 @@ try('del', key)
 -- What only fair locks need.
 local queue, waiters, grants = 'redlock:{guard}:queue:dry', 'redlock:{guard}:waiters:dry', {}
 local function need(name, ...)
-  local reply = redis.pcall(name, ...)
-  local words = type(reply) == 'table' and reply.err or ''
+  local words = errorOf(name, ...)
   if string.find(words, 'run th') then
     grants[#grants + 1] = '+' .. name
   elseif string.find(words, 'channel') then
@@ -48,6 +57,6 @@ need('zrange', queue, 0, 0)
 need('hset', waiters, 'x', 'x')
 for _, name in ipairs({ 'hget', 'hdel' }) do need(name, waiters, 'x') end
 for _, name in ipairs({ 'hlen', 'hkeys' }) do need(name, waiters) end
-redis.pcall('del', queue, waiters)
+errorOf('del', queue, waiters)
 need('publish', 'redlock:{guard}:handed:dry', '')
 return { denied, grants, missing }

@@ -1105,9 +1105,17 @@ return guardReply(guard, 'drained', 0, '')`);
 
 export const DRY_RUN = script(`
 local key, denied, missing = 'redlock:{guard}:dry', {}, {}
+local canAsk, ask = pcall(function() return redis.acl_check_cmd end)
+local function errorOf(...)
+  if canAsk and ask then
+    local isKnown, isAllowed = pcall(ask, ...)
+    if isKnown and isAllowed == true then return '' end
+  end
+  local reply = redis.pcall(...)
+  return type(reply) == 'table' and reply.err or ''
+end
 local function try(name, ...)
-  local reply = redis.pcall(name, ...)
-  local words = type(reply) == 'table' and reply.err or ''
+  local words = errorOf(name, ...)
   if string.find(words, 'run th') then denied[#denied + 1] = name end
   if string.find(words, 'Unknown Redis command') then missing[#missing + 1] = name end
 end
@@ -1121,8 +1129,7 @@ try('pexpire', key, 1)
 try('del', key)
 local queue, waiters, grants = 'redlock:{guard}:queue:dry', 'redlock:{guard}:waiters:dry', {}
 local function need(name, ...)
-  local reply = redis.pcall(name, ...)
-  local words = type(reply) == 'table' and reply.err or ''
+  local words = errorOf(name, ...)
   if string.find(words, 'run th') then
     grants[#grants + 1] = '+' .. name
   elseif string.find(words, 'channel') then
@@ -1139,7 +1146,7 @@ need('zrange', queue, 0, 0)
 need('hset', waiters, 'x', 'x')
 for _, name in ipairs({ 'hget', 'hdel' }) do need(name, waiters, 'x') end
 for _, name in ipairs({ 'hlen', 'hkeys' }) do need(name, waiters) end
-redis.pcall('del', queue, waiters)
+errorOf('del', queue, waiters)
 need('publish', 'redlock:{guard}:handed:dry', '')
 return { denied, grants, missing }`);
 
@@ -1851,18 +1858,27 @@ local function clockMs(isOptional)
   if time.err then return 0 end
   return time[1] * 1000 + math.floor(time[2] / 1000)
 end
-local ttl = math.max(tonumber(ARGV[3]), tonumber(redis.pcall('PTTL', KEYS[1])) or 0)
+local before = tonumber(redis.pcall('PTTL', KEYS[1])) or -2
+local ttl = math.max(tonumber(ARGV[3]), math.min(before, tonumber(ARGV[5])))
+local isSame = before > 0 and math.abs(ttl - before) < 1000
+if isSame then ttl = before end
 redis.call('SET', KEYS[1], ARGV[2], 'PX', string.format('%.0f', ttl))
+if isSame then return ttl end
 pcall(function()
-  local indexTtl = string.format('%.0f', math.max(ttl, redis.call('PTTL', KEYS[2])))
-  redis.call('PEXPIRE', KEYS[2], indexTtl)
   local now = clockMs(true)
   if now == 0 then now = tonumber(ARGV[4]) end
-  local oldest = redis.call('ZRANGE', KEYS[2], 0, 15, 'WITHSCORES')
-  for i = 1, #oldest, 2 do
-    if tonumber(oldest[i + 1]) < now then redis.call('ZREM', KEYS[2], oldest[i]) end
+  local newest, longest = redis.call('ZRANGE', KEYS[2], -2, -1, 'WITHSCORES'), ttl
+  for i = 1, #newest, 2 do
+    if newest[i] ~= ARGV[1] then longest = math.max(longest, math.min(tonumber(newest[i + 1]) - now, 1e13)) end
   end
-  redis.call('ZADD', KEYS[2], string.format('%.0f', now + ttl), ARGV[1])
+  local indexTtl = string.format('%.0f', longest)
   redis.call('PEXPIRE', KEYS[2], indexTtl)
+  redis.call('ZADD', KEYS[2], string.format('%.0f', now + ttl), ARGV[1])
+  if #newest == 0 then return redis.call('PEXPIRE', KEYS[2], indexTtl) end
+  local oldest, expired = redis.call('ZRANGE', KEYS[2], 0, 15, 'WITHSCORES'), {}
+  for i = 1, #oldest, 2 do
+    if tonumber(oldest[i + 1]) < now then expired[#expired + 1] = oldest[i] end
+  end
+  if #expired > 0 then redis.call('ZREM', KEYS[2], unpack(expired)) end
 end)
 return ttl`);

@@ -36,6 +36,8 @@ function setUp(overrides: Partial<Identity> = {}): Rig {
     attach: (attached) => {
       activity = attached;
     },
+    recordGrant: () => {},
+    recordRelease: () => {},
     recordTakeover: () => {},
     recordLateRelease: () => {},
     findHolder: async () => null,
