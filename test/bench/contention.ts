@@ -1,18 +1,20 @@
 // Callers that compete for one resource: `npm run bench -- contention [--json FILE] [--seconds 10] [--subjects engine-default,redlock-5,…]
-// [--masters 1,5] [--callers "5 × 10,…"]`. Every client retries ten times, about 200 ms apart.
+// [--masters 1,5] [--hold MS] [--callers "5 × 10,…"]`. Every client retries ten times, about 200 ms apart.
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
 import { startRedisServers } from "../support/servers/redis-server";
 import { percentile, rounded, sleep } from "./support/bench";
-import { openSubject } from "./support/bench-subjects";
+import { cycle, openSubject } from "./support/bench-subjects";
 import { benchWords, listOf, numberOf } from "./support/bench-words";
 
 const SUBJECTS = ["engine-default", "engine-default-fair", "redlock-5", "redlock-4", "sesamecare", "redis-kit"];
 const RESOURCE = "bench:contended";
 /** Requests that a grant needs on each node: one to acquire and one to release. */
 const REQUESTS_NEEDED = 2;
+/** Otherwise five processes would compete with their compilers for the cores. */
+const WARM_UP_LOCKS = 500;
 /** Clients that have just connected are not compared with each other: they begin together, so long after the last of them, milliseconds. */
 const SETTLE_MS = 1000;
 /** A worker that has not ended so long after its time is stuck, milliseconds. */
@@ -49,6 +51,8 @@ interface Row {
   readonly callers: string;
   /** Of the grants that would be possible if taking and giving back took no time. */
   readonly share: number;
+  /** Of the time. Higher than `share`, since a timer fires late. */
+  readonly held: number;
   /** Jain's index of the processes' grants: 1 = all alike. */
   readonly jain: number;
   readonly p99WaitMs: number;
@@ -70,6 +74,7 @@ interface Task extends Load {
 /** What became of one client. */
 interface Result {
   readonly grants: number;
+  readonly heldMs: number;
   readonly waitsMs: readonly number[];
   readonly failed: number;
   /** Granted and given back when the time was over. */
@@ -84,7 +89,7 @@ interface Report {
 
 /** @returns a row per number of masters, setting and subject */
 export async function run(words: readonly string[]): Promise<readonly Row[]> {
-  const given = benchWords(words, ["--seconds", "--subjects", "--masters", "--callers"]);
+  const given = benchWords(words, ["--seconds", "--subjects", "--masters", "--callers", "--hold"]);
   const forMs = numberOf(given, "--seconds", 10) * 1000;
   const names = listOf(
     given,
@@ -96,7 +101,9 @@ export async function run(words: readonly string[]): Promise<readonly Row[]> {
     for (const setting of SETTINGS.filter(({ name }) => names.includes(name)))
       for (const subject of listOf(given, "--subjects", SUBJECTS))
         if (setting.guest === undefined || /^(engine-default|redlock-5)$/.test(subject))
-          rows.push(await play(subject, masters, setting, forMs));
+          rows.push(
+            await play(subject, masters, { ...setting, holdMs: numberOf(given, "--hold", setting.holdMs) }, forMs),
+          );
   return rows;
 }
 
@@ -111,7 +118,7 @@ async function play(subject: string, masters: number, setting: Setting, forMs: n
     await sleep(SETTLE_MS);
     const reports = await Promise.all(workers.map((worker) => worker.contend()));
     const visited = reports.splice(processes);
-    const count = (some: readonly Report[], field: "grants" | "failed" | "late"): number =>
+    const count = (some: readonly Report[], field: "grants" | "heldMs" | "failed" | "late"): number =>
       sum(some.flatMap(({ results }) => results.map((result) => result[field])));
     const grants = reports.map((report) => count([report], "grants"));
     const granted = sum(grants);
@@ -124,6 +131,7 @@ async function play(subject: string, masters: number, setting: Setting, forMs: n
       masters,
       callers: name,
       share: rounded((granted * load.holdMs) / forMs, 2),
+      held: rounded(count(reports, "heldMs") / forMs, 2),
       jain: rounded(granted ** 2 / (processes * sum(grants.map((each) => each ** 2))), 2),
       p99WaitMs: rounded(percentile(waitsMs, 0.99), 0),
       failed: rounded(count(reports, "failed") / (granted + count(reports, "failed")), 3),
@@ -190,7 +198,12 @@ class Worker {
 
 /** Waits for the start message, then contends and prints the result of each client. */
 export async function work({ subject, servers, callers, holdMs, pauseMs, forMs }: Task): Promise<void> {
-  const { take } = await openSubject(subject, servers, { retries: true });
+  const opened = await openSubject(subject, servers, { retries: true });
+  const { take } = opened;
+  const warmUp = async (_: unknown, index: number): Promise<void> => {
+    for (let count = 0; count < WARM_UP_LOCKS; count += 1) await cycle(opened, `bench:${process.pid}:${index}`);
+  };
+  await Promise.all(Array.from({ length: 2 }, warmUp));
   process.stdout.write("ready\n");
   await new Promise((resolve) => process.stdin.once("data", resolve));
   const requests = countRequests();
@@ -199,6 +212,7 @@ export async function work({ subject, servers, callers, holdMs, pauseMs, forMs }
     const waitsMs: number[] = [];
     let failed = 0;
     let late = 0;
+    let heldMs = 0;
     while (performance.now() - startedAt < forMs) {
       // Random, so that the callers with long pauses do not stay in step.
       if (pauseMs > 0) await sleep(pauseMs > 100 ? 2 * pauseMs * Math.random() : pauseMs);
@@ -210,12 +224,14 @@ export async function work({ subject, servers, callers, holdMs, pauseMs, forMs }
       else if (isInTime) waitsMs.push(performance.now() - askedAt);
       if (release === null) continue;
       if (!isInTime) late += 1;
+      const grantedAt = performance.now();
       if (isInTime) await sleep(holdMs);
+      heldMs += performance.now() - grantedAt;
       await release().catch(() => {
         failed += 1;
       });
     }
-    return { grants: waitsMs.length, waitsMs, failed, late };
+    return { grants: waitsMs.length, heldMs, waitsMs, failed, late };
   };
   const results = await Promise.all(Array.from({ length: callers }, contend));
   process.stdout.write(JSON.stringify({ results, requests: requests() } satisfies Report), () => process.exit());
