@@ -34,7 +34,7 @@ interface Setting extends Load {
   readonly guest?: Load;
 }
 
-const BUSY = { holdMs: 5, pauseMs: 0 };
+const BUSY = { holdMs: 10, pauseMs: 0 };
 const GUEST = { callers: 4, holdMs: 1, pauseMs: 1500 };
 
 const SETTINGS: readonly Setting[] = [
