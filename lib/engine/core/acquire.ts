@@ -21,6 +21,8 @@ export interface AcquireCall {
   readonly waitUntil: number;
   /** Only for a fair lock. Its failed attempts leave it in the queues of the nodes. */
   readonly fairWaiter?: FairWaiter;
+  /** Of a retry: it is cut off at `waitUntil`, but gets at least this long, milliseconds. */
+  readonly retryMsMin?: number | undefined;
   /** How often this attempt has started over, see `startOver`. */
   readonly restarts?: number;
 }
@@ -153,11 +155,11 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
 
   constructor(
     engine: Engine,
-    { resources, ttlMs, settings, fairWaiter, waitUntil }: AcquireCall,
+    { resources, ttlMs, settings, fairWaiter, waitUntil, retryMsMin = Number.POSITIVE_INFINITY }: AcquireCall,
     proposal: FenceProposal | undefined,
   ) {
     const leftMs = Number.isFinite(waitUntil) ? waitUntil - engine.clock.now() : waitUntil;
-    super(engine, answerMsMax(ttlMs), Math.min(quorumWaitMs(ttlMs), leftMs));
+    super(engine, Math.min(answerMsMax(ttlMs), Math.max(leftMs, retryMsMin)), Math.min(quorumWaitMs(ttlMs), leftMs));
     this.#engine = engine;
     this.resources = resources;
     this.token = engine.identity?.token(settings.intent) ?? engine.random.token();

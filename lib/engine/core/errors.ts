@@ -90,10 +90,9 @@ export function acquireError(
   const count = (isCounted: (kind: string) => boolean): number =>
     outcome.ballots.filter(({ vote }) => isCounted(vote.kind)).length;
   // A deadline does not tell why the lock was not available. The votes do.
-  const areMostRefused =
-    count((kind) => kind === "refused") >
-    count((kind) => kind !== "refused" && kind !== "granted" && kind !== "pending");
-  const isLocked = outcome.refusal === "held_by_other" || (outcome.refusal === "deadline" && areMostRefused);
+  const faults = count((kind) => kind !== "refused" && kind !== "granted" && kind !== "pending");
+  const wasRefused = count((kind) => kind === "refused") > 0 && 2 * faults < outcome.ballots.length;
+  const isLocked = outcome.refusal === "held_by_other" || (outcome.refusal === "deadline" && wasRefused);
   return isLocked ? new ResourceLockedError(message, outcome, details) : new ExecutionError(message, outcome, details);
 }
 

@@ -10,13 +10,16 @@ import {
 import { trackWait } from "./activity";
 import type { Engine } from "./engine";
 import { FairWaiter } from "./fair-waiter";
-import { answerMsMax } from "./options";
+import { answerMsMax, NODE_TIMEOUT_MS } from "./options";
 import type { Refusal } from "./outcomes";
 import type { Turns } from "./turns";
 import { pause, type Waiter } from "./waiting-line";
 
 /** Attempts whose votes are kept for `ExecutionError.attempts`: a caller may wait without limit. */
 const KEPT_ATTEMPTS = 100;
+
+/** A server that has lost its scripts needs two, and round trips vary. */
+const ROUND_TRIPS_PER_ATTEMPT = 3;
 
 /** Tries until an attempt wins or the retry limit, the deadline or the signal ends it. @returns the last attempt */
 export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<Attempt> {
@@ -25,6 +28,7 @@ export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<A
   if (retryCount === 0 && !fair) return attempt(engine, call);
   const waiter = engine.lines.join(call.resources, fair);
   const turns = engine.lines.findTurns(call.resources);
+  turns?.noteCall(call.settings.retryDelay);
   if (fair || !waiter.isFirst() || turns?.isPausing(engine.clock.now())) return waitInLine(engine, call, waiter, null);
   turns?.noteAttempt(engine.clock.now());
   const onError = (error: unknown): never => {
@@ -71,12 +75,15 @@ interface Place {
 }
 
 function joinTurns({ lines, cancellations }: Engine, { resources, settings }: AcquireCall): Turns {
-  const turns = lines.findTurns(resources) ?? lines.addTurns(resources, cancellations.isHolding(resources));
-  turns.setRetryDelay(settings.retryDelay);
+  const known = lines.findTurns(resources);
+  if (known !== undefined) return known;
+  const turns = lines.addTurns(resources, cancellations.isHolding(resources));
+  turns.noteCall(settings.retryDelay);
   return turns;
 }
 
-async function retry(engine: Engine, call: AcquireCall, place: Place, first: LostAttempt | null): Promise<Attempt> {
+async function retry(engine: Engine, given: AcquireCall, place: Place, first: LostAttempt | null): Promise<Attempt> {
+  let call = given;
   const { clock } = engine;
   const { waiter, turns } = place;
   const { retryCount, retryDelay, retryJitter } = call.settings;
@@ -102,7 +109,8 @@ async function retry(engine: Engine, call: AcquireCall, place: Place, first: Los
       next = null;
       if (last.refusal === "aborted" || isLastByCount) return lostFor(last.refusal, attempts, last);
     }
-    const attemptMs = Math.min(engine.timeLimit.longestMs, answerMsMax(call.ttlMs));
+    const attemptMs = Math.min(estimateAttemptMs(last), engine.timeLimit.longestMs, answerMsMax(call.ttlMs));
+    if (last !== null) call = { ...call, retryMsMin: attemptMs };
     const leftMs = call.waitUntil - clock.now() - attemptMs;
     if (isLastInTime || (leftMs <= 0 && last !== null)) return lostFor("deadline", attempts, last);
     const delayMs = call.fairWaiter?.delayMs(last) ?? retryDelayMs(engine, call);
@@ -140,6 +148,12 @@ async function waitForRetry(
     const result = await attemptInLine(engine, call, place);
     if (result.kind === "won") return result;
   }
+}
+
+/** By the last round trips, not by the nodes' time limits: one slow reply or one hung node raises those for seconds. */
+function estimateAttemptMs(last: LostAttempt | null): number {
+  const roundTripsMs = last?.ballots.map(({ roundTripMs }) => roundTripMs ?? 0) ?? [];
+  return Math.max(NODE_TIMEOUT_MS, ROUND_TRIPS_PER_ATTEMPT * Math.max(0, ...roundTripsMs));
 }
 
 /** Random, so that two clients do not stay in step and split the nodes between them for ever. */

@@ -52,6 +52,8 @@ export class Turns {
   #turnEndsAt = NEVER;
   #isShared = false;
   #busyMs = 0;
+  /** Since the last release. A burst of calls ends by itself, so it needs no gaps. */
+  #hasNewCall = false;
   /** Those that refused the last attempt; empty after a turn, null if that was long ago. */
   #holders: readonly (string | null)[] | null = null;
   #refusedAt = -NEVER;
@@ -61,8 +63,9 @@ export class Turns {
     this.#state = isHeldHere ? "held" : "free";
   }
 
-  setRetryDelay(delayMs: number): void {
-    this.#unitMs = Math.max(UNIT_MS_MIN, delayMs);
+  noteCall(retryDelayMs: number): void {
+    this.#hasNewCall = true;
+    this.#unitMs = Math.max(UNIT_MS_MIN, retryDelayMs);
   }
 
   get isInGap(): boolean {
@@ -120,7 +123,8 @@ export class Turns {
   /** @returns whether the next waiter may try at once; otherwise it does at `nextAttemptAt` */
   noteRelease(heldMs: number, now: number): boolean {
     const unitMs = this.#unitMs;
-    const wasBusy = this.#busyMs >= BUSY * unitMs;
+    const wasBusy = this.#hasNewCall && this.#busyMs >= BUSY * unitMs;
+    this.#hasNewCall = false;
     this.#busyMs = Math.min(this.#busyMs + heldMs, 2 * BUSY * unitMs);
     this.#releasedAt = now;
     this.#state = "free";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Lock, RedlockEngine } from "@/lib/engine/core";
+import { type Lock, RedlockEngine, ResourceLockedError } from "@/lib/engine/core";
 import { SeededRandom } from "@/lib/engine/testing";
 import { makeRig } from "@/test/support/engine/redlock-rig";
 
@@ -121,8 +121,8 @@ test("a single caller gets the lock from a busy process within its default retri
 test("a burst of calls in one process is served without a pause", async () => {
   const { clock, sleep, join } = createContest(1, 0);
   const { engine } = join();
-  await clock.until(Promise.all(Array.from({ length: 30 }, () => engine.using("r", TTL_MS, () => sleep(5)))));
-  expect(clock.now()).toBeLessThan(30 * 5.5);
+  await clock.until(Promise.all(Array.from({ length: 150 }, () => engine.using("r", TTL_MS, () => sleep(5)))));
+  expect(clock.now()).toBeLessThan(150 * 5.5);
 });
 
 test("a waiter behind one long holder sends only its own retries", async () => {
@@ -131,4 +131,20 @@ test("a waiter behind one long holder sends only its own retries", async () => {
   await clock.until(join().engine.acquire("r", TTL_MS));
   await expect(clock.until(engine.acquire("r", TTL_MS))).rejects.toThrow("held");
   expect(links[0]?.sent.acquire).toBe(11);
+});
+
+test("a short wait lasts nearly to its deadline although a node's time limit is long", async () => {
+  const { clock, sleep, join } = createContest(1, 0);
+  const lock = await clock.until(join().engine.acquire("r", TTL_MS));
+  const links = join().links.map((link) => Object.assign(link, { limits: { voteMs: 250 } }));
+  const engine = new RedlockEngine(links, { clock, random: new SeededRandom(2) });
+  void sleep(120).then(() => lock.release());
+  expect(await clock.until(engine.tryAcquire("r", TTL_MS, { waitMs: 200 }))).toMatchObject({ kind: "acquired" });
+});
+
+test("a deadline behind another holder is a ResourceLockedError with two of five nodes down", async () => {
+  const { clock, engine, join, servers } = makeRig(5);
+  await clock.until(join().engine.acquire("r", TTL_MS));
+  for (const server of servers.slice(3)) server.stop();
+  await expect(clock.until(engine.acquire("r", TTL_MS, { waitMs: 500 }))).rejects.toThrow(ResourceLockedError);
 });
