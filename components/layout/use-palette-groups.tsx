@@ -133,7 +133,7 @@ function useNodeEntries(go: Go): readonly PaletteEntry[] {
     icon: Server,
     words: node.address,
     note: nodeLook(node).word,
-    run: go(`/nodes#node-${encodeURIComponent(node.id)}`),
+    run: go(`/nodes?node=${encodeURIComponent(node.id)}`),
   }));
 }
 

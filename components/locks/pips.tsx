@@ -7,7 +7,10 @@ import { isPossibleLock, LOCK_STATUS_LOOKS } from "./verdicts";
 /** OKLCH hues of competing tokens. None is green, amber or red, which mean state. */
 const OTHER_TOKEN_HUES = [305, 225, 345, 265] as const;
 
-type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined">;
+/** After the votes: what may yet be one comes first. */
+const LATER_READINGS: readonly Reading["reading"][] = ["unknown", "token", "foreign", "free"];
+
+type PipReading = Pick<Reading, "node" | "reading" | "fingerprint" | "quarantined" | "isEnough" | "notCounted">;
 
 type Props = {
   /** One for each node, in order. */
@@ -18,27 +21,35 @@ type Props = {
   readonly fill?: string;
 };
 
-/** One mark for each node, with a line after as many as a quorum needs. */
+/** A meter that fills from the left with the leading token, with a line after as many nodes as a quorum needs. */
 export function Pips({ readings, holder, fill }: Props) {
   if (readings.length === 0) return null;
   const tokens = tokensOf(readings, holder);
-  const quorum = quorumOf(readings.length);
+  // Where one key is enough, a quorum decides nothing.
+  const quorum = readings.some(({ isEnough }) => isEnough) ? null : quorumOf(readings.length);
+  const place = ({ reading, fingerprint, notCounted }: PipReading): number =>
+    reading === "token" && notCounted === undefined
+      ? tokens.indexOf(fingerprint ?? "")
+      : tokens.length + LATER_READINGS.indexOf(reading);
   return (
     <span role="img" aria-label={spoken(readings)} className="inline-flex flex-wrap items-center gap-1 align-middle">
-      {readings.map((reading, index) => (
-        <Fragment key={reading.node}>
-          <Pip reading={reading} fill={fill} rank={tokens.indexOf(reading.fingerprint ?? "")} />
-          {index + 1 === quorum && index + 1 < readings.length && (
-            <span data-quorum aria-hidden className="mx-px h-[19px] w-[2px] rounded-full bg-mute" />
-          )}
-        </Fragment>
-      ))}
+      {readings
+        .toSorted((a, b) => place(a) - place(b))
+        .map((reading, index) => (
+          <Fragment key={reading.node}>
+            <Pip reading={reading} fill={fill} rank={tokens.indexOf(reading.fingerprint ?? "")} />
+            {index + 1 === quorum && index + 1 < readings.length && (
+              <span data-quorum aria-hidden className="mx-px h-[19px] w-[2px] rounded-full bg-mute" />
+            )}
+          </Fragment>
+        ))}
     </span>
   );
 }
 
-/** The leading token has the colour of the verdict. */
+/** The leading token has the color of the verdict, but a lock with an issue is not green. */
 export function getPipFill(lock: LockState): string {
+  if (lock.verdict === "held" && lock.severity !== null) return "bg-mute";
   return LOCK_STATUS_LOOKS[isPossibleLock(lock) ? "possible" : lock.verdict].bar;
 }
 

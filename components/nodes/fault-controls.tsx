@@ -1,3 +1,4 @@
+import type { ReactNode } from "react";
 import type { ClusterNode } from "@/lib/contract";
 import { type FaultBody, formatDuration, healFault, setFault } from "@/lib/web";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -18,6 +19,40 @@ const FAULTS: readonly { readonly fault: Fault; readonly label: string; readonly
   { fault: "slow", label: "Slow", meaning: "Delays responses" },
   { fault: "partition", label: "Partition", meaning: "Blocks traffic between the console and the node" },
 ];
+
+type Process = NonNullable<ClusterNode["process"]>;
+
+function hasEnded({ state }: Process): boolean {
+  return state === "stopped" || state === "killed" || state === "dead";
+}
+
+function isUndisturbed({ state, link }: Process): boolean {
+  return state === "running" && link === "open";
+}
+
+/** Stops an embedded node, or ends its fault. One button in every state, so that it keeps the focus. */
+export function PowerButton({ node: { id, process } }: { readonly node: ClusterNode }): ReactNode {
+  const { isBusy, problem, act } = useAct();
+  const blocked = useBlockedReason(undefined, "admin");
+  if (process === null) return null;
+  const isStarting = process.state === "starting";
+  const canStop = isUndisturbed(process);
+  const recovery = hasEnded(process) || isStarting ? "Start" : process.state === "paused" ? "Resume" : "Restore";
+  return (
+    <>
+      <Button
+        size="small"
+        className="max-sm:px-1.5"
+        disabledReason={blocked ?? (isBusy || isStarting ? "in progress" : null)}
+        onClick={() => act(() => (canStop ? setFault(id, "stop") : healFault(id)))}
+      >
+        {canStop ? "Stop" : recovery}
+        <span className="sr-only"> node {id}</span>
+      </Button>
+      <Problem text={problem} className="text-[13px]" />
+    </>
+  );
+}
 
 type Props = {
   readonly node: ClusterNode;
@@ -71,8 +106,8 @@ export function FaultControls({ node, quarantineMs }: Props) {
   );
   const process = node.process;
   if (process === null) return null;
-  const isEnded = process.state === "stopped" || process.state === "killed" || process.state === "dead";
-  const isWhole = process.state === "running" && process.link === "open";
+  const isEnded = hasEnded(process);
+  const isWhole = isUndisturbed(process);
   return (
     <div className="mt-auto pt-2">
       <div className="flex flex-wrap gap-1.5 border-line border-t pt-3">

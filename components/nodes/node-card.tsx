@@ -14,7 +14,7 @@ import { ShardList } from "./shard-list";
 type Props = {
   readonly node: ClusterNode;
   readonly cluster: Timed<Cluster>;
-  /** Hides the card. The node is not changed. */
+  /** Hides the node. The node is not changed. */
   readonly onHide: () => void;
 };
 
@@ -38,7 +38,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
         {cluster.n > 1 && (
           <button
             type="button"
-            title="Hide this card. The node is not affected."
+            title="Hide this node from the page. The node is not affected."
             onClick={onHide}
             className="-mr-1.5 ml-auto grid size-7 place-items-center rounded-md text-mute hover:bg-hover hover:text-ink"
           >

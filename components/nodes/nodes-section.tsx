@@ -1,26 +1,41 @@
 "use client";
 
-import clsx from "clsx";
-import { Presentation } from "lucide-react";
-import type { Cluster } from "@/lib/contract";
+import { Presentation, TriangleAlert } from "lucide-react";
+import { useQueryState } from "nuqs";
+import { type ReactNode, useEffect, useRef } from "react";
+import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/contract";
 import { type Timed, useCluster } from "@/lib/web";
+import { AcquireButton } from "../locks/acquire/acquire-dialog";
 import { ButtonLink } from "../ui/link";
 import { Loaded } from "../ui/states";
+import { TextWithDurations } from "../ui/time-left";
 import { GuardNote } from "./guard-note";
 import { HiddenNodesNotice, useHiddenNodes } from "./hidden-nodes";
 import { NodeCard } from "./node-card";
+import { NodeMatrix } from "./node-matrix";
 import { QuorumPips, QuorumWords } from "./quorum-pips";
 
 export function NodesSection() {
   const state = useCluster();
   return (
-    <div className="grid gap-4">
-      <div className="flex items-center justify-between">
+    <div className="grid grid-cols-1 gap-3">
+      <div className="flex min-h-12 flex-wrap items-center gap-x-5 gap-y-2">
         <h1 className="font-semibold text-[20px]">Nodes</h1>
-        <ButtonLink href="/stage">
-          <Presentation aria-hidden className="mr-1.5 size-4" />
-          Present
-        </ButtonLink>
+        {state.kind === "ready" && (
+          <div
+            className={`flex min-w-0 grow basis-80 items-center gap-x-4 max-md:order-last ${state.staleBecause === null ? "" : "stale-look"}`}
+          >
+            <QuorumPips cluster={state.data} />
+            <QuorumWords cluster={state.data} />
+          </div>
+        )}
+        <div className="ml-auto flex gap-2">
+          <AcquireButton look="primary">Acquire</AcquireButton>
+          <ButtonLink href="/stage">
+            <Presentation aria-hidden className="mr-1.5 size-4" />
+            Present
+          </ButtonLink>
+        </div>
       </div>
       <Loaded state={state} what="nodes">
         {(cluster) => <Nodes cluster={cluster} />}
@@ -31,26 +46,64 @@ export function NodesSection() {
 
 function Nodes({ cluster }: { readonly cluster: Timed<Cluster> }) {
   const { shown, hidden, hide, showAll } = useHiddenNodes(cluster.nodes);
+  const [opened, open] = useOpenedNode(cluster.nodes);
+  // One server has no votes to count.
+  const hasMatrix = assessAvailability(cluster).n > 1;
+  const detailed = shown.filter(({ id }) => !hasMatrix || id === opened);
+  const details = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (opened !== null) details.current?.scrollIntoView({ block: "nearest" });
+  }, [opened]);
   return (
     <>
-      <div className="flex flex-wrap items-center gap-x-5 gap-y-2 rounded-xl border border-line bg-panel px-4 py-3.5">
-        <QuorumPips cluster={cluster} />
-        <QuorumWords cluster={cluster} className="text-[17px]" />
-        <p className="text-[13px] text-mute lg:ml-auto lg:max-w-72 lg:text-right">
-          {cluster.embedded
-            ? "Embedded nodes: fault injection available"
-            : "External Redis: never stopped by the console"}
-        </p>
-      </div>
-      <GuardNote cluster={cluster} />
       <HiddenNodesNotice hidden={hidden} n={cluster.n} onShow={showAll} />
-      <ul className={clsx("grid gap-4", cluster.nodes.length > 1 && "sm:grid-cols-2 xl:grid-cols-3")}>
-        {shown.map((node) => (
-          <li key={node.id} id={`node-${node.id}`} className="min-w-0">
-            <NodeCard node={node} cluster={cluster} onHide={() => hide(node.id)} />
-          </li>
+      {hasMatrix && <NodeMatrix cluster={cluster} nodes={shown} opened={opened} onOpen={open} />}
+      <div ref={details} className="grid scroll-mb-4 gap-4 empty:hidden">
+        {detailed.map((node) => (
+          <NodeCard key={node.id} node={node} cluster={cluster} onHide={() => hide(node.id)} />
         ))}
-      </ul>
+      </div>
+      <NodeFaults nodes={shown.filter((node) => !detailed.includes(node))} />
+      <GuardNote cluster={cluster} />
     </>
+  );
+}
+
+/** The node whose details are open, by `?node=ID` or `#node-ID`. */
+function useOpenedNode(nodes: readonly ClusterNode[]): readonly [string | null, (id: string | null) => void] {
+  const [opened, setOpened] = useQueryState("node");
+  const ids = nodes.map(({ id }) => encodeURIComponent(id)).join();
+  useEffect(() => {
+    const follow = (): void => {
+      const linked = ids.split(",").find((id) => window.location.hash === `#node-${id}`);
+      if (linked !== undefined) void setOpened(decodeURIComponent(linked));
+    };
+    follow();
+    window.addEventListener("hashchange", follow);
+    return () => window.removeEventListener("hashchange", follow);
+  }, [ids, setOpened]);
+  return [opened, (id) => void setOpened(id)];
+}
+
+/** An embedded node that an operator has stopped, paused or cut off needs no explanation. */
+function NodeFaults({ nodes }: { readonly nodes: readonly ClusterNode[] }): ReactNode {
+  const faults = nodes
+    .filter(
+      ({ process }) =>
+        process === null || process.state === "dead" || (process.state === "running" && process.link === "open"),
+    )
+    .flatMap(({ id, faults }) => faults.map((fault) => ({ id, fault })));
+  if (faults.length === 0) return null;
+  return (
+    <ul aria-label="Faults" className="grid gap-1.5">
+      {faults.map(({ id, fault }) => (
+        <li key={`${id} ${fault}`} className="flex gap-2 rounded-lg bg-risk-soft px-3 py-1.5 text-[13.5px]">
+          <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
+          <span className="wrap-anywhere">
+            <b>Node {id}:</b> <TextWithDurations>{fault}</TextWithDurations>
+          </span>
+        </li>
+      ))}
+    </ul>
   );
 }

@@ -1,5 +1,5 @@
-import { Fragment, useEffect, useState } from "react";
-import { assessAvailability, type Cluster, countOf } from "@/lib/contract";
+import { useEffect, useState } from "react";
+import { type Cluster, countOf } from "@/lib/contract";
 import { useCauses, useServerTime } from "@/lib/web";
 import { useClusters } from "../clusters/clusters-context";
 import { REVIEW_PATH } from "../locks/possible-locks";
@@ -29,7 +29,6 @@ export function Wallboard({ cluster, staleBecause }: Props) {
   const isStale = staleBecause !== null || state.kind !== "ready";
   const { causes, total, possible } = isStale ? { causes: [], total: 0, possible: 0 } : state.data;
   const { locking, title, meaning } = clusterStatus(cluster);
-  const { n, quorum } = assessAvailability(cluster);
   const names = shortenNodeIds(cluster.nodes.map(({ id }) => id));
   const summarize = (): { readonly look: string; readonly text: string } => {
     if (staleBecause !== null) return { look: "unknown", text: HEADLINES.unknown };
@@ -48,24 +47,16 @@ export function Wallboard({ cluster, staleBecause }: Props) {
       <h1 className={styles.word}>{text}</h1>
       <Clock />
       <p className={styles.nodes}>
-        {[...cluster.nodes]
-          .sort((a, b) => Number(b.voting) - Number(a.voting))
-          .map((node, place) => (
-            <Fragment key={node.id}>
-              <span
-                className={styles.node}
-                data-long={node.id.length > 3 || undefined}
-                data-off={(!node.voting && nodeLook(node).tone !== "ok") || undefined}
-              >
-                {names.get(node.id)}
-              </span>
-              {n > 1 && place + 1 === quorum && (
-                <span className={styles.line}>
-                  <span>Quorum</span>
-                </span>
-              )}
-            </Fragment>
-          ))}
+        {cluster.nodes.map((node) => (
+          <span
+            key={node.id}
+            className={styles.node}
+            data-long={node.id.length > 3 || undefined}
+            data-off={(!node.voting && nodeLook(node).tone !== "ok") || undefined}
+          >
+            {names.get(node.id)}
+          </span>
+        ))}
         <b>
           {label !== undefined && `${label}: `}
           {staleBecause !== null && <span>Stale data: </span>}

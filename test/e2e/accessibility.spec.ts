@@ -146,7 +146,7 @@ test.describe("full, with a node stopped", () => {
     { name: "force-expire", path: "/locks/orders%3A42", button: /^Force-expire…/ },
     { name: "revoke", path: "/locks/orders%3A42", button: "Revoke…", tag: ["@long"] },
     { name: "silence", path: "/alerts", button: "New silence…", tag: ["@long"] },
-    { name: "start empty", path: "/nodes", button: "Start empty… node e", tag: ["@long"] },
+    { name: "start empty", path: "/nodes?node=e", button: "Start empty… node e", tag: ["@long"] },
   ]) {
     test(`the ${name} dialog has no axe violation, takes the focus and gives it back on Escape`, { tag }, async ({
       page,

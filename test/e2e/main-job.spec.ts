@@ -47,7 +47,7 @@ async function acquireInPage(resource: string, ttl: string): Promise<Locator> {
 }
 
 async function pressOnNode(node: string, button: string, then: string) {
-  await openPage(page, `${running.url}/nodes`);
+  await openPage(page, `${running.url}/nodes#node-${node}`);
   const card = page.getByRole("article", { name: `Node ${node}`, exact: true });
   await card.getByRole("button", { name: `${button} node ${node}` }).click();
   await expect(card.getByText(then).first()).toBeVisible();

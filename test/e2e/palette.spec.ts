@@ -116,11 +116,11 @@ test("the wallboard shows and cannot change anything, hides the pointer, and is 
 });
 
 test("a node hidden from view still counts, and the page does not let anybody forget it @long", async ({ page }) => {
-  await open(page, "/nodes");
+  await open(page, "/nodes#node-e");
   const votes = page.getByText(/^\d of 5 nodes voting/);
   const before = await votes.textContent();
   await page.getByRole("button", { name: "Hide node e from view" }).click();
-  await expect(page.getByRole("article")).toHaveCount(4);
+  await expect(page.getByRole("button", { name: /^Node / })).toHaveCount(4);
   await expect(page.getByText("1 hidden")).toBeVisible();
   await expect(page.getByText("(stopped)")).toBeVisible();
   expect(await votes.textContent()).toBe(before);
@@ -128,5 +128,5 @@ test("a node hidden from view still counts, and the page does not let anybody fo
   await page.reload();
   await expect(page.getByText("1 hidden")).toBeVisible();
   await page.getByRole("button", { name: "Show all" }).click();
-  await expect(page.getByRole("article")).toHaveCount(5);
+  await expect(page.getByRole("button", { name: /^Node / })).toHaveCount(5);
 });

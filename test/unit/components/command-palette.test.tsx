@@ -146,7 +146,7 @@ describe("the command palette", () => {
   });
 
   it.each([
-    ["node c", "/nodes#node-c"],
+    ["node c", "/nodes?node=c"],
     ["kiosk", "/stage?wall=1"],
   ])("leads from %j to %s", async (query, path) => {
     await open(query);

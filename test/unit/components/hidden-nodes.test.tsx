@@ -5,13 +5,13 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { NodesSection } from "@/components/nodes/nodes-section";
 import type { Cluster } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
-import { clusterNode, clusterOf, NODE_IDS } from "../../support/fakes/view-fixtures";
+import { clusterNode, clusterOf, lockList, NODE_IDS } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 
 async function open(searchParams = "", cluster: Cluster = clusterOf()) {
   const onUrlUpdate = vi.fn<OnUrlUpdateFunction>();
-  stubApi({ "GET /cluster": () => [cluster] });
+  stubApi({ "GET /cluster": () => [cluster], "GET /locks": () => [lockList([])] });
   show(
     <NuqsTestingAdapter searchParams={searchParams} onUrlUpdate={onUrlUpdate} hasMemory>
       <NodesSection />
@@ -21,15 +21,15 @@ async function open(searchParams = "", cluster: Cluster = clusterOf()) {
   return { onUrlUpdate };
 }
 
-function cards(): string[] {
-  return screen.queryAllByRole("article").map((card) => card.getAttribute("aria-label") ?? "");
+function columns(): string[] {
+  return screen.queryAllByRole("button", { name: /^Node / }).map(({ textContent }) => textContent.slice(0, 6));
 }
 
 describe("a hidden node", () => {
   it("goes out of view, is counted in a notice, and stands in the URL", async () => {
-    const { onUrlUpdate } = await open();
+    const { onUrlUpdate } = await open("?node=b");
     await userEvent.click(screen.getByRole("button", { name: "Hide node b from view" }));
-    expect(cards()).toEqual(["Node a", "Node c", "Node d", "Node e"]);
+    expect(columns()).toEqual(["Node a", "Node c", "Node d", "Node e"]);
     expect(screen.getByText("1 hidden")).toBeTruthy();
     await vi.waitFor(() => expect(onUrlUpdate.mock.lastCall?.[0].searchParams.get("hide")).toBe("b"));
   });
@@ -47,19 +47,19 @@ describe("a hidden node", () => {
   });
 
   it("is shown again with one button, which has the focus after the last card's own went away", async () => {
-    await open();
+    await open("?node=b");
     screen.getByRole("button", { name: "Hide node b from view" }).focus();
     await userEvent.keyboard("{Enter}");
     const button = screen.getByRole("button", { name: "Show all" });
     expect(document.activeElement).toBe(button);
     await userEvent.click(button);
-    expect(cards()).toHaveLength(5);
+    expect(columns()).toHaveLength(5);
     expect(screen.queryByText(/hidden/)).toBeNull();
   });
 
   it("that does not exist is passed over", async () => {
     await open("?hide=zz");
-    expect(cards()).toHaveLength(5);
+    expect(columns()).toHaveLength(5);
     expect(screen.queryByText(/hidden/)).toBeNull();
   });
 });

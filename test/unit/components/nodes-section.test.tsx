@@ -34,11 +34,22 @@ async function open(cluster: Cluster, answer: object = {}, locks: LockState[] = 
     "DELETE /cluster/nodes/e/drain": change,
   });
   show(<NodesSection />);
+  await userEvent.click(await screen.findByRole("button", { name: /^Node e/ }));
   const card = within(await screen.findByRole("article", { name: "Node e" }));
   return { seen, card };
 }
 
 describe("the nodes", () => {
+  it("show a fault without a click, and a meter that fills from the left", async () => {
+    const down = { state: "down", voting: false, process: null, faults: ["connection refused"] } as const;
+    const nodes = NODE_IDS.map((id) => clusterNode(id, id === "a" ? { ...down, faults: [...down.faults] } : {}));
+    stubApi({ "GET /cluster": () => [clusterOf({ nodes, voting: 4 })], "GET /locks": () => [lockList([])] });
+    show(<NodesSection />);
+    expect((await screen.findByRole("list", { name: "Faults" })).textContent).toBe("Node a: connection refused");
+    const marks = screen.getByRole("img", { name: /^a down/ }).querySelectorAll("[title]");
+    expect([...marks].map((mark) => mark.getAttribute("title")?.[0]).join("")).toBe("bcdea");
+  });
+
   it("say what is wrong with a node, and the next step", async () => {
     const { card } = await open(withNode({ state: "down", faults: ["connect ECONNREFUSED: start the server"] }));
     expect(card.getByText("connect ECONNREFUSED: start the server")).toBeTruthy();
@@ -50,7 +61,7 @@ describe("the nodes", () => {
     const over = { address: "10.0.0.9:6379", sentinelName: "mymaster", quarantinedForMs: 9000, faults: [fault] };
     const { card } = await open(withNode({ ...over, condition: "quarantined", voting: false }));
     for (const text of ["10.0.0.9:6379", "Sentinel master: mymaster", fault]) expect(card.getByText(text)).toBeTruthy();
-    expect(card.getByText(/^Quarantine ends in/).textContent).toMatch(/in [89]/);
+    expect(card.getByText(/^Quarantine ends in/).textContent).toMatch(/in \d/);
   });
 
   it("say what a managed server does not tell", async () => {

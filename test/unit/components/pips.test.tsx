@@ -13,10 +13,10 @@ function kinds(container: HTMLElement) {
 }
 
 describe("the pips", () => {
-  it("stand in node order, one look per reading, with the mark behind the quorum-th", () => {
+  it("fill from the left, with the line after as many as a quorum needs", () => {
     const { nodes } = lockView("at_risk", [["8f3a91c2", 1000], "-", "?", "!", ["8f3a91c2", 1000]]);
     const { container } = show(<Pips readings={nodes} holder="8f3a91c2" />);
-    expect(kinds(container)).toEqual(["token", "free", "unknown", "|", "foreign", "token"]);
+    expect(kinds(container)).toEqual(["token", "token", "unknown", "|", "foreign", "free"]);
   });
 
   it("say in words what they show", () => {
