@@ -51,7 +51,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
           <caption className="sr-only">The TTL of each lock's key on each node</caption>
           <thead className="max-lg:block">
             <tr className={`${ROW} max-lg:items-start!`}>
-              <th scope="col" className={`${HEAD} min-w-44 pl-4 lg:w-[22%]`}>
+              <th scope="col" className={`${HEAD} min-w-56 pl-4 lg:w-[22%]`}>
                 Lock
               </th>
               {nodes.map((node) => (
@@ -124,6 +124,7 @@ type RowProps = {
 
 const LockRow = memo(function LockRow({ lock, nodes, isGone, onAim }: RowProps): ReactNode {
   const times = useRowTimes(lock);
+  const stacking = nodes.length > NARROW_COLUMNS_MAX ? "max-2xl:flex-col" : "max-sm:flex-col";
   const tokens = tokensOf(lock.nodes, lock.holder?.fingerprint ?? null);
   return (
     <tr data-row data-id={lock.id} className={`${ROW} border-t lg:h-11`}>
@@ -138,7 +139,7 @@ const LockRow = memo(function LockRow({ lock, nodes, isGone, onAim }: RowProps):
         return (
           <td key={id} title={reading?.reason ?? undefined} className={`${NODE_CELL} text-[13px] max-lg:py-1`}>
             {reading !== undefined && (
-              <span className="inline-flex items-center gap-x-1.5 max-sm:flex-col">
+              <span className={`inline-flex items-center gap-x-1.5 ${stacking}`}>
                 <Pip reading={reading} fill={getPipFill(lock)} rank={tokens.indexOf(reading.fingerprint ?? "")} />
                 <KeyText reading={reading} takenAt={lock.takenAt} />
               </span>
