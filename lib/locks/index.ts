@@ -1,6 +1,6 @@
 // lib/locks: one loop (monitor.ts) reads the keys of every node (mirror/), counts their votes (verdict/), keeps each lock with its holds
 // (lock-store.ts, holds/), assesses it (assess/), lists it (list/) and groups it by its cause (issues/). incidents/ finds second holders.
-// docs/development.md names the files from a changed key to its row.
+// A changed key passes mirror/watch.ts, monitor.ts, mirror/mirror.ts, publisher.ts, lock-store.ts, verdict/, holds/ and assess/ on its way to list/row.ts.
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
 
 export { boundValidityMs } from "./assess/actions";

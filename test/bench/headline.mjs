@@ -12,30 +12,25 @@ const TITLES = {
   "resp-bound": "minimal client without safety checks",
 };
 
-/** The clients in the project's own README. */
-export const HEADLINE = ["engine-default", "engine", "redlock-5", "redis-kit"];
-
 /**
  * @param {readonly { subject: string, masters: number, concurrency: number, cyclesPerSecond: number, clientCpuUsPerCycle: number }[]} rows of `throughput`
- * @param {readonly string[]} [subjects]
  * @returns {string} per number of masters a table with one row per client and one column per number of locks at a time, in Markdown
  */
-export function headlineOf(rows, subjects = Object.keys(TITLES)) {
+export function headlineOf(rows) {
   return [...new Set(rows.map(({ masters }) => masters))]
     .map((masters) =>
       formatTable(
         rows.filter((row) => row.masters === masters),
-        subjects,
         masters,
       ),
     )
     .join("\n\n");
 }
 
-function formatTable(rows, subjects, masters) {
+function formatTable(rows, masters) {
   const columns = [...new Set(rows.map(({ concurrency }) => concurrency))];
   const busiest = columns.includes(100) ? 100 : columns.at(-1);
-  const lines = subjects.flatMap((subject) => {
+  const lines = Object.keys(TITLES).flatMap((subject) => {
     const own = rows.filter((row) => row.subject === subject);
     if (own.length === 0) return [];
     const speeds = columns.map((column) => whole(own.find((row) => row.concurrency === column)?.cyclesPerSecond));

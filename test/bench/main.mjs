@@ -1,5 +1,5 @@
 // `npm run bench -- NAME [--json FILE] [--readme] [--beside FOLDER] [more]`: bundles test/bench/NAME.ts, since Node cannot load its TypeScript,
-// and runs it. `--readme` writes the main figures into docs/benchmarks.md, and the headline into README.md. `--beside` runs the
+// and runs it. `--readme` writes the main figures into docs/benchmarks.md. `--beside` runs the
 // same benchmark of another checkout first, and prints both.
 
 import { execFileSync } from "node:child_process";
@@ -8,7 +8,6 @@ import { cpus, tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { markedText, writeMarkedText } from "../support/marked-text.mjs";
 import { ROOT, runBundled } from "../support/run-bundled.mjs";
-import { HEADLINE, headlineOf } from "./headline.mjs";
 import { markdownOf } from "./markdown.mjs";
 import { publishedOf } from "./published.mjs";
 
@@ -85,7 +84,6 @@ function writeReadme(result, rest) {
   writeMarkedText(join(ROOT, "docs/benchmarks.md"), {
     [name]: `${words}${placeOf(result)}:\n\n${publishedOf(name, rows)}`,
   });
-  if (name === "throughput") writeMarkedText(join(ROOT, "README.md"), { throughput: headlineOf(rows, HEADLINE) });
 }
 
 const { name, file, beside, rest, isForReadme } = askedFor(process.argv.slice(2));

@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { HEADLINE, headlineOf } from "../bench/headline.mjs";
-import { markedText } from "../support/marked-text.mjs";
+import { headlineOf } from "../bench/headline.mjs";
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 
@@ -20,8 +19,13 @@ test("the headline has a row per client that was measured and a column per numbe
   expect(lines[3]).toBe("| redlock 4 | 700 | – | – |");
 });
 
-test("the project's README.md has the figures of the whole table", () => {
-  const rows = markedText(read("README.md"), "throughput").split("\n");
-  for (const table of rows.join("\n").split("\n\n")) expect(table.split("\n")).toHaveLength(HEADLINE.length + 2);
-  expect(markedText(read("docs/benchmarks.md"), "throughput").split("\n")).toEqual(expect.arrayContaining(rows));
+test("every measured figure in the project's README.md is in the benchmarks", () => {
+  const section =
+    read("README.md")
+      .split(/^## /m)
+      .find((text) => text.startsWith("Measurements")) ?? "";
+  const figuresIn = (text: string) => text.match(/\d+(?:[,.]\d+)*/g) ?? [];
+  const quoted = [...section.matchAll(/\*\*(.+?)\*\*/g)].flatMap(([, bold = ""]) => figuresIn(bold));
+  expect(quoted.length).toBeGreaterThan(0);
+  expect(figuresIn(read("docs/benchmarks.md"))).toEqual(expect.arrayContaining(quoted));
 });

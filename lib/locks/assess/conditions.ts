@@ -57,6 +57,8 @@ export type Found = readonly Pick<Condition, "kind" | "explainedBy">[];
 
 export interface ConditionRow {
   readonly kind: string;
+  /** When it applies, and what a computed rating depends on, for docs/conditions.md. */
+  readonly summary: string;
   /** Whether it applies; or in how many milliseconds it will if nothing changes, with 0 or less for now. */
   detect(facts: LockFacts, found: Found): boolean | number;
   readonly explainedBy?: readonly Explanation[];
@@ -78,6 +80,7 @@ export const ABANDONED: readonly string[] = [...HOLDER_ABSENT, "stopped_renewing
 export const CONDITIONS: readonly ConditionRow[] = [
   {
     kind: "force_expire_unfinished",
+    summary: "A force-expired token remains on some nodes.",
     detect: (facts) => facts.isForceExpireUnfinished && facts.areRulesLoaded && hasLastingKey(facts),
     rating: { status: null, severity: "warning" },
     issue: "leftover",
@@ -89,6 +92,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "token_returned",
+    summary: "A revoked or force-expired token was written again.",
     detect: (facts) => facts.hasReturned && isHeld(facts),
     rating: { status: "stuck", severity: "critical" },
     issue: "stuck",
@@ -104,6 +108,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "no_expiry",
+    summary: "A key has no TTL.",
     detect: (facts) => facts.verdict.noExpiry && (facts.layout?.isBrief !== true || detectHeldFor(facts, BRIEF_MS)),
     rating: { status: "no_expiry", severity: "critical" },
     issue: "no_expiry",
@@ -129,6 +134,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "split",
+    summary: "No token has a quorum, and the keys of several block the lock.",
     detect: ({ verdict }) => verdict.kind === "split" && verdict.freeFromMs !== 0,
     rating: { status: "split", severity: "warning" },
     issue: "split",
@@ -137,6 +143,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "leftover",
+    summary: "Keys remain on a minority. A warning if they block other clients.",
     detect: ({ verdict }, found) => (verdict.kind === "leftover" || verdict.kind === "split") && !has(found, "split"),
     rating: ({ verdict }) => ({ status: "leftover", severity: verdict.freeFromMs === 0 ? null : "warning" }),
     issue: "leftover",
@@ -153,6 +160,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "crash_loop",
+    summary: "Three holders died within 15 minutes, each within five of its start. Critical if anyone waited.",
     isOfSeries: true,
     detect: ({ series, intent }) => series?.crashLoop != null && intent !== "expire",
     rating: ({ series }, found) => ({
@@ -172,6 +180,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "holder_disconnected",
+    summary: `The holder has been disconnected for ${formatDuration(ABSENT_MS)}.`,
     detect: (facts) => detectAbsence(facts, "disconnected"),
     explainedBy: ["outage", "expire"],
     rating: rateStuck,
@@ -193,6 +202,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "holder_unresponsive",
+    summary: `The holder has been unresponsive for ${formatDuration(ABSENT_MS)}.`,
     detect: (facts) => detectAbsence(facts, "unresponsive"),
     explainedBy: ["outage", "expire"],
     rating: rateStuck,
@@ -209,6 +219,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "deadlock",
+    summary: "Responsive clients have waited for each other's locks for 5s.",
     detect: ({ deadlock }) => deadlock !== null,
     explainedBy: ["outage"],
     rating: { status: "stuck", severity: "critical" },
@@ -226,6 +237,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "stopped_renewing",
+    summary: "A regular renewal is late by about half its interval.",
     detect({ now, heldMs, hold: { unrenewed } }) {
       if (heldMs === null || unrenewed === null) return false;
       return (
@@ -249,6 +261,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "held_long",
+    summary: "It is held beyond a rule's expected hold time, or else twice the baseline's p99.",
     detect: (facts) => detectHeldFor(facts, findHoldLimitMs(facts.hold)),
     explainedBy: ["outage", "leader", "expire", "long_ttl"],
     rating: rateStuck,
@@ -270,6 +283,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "never_renewed",
+    summary: "Similar locks are renewed, and its first renewal takes 1.5 times their p99.",
     detect: (facts) => detectHeldFor(facts, findFirstRenewalLimitMs(facts.hold)),
     explainedBy: ["outage", "leader", "expire", "long_ttl"],
     rating: rateStuck,
@@ -293,6 +307,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "queue_stalled",
+    summary: `Clients have waited ${formatDuration(BLOCKING_MS)} behind one holder, and no known hold time covers it. Critical after ${formatDuration(BLOCKING_STUCK_MS)}, if the lock is renewed or ${formatDuration(ANNOUNCED_MS_MAX)} old.`,
     detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
     explainedBy: ["outage", "leader", "expire"],
     rating(facts, found) {
@@ -316,6 +331,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "clients_refused",
+    summary: "Clients were refused throughout a trace.",
     detect: (facts, found) =>
       facts.trace?.isBlocking === true && facts.heldMs !== null && Number.isFinite(findWaitLimitMs(facts, found)),
     explainedBy: ["outage", "leader", "expire"],
@@ -333,6 +349,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "accessed",
+    summary: "Some client keeps accessing the key, and no hold time is known. It may only be reading.",
     detect: ({ isAccessed, waiting, trace, hold }) =>
       isAccessed && !waiting?.count && !trace?.isBlocking && findHoldLimitMs(hold) === null,
     explainedBy: ["outage", "leader", "expire"],
@@ -350,6 +367,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "renewed_long",
+    summary: `An unidentified holder has renewed it ${ENDLESS_RENEWALS} times and for ${formatDuration(ENDLESS_MS)}, and no hold time is known.`,
     detect: (facts) =>
       facts.holder === null &&
       facts.hold.renewals >= ENDLESS_RENEWALS &&
@@ -367,6 +385,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "long_expiry",
+    summary: "The TTL is ten times the typical one.",
     detect: ({ heldMs, hold }) => heldMs !== null && hasLongTtl(hold),
     explainedBy: ["leader", "expire"],
     rating: { status: "expiry", severity: "warning" },
@@ -383,6 +402,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "above_max_ttl",
+    summary: "The TTL exceeds a configured `REDLOCK_MAX_TTL_MS`. A warning while it blocks clients.",
     detect: ({ maxTtlMs, hold: { fullMs } }) => maxTtlMs !== null && fullMs !== null && fullMs > maxTtlMs,
     rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
     issue: "expiry",
@@ -395,6 +415,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "expiring",
+    summary: "Three of a name's last ten holds expired, or 5% of a pattern's that is usually released.",
     isOfSeries: true,
     detect: ({ series, intent }) => series?.expiries != null && intent !== "expire",
     rating: { status: "expiring", severity: "warning" },
@@ -418,6 +439,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "possibly_held",
+    summary: "Unreachable nodes could complete a quorum.",
     detect: ({ verdict }) => verdict.kind === "possibly_held",
     rating: { status: "possibly_held", severity: "warning" },
     issue: "unclear",
@@ -426,6 +448,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "at_risk",
+    summary: "One more failure could admit another client. A warning with several nodes.",
     detect: ({ verdict }) => verdict.kind === "at_risk",
     rating: ({ nodeCount }) => ({ status: "at_risk", severity: nodeCount === 1 ? null : "warning" }),
     issue: "at_risk",
@@ -434,6 +457,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "uneven_expiry",
+    summary: "The nodes' TTLs differ by over 5%. A warning while it blocks clients.",
     detect: ({ unevenForMs }) =>
       unevenForMs !== null && (unevenForMs >= UNEVEN_LASTS_MS || Math.max(UNPROVEN_MS, UNEVEN_LASTS_MS - unevenForMs)),
     rating: ({ verdict }) => ({ status: "expiry", severity: verdict.freeFromMs === 0 ? null : "warning" }),
@@ -477,7 +501,7 @@ function findWaitLimitMs({ hold }: LockFacts, found: Found): number {
 }
 
 /** A stuck lock is critical unless it clears by itself before it does much harm. It then stays critical, so that its alert lasts as long as it does. */
-function rateStuck(facts: LockFacts, found: Found): Rating {
+export function rateStuck(facts: LockFacts, found: Found): Rating {
   const { previous, waiting, trace, hold } = facts;
   const isAbandoned = has(found, ...ABANDONED);
   const patienceMs = isAbandoned && !waiting?.count && !trace?.isBlocking ? CLEARS_LATE_MS : CLEARS_SOON_MS;
