@@ -1,3 +1,5 @@
+// To work behind PgBouncer in transaction mode, the console uses no session locks, session settings, named prepared statements or LISTEN.
+
 import type { PostgresPool, PostgresPoolClient } from "kysely";
 import type { CustomTypesConfig, PoolClient, QueryResult } from "pg";
 

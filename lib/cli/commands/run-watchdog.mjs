@@ -222,7 +222,7 @@ export function serve(job) {
   // A service manager signals every process of the unit. This one must be the last to exit.
   for (const signal of STOP_SIGNALS) process.on(signal, () => {});
   // Linux does not enforce RLIMIT_LOCKS, but children inherit it. As a marker it survives `env -i` and a rewritten process title.
-  // Where prlimit is missing, the environment and the ancestry remain.
+  // Where prlimit is missing, the environment and the ancestry remain. A nested `run` replaces this marker.
   spawnSync("prlimit", [`--pid=${job.runPid}`, `--locks=${job.id}:`], { stdio: "ignore", timeout: TOOL_TIMEOUT_MS });
   // Fail before the program starts if processes cannot be listed.
   listProcesses();

@@ -57,6 +57,7 @@ export async function takeOverLock(
  *
  * An acquire returns with a quorum, so the giver's request may still be on its way to those nodes. It is on another connection than the release, and if it
  * arrives second, it leaves a key without an owner. The giver cannot undo it: it does not know whether the lock is still in use.
+ * If this process quits first, the key stays on a minority until its TTL ends, and blocks nobody while the other nodes vote.
  */
 async function repeatRelease(holding: Holding, takeover: ExtendOutcome): Promise<void> {
   const { engine, resources, token, startedAt } = holding;

@@ -21,6 +21,7 @@ const NOTHING: Seen = [];
 
 /**
  * Why a row is kept. `pending`: that depends on the other nodes. `tagged`: its token may name a client whose record has not been read.
+ * About 3 in 16 SHA-1 hashes have that form too, so a cache of them takes memory, but displaces no confirmed lock.
  * `unreadable`: the user may not read the key.
  */
 export type Rank = "lock" | "possible" | "pending" | "tagged" | "unreadable";
