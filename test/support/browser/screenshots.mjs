@@ -106,6 +106,11 @@ try {
   await photograph(tab, "holds-light", "/locks/newsletter%3Aweekly", (page) => page.getByRole("slider").click());
   await wait(TREND_MS);
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
+  await send("POST", "/api/v1/cluster/nodes/a/faults", { fault: "stop" });
+  await tab.setViewportSize({ width: 1280, height: 720 });
+  await photograph(tab, "nodes-light", "/nodes", (page) => page.getByText("4 of 5 nodes voting").waitFor());
+  await tab.setViewportSize({ width: 1280, height: 860 });
+  await send("DELETE", "/api/v1/cluster/nodes/a/faults");
   await send("POST", "/api/v1/demonstration", { running: false });
   await photograph(tab, "present-light", "/stage", showContention);
   await browser.close();
