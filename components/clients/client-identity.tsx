@@ -24,6 +24,15 @@ export function ClientLink({ client }: { readonly client: Identity }) {
   );
 }
 
+/** For a list that already names the service. */
+export function ProcessLink({ client }: { readonly client: Identity }) {
+  return (
+    <Link href={`/clients/${encodeURIComponent(client.id)}`} prefetch={false} className={LINK}>
+      <bdi className="sr-only">{client.name} on</bdi> <bdi>{formatProcess(client)}</bdi>
+    </Link>
+  );
+}
+
 /** Name, host and PID, with a link to the client's page. */
 export function ClientIdentity({ client }: { readonly client: Identity }) {
   return (

@@ -1,4 +1,4 @@
-import type { ClientStatus, ClientSummary } from "@/lib/contract";
+import { type ClientStatus, type ClientSummary, groupedBy } from "@/lib/contract";
 
 /** In sort order. */
 export const STATUSES = ["disconnected", "unresponsive", "unknown", "responsive"] as const satisfies ClientStatus[];
@@ -9,10 +9,24 @@ type Comparator = (a: ClientSummary, b: ClientSummary) => number;
 
 const { compare } = new Intl.Collator("en", { numeric: true });
 
-/** Silent holders first, silent clients without locks last. Responsive clients keep their places while their locks come and go. */
-function rankActivity({ status, holds }: ClientSummary): number {
-  if (status === "responsive") return 1;
-  return holds > 0 ? 0 : 2;
+/** Locks that the client is expected to release. */
+export function countUnreleased({ holds, leftToExpire = 0 }: ClientSummary): number {
+  return holds - leftToExpire;
+}
+
+/** What a normal exit looks like. */
+export function hasLeftNothing({ status, holds }: ClientSummary): boolean {
+  return status === "disconnected" && holds === 0;
+}
+
+/** Silent holders first, other silent clients last. Responsive clients keep their places while their locks come and go. */
+function rankActivity(client: ClientSummary): number {
+  if (client.status === "responsive") return 1;
+  return countUnreleased(client) > 0 ? 0 : 2;
+}
+
+export function sumOf(clients: readonly ClientSummary[], count: (client: ClientSummary) => number): number {
+  return clients.reduce((sum, client) => sum + count(client), 0);
 }
 
 const COMPARATORS: Readonly<Record<Column, Comparator>> = {
@@ -24,9 +38,23 @@ const COMPARATORS: Readonly<Record<Column, Comparator>> = {
   waits: (a, b) => a.waits - b.waits,
 };
 
-export function sortClients(clients: readonly ClientSummary[], column: Column, isDescending: boolean): ClientSummary[] {
+/** The processes that share a client name. */
+export interface Service {
+  readonly name: string;
+  readonly clients: readonly ClientSummary[];
+}
+
+/** Services are sorted by their totals where a column has one, and otherwise by their first process. */
+export function listServices(clients: readonly ClientSummary[], column: Column, isDescending: boolean): Service[] {
   const sign = isDescending ? -1 : 1;
-  return clients.toSorted((a, b) => sign * COMPARATORS[column](a, b) || compare(a.name, b.name) || compare(a.id, b.id));
+  const sorted = clients.toSorted(
+    (a, b) =>
+      sign * COMPARATORS[column](a, b) || compare(a.name, b.name) || COMPARATORS.host(a, b) || compare(a.id, b.id),
+  );
+  const services = [...groupedBy(sorted, ({ name }) => name)].map(([name, own]) => ({ name, clients: own }));
+  if (column !== "holds" && column !== "waits") return services;
+  const totalOf = (service: Service): number => sumOf(service.clients, (client) => client[column]);
+  return services.sort((a, b) => sign * (totalOf(a) - totalOf(b)));
 }
 
 /** Clients for which each word is part of the name or host, or the beginning of the PID or ID. */

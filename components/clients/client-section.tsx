@@ -19,6 +19,7 @@ import { Panel, PanelLink } from "../ui/panel";
 import { EmptyState, Loaded, Problem } from "../ui/states";
 import { TimeSince } from "../ui/time-left";
 import { IdentityNote, INTENT_LABELS, LockLink } from "./client-identity";
+import { countUnreleased } from "./client-list";
 import { STATUS_LOOKS, StatusBadge, StatusSince } from "./client-status";
 
 type Props = { readonly client: Timed<ClientDetail> };
@@ -91,7 +92,7 @@ function Summary({ client }: Props) {
   return (
     <section aria-label="Status" className="grid gap-2 rounded-xl border border-line bg-panel px-4 py-3.5">
       <p className="flex flex-wrap items-center gap-2">
-        <StatusBadge status={client.status} holds={client.holds} /> <StatusSince at={client.statusSince} />
+        <StatusBadge status={client.status} holds={countUnreleased(client)} /> <StatusSince at={client.statusSince} />
       </p>
       <p>{client.statusReason ?? STATUS_LOOKS[client.status].meaning}</p>
       {client.notes.map((note) => (

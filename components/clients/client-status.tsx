@@ -32,13 +32,20 @@ export const STATUS_LOOKS: Readonly<Record<ClientStatus, StatusLook>> = {
   },
 };
 
-/** @param holds number of locks held; disconnecting without any is what a normal exit looks like */
-export function StatusBadge({ status, holds }: { readonly status: ClientStatus; readonly holds?: number }) {
+type BadgeProps = {
+  readonly status: ClientStatus;
+  /** Locks that are still to be released. Disconnecting without any is what a normal exit looks like. */
+  readonly holds?: number;
+  /** Number of processes, if the badge stands for several. */
+  readonly count?: number;
+};
+
+export function StatusBadge({ status, holds, count }: BadgeProps) {
   const { icon: Icon, tone } = STATUS_LOOKS[status];
   return (
     <Badge tone={status === "disconnected" && holds === 0 ? "plain" : tone}>
       <Icon aria-hidden className="size-3.5" />
-      {status}
+      {count === undefined ? status : `${count.toLocaleString("en-US")} ${status}`}
     </Badge>
   );
 }

@@ -2,17 +2,18 @@
 
 import { Cpu, Search } from "lucide-react";
 import { parseAsBoolean, parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import type { ClientList, ClientSummary } from "@/lib/contract";
+import { useState } from "react";
+import type { ClientList } from "@/lib/contract";
 import { useClients } from "@/lib/web";
 import { FILTER_CHIP } from "../locks/list/list-controls";
 import { Button } from "../ui/button";
 import { inputLook } from "../ui/field";
 import { Paged } from "../ui/paged";
 import { EmptyState, Loaded, Problem } from "../ui/states";
-import { Cell, ColumnHead, SortableColumnHead, Table } from "../ui/table";
-import { ClientLink, formatProcess, IdentityNote } from "./client-identity";
-import { COLUMNS, type Column, STATUSES, searchClients, sortClients } from "./client-list";
-import { StatusBadge, StatusSince } from "./client-status";
+import { SortableColumnHead, Table } from "../ui/table";
+import { IdentityNote } from "./client-identity";
+import { COLUMNS, type Column, hasLeftNothing, listServices, STATUSES, searchClients } from "./client-list";
+import { ServiceRows } from "./service-rows";
 
 const VIEW = {
   q: parseAsString.withDefault(""),
@@ -41,7 +42,12 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
   const [{ q, status, sort, desc }, setView] = useQueryStates(VIEW);
   const found = searchClients(clients, q);
   const filterByStatus = (wanted: typeof status) => found.filter((each) => wanted === null || each.status === wanted);
-  const rows = sortClients(filterByStatus(status), sort, desc);
+  const matching = filterByStatus(status);
+  const [isUnfolded, setIsUnfolded] = useState(false);
+  // A search or filter shows everything that it finds.
+  const foldable = q === "" && status === null ? matching.filter(hasLeftNothing).length : 0;
+  const shown = foldable > 0 && !isUnfolded ? matching.filter((client) => !hasLeftNothing(client)) : matching;
+  const services = listServices(shown, sort, desc);
   const head = (column: Column, label: string, className?: string) => (
     <SortableColumnHead
       className={className}
@@ -62,7 +68,7 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
           <input
             type="search"
             aria-label="Search clients"
-            placeholder="Search by name, host, PID or client ID"
+            placeholder="Search by service, host, PID or client ID"
             value={q}
             onChange={(event) => void setView({ q: event.target.value })}
             autoComplete="off"
@@ -92,7 +98,7 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
             <code>redlock-console run</code>. Other libraries do not identify themselves; an admin can trace their locks
             from the lock page.
           </EmptyState>
-        ) : rows.length === 0 ? (
+        ) : matching.length === 0 ? (
           <EmptyState
             title="No matching clients"
             actions={<Button onClick={() => void setView({ q: null, status: null })}>Clear filters</Button>}
@@ -100,63 +106,38 @@ function Clients({ list: { clients, notes } }: { readonly list: ClientList }) {
             Change the search or the status filter.
           </EmptyState>
         ) : (
-          <Paged key={`${status} ${sort} ${desc} ${q}`} items={rows} what="clients">
+          <Paged key={`${status} ${sort} ${desc} ${q}`} items={services} what="services">
             {(page) => (
               <Table isFixed caption="Clients">
                 <thead>
                   <tr>
-                    {head("name", "Client")}
-                    {head("host", "Host", "max-md:hidden")}
-                    <ColumnHead className="w-24 max-md:hidden">PID</ColumnHead>
-                    {head("status", "Status", "w-52 max-md:hidden lg:w-88")}
-                    {head("holds", "Held", "w-18 lg:w-24")}
+                    {head("name", "Service")}
+                    {head("status", "Status", "w-52 max-md:hidden lg:w-2/5")}
+                    {head("holds", "Held", "w-16 lg:w-24")}
                     {head("waits", "Waiting", "w-22 lg:w-24")}
                   </tr>
                 </thead>
-                <tbody>
-                  {page.map((client) => (
-                    <ClientRow key={client.id} client={client} />
-                  ))}
-                </tbody>
+                {page.map((service) => (
+                  <ServiceRows key={service.name} service={service} />
+                ))}
               </Table>
             )}
           </Paged>
         )}
+        {foldable > 0 && (
+          <div className="border-line border-t py-1.5">
+            <Button
+              look="quiet"
+              size="small"
+              isLong
+              aria-expanded={isUnfolded}
+              onClick={() => setIsUnfolded(!isUnfolded)}
+            >
+              {isUnfolded ? "Hide" : "Show"} {foldable.toLocaleString("en-US")} disconnected without locks
+            </Button>
+          </div>
+        )}
       </div>
     </>
-  );
-}
-
-/** On a phone, host, PID and status move into the first cell. */
-function ClientRow({ client }: { readonly client: ClientSummary }) {
-  const status = (
-    <div title={client.statusReason ?? undefined} className="flex flex-wrap items-center gap-x-2">
-      <StatusBadge status={client.status} holds={client.holds} />{" "}
-      <span className="max-md:hidden">
-        <StatusSince at={client.statusSince} />
-      </span>
-    </div>
-  );
-  return (
-    <tr className="border-line border-b last:border-b-0 hover:bg-hover">
-      <Cell isWrapping>
-        <ClientLink client={client} />
-        <div className="grid gap-1 md:hidden">
-          <p className="wrap-anywhere text-[13px] text-mute">{formatProcess(client)}</p>
-          {status}
-        </div>
-      </Cell>
-      <Cell isWrapping className="wrap-anywhere max-md:hidden">
-        {client.host}
-      </Cell>
-      <Cell className="font-mono max-md:hidden">{client.pid}</Cell>
-      <Cell isWrapping className="max-md:hidden">
-        {status}
-      </Cell>
-      <Cell className={client.holds === 0 ? "text-mute" : "font-semibold"}>{client.holds.toLocaleString("en-US")}</Cell>
-      <Cell className={client.waits === 0 ? "text-mute" : "font-semibold"}>
-        {client.status !== "responsive" && client.waits === 0 ? "unknown" : client.waits.toLocaleString("en-US")}
-      </Cell>
-    </tr>
   );
 }

@@ -35,6 +35,8 @@ const clientSchema = holderClientSchema.extend({
   startedAt: epochMs,
   version: z.string(),
   holds: count,
+  /** Those of `holds` that are left to expire on purpose. */
+  leftToExpire: count.optional(),
   waits: count,
 });
 

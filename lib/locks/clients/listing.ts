@@ -1,5 +1,6 @@
 import {
   AppError,
+  append,
   type ClientDetail,
   type ClientList,
   type ClientStatus,
@@ -15,14 +16,14 @@ const WORST_FIRST: readonly ClientStatus[] = ["disconnected", "unresponsive", "u
 
 /** Clients that hold or wait come first, by status. A client that has closed and left no lock is omitted. */
 export function listClients(registry: ClientRegistry, rows: Iterable<LockRow>, readAt: number): ClientList {
-  const holds = new Map<string, number>();
-  for (const { fingerprint, states } of rows) {
-    const id = registry.findClient(fingerprint, states)?.id;
-    if (id !== undefined) holds.set(id, (holds.get(id) ?? 0) + 1);
+  const holds = new Map<string, LockRow[]>();
+  for (const row of rows) {
+    const id = registry.findClient(row.fingerprint, row.states)?.id;
+    if (id !== undefined) append(holds, id, row);
   }
   const clients = [...registry.records.clients.values()]
     .filter((client) => !client.isClosed || holds.has(client.info.id))
-    .map((client) => summarize(client, holds.get(client.info.id) ?? 0))
+    .map((client) => summarize(client, holds.get(client.info.id) ?? []))
     .sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name) || a.id.localeCompare(b.id));
   return { readAt, clients, notes: registry.listNotes() };
 }
@@ -44,12 +45,20 @@ export function describeClient(
   const awaited = client.waits.flatMap(({ resources, label, waitingMs }) =>
     resources.map((resource) => ({ id: resourceIdOf(resource), resource, label, waitingMs })),
   );
-  return { ...summarize(client, own.length), readAt, held, awaited, notes: registry.listNotes() };
+  return { ...summarize(client, own), readAt, held, awaited, notes: registry.listNotes() };
 }
 
-function summarize({ view, info, statusReason, waits, omittedWaits }: Client, holds: number): ClientSummary {
+function summarize({ view, info, statusReason, waits, omittedWaits }: Client, held: readonly LockRow[]): ClientSummary {
   const waitCount = waits.reduce((sum, { resources }) => sum + resources.length, omittedWaits);
-  return { ...view, statusReason, startedAt: info.startedAt, version: String(info.version), holds, waits: waitCount };
+  return {
+    ...view,
+    statusReason,
+    startedAt: info.startedAt,
+    version: String(info.version),
+    holds: held.length,
+    leftToExpire: held.filter(({ intent, noExpiry }) => intent === "expire" && !noExpiry).length,
+    waits: waitCount,
+  };
 }
 
 function rank({ status, holds, waits }: ClientSummary): number {

@@ -9,28 +9,67 @@ afterEach(clearBrowser);
 
 const NOW = 1_800_000_000_000;
 
-it("shows one page of 1,000 clients, a disconnected holder first, and searches all of them", async () => {
-  const clients = Array.from(
-    { length: 1000 },
-    (_, index): ClientSummary => ({
-      id: index.toString(16).padStart(12, "0"),
-      name: `worker-${index}`,
-      host: `host-${index}`,
-      pid: 7,
-      status: index === 900 ? "disconnected" : "responsive",
-      statusSince: NOW,
-      statusReason: null,
-      startedAt: NOW,
-      version: "1.0.0",
-      holds: 1,
-      waits: 0,
-    }),
-  );
+function clientOf(index: number, fields: Partial<ClientSummary>): ClientSummary {
+  return {
+    id: index.toString(16).padStart(12, "0"),
+    name: "worker",
+    host: `host-${index}`,
+    pid: 7,
+    status: "responsive",
+    statusSince: NOW,
+    statusReason: null,
+    startedAt: NOW,
+    version: "1.0.0",
+    holds: 1,
+    waits: 0,
+    ...fields,
+  };
+}
+
+function open(clients: readonly ClientSummary[]) {
   stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /clients": () => [{ readAt: NOW, clients, notes: ["Grant +publish."] }],
   });
-  const { container } = show(<ClientsSection />);
+  return show(<ClientsSection />);
+}
+
+const thousand = (nameOf: (index: number) => string) =>
+  Array.from({ length: 1000 }, (_, index) =>
+    clientOf(index, { name: nameOf(index), status: index === 900 ? "disconnected" : "responsive" }),
+  );
+
+it("sums up a service of 1,000 processes, and shows its disconnected holder first", async () => {
+  open(thousand(() => "worker"));
+  const totals = await screen.findByRole("row", { name: /1,000 processes/ });
+  expect(totals.textContent).toMatch(/1 disconnected999 responsive1,0000$/);
+  expect(screen.getAllByRole("link")).toHaveLength(3);
+  expect(screen.getAllByRole("link")[0]?.textContent).toContain("host-900");
+  fireEvent.click(screen.getByText("Show 50 more"));
+  expect(screen.getAllByRole("link")).toHaveLength(53);
+});
+
+it("folds away disconnected processes without locks, but finds them", async () => {
+  open([clientOf(1, {}), clientOf(2, { name: "backup", status: "disconnected", holds: 0 })]);
+  const unfold = await screen.findByRole("button", { name: "Show 1 disconnected without locks" });
+  expect(screen.queryByText("backup")).toBeNull();
+  fireEvent.click(unfold);
+  expect(screen.getByText("backup")).toBeTruthy();
+  fireEvent.click(unfold);
+  fireEvent.change(screen.getByLabelText("Search clients"), { target: { value: "backup" } });
+  await screen.findByText("backup");
+});
+
+it("shows a disconnected holder in red, unless it left all its locks on purpose", async () => {
+  const exited = { status: "disconnected", leftToExpire: 1 } as const;
+  open([clientOf(1, { ...exited, name: "cron" }), clientOf(2, { ...exited, name: "crashed", holds: 2 })]);
+  const cron = await screen.findByRole("row", { name: /cron.*left to expire on purpose/ });
+  expect(cron.querySelector(".text-bad")).toBeNull();
+  expect(screen.getByRole("row", { name: /crashed/ }).querySelector(".text-bad")).not.toBeNull();
+});
+
+it("shows one page of 1,000 services, a disconnected holder first, and searches all of them", async () => {
+  const { container } = open(thousand((index) => `worker-${index}`));
   const names = () => [...container.querySelectorAll("tbody a")].map((link) => link.textContent);
   await screen.findByText("Grant +publish.");
   expect(names()).toHaveLength(50);
