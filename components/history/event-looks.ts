@@ -38,7 +38,7 @@ export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   more: { word: "more", icon: Ellipsis, color: "text-mute" },
 };
 
-const POSSIBLE_OVERLAP: EventLook = { word: "possible overlap", icon: UsersRound, color: "text-risk" };
+const POSSIBLE_OVERLAP: EventLook = { word: "possible overlap", icon: UsersRound, color: "text-mute" };
 const NO_TTL: EventLook = { ...LOCK_STATUS_LOOKS.no_expiry, color: LOCK_STATUS_LOOKS.no_expiry.text };
 
 export function getIncidentLook(incident: DoubleHolder): EventLook {

@@ -1,11 +1,12 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import type { History } from "@/lib/contract";
+import { type History, type HistoryEvent, isPossibleOverlap } from "@/lib/contract";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { useIsNarrow } from "../ui/use-media";
 import { Bar, LANES_LOOK, Lane, OVER_ALL_LANES } from "./lane";
 import { LocksLane, LocksLegend } from "./locks-lane";
 import { MarkersLane } from "./markers-lane";
+import { PeriodsLane } from "./periods-lane";
 import { type QuorumLook, quorumLook, spansOf } from "./spans";
 import { TimeAxis, type TimeScale } from "./time-axis";
 
@@ -25,6 +26,11 @@ function nodeLook(state: string): string {
   return RESTING.includes(state) ? "bg-unk" : "bg-bad";
 }
 
+/** A new holder after a force-expire is the purpose of that action, unless the old one was still active. */
+function isIncident(event: HistoryEvent): boolean {
+  return event.kind === "outage" || (event.kind === "double_holder" && !isPossibleOverlap(event.incident));
+}
+
 type Props = {
   readonly history: History;
   readonly scale: TimeScale;
@@ -38,6 +44,7 @@ export function Lanes({ history, scale, children }: Props) {
   const quorum = spansOf(history.quorum, history.to);
   const labels = shortenNodeIds(history.nodes.map(({ node }) => node));
   const { events } = history;
+  const periods = events.filter((event) => "evidence" in event);
   return (
     <div className={clsx("relative", LANES_LOOK)}>
       <div aria-hidden className="grid px-4 pt-7 pb-7">
@@ -76,16 +83,14 @@ export function Lanes({ history, scale, children }: Props) {
           </Lane>
         ))}
         <LocksLane history={history} scale={scale} />
+        <PeriodsLane label="Stuck" scale={scale} periods={periods.filter(({ kind }) => kind === "stuck")} />
+        <PeriodsLane label="Unusual TTL" scale={scale} periods={periods.filter(({ kind }) => kind === "ttl")} />
         <MarkersLane
           label="Actions"
           scale={scale}
           events={events.filter(({ kind }) => kind === "action" || kind === "more")}
         />
-        <MarkersLane
-          label="Incidents"
-          scale={scale}
-          events={events.filter(({ kind }) => ["outage", "double_holder", "stuck", "ttl"].includes(kind))}
-        />
+        <MarkersLane label="Incidents" scale={scale} events={events.filter(isIncident)} />
         <div className="absolute inset-x-4 bottom-1 flex flex-wrap gap-x-2 text-[11px] max-sm:leading-3 text-mute sm:gap-x-3 sm:pl-(--label) sm:text-[12px]">
           <LocksLegend locks={history.locks} />
           {quorum.some(({ voting }) => voting === null) && (

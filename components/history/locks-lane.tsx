@@ -19,6 +19,7 @@ export const LAYERS = [
 ] as const satisfies readonly { readonly name: CountName; readonly look: object; readonly fill: string }[];
 
 const HEIGHT = 100;
+const COMPACT = new Intl.NumberFormat("en-US", { notation: "compact", maximumFractionDigits: 2 });
 
 type Props = { readonly history: History; readonly scale: TimeScale };
 
@@ -26,14 +27,22 @@ type Props = { readonly history: History; readonly scale: TimeScale };
 export function LocksLane({ history: { locks, stepMs }, scale }: Props) {
   const totals = locks.map((counts) => LAYERS.reduce((sum, { name }) => sum + counts[name], 0));
   const most = Math.max(1, ...totals);
-  const height = scaleLinear({ domain: [0, most], range: [HEIGHT, 0] });
+  const height = scaleLinear({ domain: [0, most], range: [HEIGHT, 0], nice: 2 });
+  const [, top = most] = height.domain();
   return (
     <Lane
-      className="my-1 h-10 md:[@media(min-height:900px)]:h-24"
+      className="mt-3 mb-2 h-14 md:[@media(min-height:900px)]:h-24"
       label={<b className="font-semibold">Locks</b>}
       // Each step has the peak of each status, so their sum can count a lock twice.
       note={locks.length > 0 && `max ${Math.max(...locks.map(({ held }) => held)).toLocaleString("en-US")} held`}
     >
+      {[0, top / 2, top].filter(Number.isInteger).map((count) => (
+        <span key={count} className="absolute inset-x-0 border-line border-t" style={{ top: `${height(count)}%` }}>
+          <span className="absolute right-full mr-1.5 -translate-y-1/2 text-[11px] text-mute tabular-nums leading-3">
+            {COMPACT.format(count)}
+          </span>
+        </span>
+      ))}
       <svg viewBox={`0 0 100 ${HEIGHT}`} preserveAspectRatio="none" aria-hidden className="absolute inset-0 size-full">
         {pieces(locks, stepMs).map((piece) => (
           <AreaStack<Counts, CountName>

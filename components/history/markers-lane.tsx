@@ -1,7 +1,7 @@
 import clsx from "clsx";
 import type { HistoryEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
-import { EVENT_LOOKS, getEventLook } from "./event-looks";
+import { getEventLook } from "./event-looks";
 import { Lane } from "./lane";
 import type { TimeScale } from "./time-axis";
 import { useEventFilter } from "./use-event-filter";
@@ -20,18 +20,14 @@ type Props = {
 export function MarkersLane({ label, events, scale }: Props) {
   const near = useIsNarrow() ? NEAR.narrow : NEAR.wide;
   const { isFiltered } = useEventFilter();
-  const places: { readonly share: number; event: HistoryEvent; count: number }[] = [];
+  const places: { readonly share: number; readonly event: HistoryEvent; count: number }[] = [];
   for (const event of events.toReversed()) {
     // Leaves room for the count at the right edge.
     const share = Math.min(scale.shareOf(event.at), 100 - near / 3);
     const last = places.at(-1);
     const count = event.kind === "more" ? event.count : 1;
     if (last === undefined || share - last.share >= near) places.push({ share, event, count });
-    else {
-      last.count += count;
-      // A warning must not hide an outage that shares its place.
-      if (getEventLook(event).color === EVENT_LOOKS.outage.color) last.event = event;
-    }
+    else last.count += count;
   }
   const total = places.reduce((sum, { count }) => sum + count, 0).toLocaleString("en-US");
   return (

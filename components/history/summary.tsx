@@ -1,23 +1,16 @@
-import clsx from "clsx";
-import { type ReactNode, useEffect, useRef, useState } from "react";
+import { type ReactNode, useState } from "react";
 import type { History } from "@/lib/contract";
 import { Button } from "../ui/button";
 import { CopyButton } from "../ui/copy-button";
 import { TextWithDurations } from "../ui/time-left";
 
-/** What happened, as text for a ticket. Long text is collapsed to leave room for the events. */
-export function Summary({ history: { summary, from, to } }: { readonly history: History }): ReactNode {
-  const paragraph = useRef<HTMLParagraphElement>(null);
+/** More would push the chart below the fold. */
+const FIRST_ITEMS = 3;
+
+/** What happened, as a list. It is copied as text for a ticket. */
+export function Summary({ history }: { readonly history: History }): ReactNode {
+  const { summary, summaryItems: items = [summary], from, to } = history;
   const [isExpanded, setIsExpanded] = useState(false);
-  const [isClipped, setIsClipped] = useState(false);
-  useEffect(() => {
-    const measure = (): void => {
-      if (paragraph.current) setIsClipped(paragraph.current.scrollHeight > paragraph.current.clientHeight);
-    };
-    measure();
-    window.addEventListener("resize", measure);
-    return () => window.removeEventListener("resize", measure);
-  });
   const formatForTicket = (): string => {
     const link = new URL(window.location.href);
     // The link must show the same tomorrow, when "last night" is another one.
@@ -29,20 +22,19 @@ export function Summary({ history: { summary, from, to } }: { readonly history: 
   return (
     <section
       aria-label="Summary"
-      className="flex flex-wrap items-center justify-end gap-x-2 gap-y-1 border-line border-b px-4 py-2"
+      className="flex flex-wrap items-end justify-end gap-x-2 gap-y-1 border-line border-b px-4 py-2"
     >
-      <p
-        ref={paragraph}
-        className={clsx(
-          "wrap-anywhere min-w-64 flex-1 text-[13px] leading-5",
-          !isExpanded && "line-clamp-3 md:line-clamp-2",
-        )}
-      >
-        <TextWithDurations>{summary}</TextWithDurations>
-      </p>
-      {(isClipped || isExpanded) && (
+      <ul className="wrap-anywhere min-w-64 flex-1 list-disc self-center pl-4 text-[13px] leading-5 marker:text-mute">
+        {(isExpanded ? items : items.slice(0, FIRST_ITEMS)).map((item, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: two outages in one minute can read the same
+          <li key={index}>
+            <TextWithDurations>{item}</TextWithDurations>
+          </li>
+        ))}
+      </ul>
+      {items.length > FIRST_ITEMS && (
         <Button look="quiet" size="small" aria-expanded={isExpanded} onClick={() => setIsExpanded(!isExpanded)}>
-          {isExpanded ? "Show less" : "Show more"}
+          {isExpanded ? "Show fewer" : `Show ${items.length - FIRST_ITEMS} more`}
         </Button>
       )}
       <CopyButton text={formatForTicket} what="summary">

@@ -115,6 +115,8 @@ export const historySchema = z.strictObject({
   events: z.array(eventSchema),
   /** What happened, as sentences for a ticket. */
   summary: z.string(),
+  /** The same sentences one by one, without the range. */
+  summaryItems: z.array(z.string()).optional(),
 });
 
 export const momentQuerySchema = z.strictObject({ at: momentSchema });

@@ -9,7 +9,7 @@ import { doubleHoldersIn } from "./double-holders";
 import { eventsIn } from "./events";
 import { gapsIn, nodeFailuresIn, outagesIn } from "./outages";
 import { stuckIn } from "./stuck";
-import { summaryOf } from "./summary";
+import { listSummaryItems, summaryOf } from "./summary";
 import { lanesIn, type Range } from "./timelines";
 
 /** Entries of `locks`, at most about so many. */
@@ -36,15 +36,13 @@ export async function readHistory(store: Store, asked: HistoryAsked): Promise<Hi
   const releaseRequests = await countReleaseRequests(store, { from, to });
   const nodeFailures = nodeFailuresIn(lanes);
   const defaultFrom = await findDefaultStart(store, Date.now());
+  const happened = { outages, gaps: gapsIn(lanes), doubleHolders, freed, stuck, releaseRequests, nodeFailures };
   return {
     ...lanes,
     defaultFrom,
     events,
-    summary: summaryOf(
-      asked,
-      { outages, gaps: gapsIn(lanes), doubleHolders, freed, stuck, releaseRequests, nodeFailures },
-      tz,
-    ),
+    summary: summaryOf(asked, happened, tz),
+    summaryItems: listSummaryItems(asked, happened, tz),
   };
 }
 

@@ -25,29 +25,34 @@ interface Happened {
 
 /** What happened, as sentences for a ticket. @param timeZone of all times, such as `Europe/Berlin` */
 export function summaryOf(range: Range, happened: Happened, timeZone: string): string {
+  return [new Words(range, timeZone).heading(), ...listSummaryItems(range, happened, timeZone)].join(" ");
+}
+
+/** Incidents come first, because a page shows only the first few. */
+export function listSummaryItems(range: Range, happened: Happened, timeZone: string): string[] {
   const words = new Words(range, timeZone);
   const { outages, freed, doubleHolders, gaps } = happened;
   const isMeasured = !gaps.some(({ at, until }) => at === range.from && until === null);
   const said = [
     ...outageSentences(outages, words, range),
+    ...holderSentences(
+      doubleHolders.filter((incident) => !isPossibleOverlap(incident)),
+      "double holder",
+      words,
+    ),
     ...nodeSentences(happened.nodeFailures, words, range),
     // The outage of a single server is that of its node.
     ...(outages.some(({ n }) => n === 1) ? [] : earlierNodeSentences(happened.nodeFailures)),
     ...stuckSentences(happened.stuck),
     ...requestSentences(happened.releaseRequests),
     ...freedSentences(freed),
-    ...holderSentences(
-      doubleHolders.filter((incident) => !isPossibleOverlap(incident)),
-      "double holder",
-      words,
-    ),
     ...holderSentences(doubleHolders.filter(isPossibleOverlap), "possible overlap", words, OVERLAP_NOTE),
     ...gapSentences(gaps, words),
   ];
   const isCalm = outages.length + freed.length + doubleHolders.length === 0;
   const calm = "No outages, force-expires or revokes.";
   const meanwhile = `In the recorded periods: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
-  return [words.heading(), ...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said].join(" ");
+  return [...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
 }
 
 function outageSentences(outages: readonly Outage[], words: Words, { to }: Range): readonly string[] {

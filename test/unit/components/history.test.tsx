@@ -58,6 +58,22 @@ describe("the history page", () => {
     const lasting = { at: AT - 60_000, until: AT, name: "orders:42", locks: 1 };
     open([{ ...lasting, kind: "stuck", severity: "critical", evidence: ["holder_disconnected"], client }]);
     await screen.findByText("held by billing (PID 7 on web-1): holder disconnected");
+    expect(screen.getByText("Stuck").closest("div")?.textContent).toContain("orders:42 held by billing on web-1");
+  });
+
+  it("counts overlaps as incidents, but neither stuck locks nor a new holder after a force-expire", async () => {
+    const overlap = incidentOf();
+    const forced = {
+      ...overlap,
+      id: "forced",
+      at: overlap.at + 1,
+      cause: { ...overlap.cause, kind: "forced" as const },
+    };
+    open([
+      ...[forced, overlap].map((incident) => ({ at: incident.at, kind: "double_holder" as const, incident })),
+      { at: AT, until: null, kind: "stuck", name: "orders:42", locks: 1, severity: "critical", evidence: [] },
+    ]);
+    expect((await screen.findByText("Incidents")).closest("div")?.textContent).toBe("Incidents1");
   });
 
   it("opens where the data starts, and shows another range as soon as its button is pressed", async () => {

@@ -1,0 +1,103 @@
+import clsx from "clsx";
+import type { HistoryEvent } from "@/lib/contract";
+import { useIsNarrow } from "../ui/use-media";
+import { eventWords, getEventLook } from "./event-looks";
+import { Bar, Lane } from "./lane";
+import type { TimeScale } from "./time-axis";
+import { useEventFilter } from "./use-event-filter";
+
+type Period = Extract<HistoryEvent, { readonly kind: "stuck" | "ttl" }>;
+
+/** Room for a caption, percent of the width. */
+const CAPTION = { wide: 45, narrow: 100 };
+/** Periods that do not fit in these rows share one more, without captions. */
+const ROWS_MAX = 3;
+
+interface Placed {
+  readonly period: Period;
+  /** The part of the row that the bar and its caption take, percent. */
+  readonly left: number;
+  readonly right: number;
+  /** Near the right edge, a caption ends with its bar. */
+  readonly isEndAligned: boolean;
+}
+
+/** The longest periods get their places first. */
+function placePeriods(periods: readonly Period[], scale: TimeScale, caption: number) {
+  const lengthOf = ({ at, until }: Period): number => (until ?? scale.to) - at;
+  const rows: Placed[][] = Array.from({ length: ROWS_MAX }, () => []);
+  const rest: Period[] = [];
+  for (const period of periods.toSorted((a, b) => lengthOf(b) - lengthOf(a))) {
+    const [start, end] = [scale.shareOf(period.at), scale.shareOf(period.until ?? scale.to)];
+    const isEndAligned = start + caption > 100 && end > 100 - start;
+    const left = isEndAligned ? Math.max(0, Math.min(start, end - caption)) : start;
+    const right = isEndAligned ? end : Math.min(100, Math.max(end, start + caption));
+    const row = rows.find((taken) => taken.every((other) => other.right < left || right < other.left));
+    if (row === undefined) rest.push(period);
+    else row.push({ period, left, right, isEndAligned });
+  }
+  return { rows: rows.filter((row) => row.length > 0), rest };
+}
+
+type Props = { readonly label: string; readonly periods: readonly Period[]; readonly scale: TimeScale };
+
+/** Periods in which locks had a problem, as bars that name the lock and its holder. Nothing without any. */
+export function PeriodsLane({ label, periods, scale }: Props) {
+  const { rows, rest } = placePeriods(periods, scale, useIsNarrow() ? CAPTION.narrow : CAPTION.wide);
+  const { isFiltered } = useEventFilter();
+  if (periods.length === 0) return null;
+  const total = periods.length.toLocaleString("en-US");
+  const drawBar = (period: Period) => (
+    <Bar
+      key={keyOf(period)}
+      scale={scale}
+      span={{ from: period.at, until: period.until ?? scale.to }}
+      className={clsx("bottom-0.5 h-1.5 rounded-sm bg-current", getEventLook(period).color)}
+    />
+  );
+  return (
+    <Lane
+      label={<b className="font-semibold">{label}</b>}
+      note={isFiltered ? `${total} (filtered)` : total}
+      className="border-line border-b text-[12px] leading-4"
+    >
+      {rows.map((row) => (
+        <span key={row.map(({ period }) => keyOf(period)).join()} className="relative block h-6">
+          {row.map(({ period }) => drawBar(period))}
+          {row.map((placed) => (
+            <Caption key={keyOf(placed.period)} {...placed} />
+          ))}
+        </span>
+      ))}
+      {rest.length > 0 && (
+        <span className="relative block h-6 text-mute">
+          {rest.length.toLocaleString("en-US")} more: zoom in for names
+          {rest.map(drawBar)}
+        </span>
+      )}
+    </Lane>
+  );
+}
+
+function Caption({ period, left, right, isEndAligned }: Placed) {
+  const { client } = period;
+  return (
+    <span
+      // Over the hatching of times that were not measured, and without keeping clicks from the timeline.
+      className={clsx("pointer-events-none absolute top-0 z-10 truncate", isEndAligned && "text-right")}
+      style={{ left: `${left}%`, width: `${right - left}%` }}
+    >
+      <bdi className="font-mono">{eventWords(period).subject}</bdi>
+      {client !== undefined && (
+        <span className="text-mute">
+          {" "}
+          held by <bdi>{client.name}</bdi> <span className="max-md:hidden">on {client.host}</span>
+        </span>
+      )}
+    </span>
+  );
+}
+
+function keyOf({ at, until, name, evidence }: Period): string {
+  return `${at} ${until} ${name} ${evidence.join()}`;
+}
