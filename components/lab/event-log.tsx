@@ -1,6 +1,6 @@
 import { memo, useLayoutEffect, useMemo, useRef, useState } from "react";
 import type { LabEvent, LabRun } from "@/lib/contract";
-import { overlapWords, seconds, wordsOf } from "./lab-words";
+import { findLockNames, overlapWords, seconds, wordsOf } from "./lab-words";
 import { crowdWords, type LogLine, logLines } from "./log-lines";
 import { overlappingsOf } from "./picture/lanes";
 
@@ -42,11 +42,16 @@ type LinesProps = { readonly events: readonly LabEvent[] };
 /** Memoised, because the playhead moves ten times a second. Renders again only if events were added or removed. */
 const Lines = memo(
   function Lines({ events }: LinesProps) {
+    const lockNames = findLockNames(events);
     return (
       <ol className="grid gap-1">
         {logLines(events).map((line) =>
           line.kind === "event" ? (
-            <Line key={`${line.event.atMs} ${wordsOf(line.event)}`} event={line.event} />
+            <Line
+              key={`${line.event.atMs} ${wordsOf(line.event, lockNames)}`}
+              event={line.event}
+              lockNames={lockNames}
+            />
           ) : (
             <Crowd key={`${line.contest} ${line.events[0]?.atMs}`} line={line} />
           ),
@@ -60,11 +65,11 @@ const Lines = memo(
 
 const LOOK = "grid grid-cols-[4.5rem_minmax(0,1fr)] gap-x-2 [overflow-wrap:anywhere]";
 
-function Line({ event }: { readonly event: LabEvent }) {
+function Line({ event, lockNames }: { readonly event: LabEvent; readonly lockNames?: ReadonlyMap<string, string> }) {
   return (
     <li className={LOOK}>
       <span className="text-mute">{seconds(event.atMs)}</span>
-      <span className={event.kind === "told" ? "font-semibold" : ""}>{wordsOf(event)}</span>
+      <span className={event.kind === "told" ? "font-semibold" : ""}>{wordsOf(event, lockNames)}</span>
     </li>
   );
 }

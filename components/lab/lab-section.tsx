@@ -43,7 +43,7 @@ function Heading({ presentPath = "/stage" }: { readonly presentPath?: string }) 
 function Scenarios({ lab, staleBecause }: { readonly lab: Lab; readonly staleBecause: string | null }) {
   const [query, setQuery] = useChoice();
   /** The last run that this page has started. */
-  const [begun, setBegun] = useState<{ readonly id: string; readonly note: string | undefined } | null>(null);
+  const [begunId, setBegunId] = useState<string | null>(null);
   const seen = useLabRun();
   const forbidden = useForbiddenReason("admin");
   const kept = useKeptRun(query.run, seen.run);
@@ -52,8 +52,8 @@ function Scenarios({ lab, staleBecause }: { readonly lab: Lab; readonly staleBec
   const played = lab.scenarios.find(({ id }) => id === run?.scenario);
   if (scenario === undefined) return null;
   // The URL contains the run's id, so that a link shows this run after another one has started.
-  const showStarted = async (started: LabRun, note?: string) => {
-    setBegun({ id: started.id, note });
+  const showStarted = async (started: LabRun) => {
+    setBegunId(started.id);
     await setQuery(runQuery(started));
   };
   const buttons = (
@@ -72,7 +72,7 @@ function Scenarios({ lab, staleBecause }: { readonly lab: Lab; readonly staleBec
           {lab.unavailableBecause}
         </p>
       )}
-      <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,1fr)_minmax(0,2fr)]">
+      <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,1fr)_minmax(0,2fr)] xl:grid-cols-2">
         <ScenarioList scenarios={lab.scenarios} />
         <div className="grid min-w-0 gap-4">
           <RunControls key={scenario.id} scenario={scenario}>
@@ -81,7 +81,6 @@ function Scenarios({ lab, staleBecause }: { readonly lab: Lab; readonly staleBec
           <KeptRuns lab={lab} shown={run?.id} />
         </div>
       </div>
-      {begun?.note !== undefined && <p role="status">{begun.note}</p>}
       {kept.kind === "loading" && <LoadingState what="the run" />}
       {kept.kind === "failed" && <FailedState error={kept.error} />}
       {query.run !== null && query.run !== seen.run?.id && kept.kind !== "loading" && (
@@ -96,14 +95,13 @@ function Scenarios({ lab, staleBecause }: { readonly lab: Lab; readonly staleBec
         // At least as high as the screen, so that a new run can be scrolled to the top.
         <div
           key={run.id}
-          ref={run.id === begun?.id ? comeIntoView : null}
+          ref={run.id === begunId ? comeIntoView : null}
           className="scroll-mt-2 min-h-dvh xl:-scroll-mt-4"
         >
           <RunView
             run={run}
             scenario={played}
             seen={seen}
-            onStart={showStarted}
             next={<NextScenario scenarios={lab.scenarios} after={played} />}
           />
         </div>

@@ -6,8 +6,14 @@ export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(2)}s`;
 }
 
+/** Resources by the ID of their grant, which is all that later events record. */
+export function findLockNames(events: readonly LabEvent[]): ReadonlyMap<string, string> {
+  return new Map(events.flatMap((event) => (event.kind === "granted" ? [[event.id, event.resource] as const] : [])));
+}
+
 /** One event of the record as text. */
-export function wordsOf(event: LabEvent): string {
+export function wordsOf(event: LabEvent, lockNames?: ReadonlyMap<string, string>): string {
+  const lock = ("id" in event ? lockNames?.get(event.id) : undefined) ?? "the lock";
   switch (event.kind) {
     case "told":
       return event.text;
@@ -25,9 +31,9 @@ export function wordsOf(event: LabEvent): string {
     case "refused":
       return `${labClientName(event.client)} was refused ${event.resource} after ${tookMs(event)}ms: ${event.text} (${votes(event.votes)}).`;
     case "ending":
-      return `${whoOf(event)} is releasing ${labClientName(event.id)} and no longer relies on it.`;
+      return `${whoOf(event)} is releasing ${lock} and no longer relies on it.`;
     case "released":
-      return `${labClientName(event.client)} released ${labClientName(event.id)}: ${event.outcome} (${votes(event.votes)}).`;
+      return `${labClientName(event.client)} released ${lock}: ${event.outcome} (${votes(event.votes)}).`;
     case "operator":
       return `Operator ${event.action} of ${event.resource} on node ${event.node}: ${event.outcome}.`;
     case "raw":
@@ -36,14 +42,14 @@ export function wordsOf(event: LabEvent): string {
       return `Skipped: ${event.text}, because ${event.because}.`;
     case "extended":
       return event.outcome === "extended"
-        ? `${labClientName(event.client)} extended ${labClientName(event.id)}, valid until ${seconds(event.untilMs)} (${votes(event.votes)}).`
-        : `${labClientName(event.client)} could not extend ${labClientName(event.id)}: ${event.outcome} (${votes(event.votes)}).`;
+        ? `${labClientName(event.client)} extended ${lock}, valid until ${seconds(event.untilMs)} (${votes(event.votes)}).`
+        : `${labClientName(event.client)} could not extend ${lock}: ${event.outcome} (${votes(event.votes)}).`;
     case "lost":
-      return `${labClientName(event.client)} lost ${labClientName(event.id)} and stopped working after ${event.steps} steps: ${event.text}.`;
+      return `${labClientName(event.client)} lost ${lock} and stopped working after ${event.steps} steps: ${event.text}.`;
     case "looked":
       return event.remainingMs > 0
-        ? `${labClientName(event.client)} checked ${labClientName(event.id)}: ${seconds(event.remainingMs)} validity left.`
-        : `${labClientName(event.client)} checked ${labClientName(event.id)}: no longer valid.`;
+        ? `${labClientName(event.client)} checked ${lock}: ${seconds(event.remainingMs)} validity left.`
+        : `${labClientName(event.client)} checked ${lock}: no longer valid.`;
     case "write":
       return `${labClientName(event.client)} writes to the ${event.ledger}${event.fence === null ? "" : ` with fencing token ${event.fence}`}: ${event.text}.`;
     case "clock":

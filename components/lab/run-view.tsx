@@ -1,10 +1,11 @@
 import { type ReactNode, useMemo } from "react";
-import { countOf, type LabQuestion, type LabRun, type LabScenario } from "@/lib/contract";
+import type { LabQuestion, LabRun, LabScenario } from "@/lib/contract";
 import { isRunOn, type LabSeen } from "@/lib/web";
 import { Panel } from "../ui/panel";
 import { ContestTable } from "./contest-table";
 import { whyNotDriver } from "./controls/run-buttons";
 import { RunTools } from "./controls/run-tools";
+import { describeSettings } from "./controls/use-choice";
 import { EventLog } from "./event-log";
 import { seconds, stateWords, wordsOf } from "./lab-words";
 import { LabPicture } from "./picture/lab-picture";
@@ -24,24 +25,19 @@ type Props = {
   readonly run: LabRun;
   readonly scenario: LabScenario;
   readonly seen: LabSeen;
-  /** @param note what was started, for the user */
-  readonly onStart: (started: LabRun, note: string) => Promise<void>;
   /** Shown after the end of the run. */
   readonly next: ReactNode;
 };
 
 /** One run at the playhead. */
-export function RunView({ run, scenario, seen, onStart, next }: Props) {
+export function RunView({ run, scenario, seen, next }: Props) {
   const { isAsking, predictions, rests, gate, answer } = useGuide(run, scenario);
   const playback = usePlayhead(run, seen.heardAtMs, { gateMs: gate?.atMs ?? Number.POSITIVE_INFINITY, rests });
   const { head, atMs, edgeMs, isAtGate, setHead } = playback;
   const shown = useMemo(() => runAt(run, atMs), [run, atMs]);
   const question = gate !== null && isAtGate ? gate.question : null;
   return (
-    <Panel
-      title={`${scenario.title}: ${countOf(run.n, "node")}, seed ${run.seed}`}
-      aside={<code>{seconds(atMs)}</code>}
-    >
+    <Panel title={`${scenario.title}: ${describeSettings(run)}`} aside={<code>{seconds(atMs)}</code>}>
       <Narration run={shown} question={question} />
       {question !== null && (
         <QuestionCard
@@ -68,7 +64,7 @@ export function RunView({ run, scenario, seen, onStart, next }: Props) {
           {next}
         </>
       )}
-      <RunTools run={run} scenario={scenario} onStart={onStart} />
+      <RunTools run={run} scenario={scenario} />
       <EventLog run={shown} />
     </Panel>
   );

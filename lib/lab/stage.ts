@@ -28,8 +28,8 @@ const LOOK_AGAIN_MS = 15;
 const TRUE_WITHIN_MS = 15_000;
 
 /** The lock of most scenarios. */
-export const DOOR = "lab:door";
-export const SECOND_DOOR = "lab:second-door";
+export const DOOR = "orders";
+export const SECOND_DOOR = "invoices";
 
 /** How the redis-servers of a scenario are started. */
 export interface ServerNeeds {

@@ -49,7 +49,7 @@ for (const { title, scenario, n, seen } of SCENARIOS) {
     if (n > 1) await page.getByLabel("Node count", { exact: true }).selectOption(String(n));
     await page.getByRole("button", { name: "Run", exact: true }).click();
     // Until the new run is there, the page shows the verdict of the last one.
-    await expect(page.getByRole("heading", { name: new RegExp(`^${title}.*, seed`) })).toBeVisible();
+    await expect(page.getByRole("heading", { name: new RegExp(`^${title}.*: ${n} node`) })).toBeVisible();
     await expectMet(page);
     await expect(recordOf(page)).toContainText(seen);
     expect(new URL(page.url()).searchParams.get("scenario") ?? "single-instance").toBe(scenario);

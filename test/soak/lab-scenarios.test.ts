@@ -69,7 +69,7 @@ function unaskedFaults({ events, n }: LabRun, { questions = [] }: Scenario): rea
     asked.some(({ at, answer }) => at >= 0 && at <= index && answer(events.slice(0, index), n) === null);
   return events
     .filter((event, index) => event.kind === "fault" && event.act !== "heal" && !isForeseen(event, index))
-    .map(wordsOf);
+    .map((event) => wordsOf(event));
 }
 
 /** Nodes whose clock was seen to move although nobody had touched any. */
@@ -98,7 +98,7 @@ describe("every scenario of the lab, on real processes", () => {
     ["crash-restart", "quarantined"],
     ["partition", "restored"],
   ])("the event log of %s says: %s", (play, words) => {
-    expect(runOf(play).events.map(wordsOf)).toContainEqual(expect.stringContaining(words));
+    expect(runOf(play).events.map((event) => wordsOf(event))).toContainEqual(expect.stringContaining(words));
   });
 
   test.each(["2 masters", "6 masters"])("%s: granted by a majority, refused below it", (play) => {

@@ -1,9 +1,9 @@
 import clsx from "clsx";
-import { countOf, type Lab, type LabRunSummary } from "@/lib/contract";
+import type { Lab, LabRunSummary } from "@/lib/contract";
 import { belowProxy } from "@/lib/web";
 import { usePath } from "../../ui/link";
 import { seconds, stateWords } from "../lab-words";
-import { runQuery, useChoice } from "./use-choice";
+import { describeSettings, runQuery, useChoice } from "./use-choice";
 
 type Props = { readonly lab: Lab /** Id of the run that is shown. */; readonly shown: string | undefined };
 
@@ -33,7 +33,7 @@ export function KeptRuns({ lab: { runs, scenarios }, shown }: Props) {
               {titleOf(run)}
             </a>
             <span className="text-[13px] text-mute">
-              {countOf(run.n, "node")}, seed {run.seed}
+              {describeSettings(run)}
               {run.crowd !== null && `, ${run.crowd.clients} clients`}, {seconds(run.tookMs)}:{" "}
               {stateWords({ state: run.state, problem: null })}
               {run.id === shown && " (shown)"}

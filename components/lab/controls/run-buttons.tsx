@@ -45,7 +45,7 @@ export function RunButtons({ scenario, seen, blocked, onStart }: Props) {
           onClick={() => act(async () => onStart(await startLabRun(choice)))}
         >
           <Play aria-hidden className="size-4" />
-          {isSame ? `Run again with seed ${choice.seed}` : "Run"}
+          {isSame ? "Run again" : "Run"}
         </Button>
       )}
       <Problem text={problem} className="basis-full" />

@@ -10,7 +10,7 @@ import { choiceOf, useChoice } from "./use-choice";
 /** Random seeds are below this, so that they are short. */
 const SEED_SPAN = 10_000;
 
-export function anotherSeed(): number {
+function anotherSeed(): number {
   return Math.floor(SEED_SPAN * Math.random());
 }
 
@@ -37,18 +37,6 @@ export function RunControls({ scenario, children }: Props) {
             ))}
           </SelectField>
         )}
-        <TextField
-          label="Seed"
-          type="number"
-          min={0}
-          value={seed}
-          onChange={(value) => void setQuery({ seed: Math.max(0, Math.trunc(Number(value))) })}
-          className="w-28!"
-        />
-        <Button onClick={() => void setQuery({ seed: anotherSeed() })}>
-          <Dices aria-hidden className="size-4" />
-          New seed
-        </Button>
         {children}
       </div>
       {crowd !== undefined && <CrowdControls crowd={crowd} />}
@@ -61,6 +49,24 @@ export function RunControls({ scenario, children }: Props) {
           />
         )}
       </div>
+      <details className="mt-3">
+        <summary className="w-fit cursor-pointer py-0.5 text-[13px] text-mute">Advanced</summary>
+        <div className="mt-2 flex flex-wrap items-end gap-3">
+          <TextField
+            label="Seed"
+            type="number"
+            min={0}
+            value={seed}
+            onChange={(value) => void setQuery({ seed: Math.max(0, Math.trunc(Number(value))) })}
+            className="w-28!"
+          />
+          <Button onClick={() => void setQuery({ seed: anotherSeed() })}>
+            <Dices aria-hidden className="size-4" />
+            New seed
+          </Button>
+          <p className="basis-full text-[13px] text-mute">The same seed repeats a run's random choices.</p>
+        </div>
+      </details>
     </Panel>
   );
 }

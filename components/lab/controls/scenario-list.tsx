@@ -1,13 +1,33 @@
 import clsx from "clsx";
 import { useId } from "react";
-import type { LabScenario } from "@/lib/contract";
+import { groupedBy, type LabScenario, type LabScenarioId } from "@/lib/contract";
 import { Options, SelectField } from "../../ui/field";
 import { useIsNarrow } from "../../ui/use-media";
 import { scenarioQuery, useChoice } from "./use-choice";
 
+const GROUPS: Readonly<Record<LabScenarioId, string>> = {
+  "single-instance": "Basics",
+  failover: "Basics",
+  "five-masters": "Basics",
+  "hung-node": "Network and load",
+  "reply-lost": "Network and load",
+  partition: "Network and load",
+  contention: "Network and load",
+  validity: "Time",
+  "sleeping-client": "Time",
+  extension: "Time",
+  clocks: "Time",
+  "crash-restart": "Restarts",
+  "restart-always": "Restarts",
+  "restart-everysec": "Restarts",
+  "operator-hand": "Intervention",
+  sandbox: "Intervention",
+};
+
 export function ScenarioList({ scenarios }: { readonly scenarios: readonly LabScenario[] }) {
   const [{ scenario: chosen }, setQuery] = useChoice();
   const name = useId();
+  const groups = [...groupedBy(scenarios, ({ id }) => GROUPS[id])];
   // On a phone, the list of radio buttons would fill the screen.
   if (useIsNarrow()) {
     const choose = (value: string) => {
@@ -16,32 +36,42 @@ export function ScenarioList({ scenarios }: { readonly scenarios: readonly LabSc
     };
     return (
       <SelectField label="Scenario" value={chosen} onChange={choose}>
-        <Options of={scenarios.map(({ id, title }, index) => [id, `${index + 1}. ${title}`])} />
+        {groups.map(([group, members]) => (
+          <optgroup key={group} label={group}>
+            <Options of={members.map(({ id, title }) => [id, title])} />
+          </optgroup>
+        ))}
       </SelectField>
     );
   }
   return (
-    <fieldset className="grid min-w-0 gap-x-2 rounded-xl border border-line bg-panel p-2 sm:max-lg:grid-cols-2">
+    <fieldset className="min-w-0 rounded-xl border border-line bg-panel p-2">
       <legend className="sr-only">Scenario</legend>
-      {scenarios.map((scenario, index) => (
-        <label
-          key={scenario.id}
-          className={clsx(
-            "flex min-h-8 cursor-pointer items-start gap-2 rounded-lg px-2 py-1.5 leading-5",
-            scenario.id === chosen ? "bg-accent-soft font-semibold" : "hover:bg-hover",
-          )}
-        >
-          <input
-            type="radio"
-            name={name}
-            checked={scenario.id === chosen}
-            onChange={() => void setQuery(scenarioQuery(scenario))}
-            className="mt-0.5 size-4 shrink-0 accent-accent"
-          />
-          <span className="w-5 shrink-0 text-right text-mute tabular-nums">{index + 1}</span>
-          <span className="min-w-0">{scenario.title}</span>
-        </label>
-      ))}
+      <div className="columns-2 gap-x-2 lg:max-xl:columns-1">
+        {groups.map(([group, members]) => (
+          <fieldset key={group} className="min-w-0 break-inside-avoid pb-2">
+            <legend className="px-2 py-1 font-semibold text-[13px] text-mute">{group}</legend>
+            {members.map((scenario) => (
+              <label
+                key={scenario.id}
+                className={clsx(
+                  "flex min-h-8 cursor-pointer items-start gap-2 rounded-lg px-2 py-1.5 leading-5",
+                  scenario.id === chosen ? "bg-accent-soft font-semibold" : "hover:bg-hover",
+                )}
+              >
+                <input
+                  type="radio"
+                  name={name}
+                  checked={scenario.id === chosen}
+                  onChange={() => void setQuery(scenarioQuery(scenario))}
+                  className="mt-0.5 size-4 shrink-0 accent-accent"
+                />
+                <span className="min-w-0">{scenario.title}</span>
+              </label>
+            ))}
+          </fieldset>
+        ))}
+      </div>
     </fieldset>
   );
 }

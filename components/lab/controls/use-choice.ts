@@ -1,5 +1,5 @@
 import { createSerializer, parseAsInteger, parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import { LAB_CROWD, LAB_SCENARIOS, type LabCrowd, type LabRunSummary, type LabScenario } from "@/lib/contract";
+import { countOf, LAB_CROWD, LAB_SCENARIOS, type LabCrowd, type LabRunSummary, type LabScenario } from "@/lib/contract";
 
 const DEFAULT_SEED = 1;
 
@@ -65,6 +65,11 @@ export function isChoiceOf(choice: Settings, run: Settings): boolean {
   const textOf = ({ scenario, seed, n, crowd = null }: Settings) =>
     JSON.stringify({ scenario, seed, n, ...crowdQuery(crowd) });
   return textOf(choice) === textOf(run);
+}
+
+/** "5 nodes", with the seed only if someone chose one. */
+export function describeSettings({ n, seed }: Pick<Settings, "n" | "seed">): string {
+  return seed === DEFAULT_SEED ? countOf(n, "node") : `${countOf(n, "node")}, seed ${seed}`;
 }
 
 function clamped(n: number, { least, most }: { readonly least: number; readonly most: number }): number {

@@ -1,4 +1,4 @@
-import { LAB_NODES_MAX, labClientName } from "@/lib/contract";
+import { LAB_NODES_MAX } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import type { EventOf } from "../intervals";
 import { judge } from "../judge";
@@ -141,6 +141,6 @@ function extendedAgain(stage: Stage, id: string, masters: number): Promise<Exten
       of(events, "extended").find(
         (event) => event.id === id && countOf("extended", event) >= masters && event.askedMs > sinceMs,
       ),
-    `${labClientName(id)} to be extended on ${masters} nodes`,
+    `the lock to be extended on ${masters} nodes`,
   );
 }

@@ -3,7 +3,7 @@ import { changed, type Forgeries, type Forgery, grantedBeside, voted, without } 
 
 // For every claim of every scenario what would make it false. Where a verdict once passed without its claim, that way past it is here.
 
-const [DOOR, SECOND_DOOR] = ["lab:door", "lab:second-door"];
+const [DOOR, SECOND_DOOR] = ["orders", "invoices"];
 
 const silent = () => ({ kind: "timeout" });
 const isBy = (client: string) => (event: { readonly client: string }) => event.client === client;

@@ -24,26 +24,26 @@ export const RUN: LabRun = labRunSchema.parse({
     { atMs: 2, kind: "client", client: "A", text: "without the guard", pid: 11 },
     { atMs: 3, kind: "client", client: "B", text: "without the guard", pid: 12 },
     {
-      ...{ atMs: 100, kind: "granted", client: "A", id: "A:1", resource: "lab:door", askedMs: 90 },
+      ...{ atMs: 100, kind: "granted", client: "A", id: "A:1", resource: "orders", askedMs: 90 },
       ...{ untilMs: 6000, holder: "11111111", votes },
     },
     {
       ...{ atMs: 120, kind: "node", node: "a", state: "up" },
-      keys: [{ resource: "lab:door", holder: "11111111", expiry: { leftMs: 6000, ofMs: 8000 } }],
+      keys: [{ resource: "orders", holder: "11111111", expiry: { leftMs: 6000, ofMs: 8000 } }],
     },
     { atMs: 200, kind: "fault", target: "node a", text: "killed (SIGKILL)", act: "kill", links: [] },
     { atMs: 210, kind: "node", node: "a", state: "down", keys: [] },
     { atMs: 400, kind: "node", node: "a", state: "up", keys: [] },
-    { atMs: 450, kind: "refused", client: "B", id: "B:2", resource: "lab:door", askedMs: 440, text: "held", votes },
+    { atMs: 450, kind: "refused", client: "B", id: "B:2", resource: "orders", askedMs: 440, text: "held", votes },
     {
-      ...{ atMs: 500, kind: "granted", client: "B", id: "B:3", resource: "lab:door", askedMs: 490 },
+      ...{ atMs: 500, kind: "granted", client: "B", id: "B:3", resource: "orders", askedMs: 490 },
       ...{ untilMs: 6400, holder: "22222222", votes },
     },
     { atMs: 501, kind: "told", text: "B is granted the lock while A believes to hold it: two holders." },
   ],
   claims: [
-    { id: "A:1", client: "A", resource: "lab:door", fromMs: 100, untilMs: 6000 },
-    { id: "B:3", client: "B", resource: "lab:door", fromMs: 500, untilMs: 6400 },
+    { id: "A:1", client: "A", resource: "orders", fromMs: 100, untilMs: 6000 },
+    { id: "B:3", client: "B", resource: "orders", fromMs: 500, untilMs: 6400 },
   ],
   overlaps: [{ first: "A:1", second: "B:3", overlapMs: 5500 }],
   checks: [

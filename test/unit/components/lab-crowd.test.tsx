@@ -15,7 +15,7 @@ const search = "?scenario=contention&seed=7";
 
 function winOf(atMs: number, id: string): readonly LabEvent[] {
   const own = { client: "P1", id, contest: NAME };
-  const granted = { ...own, kind: "granted", resource: "lab:door", holder: "33333333", votes } as const;
+  const granted = { ...own, kind: "granted", resource: "orders", holder: "33333333", votes } as const;
   return [
     { ...granted, atMs, askedMs: atMs - 5, untilMs: atMs + 3000 },
     { ...own, atMs: atMs + 25, kind: "ending" },
@@ -31,7 +31,7 @@ const EVENTS: readonly LabEvent[] = [
     kind: "node",
     node: "a",
     state: "up",
-    keys: [{ resource: "lab:door", holder: "33333333", expiry: null }],
+    keys: [{ resource: "orders", holder: "33333333", expiry: null }],
   },
   ...winOf(200, "P1.1:2"),
   {
@@ -102,8 +102,8 @@ describe("what a crowd did", () => {
     await userEvent.click(await screen.findByRole("button", { name: "Go to end" }));
     const log = within(screen.getByRole("region", { name: "Event log" }));
     const line = log.getByText(/2 acquisitions by 2 clients until 0.23s/);
-    expect(log.queryByText(/Alice.3 acquired/)).toBeNull();
+    expect(log.queryByText(/Alice #3 acquired/)).toBeNull();
     await userEvent.click(line);
-    expect(await log.findByText(/Alice.3 acquired lab:door in .* \(a: granted\)/)).toBeTruthy();
+    expect(await log.findByText(/Alice #3 acquired orders in .* \(a: granted\)/)).toBeTruthy();
   });
 });

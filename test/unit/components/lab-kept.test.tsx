@@ -36,7 +36,7 @@ describe("runs that are kept", () => {
   it("come into view when they begin, and have an address that leads to them when another has begun", async () => {
     const scrolled = vi.spyOn(Element.prototype, "scrollIntoView");
     const { onUrlUpdate, stream } = await open("?scenario=single-instance&seed=3");
-    await userEvent.click(await screen.findByRole("button", { name: "Run again with seed 3" }));
+    await userEvent.click(await screen.findByRole("button", { name: "Run again" }));
     await waitFor(() => expect(onUrlUpdate.mock.lastCall?.[0].queryString).toContain("run=r2"));
     expect(await screen.findByText("Loading the run…")).toBeTruthy();
     act(() => stream.send("run", { run: { ...NEWER, id: "r2", state: "starting", events: [] } }));

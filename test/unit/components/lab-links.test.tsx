@@ -137,10 +137,10 @@ describe("the TTL of a key", () => {
     const later = { leftMs: 8000, ofMs: 8000 };
     const event: LabEvent = {
       ...{ atMs: 150, kind: "node", node: "a", state: "up" },
-      keys: [{ resource: "lab:door", holder: "11111111", expiry: later }],
+      keys: [{ resource: "orders", holder: "11111111", expiry: later }],
     };
     expect(lanesOf(withEvents([event])).nodes[0]?.keys).toEqual([
-      { resource: "lab:door", holder: "11111111", fromMs: 120, untilMs: 210 },
+      { resource: "orders", holder: "11111111", fromMs: 120, untilMs: 210 },
     ]);
   });
 });

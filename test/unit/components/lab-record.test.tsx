@@ -85,7 +85,7 @@ describe("the scene", () => {
     expect(sceneOf(RUN, 95)).toMatchObject({
       clients: [
         {
-          exchange: { about: "acquire lab:door", hasReplies: false, votes: [{ node: "a", tone: "asked" }] },
+          exchange: { about: "acquire orders", hasReplies: false, votes: [{ node: "a", tone: "asked" }] },
           beliefs: [],
         },
         { exchange: null },
@@ -98,7 +98,7 @@ describe("the scene", () => {
   it("shows on a node what it has granted, also before anybody has looked at it again", () => {
     const keysAt = (atMs: number) => sceneOf(RUN, atMs).nodes[0]?.keys;
     expect(keysAt(99)).toEqual([]);
-    expect(keysAt(100)).toEqual([{ resource: "lab:door", holder: "11111111", expiry: null, isSeen: false }]);
+    expect(keysAt(100)).toEqual([{ resource: "orders", holder: "11111111", expiry: null, isSeen: false }]);
     expect(keysAt(150)).toMatchObject([{ holder: "11111111", isSeen: true }]);
     expect(keysAt(510)).toMatchObject([{ holder: "22222222", isSeen: false }]);
     expect(keysAt(900)).toEqual([]);
@@ -107,7 +107,7 @@ describe("the scene", () => {
   it("puts what a client believes beside what the nodes have", () => {
     const beliefAt = (atMs: number) => sceneOf(RUN, atMs).clients[0]?.beliefs[0];
     expect(beliefAt(100)).toEqual({
-      ...{ resource: "lab:door", untilMs: 6000, left: 1 },
+      ...{ resource: "orders", untilMs: 6000, left: 1 },
       ...{ known: 1, heldOn: 0, isNew: true },
     });
     expect(beliefAt(150)).toMatchObject({ untilMs: 6000, heldOn: 1 });
@@ -188,7 +188,7 @@ describe("the timeline", () => {
   });
 
   it("ends a key on a paused node when its TTL runs out", () => {
-    const keys = [{ resource: "lab:door", holder: "99999999", expiry: { leftMs: 500, ofMs: 3000 } }];
+    const keys = [{ resource: "orders", holder: "99999999", expiry: { leftMs: 500, ofMs: 3000 } }];
     const paused: LabEvent = { atMs: 1000, kind: "node", node: "a", state: "paused", keys };
     expect(lanesOf({ ...RUN, events: [paused] }).nodes[0]?.keys).toMatchObject([{ fromMs: 1000, untilMs: 1500 }]);
   });

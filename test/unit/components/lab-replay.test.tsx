@@ -112,13 +112,13 @@ describe("a prediction", () => {
   });
 });
 
-it("a rerun says that it restarts the script, and plays it with another seed", async () => {
-  const { seen, onUrlUpdate } = await openLab();
-  await userEvent.click(await screen.findByRole("button", { name: "Rerun with new seed" }));
-  expect(await screen.findByText(/Restarted from the first step/)).toBeTruthy();
-  const { scenario, n, seed } = seen.find(({ method }) => method === "POST")?.body ?? {};
-  expect({ scenario, n }).toEqual({ scenario: "crash-restart", n: 5 });
-  expect(onUrlUpdate.mock.lastCall?.[0].queryString).toContain(`seed=${seed}`);
+it("keeps the seed among the advanced options, and plays the one that is chosen there", async () => {
+  const { seen } = await openLab();
+  expect((await screen.findByLabelText("Seed")).closest("details")?.open).toBe(false);
+  await userEvent.click(screen.getByText("Advanced"));
+  await userEvent.type(screen.getByLabelText("Seed"), "1");
+  await userEvent.click(screen.getByRole("button", { name: "Run" }));
+  expect(seen.find(({ method }) => method === "POST")?.body).toMatchObject({ scenario: "crash-restart", seed: 71 });
 });
 
 describe("the sandbox", () => {

@@ -24,7 +24,7 @@ describe("the lab", () => {
     expect(linesOf(log)).toEqual(inWords(RUN.events));
     expect(screen.getByRole("img", { name: /two holders once/ })).toBeTruthy();
     expect(screen.getByRole("list", { name: "Two holders" }).textContent).toBe(
-      "Two holders: Alice and Bob both hold lab:door from 0.50s to 4.00s.",
+      "Two holders: Alice and Bob both hold orders from 0.50s to 4.00s.",
     );
   });
 
@@ -39,7 +39,7 @@ describe("the lab", () => {
     const { seen } = await openLab();
     await userEvent.selectOptions(await screen.findByLabelText("Node count"), "7");
     await userEvent.selectOptions(screen.getByLabelText("Node count"), "5");
-    await userEvent.click(screen.getByRole("button", { name: "Run again with seed 7" }));
+    await userEvent.click(screen.getByRole("button", { name: "Run again" }));
     const post = seen.find(({ method }) => method === "POST");
     expect(post).toMatchObject({ path: "/lab/runs", body: { scenario: "crash-restart", seed: 7, n: 5 } });
   });
@@ -125,27 +125,27 @@ describe("the lanes", () => {
       ["A", [[100, 4000]]],
       ["B", [[500, 4000]]],
     ]);
-    expect(lanes.nodes[0]?.keys).toEqual([{ resource: "lab:door", holder: "11111111", fromMs: 120, untilMs: 210 }]);
+    expect(lanes.nodes[0]?.keys).toEqual([{ resource: "orders", holder: "11111111", fromMs: 120, untilMs: 210 }]);
     expect(lanes.nodes[0]?.states.map(({ state }) => state)).toEqual(["up", "down", "up"]);
   });
 
   it("mark where two hold", () => {
     expect(lanes.overlaps).toEqual([
-      { fromMs: 500, untilMs: 4000, ids: ["A:1", "B:3"], clients: ["A", "B"], resource: "lab:door" },
+      { fromMs: 500, untilMs: 4000, ids: ["A:1", "B:3"], clients: ["A", "B"], resource: "orders" },
     ]);
   });
 
   it("put what the nodes have of a token below what its client believes, and what nobody believes in apart", () => {
     expect(lanes.clients[0]?.beliefs[0]).toMatchObject({ presence: [{ fromMs: 120, untilMs: 210, nodes: 1 }] });
     expect(lanes.unclaimed).toEqual([]);
-    const stray = { resource: "lab:door", holder: "99999999", expiry: null };
+    const stray = { resource: "orders", holder: "99999999", expiry: null };
     const seen = (atMs: number, node: string, keys: (typeof stray)[]): LabEvent => {
       return { atMs, kind: "node", node, state: "up", keys };
     };
     const strays = [seen(1000, "a", [stray]), seen(1500, "b", [stray]), seen(2500, "a", [])];
     expect(lanesOf({ ...RUN, events: [...RUN.events, ...strays] }).unclaimed).toEqual([
       {
-        ...{ resource: "lab:door", holder: "99999999" },
+        ...{ resource: "orders", holder: "99999999" },
         presence: [
           { fromMs: 1000, untilMs: 1500, nodes: 1 },
           { fromMs: 1500, untilMs: 2500, nodes: 2 },

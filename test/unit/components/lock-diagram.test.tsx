@@ -12,7 +12,7 @@ import { RUN } from "../../support/lab/lab-page";
 afterEach(clearBrowser);
 
 it("shows a split vote by client, and a hold on another lock only as a note", () => {
-  const resource = "lab:second-door";
+  const resource = "invoices";
   const refuse = (client: string, nodes: string[], askedMs: number): LabEvent[] => [
     ...nodes.map(
       (node): LabEvent => ({
@@ -41,17 +41,17 @@ it("shows a split vote by client, and a hold on another lock only as a note", ()
   expect(screen.getByText(`Lock: ${resource}`)).toBeTruthy();
   expect(screen.getByText("Bob: 2 of 4, Alice: 2 of 4")).toBeTruthy();
   expect(screen.getAllByText("Refused")).toHaveLength(2);
-  expect(within(screen.getByRole("listitem", { name: "Alice" })).getByText("Other lock: lab:door")).toBeTruthy();
+  expect(within(screen.getByRole("listitem", { name: "Alice" })).getByText("Other lock: orders")).toBeTruthy();
 });
 
 it.each<[string, LabEvent]>([
-  ["Xavier", { kind: "raw", atMs: 200, client: "X", node: "a", command: "SET lab:door x", answer: "+OK", holder: "f" }],
+  ["Xavier", { kind: "raw", atMs: 200, client: "X", node: "a", command: "SET orders x", answer: "+OK", holder: "f" }],
   [
     "revoked",
-    { kind: "operator", atMs: 200, node: "a", resource: "lab:door", action: "revoke", outcome: "done", holder: "f" },
+    { kind: "operator", atMs: 200, node: "a", resource: "orders", action: "revoke", outcome: "done", holder: "f" },
   ],
 ])("labels a key that no acquire wrote: %s", (owner, origin) => {
-  const keys = [{ resource: "lab:door", holder: "f", expiry: null }];
+  const keys = [{ resource: "orders", holder: "f", expiry: null }];
   const events: LabEvent[] = [
     ...RUN.events.slice(0, 5),
     origin,
@@ -68,7 +68,7 @@ it("counts only the nodes that the client uses toward its quorum", () => {
   const events: LabEvent[] = [
     ...nodes,
     { kind: "client", atMs: 0, client: "B", text: "", pid: null },
-    { kind: "refused", askedMs: 1, atMs: 2, client: "B", id: "B:1", resource: "lab:door", text: "no quorum", votes },
+    { kind: "refused", askedMs: 1, atMs: 2, client: "B", id: "B:1", resource: "orders", text: "no quorum", votes },
   ];
   render(<QuorumDiagram diagram={buildRunDiagram({ ...RUN, events, claims: [], overlaps: [] }, 3)} />);
   for (const text of ["2 of 4 up", "No quorum: 3 needed", "not used by Bob", "2 votes, 3 needed"]) {
