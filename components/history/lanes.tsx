@@ -84,7 +84,15 @@ export function Lanes({ history, scale, children }: Props) {
         ))}
         <LocksLane history={history} scale={scale} />
         <PeriodsLane label="Stuck" scale={scale} periods={periods.filter(({ kind }) => kind === "stuck")} />
-        <PeriodsLane label="Unusual TTL" scale={scale} periods={periods.filter(({ kind }) => kind === "ttl")} />
+        <PeriodsLane
+          label={
+            <>
+              <span className="max-lg:hidden">Unusual</span> TTL
+            </>
+          }
+          scale={scale}
+          periods={periods.filter(({ kind }) => kind === "ttl")}
+        />
         <MarkersLane
           label="Actions"
           scale={scale}

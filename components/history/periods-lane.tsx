@@ -1,4 +1,5 @@
 import clsx from "clsx";
+import type { ReactNode } from "react";
 import type { HistoryEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
 import { eventWords, getEventLook } from "./event-looks";
@@ -39,7 +40,7 @@ function placePeriods(periods: readonly Period[], scale: TimeScale, caption: num
   return { rows: rows.filter((row) => row.length > 0), rest };
 }
 
-type Props = { readonly label: string; readonly periods: readonly Period[]; readonly scale: TimeScale };
+type Props = { readonly label: ReactNode; readonly periods: readonly Period[]; readonly scale: TimeScale };
 
 /** Periods in which locks had a problem, as bars that name the lock and its holder. Nothing without any. */
 export function PeriodsLane({ label, periods, scale }: Props) {
@@ -62,7 +63,7 @@ export function PeriodsLane({ label, periods, scale }: Props) {
       className="border-line border-b text-[12px] leading-4"
     >
       {rows.map((row) => (
-        <span key={row.map(({ period }) => keyOf(period)).join()} className="relative block h-6">
+        <span key={row.map(({ period }) => keyOf(period)).join()} className="relative block h-7">
           {row.map(({ period }) => drawBar(period))}
           {row.map((placed) => (
             <Caption key={keyOf(placed.period)} {...placed} />
@@ -70,7 +71,7 @@ export function PeriodsLane({ label, periods, scale }: Props) {
         </span>
       ))}
       {rest.length > 0 && (
-        <span className="relative block h-6 text-mute">
+        <span className="relative block h-7 pt-1 text-mute">
           {rest.length.toLocaleString("en-US")} more: zoom in for names
           {rest.map(drawBar)}
         </span>
@@ -84,7 +85,7 @@ function Caption({ period, left, right, isEndAligned }: Placed) {
   return (
     <span
       // Over the hatching of times that were not measured, and without keeping clicks from the timeline.
-      className={clsx("pointer-events-none absolute top-0 z-10 truncate", isEndAligned && "text-right")}
+      className={clsx("pointer-events-none absolute top-1 z-10 truncate", isEndAligned && "text-right")}
       style={{ left: `${left}%`, width: `${right - left}%` }}
     >
       <bdi className="font-mono">{eventWords(period).subject}</bdi>

@@ -222,7 +222,8 @@ describe.each(SETUPS)("$setup", ({ masters, args, user }) => {
       expect(Object.fromEntries(clients.map((client) => [client.name, client]))).toMatchObject({
         waiter: { holds: 0, waits: 6 },
         left: { holds: 1, waits: 1 },
-        killed: { holds: 3, waits: 0 },
+        killed: { holds: 3, waits: 0, leftToExpire: 0 },
+        finished: { holds: 1, leftToExpire: 1 },
         paused: { holds: 1 },
       });
     }));

@@ -1,4 +1,12 @@
-import { capitalize, countOf, type DoubleHolder, formatDuration, isPossibleOverlap, readableKey } from "@/lib/contract";
+import {
+  capitalize,
+  countOf,
+  type DoubleHolder,
+  formatDuration,
+  groupedBy,
+  isPossibleOverlap,
+  readableKey,
+} from "@/lib/contract";
 import type { Freed, ReleaseRequests } from "./actions";
 import type { nodeFailuresIn, Outage } from "./outages";
 import type { Stuck } from "./stuck";
@@ -159,7 +167,10 @@ function freedSentences(freed: readonly Freed[]): readonly string[] {
 
 function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words, note = ""): readonly string[] {
   if (incidents.length === 0) return [];
-  const names = incidents.map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
+  const names = [...groupedBy(incidents, ({ lock }) => lock.resource)].map(([resource, own]) => {
+    const last = words.time(Math.max(...own.map(({ at }) => at)));
+    return `${shortenName(resource)} ${own.length === 1 ? `at ${last}` : `(last at ${last})`}`;
+  });
   const number = incidents.length === 1 ? `One ${noun}` : countOf(incidents.length, noun);
   // Only a few of these are kept per minute.
   const more = incidents.some(({ cause }) => cause.kind === "outlasted_ttl") ? " or more" : "";

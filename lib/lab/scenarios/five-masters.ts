@@ -16,7 +16,7 @@ export const fiveMasters: Scenario = {
   question: "How many nodes can fail before locking stops, and does an even node count help?",
   steps: [
     "Alice uses all nodes and Bob one fewer (unless there is only one). Each acquires and releases a separate lock.",
-    "Nodes are killed one at a time, in seeded order. Both clients retry after each failure.",
+    "Nodes are killed one at a time, in random order. Both clients retry after each failure.",
     "Once the quorum is lost, Alice is refused.",
   ],
   expected:

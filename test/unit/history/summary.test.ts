@@ -46,6 +46,13 @@ test("the summary has who did what, in the reader's time zone", () => {
   );
 });
 
+test("a lock with many overlaps is named once", () => {
+  const doubleHolders = ["04:20", "03:10"].map(
+    (time) => ({ at: at(time), lock: { resource: "mail" }, cause: { kind: "restarted" } }) as unknown as DoubleHolder,
+  );
+  expect(summaryOf(RANGE, { ...QUIET, doubleHolders }, "UTC")).toContain("2 double holders: mail (last at 04:20).");
+});
+
 test("many outages are counted, with the longest one", () => {
   const steps = [1, 2, 3, 4].flatMap((hour): [string, number][] => [
     [`0${hour}:00`, 1],
@@ -138,7 +145,10 @@ test("actions and overlaps that are not named are counted", () => {
   const verbs = ["force-expired", "force-expired", "force-expired", "force-expired", "revoked"] as const;
   const freed = verbs.map((verb) => ({ verb, actor: "mira", reason: null, resources: ["a", "b"], partial: [] }));
   const overlap = { at: at("04:20"), lock: { resource: "job" }, cause: { kind: "forced" } } as unknown as DoubleHolder;
-  expect(summaryOf(RANGE, { ...QUIET, freed, doubleHolders: Array(5).fill(overlap) }, "UTC")).toMatch(
+  const doubleHolders = Array(5)
+    .fill(overlap)
+    .map((each, index) => ({ ...each, lock: { resource: `job:${index}` } }));
+  expect(summaryOf(RANGE, { ...QUIET, freed, doubleHolders }, "UTC")).toMatch(
     /2 locks force-expired in other actions: a, b\. 2 locks revoked in other actions: a, b\. 5 possible overlaps: .* and 2 more /,
   );
 });
