@@ -134,6 +134,7 @@ test("the page History has every event of a night at its time, also those before
   }
   const summary = page.getByRole("region", { name: "Summary" });
   await expect(summary).toContainText("no quorum");
+  await summary.getByRole("button", { name: /^Show \d+ more/ }).click();
   await expect(summary).toContainText("One possible overlap: job0:hangs");
   await expect(summary).toContainText(`${ROUNDS} locks force-expired by`);
 });
