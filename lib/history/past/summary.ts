@@ -1,4 +1,12 @@
-import { capitalize, countOf, type DoubleHolder, formatDuration, isPossibleOverlap, readableKey } from "@/lib/contract";
+import {
+  capitalize,
+  countOf,
+  type DoubleHolder,
+  formatDuration,
+  groupedBy,
+  isPossibleOverlap,
+  readableKey,
+} from "@/lib/contract";
 import type { Freed, ReleaseRequests } from "./actions";
 import type { nodeFailuresIn, Outage } from "./outages";
 import type { Stuck } from "./stuck";
@@ -25,29 +33,34 @@ interface Happened {
 
 /** What happened, as sentences for a ticket. @param timeZone of all times, such as `Europe/Berlin` */
 export function summaryOf(range: Range, happened: Happened, timeZone: string): string {
+  return [new Words(range, timeZone).heading(), ...listSummaryItems(range, happened, timeZone)].join(" ");
+}
+
+/** Incidents come first, because a page shows only the first few. */
+export function listSummaryItems(range: Range, happened: Happened, timeZone: string): string[] {
   const words = new Words(range, timeZone);
   const { outages, freed, doubleHolders, gaps } = happened;
   const isMeasured = !gaps.some(({ at, until }) => at === range.from && until === null);
   const said = [
     ...outageSentences(outages, words, range),
+    ...holderSentences(
+      doubleHolders.filter((incident) => !isPossibleOverlap(incident)),
+      "double holder",
+      words,
+    ),
     ...nodeSentences(happened.nodeFailures, words, range),
     // The outage of a single server is that of its node.
     ...(outages.some(({ n }) => n === 1) ? [] : earlierNodeSentences(happened.nodeFailures)),
     ...stuckSentences(happened.stuck),
     ...requestSentences(happened.releaseRequests),
     ...freedSentences(freed),
-    ...holderSentences(
-      doubleHolders.filter((incident) => !isPossibleOverlap(incident)),
-      "double holder",
-      words,
-    ),
     ...holderSentences(doubleHolders.filter(isPossibleOverlap), "possible overlap", words, OVERLAP_NOTE),
     ...gapSentences(gaps, words),
   ];
   const isCalm = outages.length + freed.length + doubleHolders.length === 0;
   const calm = "No outages, force-expires or revokes.";
   const meanwhile = `In the recorded periods: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
-  return [words.heading(), ...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said].join(" ");
+  return [...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
 }
 
 function outageSentences(outages: readonly Outage[], words: Words, { to }: Range): readonly string[] {
@@ -154,7 +167,10 @@ function freedSentences(freed: readonly Freed[]): readonly string[] {
 
 function holderSentences(incidents: readonly DoubleHolder[], noun: string, words: Words, note = ""): readonly string[] {
   if (incidents.length === 0) return [];
-  const names = incidents.map(({ at, lock }) => `${shortenName(lock.resource)} at ${words.time(at)}`);
+  const names = [...groupedBy(incidents, ({ lock }) => lock.resource)].map(([resource, own]) => {
+    const last = words.time(Math.max(...own.map(({ at }) => at)));
+    return `${shortenName(resource)} ${own.length === 1 ? `at ${last}` : `(last at ${last})`}`;
+  });
   const number = incidents.length === 1 ? `One ${noun}` : countOf(incidents.length, noun);
   // Only a few of these are kept per minute.
   const more = incidents.some(({ cause }) => cause.kind === "outlasted_ttl") ? " or more" : "";
