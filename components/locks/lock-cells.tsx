@@ -1,11 +1,12 @@
 import { memo, type ReactNode } from "react";
-import { getSecondaryVerdict, type LockState, readableKey, seenForMs } from "@/lib/contract";
+import { formatDuration, getSecondaryVerdict, type LockState, readableKey, seenForMs } from "@/lib/contract";
 import { belowProxy, type Timed } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { usePath } from "../ui/link";
 import { ResourceName } from "../ui/resource-name";
 import { TimeLeft, Timer } from "../ui/time-left";
 import { EVIDENCE_WORDS } from "./detail/evidence-words";
+import { describeWaiting, isFromTrace } from "./impact";
 import { getShortLibraryName } from "./library-names";
 import type { RowTimes } from "./row-times";
 import { BarAt } from "./validity-bar";
@@ -41,7 +42,7 @@ function listExtraEvidence(lock: LockState): LockState["evidence"] {
 }
 
 /** What the status leaves out, in one line. */
-export function formatStatusDetails(lock: LockState): string {
+function formatStatusDetails(lock: LockState): string {
   return [
     isPossibleLock(lock) && lock.status !== "possible" ? "possible lock" : null,
     getSecondaryVerdict(lock),
@@ -180,6 +181,21 @@ export function HeldFor({ lock, times, hasLabel = false }: TimedProps & { readon
 function KeyTtl({ lock }: Pick<TimedProps, "lock">): ReactNode {
   const ttlMs = lock.noExpiry ? null : Math.max(0, ...lock.nodes.map(({ remainingMs }) => remainingMs ?? 0));
   return <TimeLeft remainingMs={ttlMs} takenAt={lock.takenAt} before="TTL " never="no TTL" />;
+}
+
+/** How many clients wait, and for how long the first of them has. */
+export function WaitingCount({ lock: { waiting, evidence } }: Props): ReactNode {
+  if (waiting === null) return <span className="text-[12px] text-mute">unknown</span>;
+  if (waiting.count === 0) return <span className="text-mute">0</span>;
+  const kinds = evidence.map(({ kind }) => kind);
+  return (
+    <span title={describeWaiting(waiting, kinds) ?? undefined}>
+      <b className="font-semibold">{waiting.count.toLocaleString("en-US")}</b>{" "}
+      <span className="block truncate text-[12px] text-mute">
+        {isFromTrace(kinds) ? "in a trace" : formatDuration(waiting.longestMs)}
+      </span>
+    </span>
+  );
 }
 
 export function SeenSince({ lock, times }: TimedProps) {

@@ -1,4 +1,4 @@
-import type { LockDetail, LockState } from "@/lib/contract";
+import type { Advice, LockDetail, LockState } from "@/lib/contract";
 import { openOverlay } from "../ui/overlay";
 import { ActionDialog } from "./actions/action-dialog";
 import { ACTIONS } from "./actions/outcomes";
@@ -11,6 +11,13 @@ export interface QuickAction {
   readonly disabledReason: string | null;
   readonly open: () => void;
 }
+
+/** The advice that an operator carries out in a dialog. */
+export const ADVISED_ACTIONS: Readonly<Partial<Record<Advice["action"], QuickAction["kind"]>>> = {
+  request_release: "request-release",
+  revoke: "revoke",
+  force_expire: "force-expire",
+};
 
 /** What can be done about a lock's holder, for a row, the palette or the lock's page. */
 export function listQuickActions(lock: LockState & Pick<LockDetail, "holding">): readonly QuickAction[] {

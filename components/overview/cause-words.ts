@@ -1,8 +1,9 @@
 import { type LucideIcon, RefreshCcw, ServerCrash, Unplug } from "lucide-react";
-import { type Cause, countOf, formatDuration, LOCK_STATUS_LABELS, readableKey } from "@/lib/contract";
+import { type Cause, countOf, LOCK_STATUS_LABELS, readableKey } from "@/lib/contract";
 import { formatProcess } from "../clients/client-identity";
 import { STATUS_LOOKS } from "../clients/client-status";
 import { EVIDENCE_WORDS, isAboutSeries } from "../locks/detail/evidence-words";
+import { describeWaiting } from "../locks/impact";
 import { LOCK_STATUS_LOOKS, SEVERITY_COLORS } from "../locks/verdicts";
 
 interface KindLook {
@@ -24,22 +25,19 @@ export function getCauseLook(cause: Cause): KindLook & { readonly color: string 
   const { kind, client, unconfirmed, severity } = cause;
   const { word, icon } = cause.suspect
     ? LOCK_STATUS_LOOKS.suspect
-    : describeBlocking(cause) === null
-      ? KIND_LOOKS[kind]
-      : LOCK_STATUS_LOOKS.blocking;
+    : // The API gives a warning about waiters the kind `stuck`, but the holder may just be slow.
+      cause.blocking
+      ? LOCK_STATUS_LOOKS.blocking
+      : KIND_LOOKS[kind];
   const color = SEVERITY_COLORS[severity].text;
   if (kind === "client" && client !== undefined)
     return { word: `${client.status} client`, icon: STATUS_LOOKS[client.status].icon, color };
   return { word: unconfirmed ? "possible outage" : word, icon, color };
 }
 
-/** "10 waiting for 40s". The API gives a warning about waiters the kind `stuck`, but the holder may just be slow. */
-function describeBlocking({ blocking, waiting, evidence }: Cause): string | null {
-  if (!blocking || !waiting?.count) return null;
-  // A trace does not tell for how long they have waited.
-  if (evidence.includes("clients_refused") && !evidence.includes("queue_stalled"))
-    return `${waiting.count.toLocaleString("en-US")} refused in a trace`;
-  return `${waiting.count.toLocaleString("en-US")} waiting for ${formatDuration(waiting.longestMs)}`;
+/** Who waits because of an issue with locks. An issue with nodes counts its locks instead. */
+export function describeImpact({ trouble, waiting, evidence }: Cause): string | null {
+  return trouble === null ? describeWaiting(waiting, evidence) : null;
 }
 
 /** The one lock that an issue's advice is about, if the issue has others that it does not apply to. */
@@ -57,9 +55,14 @@ const TROUBLES: Readonly<Record<NonNullable<Cause["trouble"]>, readonly [one: st
   faulty: ["has a fault", "have faults"],
 };
 
-/** What a cause is about: "Node d is down", "40 × shipment:*", or the name of the only lock. */
+/** Impact and subject in one line: "10 waiting for 7m · printer". */
 export function causeTitle(cause: Cause): string {
-  const { kind, client, service, trouble, troubles, nodes, shardOutage } = cause;
+  return [describeImpact(cause), nameSubject(cause)].filter((part) => part !== null).join(" · ");
+}
+
+/** What an issue is about: "Node d is down", "40 × shipment:*", or the name of the only lock. */
+export function nameSubject(cause: Cause): string {
+  const { trouble, troubles, nodes, shardOutage } = cause;
   if (shardOutage !== undefined) return shardOutage;
   if (trouble !== null) {
     return (troubles ?? [{ trouble, nodes }])
@@ -70,10 +73,7 @@ export function causeTitle(cause: Cause): string {
       })
       .join(", ");
   }
-  if (kind === "client" && client !== undefined) return client.name;
-  if (service !== undefined)
-    return `${service.processes.toLocaleString("en-US")} processes of ${readableKey(service.name)} are unreachable`;
-  return describeBlocking(cause) ?? nameLocks(cause);
+  return nameLocks(cause);
 }
 
 /** The pattern of an issue with the holds of many names; null for any other issue. */
@@ -87,25 +87,25 @@ export function getSeriesPattern(cause: Cause): string | null {
 function nameLocks(cause: Cause): string {
   const { kind, names, locks } = cause;
   const name = readableKey(names ?? "");
-  return locks === 1 || kind === "deadlock" || isAboutSeries(cause)
+  return locks === 1 || kind === "deadlock" || kind === "client" || isAboutSeries(cause)
     ? name
     : `${locks.toLocaleString("en-US")} × ${name}`;
 }
 
 /** What is known of a cause besides its title, without times. */
 export function causeFacts(cause: Cause): string {
-  const { kind, trouble, locks, holder, evidence, client, names } = cause;
+  const { kind, trouble, locks, holder, evidence, client, service } = cause;
   if (cause.forceExpireUnfinished) return "unfinished force-expire: keys remain on some nodes";
   if (trouble !== null) return describeAffected(cause);
   // The holder changes with every hold, and is not the one at fault.
   if (isAboutSeries(cause)) return NOTHING_MORE[kind];
   const count = countOf(locks, "lock");
   if (kind === "deadlock") return `${count} whose holders wait for each other`;
-  if (kind === "client" && client !== undefined) {
-    return `${formatProcess(client)}, holds ${locks === 1 ? readableKey(names ?? "") : count}`;
-  }
-  if (cause.service !== undefined) return `${count}: ${readableKey(names ?? "")}`;
-  const isBlocking = describeBlocking(cause) !== null;
+  if (kind === "client" && client !== undefined)
+    return `${locks === 1 ? "" : `${count} `}held by ${client.name} (${formatProcess(client)})`;
+  if (service !== undefined)
+    return `${count} held by ${service.processes.toLocaleString("en-US")} unreachable processes of ${readableKey(service.name)}`;
+  const isBlocking = describeImpact(cause) !== null;
   const signs = evidence
     .filter(
       (sign) =>
@@ -114,11 +114,7 @@ export function causeFacts(cause: Cause): string {
         !(isBlocking && (sign === "queue_stalled" || sign === "clients_refused")),
     )
     .map((sign) => EVIDENCE_WORDS[sign]);
-  const facts = [
-    ...(isBlocking ? [nameLocks(cause)] : []),
-    ...(holder === null ? [] : [`held by ${holder}`]),
-    ...signs,
-  ];
+  const facts = [...(holder === null ? [] : [`held by ${holder}`]), ...signs];
   return facts.length === 0 ? NOTHING_MORE[kind] : facts.join(", ");
 }
 

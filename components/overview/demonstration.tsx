@@ -35,7 +35,7 @@ export function DemonstrationButton({ cluster, isProminent = false }: Props) {
   );
 }
 
-/** Shown on the embedded nodes while there are no locks. */
+/** Shown on the embedded nodes until they have had a lock. */
 export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster }) {
   return (
     <section
@@ -54,7 +54,8 @@ export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster
       <DemonstrationButton cluster={cluster} isProminent />
       <ul className="grid gap-x-8 gap-y-4 border-line border-t pt-4 @2xl:grid-cols-2">
         <Step icon={<ServerOff />} title="Test the quorum">
-          Stop two <StepLink href="/nodes">nodes</StepLink>, then a third, and watch the lock status.
+          Open <StepLink href="/nodes">Nodes</StepLink> and acquire a lock. Stop two nodes, then a third, and watch its
+          votes.
         </Step>
         <Step icon={<FlaskConical />} title="Run a failure scenario">
           The <StepLink href="/lab">Lab</StepLink> reproduces known failures on separate nodes.

@@ -1,7 +1,7 @@
-import type { DoubleHolder, IncidentList, Outage } from "@/lib/contract";
+import { type DoubleHolder, type IncidentList, isPossibleOverlap, type Outage } from "@/lib/contract";
 import { useIncidents } from "@/lib/web";
 import { CAUSE_LOOKS, overlapWords } from "../history/cause-words";
-import { EVENT_LOOKS, getIncidentLook } from "../history/event-looks";
+import { EVENT_LOOKS } from "../history/event-looks";
 import { ClockTime, TimeAgo } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { Panel, PanelLink, PanelWaiting } from "../ui/panel";
@@ -21,7 +21,9 @@ export function IncidentsPanel() {
   );
 }
 
-function Latest({ incidents, since, historyUnavailable }: IncidentList) {
+function Latest({ incidents: all, since, historyUnavailable }: IncidentList) {
+  // Force-expiring the lock of a holder that never showed up again is an action, and is listed as one.
+  const incidents = all.filter((incident) => incident.kind === "outage" || !isPossibleOverlap(incident));
   if (incidents.length === 0 && historyUnavailable) return <p className="text-mute">Incident history unavailable</p>;
   if (incidents.length === 0) {
     return (
@@ -50,7 +52,7 @@ function historyAround(from: number, to: number): string {
 function Line({ incident }: { readonly incident: DoubleHolder | Outage }) {
   const isOutage = incident.kind === "outage";
   const { icon: Icon, word } = isOutage ? EVENT_LOOKS.outage : CAUSE_LOOKS[incident.cause.kind];
-  const look = isOutage ? EVENT_LOOKS.outage : getIncidentLook(incident);
+  const look = EVENT_LOOKS[incident.kind];
   const reason = (
     <span className={`inline-flex items-center gap-1.5 align-bottom font-semibold ${look.color}`}>
       <Icon aria-hidden className="size-4 shrink-0" />

@@ -1,17 +1,16 @@
 import { type ReactNode, useState } from "react";
 import { type Cause, type CauseList, type Cluster, readableKey } from "@/lib/contract";
-import { readCause, type TakeAwayVerb, type Timed, useIssueLock } from "@/lib/web";
-import { ActionDialog } from "../locks/actions/action-dialog";
+import { type Timed, useIssueLock } from "@/lib/web";
 import { ACTIONS } from "../locks/actions/outcomes";
 import { LockView } from "../locks/detail/lock-view";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { Button } from "../ui/button";
 import { Options } from "../ui/field";
-import { openOverlay } from "../ui/overlay";
 import { PanelLink } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
+import { openBulkAction } from "./advised-action";
 import { getAdvisedLock, getSeriesPattern } from "./cause-words";
 import { FollowedList } from "./followed-list";
 import { assessLockIssue, IssueOutcome } from "./issue-outcome";
@@ -60,11 +59,6 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
     issueAction !== undefined && state.data !== undefined && state.data.advice.action !== issueAction;
   const blocked = useBlockedReason(item.resource);
   const { isBusy, problem, act } = useAct();
-  const openBulk = async (verb: TakeAwayVerb): Promise<void> => {
-    const { items } = await readCause(cause.id);
-    const held = items.flatMap(({ fingerprint, ...lock }) => (fingerprint === null ? [] : [{ ...lock, fingerprint }]));
-    openOverlay(<ActionDialog verb={verb} items={held} />);
-  };
   const items = cause.items.some(({ id }) => id === item.id) ? cause.items : [item, ...cause.items];
   const followed = list.followed.filter(({ resource }) => selection.includes(resource));
   const events = state.data?.timeline.filter(({ at }) => at >= openedAt) ?? [];
@@ -120,7 +114,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
                     key={verb}
                     size="small"
                     disabledReason={blocked ?? (isBusy ? "in progress" : null)}
-                    onClick={() => act(() => openBulk(verb))}
+                    onClick={() => act(() => openBulkAction(cause, verb))}
                   >
                     {ACTIONS[verb].label} all {cause.locks.toLocaleString("en-US")}…
                   </Button>

@@ -1,4 +1,5 @@
-import { useHistory, useServerTime, useZone } from "@/lib/web";
+import type { History } from "@/lib/contract";
+import { type Loadable, useHistory, useServerTime, useZone } from "@/lib/web";
 import { Bar } from "../history/lane";
 import { QUORUM_LOOKS } from "../history/lanes";
 import { rangeOf } from "../history/range";
@@ -8,11 +9,16 @@ import { Link } from "../ui/link";
 
 const STEP_MS = 30_000;
 
+export function useLastHour(): Loadable<History> {
+  const zone = useZone();
+  const now = useServerTime((epochMs) => (epochMs === null ? null : Math.ceil(epochMs / STEP_MS) * STEP_MS));
+  return useHistory(now === null ? null : rangeOf("1h", now, zone));
+}
+
 /** Whether locks could be acquired in the last hour. */
 export function LastHour() {
   const zone = useZone();
-  const now = useServerTime((epochMs) => (epochMs === null ? null : Math.ceil(epochMs / STEP_MS) * STEP_MS));
-  const { data: history } = useHistory(now === null ? null : rangeOf("1h", now, zone));
+  const { data: history } = useLastHour();
   if (history === undefined) return null;
   const scale = timeScaleOf(history, zone);
   return (

@@ -1,9 +1,7 @@
 import { CircleCheck, CircleQuestionMark } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Cluster, countOf } from "@/lib/contract";
-import { useIncidents } from "@/lib/web";
 import { RefusedKeysButton } from "../locks/trace/refused-keys";
-import { ClockTime } from "../ui/clock-time";
 import { assessAllClear } from "./all-clear";
 
 type Props = {
@@ -16,8 +14,6 @@ type Props = {
 
 /** Shown while there are no issues. */
 export function NoIssues({ cluster, confirmed, possible, offersTrace }: Props): ReactNode {
-  const { data: incidents } = useIncidents();
-  const latest = incidents?.incidents.find(({ kind }) => kind === "double_holder");
   const { isClear, title } = assessAllClear(cluster, possible);
   const Icon = isClear ? CircleCheck : CircleQuestionMark;
   const locks = countOf(confirmed, possible > 0 ? "confirmed lock" : "lock");
@@ -28,11 +24,6 @@ export function NoIssues({ cluster, confirmed, possible, offersTrace }: Props): 
         {title}
       </h2>
       <p>{confirmed > 0 ? `${locks}, none flagged` : isClear ? "No locks held" : `${locks} so far`}</p>
-      {latest !== undefined && (
-        <p>
-          Last possible overlap: <ClockTime at={latest.at} />
-        </p>
-      )}
       {offersTrace && !cluster.demonstration.available && <RefusedKeysButton size="small" />}
     </section>
   );

@@ -4,16 +4,7 @@ import clsx from "clsx";
 import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import type { CauseList, Cluster, ListFilter } from "@/lib/contract";
-import {
-  type LockPage,
-  presetCounts,
-  type Timed,
-  useCauses,
-  useCluster,
-  useLocks,
-  useReview,
-  WINDOW_ROWS,
-} from "@/lib/web";
+import { type LockPage, type Timed, useCauses, useCluster, useLocks, useReview, WINDOW_ROWS } from "@/lib/web";
 import { CurrentLocks } from "../locks/list/current-locks";
 import { PossibleLocksNotice } from "../locks/possible-locks";
 import { Loaded } from "../ui/states";
@@ -27,6 +18,7 @@ import { RecentActions } from "./recent-actions";
 import { StateLine } from "./state-line";
 import { UnreadNotice } from "./unread-notice";
 import { useChosen } from "./use-chosen";
+import { useIsFirstRun } from "./use-first-run";
 
 const LIST: ListFilter = { q: "", preset: "all", sort: "attention" };
 const ROWS = { offset: 0, limit: WINDOW_ROWS };
@@ -63,14 +55,13 @@ function Overview({ cluster, list, page }: Props): ReactNode {
   const hasPanel = cause !== null || isOver;
   // On a phone, an open issue replaces the rest of the page.
   const outsidePanel = clsx("grid grid-cols-1 gap-3", isOpen && "max-md:hidden");
-  const { available, running } = cluster.demonstration;
   const { confirmed, possible: listed } = page ?? list;
   const groups = useReview().data?.groups ?? [];
   // Short-lived locks await their review between two holds too.
   const possible =
     listed || groups.reduce((sum, { recent, likelihood }) => sum + (likelihood === "likely" ? recent : 0), 0);
   const hasSuspects = groups.some(({ examples }) => examples.some(({ sign }) => sign !== null));
-  const isInviting = list.total === 0 && page !== null && presetCounts(page).all === 0 && available && !running;
+  const isInviting = useIsFirstRun(cluster, page) && list.total === 0;
   const panel = useRef<HTMLDivElement>(null);
   const [openCount, setOpenCount] = useState(0);
   // The focused card is now hidden on a phone, and the top of the panel may be off screen.

@@ -13,7 +13,7 @@ export function MarkButtons({ pattern }: { readonly pattern: string }) {
   const { isBusy, act } = useAct();
   const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "saving" : null);
   return (
-    <span className="inline-flex shrink-0 gap-1.5">
+    <span className="inline-flex flex-wrap gap-1.5">
       {(["locks", "not_locks"] as const).map((kind) => (
         <Button
           key={kind}
@@ -25,7 +25,7 @@ export function MarkButtons({ pattern }: { readonly pattern: string }) {
             if (clickCount <= 1) act(() => markPatterns([pattern], kind));
           }}
         >
-          {RULE_LABELS[kind]}
+          Mark as {RULE_LABELS[kind].toLowerCase()}
         </Button>
       ))}
     </span>

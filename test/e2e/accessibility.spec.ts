@@ -141,10 +141,10 @@ test.describe("full, with a node stopped", () => {
     }
   });
 
-  for (const { name, path, button, tag = [] } of [
+  for (const { name, path, button, item, tag = [] } of [
     { name: "acquire", path: "/locks", button: /^Acquire/, tag: ["@long"] },
     { name: "force-expire", path: "/locks/orders%3A42", button: /^Force-expire…/ },
-    { name: "revoke", path: "/locks/orders%3A42", button: "Revoke…", tag: ["@long"] },
+    { name: "revoke", path: "/locks/orders%3A42", button: "More actions", item: "Revoke…", tag: ["@long"] },
     { name: "silence", path: "/alerts", button: "New silence…", tag: ["@long"] },
     { name: "start empty", path: "/nodes", button: "Start empty… node e", tag: ["@long"] },
   ]) {
@@ -155,6 +155,7 @@ test.describe("full, with a node stopped", () => {
       const opener = page.getByRole("button", { name: button }).first();
       const dialog = page.getByRole("dialog");
       await opener.press("Enter");
+      if (item !== undefined) await page.getByRole("menuitem", { name: item }).press("Enter");
       await expect(dialog).toBeVisible();
       await expect(dialog.getByText("Loading preview")).toHaveCount(0);
       await expectNoViolationsInBothThemes(page);

@@ -161,7 +161,8 @@ test("a revoked lock cannot be extended by its holder and keeps others out for t
   const won = await running.send("POST", "/api/v1/locks", { resources: ["revoke:me"], ttlMs: 600_000 });
   const { token, fingerprint } = (won.body.data as unknown as { lock: { token: string; fingerprint: string } }).lock;
   await openPage(page, `${running.url}/locks/revoke%3Ame`);
-  await page.getByRole("button", { name: "Revoke…" }).click();
+  await page.getByRole("button", { name: "More actions", exact: true }).click();
+  await page.getByRole("menuitem", { name: "Revoke…" }).click();
   const dialog = page.getByRole("dialog");
   await expect(dialog).toContainText(fingerprint);
   await dialog.getByLabel("Reason").fill("holder is off the rails");

@@ -64,9 +64,7 @@ test("a late console on a shared server finds crashed and hung holders and short
   tag: "@long",
 }, async ({ page }) => {
   const dialog = page.getByRole("dialog");
-  const issues = page
-    .getByRole("list", { name: "Issues", includeHidden: true })
-    .getByRole("button", { includeHidden: true });
+  const issues = page.locator("[data-cause]");
   const lock = page.getByRole("article");
   const traced = lock.getByRole("region", { name: "Last trace" });
   const refused = dialog.getByRole("list", { name: "Refused keys" }).getByRole("listitem");
@@ -90,7 +88,7 @@ test("a late console on a shared server finds crashed and hung holders and short
   await test.step("keys that changed hands are confirmed from the result, with an undo", async () => {
     const rows = await refused.filter({ hasText: "changed hands" }).all();
     const mark = async (row: Locator): Promise<void> => {
-      await row.getByRole("button", { name: "Locks", exact: true }).click();
+      await row.getByRole("button", { name: "Mark as locks" }).click();
       await expect(row).toContainText("marked as locks");
     };
     await mark(rows[0] as Locator);

@@ -41,7 +41,7 @@ function onNodes(...args: string[]): Promise<string[]> {
   return Promise.all(nodes.map(({ address }) => redisCli(address, ...args)));
 }
 
-const cards = () => page.getByRole("list", { name: "Issues" }).getByRole("button");
+const cards = () => page.locator("[data-cause]");
 const card = (text: string | RegExp) => cards().filter({ hasText: text });
 
 test("the unusual one of 300 locks is found and force-expired with four clicks, and it alone", async () => {

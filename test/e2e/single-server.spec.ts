@@ -114,7 +114,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await page.getByRole("button", { name: "Force-expire…" }).click();
     await expect(dialog.getByRole("list", { name: "Warnings" })).toContainText("may not be a lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
-    await page.getByRole("button", { name: "Locks", exact: true }).click();
+    await page.getByRole("button", { name: "Mark as locks" }).click();
     await expect(notifications).toContainText("1 possible lock confirmed");
     await notifications.getByRole("button", { name: "Add hold time or runbook" }).click();
     await dialog.getByLabel("Expected hold time").fill("90 min");
@@ -170,7 +170,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await expect(page.getByRole("link", { name: "lock:1", exact: true })).toBeVisible();
     await openPage(page, `${running.url}/discovery`);
     await page.getByRole("button", { name: "Sample keys" }).click();
-    await page.getByRole("row", { name: "lock:*" }).getByRole("button", { name: "Not locks" }).click();
+    await page.getByRole("row", { name: "lock:*" }).getByRole("button", { name: "Mark as not locks" }).click();
     await expect(dialog).toContainText("This hides 1 confirmed lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("checkbox", { name: "Select session:*" }).check();

@@ -1,7 +1,7 @@
 import { useEffect, useState } from "react";
 import { type BulkItem, type BulkReport, bulkTakeAway, type TakeAwayVerb, takeAway } from "@/lib/web";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
-import { isApplied } from "./outcomes";
+import { isApplied, OUTCOME_LOOKS } from "./outcomes";
 
 type Reports = readonly BulkReport[];
 
@@ -19,8 +19,24 @@ interface ActionRun {
 /** The API requires a reason. A dry run is not recorded. */
 const DRY_RUN = { reason: "dry run", dryRun: true };
 
+/** A bulk preview is repeated after this time, plus a share for each lock so that a large one does not load the nodes. */
+const REFRESH_MS = 2000;
+const REFRESH_PER_LOCK_MS = 20;
+
 const sendEach: typeof bulkTakeAway = (verb, items, options) =>
   Promise.all(items.map((item) => takeAway(verb, item, options)));
+
+/** Locks can only drop out: each keeps the token and expiry of its first preview, so that a later holder never becomes a target. */
+async function refreshPreview(verb: TakeAwayVerb, preview: Reports, signal: AbortSignal): Promise<Reports> {
+  const targets = preview.filter(isApplied).map(({ item, answer }) => ({ ...item, expiry: answer?.expiry }));
+  const reports = new Map((await bulkTakeAway(verb, targets, DRY_RUN, { signal })).map((each) => [each.item.id, each]));
+  return preview.map((old) => {
+    const report = reports.get(old.item.id);
+    // A failed request says nothing about the lock.
+    if (report === undefined || (!isApplied(report) && OUTCOME_LOOKS[report.outcome].isWorthRetry)) return old;
+    return { ...report, item: old.item, answer: report.answer && { ...report.answer, expiry: old.answer?.expiry } };
+  });
+}
 
 /** Previews an action, then applies it to the holders that the preview found. A new `items` array starts over. */
 export function useActionRun(
@@ -44,6 +60,19 @@ export function useActionRun(
     });
     return () => request.abort();
   }, [send, verb, items]);
+  useEffect(() => {
+    if (step.kind !== "preview" || step.preview.length < 2 || !step.preview.some(isApplied)) return;
+    const request = new AbortController();
+    const refresh = async (): Promise<void> => {
+      const preview = await refreshPreview(verb, step.preview, request.signal);
+      setStep((current) => (current === step && !request.signal.aborted ? { kind: "preview", preview } : current));
+    };
+    const timer = setTimeout(refresh, REFRESH_MS + REFRESH_PER_LOCK_MS * step.preview.length);
+    return () => {
+      clearTimeout(timer);
+      request.abort();
+    };
+  }, [verb, step]);
   useWarningBeforeLeaving(step.kind === "running");
 
   const confirm: ActionRun["confirm"] = async (reason, ignoresExpiry) => {

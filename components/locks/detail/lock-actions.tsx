@@ -1,15 +1,19 @@
 import type { ReactNode } from "react";
-import type { LockDetail } from "@/lib/contract";
-import { change, type Timed, useHeldLocks } from "@/lib/web";
+import { type LockDetail, matchSilencedLocks } from "@/lib/contract";
+import { change, type Timed, useAlerts, useHeldLocks } from "@/lib/web";
+import { SilenceDialog } from "../../alerts/silence-dialog";
+import { Badge } from "../../ui/badge";
 import { Button } from "../../ui/button";
+import { openOverlay } from "../../ui/overlay";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
-import { listQuickActions, type QuickAction } from "../quick-actions";
-import { TraceButton } from "../trace/lock-trace";
+import { ActionMenu } from "../action-menu";
+import { ADVISED_ACTIONS, listQuickActions } from "../quick-actions";
+import { useTraceAction } from "../trace/lock-trace";
 import { useBlockedReason } from "../use-blocked-reason";
 
-/** The actions that are possible in the lock's state. The tray has those for locks held by this tab. */
-export function LockActions({ lock, children }: { readonly lock: Timed<LockDetail>; readonly children?: ReactNode }) {
+/** The advised action and Force-expire as buttons, the rest in a menu. The tray has the actions for locks held by this tab. */
+export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const { verdict, advice } = lock;
   const blocked = useBlockedReason(lock.resource);
   const isMine = useHeldLocks().some(({ id, fingerprint }) => {
@@ -19,17 +23,21 @@ export function LockActions({ lock, children }: { readonly lock: Timed<LockDetai
   // Without a token, the console releases the lock that it keeps alive, also one that another tab has acquired.
   const release = () =>
     releasing.act(() => change("POST /locks/{id}/release", { params: { id: lock.id }, body: {} }, lock.id));
-  const hasToken = lock.nodes.some(({ reading }) => reading === "token");
   const canAcquire = verdict === "free" || verdict === "leftover" || verdict === "split";
-  const renderAction = (kind: QuickAction["kind"]): ReactNode => {
-    const action = listQuickActions(lock).find((each) => each.kind === kind);
-    if (action === undefined) return null;
-    const look = advice.action === kind.replace("-", "_") ? "primary" : "plain";
-    return (
-      <Button look={look} disabledReason={blocked ?? action.disabledReason} onClick={action.open}>
-        {action.label}…
-      </Button>
-    );
+  const advised = ADVISED_ACTIONS[advice.action];
+  const actions = listQuickActions(lock).map((action) => ({
+    ...action,
+    disabledReason: blocked ?? action.disabledReason,
+  }));
+  const buttons = [...new Set([advised, "force-expire"])].flatMap((kind) =>
+    actions.filter((each) => each.kind === kind),
+  );
+  const trace = useTraceAction(lock);
+  const isSilenced = matchSilencedLocks(useAlerts().data?.mutes ?? [])(lock.resource);
+  const silence = {
+    label: "Silence",
+    disabledReason: blocked,
+    open: () => openOverlay(<SilenceDialog resources={[lock.resource]} />),
   };
   return (
     <div className="flex flex-wrap items-center gap-2">
@@ -43,11 +51,16 @@ export function LockActions({ lock, children }: { readonly lock: Timed<LockDetai
       )}
       {releasing.problem !== null && <span role="alert">{releasing.problem}</span>}
       {canAcquire && <AcquireButton resource={lock.resource}>Acquire…</AcquireButton>}
-      {renderAction("request-release")}
-      {hasToken && !lock.revoked && renderAction("revoke")}
-      {hasToken && renderAction("force-expire")}
-      <TraceButton lock={lock} />
-      {children}
+      {buttons.map(({ kind, label, disabledReason, open }) => (
+        <Button key={kind} look={kind === advised ? "primary" : "plain"} disabledReason={disabledReason} onClick={open}>
+          {label}…
+        </Button>
+      ))}
+      <ActionMenu
+        label="More actions"
+        actions={[...actions.filter((each) => !buttons.includes(each)), trace, silence]}
+      />
+      {isSilenced && <Badge>Silenced</Badge>}
     </div>
   );
 }

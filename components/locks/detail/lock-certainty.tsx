@@ -33,7 +33,7 @@ export function LockCertainty({ lock }: { readonly lock: LockDetail }) {
           {confirmedBy === "trace" ? (
             <>
               <p>
-                Mark <ResourceName name={pattern} /> as:
+                Keys that match <ResourceName name={pattern} />:
               </p>
               <MarkButtons pattern={pattern} />
             </>
@@ -44,7 +44,7 @@ export function LockCertainty({ lock }: { readonly lock: LockDetail }) {
       ) : (
         <>
           <p>
-            <b>Not confirmed.</b> Mark <ResourceName name={pattern} /> as:
+            <b>Not confirmed.</b> Keys that match <ResourceName name={pattern} />:
           </p>
           <MarkButtons pattern={pattern} />
         </>

@@ -1,15 +1,17 @@
-import { CircleCheck, CircleDashed, TriangleAlert } from "lucide-react";
+import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Evidence, type LockDetail, readableKey, seenForMs, type Usual } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { Duration, TextWithDurations, TimeSince } from "../../ui/time-left";
+import { describeWaiting } from "../impact";
+import { getLockLook } from "../verdicts";
 import { isAboutSeries } from "./evidence-words";
 import { Facts } from "./facts";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
-/** Helps to decide whether the lock is stuck or its holder is only busy. */
-export function LockEvidence({ lock }: Props): ReactNode {
+/** This hold beside the usual ones: helps to decide whether the lock is stuck or its holder is only busy. */
+export function HoldFacts({ lock }: Props): ReactNode {
   const { usual, renewals, hints, verdict, firstSeenAt, lastRenewedAt, readAt, takenAt } = lock;
   const formatAge = (at: number): ReactNode => (
     <>
@@ -18,7 +20,6 @@ export function LockEvidence({ lock }: Props): ReactNode {
   );
   return (
     <div className="wrap-anywhere grid gap-2">
-      <EvidenceList lock={lock} />
       <Facts
         facts={{
           "First seen": verdict !== "free" && firstSeenAt !== null && formatAge(firstSeenAt),
@@ -61,8 +62,7 @@ function HoldTimes({ usual: { holds, holdMs, renewals } }: { readonly usual: Usu
 
 /** Findings about a running time are built from their numbers: the server's text omits that time, or every list row would change each second. */
 function Finding({ lock, evidence: { kind, numbers, text } }: Props & { readonly evidence: Evidence }): ReactNode {
-  const { expectedHoldMs, usualP99Ms, usualAtPercentP99, fullMs, forMs, everyMs, stalledMs, limitMs, waiters } =
-    numbers;
+  const { expectedHoldMs, usualP99Ms, usualAtPercentP99, fullMs, forMs, everyMs, stalledMs, limitMs } = numbers;
   const sentence = <TextWithDurations>{text}</TextWithDurations>;
   const compare = (label: string, ms?: number): ReactNode =>
     ms !== undefined && (
@@ -95,7 +95,7 @@ function Finding({ lock, evidence: { kind, numbers, text } }: Props & { readonly
     case "stopped_renewing":
       return render("Not renewed for", forMs, compare("usual interval", everyMs));
     case "queue_stalled":
-      return render("Queue stalled", stalledMs, compare("threshold", limitMs), `${waiters} waiting`);
+      return render("Queue stalled", stalledMs, compare("threshold", limitMs));
     case "holder_disconnected":
       return render("Holder disconnected for", forMs, null, "may have exited, or be partitioned and still working");
     case "holder_unresponsive":
@@ -105,31 +105,23 @@ function Finding({ lock, evidence: { kind, numbers, text } }: Props & { readonly
   }
 }
 
-/** What the server found unusual. Finding nothing is an all-clear only with a baseline and no other advice. */
-function EvidenceList({ lock }: Props): ReactNode {
-  const { verdict, evidence, hasBaseline, advice } = lock;
-  if (evidence.length === 0) {
-    if (verdict === "free") return null;
-    if (advice.action !== "none") return null;
-    if (!hasBaseline) {
-      return (
-        <p className="flex items-center gap-2 text-mute">
-          <CircleDashed aria-hidden className="size-4 shrink-0" />
-          No baseline yet
-        </p>
-      );
-    }
-    return (
-      <p className="flex items-center gap-2">
-        <CircleCheck aria-hidden className="size-4 shrink-0 text-ok" />
-        No signs of a stuck lock
-      </p>
-    );
-  }
-  return <Findings lock={lock} label="Evidence" evidence={evidence.filter((each) => !isAboutSeries(each))} />;
+/** Who waits, and what the server found unusual. */
+export function LockEvidence({ lock }: Props): ReactNode {
+  const { evidence, waiting, severity } = lock;
+  const kinds = evidence.map(({ kind }) => kind);
+  // Waiting is normal for a lock without an issue.
+  const impact = severity === null ? null : describeWaiting(waiting, kinds);
+  if (impact === null && evidence.length === 0) return null;
+  return (
+    <section aria-label="Evidence" className="grid gap-1.5">
+      {impact !== null && <p className={`font-semibold text-[17px] ${getLockLook(lock).text}`}>{impact}</p>}
+      <SeriesEvidence lock={lock} />
+      <Findings lock={lock} label="Current hold" evidence={evidence.filter((each) => !isAboutSeries(each))} />
+    </section>
+  );
 }
 
-/** What is wrong with the lock's recent holds. It leads the page, because the current state does not show it. */
+/** What is wrong with the lock's recent holds. */
 export function SeriesEvidence({ lock }: Props): ReactNode {
   return <Findings lock={lock} label="Recent holds" evidence={lock.evidence.filter(isAboutSeries)} />;
 }

@@ -1,8 +1,7 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import { type LockDetail, readableKey } from "@/lib/contract";
+import { type Blocker, type LockDetail, readableKey } from "@/lib/contract";
 import { type Timed, useLock } from "@/lib/web";
-import { SilenceButton } from "../../alerts/silence-button";
 import { RunbookLink } from "../../rules/runbook-link";
 import { CopyButton, CopyView } from "../../ui/copy-button";
 import { PanelLink } from "../../ui/panel";
@@ -14,11 +13,12 @@ import { LockPips } from "../pips";
 import { LastTrace } from "../trace/lock-trace";
 import { arithmeticOf, isPossibleLock, meaningOf } from "../verdicts";
 import { BlockingTree } from "./blocking-tree";
+import { DeadlockCycle, findCycle } from "./deadlock-cycle";
 import { LockHolder, OldHolderWarning } from "./holder-facts";
 import { LockActions } from "./lock-actions";
 import { LockAdvice } from "./lock-advice";
 import { LockCertainty } from "./lock-certainty";
-import { LockEvidence, SeriesEvidence } from "./lock-evidence";
+import { HoldFacts, LockEvidence } from "./lock-evidence";
 import { LockNotes } from "./lock-notes";
 import { LockValidity } from "./lock-validity";
 import { LockWaiters } from "./lock-waiters";
@@ -79,17 +79,18 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
               )}
               <OldHolderWarning lock={lock} />
               {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
+              <LockEvidence lock={lock} />
+              {getCycle(lock).length > 0 && <DeadlockCycle cycle={getCycle(lock)} />}
               {isAssessed(lock) && (
                 <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
-                  <div className="grid grow basis-80 gap-1.5">
-                    <SeriesEvidence lock={lock} />
+                  <div className="grow basis-80">
                     <LockAdvice lock={lock} />
                   </div>
                   {/* Apart from the actions, which change each time the lock is acquired or expires. */}
                   <WarningAnswer lock={lock} />
                 </div>
               )}
-              <LockActions lock={lock}>{isAssessed(lock) && <SilenceButton resource={resource} />}</LockActions>
+              <LockActions lock={lock} />
             </div>
             {/* A name that was never seen may be misspelled or lack its prefix. */}
             {isPage && !isAssessed(lock) && lock.timeline.every(({ fingerprint }) => fingerprint === null) && (
@@ -109,6 +110,11 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
 /** A free lock has advice only while it has an issue, or cannot be acquired. */
 function isAssessed({ verdict, severity, advice }: LockDetail): boolean {
   return verdict !== "free" || severity !== null || advice.action !== "none";
+}
+
+/** Holders that wait for each other only for a moment are no deadlock, so the server's evidence decides. */
+function getCycle({ blocking, evidence }: LockDetail): readonly Blocker[] {
+  return blocking != null && evidence.some(({ kind }) => kind === "deadlock") ? findCycle(blocking) : [];
 }
 
 type DetailsProps = { readonly lock: Timed<LockDetail>; readonly heading: "h2" | "h3" };
@@ -133,7 +139,8 @@ function Details({ lock, heading: Heading }: DetailsProps): ReactNode {
         renderSection("Waiters", <LockWaiters waiters={waiters} takenAt={takenAt} />, "basis-80")}
       {lock.trace != null && renderSection("Last trace", <LastTrace trace={lock.trace} />)}
       {blocking != null &&
-        blocking.locks.length > 1 &&
+        // The cycle above already shows its locks.
+        blocking.locks.length > getCycle(lock).length + 1 &&
         renderSection("Blocking tree", <BlockingTree blocking={blocking} takenAt={takenAt} />)}
       {renderSection(
         "Per-node state",
@@ -150,7 +157,7 @@ function Details({ lock, heading: Heading }: DetailsProps): ReactNode {
           <NodeMatrix lock={lock} />
         </>,
       )}
-      {renderSection("Evidence", <LockEvidence lock={lock} />, "basis-full @5xl:basis-1/2")}
+      {renderSection("Hold times", <HoldFacts lock={lock} />, "basis-full @5xl:basis-1/2")}
       {renderSection("Timeline", <Timeline lock={lock} />, "basis-full @5xl:basis-1/2")}
       {renderSection("Notes", <LockNotes lock={lock} />)}
     </div>

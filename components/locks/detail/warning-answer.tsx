@@ -19,7 +19,7 @@ export function WarningAnswer({ lock }: Props): ReactNode {
   if (lock.confirmedBy === "trace" && lock.renewals === 0)
     return (
       <div className="flex flex-wrap items-center gap-2">
-        <span className="text-[13px] text-mute">Only a trace suggests a lock. Mark this name as:</span>
+        <span className="text-[13px] text-mute">Only a trace suggests a lock.</span>
         <MarkButtons pattern={escapeGlob(lock.resource)} />
       </div>
     );

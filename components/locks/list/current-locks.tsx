@@ -1,24 +1,23 @@
-import { type ReactNode, useState } from "react";
-import type { ListFilter } from "@/lib/contract";
+import { type ReactNode, useMemo, useState } from "react";
+import type { ListFilter, LockState } from "@/lib/contract";
 import { type LockPage, useLocks, WINDOW_ROWS } from "@/lib/web";
 import { Panel, PanelLink, PanelWaiting } from "../../ui/panel";
 import { useIsNarrow } from "../../ui/use-media";
 import { useVerdictTooltip } from "../verdict-tooltip";
 import { isPossibleLock } from "../verdicts";
 import { ScanStatus } from "./list-controls";
-import { LockCard } from "./locks-cards";
-import { ShortLocksTable } from "./locks-table";
+import { NarrowLocksTable, ShortLocksTable } from "./locks-table";
 import { type RowsProps, useFrozenOrder } from "./rows";
 
 const FILTER: ListFilter = { q: "", preset: "all", sort: "attention" };
 const ROWS_MAX = 10;
 
 type Props = {
-  /** The list is in a column too narrow for the table. */
+  /** The list is in a column too narrow for all columns. */
   readonly isCompact: boolean;
 };
 
-/** The Overview's list: locks with issues, then the oldest. Possible locks fill the remaining rows. */
+/** The Overview's list: the oldest locks. Those with issues have their cards, so they only fill the remaining rows. */
 export function CurrentLocks({ isCompact }: Props): ReactNode {
   const state = useLocks(FILTER, { offset: 0, limit: WINDOW_ROWS });
   return (
@@ -32,13 +31,18 @@ export function CurrentLocks({ isCompact }: Props): ReactNode {
   );
 }
 
+function rank(lock: LockState): number {
+  return isPossibleLock(lock) ? 2 : Number(lock.severity !== null);
+}
+
 function Groups({
   page,
   isStale,
   isCompact,
 }: Props & { readonly page: LockPage; readonly isStale: boolean }): ReactNode {
   const [isPointerOver, setIsPointerOver] = useState(false);
-  const { rows, gone, waiting } = useFrozenOrder(page.rows, isPointerOver, FILTER.sort);
+  const ranked = useMemo(() => page.rows.toSorted((a, b) => rank(a) - rank(b)), [page.rows]);
+  const { rows, gone, waiting } = useFrozenOrder(ranked, isPointerOver, FILTER.sort);
   const { listeners, tooltip } = useVerdictTooltip((status) =>
     rows.find(({ id }) => id === status.closest<HTMLElement>("[data-row]")?.dataset.id),
   );
@@ -75,14 +79,5 @@ function Group({
 }: Props & Pick<RowsProps, "rows" | "gone"> & { readonly caption: string }): ReactNode {
   const isNarrow = useIsNarrow();
   if (props.rows.length === 0) return null;
-  if (!isNarrow && !isCompact) return <ShortLocksTable {...props} />;
-  return (
-    <ul aria-label={props.caption} className="divide-y divide-line">
-      {props.rows.map((lock) => (
-        <li key={lock.id} data-row data-id={lock.id} className="py-2">
-          <LockCard hasShortName lock={lock} isGone={props.gone.has(lock.id)} />
-        </li>
-      ))}
-    </ul>
-  );
+  return isNarrow || isCompact ? <NarrowLocksTable {...props} /> : <ShortLocksTable {...props} />;
 }

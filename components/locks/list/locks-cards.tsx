@@ -44,17 +44,14 @@ export function LocksCards(props: RowsProps) {
 type CardProps = Omit<RowProps, "index"> & {
   /** A long list computes positions from `FIXED_CARD_PX`. */
   readonly hasFixedHeight?: boolean;
-  /** At most two lines for the name. */
-  readonly hasShortName?: boolean;
 };
 
-export const LockCard = memo(function LockCard({
+const LockCard = memo(function LockCard({
   lock,
   isGone,
   isSelected = false,
   onToggle,
   hasFixedHeight = false,
-  hasShortName = hasFixedHeight,
 }: CardProps) {
   const times = useRowTimes(lock);
   return (
@@ -65,7 +62,7 @@ export const LockCard = memo(function LockCard({
             <SelectRow lock={lock} isGone={isGone} isSelected={isSelected} onToggle={onToggle} />
           </span>
         )}
-        <ResourceLink lock={lock} clamp={hasShortName ? "line-clamp-2" : "line-clamp-5"} />
+        <ResourceLink lock={lock} clamp={hasFixedHeight ? "line-clamp-2" : "line-clamp-5"} />
       </div>
       {isGone ? (
         <span className="h-[66px] text-mute">no longer listed</span>
@@ -81,6 +78,9 @@ export const LockCard = memo(function LockCard({
           <StatusDetails lock={lock} className={hasFixedHeight ? "truncate" : ""} />
           <div className="flex h-8 items-center justify-between gap-3 text-[13px] leading-4">
             <span className="wrap-anywhere line-clamp-2 min-w-0 text-mute">
+              {Boolean(lock.waiting?.count) && (
+                <b className="font-semibold text-ink">{lock.waiting?.count.toLocaleString("en-US")} waiting · </b>
+              )}
               <HolderName lock={lock} />
             </span>
             <RowActions lock={lock} />

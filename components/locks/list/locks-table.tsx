@@ -1,7 +1,7 @@
 import { memo, type ReactNode } from "react";
 import type { Sort, SortColumn } from "@/lib/web";
 import { Cell, ColumnHead, SortableColumnHead, Table } from "../../ui/table";
-import { formatStatusDetails, HeldFor, HolderName, ResourceLink, SeenSince, StatusDetails } from "../lock-cells";
+import { HeldFor, HolderName, ResourceLink, SeenSince, StatusDetails, WaitingCount } from "../lock-cells";
 import { StatusLabel } from "../lock-status";
 import { LockPips } from "../pips";
 import { useRowTimes } from "../row-times";
@@ -13,8 +13,6 @@ import type { SelectAll } from "./selection";
 
 const TABLE_ROW_PX = 42;
 const DENSE_CELL = "pt-0 pr-0 pb-0 leading-4";
-/** With more nodes, the marks need both lines of their cell. */
-const ONE_LINE_NODES_MAX = 5;
 
 type HeadProps = { readonly all: SelectAll; readonly sort: Sort; readonly onSort: (sort: Sort) => void };
 
@@ -61,6 +59,42 @@ export function ShortLocksTable({
   );
 }
 
+/** For a narrow column: the status is below the name. */
+export function NarrowLocksTable({ caption, rows, gone }: Parameters<typeof ShortLocksTable>[0]): ReactNode {
+  return (
+    <div className="@container">
+      <Table isFixed caption={caption}>
+        <thead>
+          <tr>
+            <ColumnHead className="pl-0">Resource</ColumnHead>
+            <ColumnHead className="w-[96px] pr-0 @max-[380px]:hidden">Validity left</ColumnHead>
+            <ColumnHead className="w-[148px] pr-0 text-right">Actions</ColumnHead>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((lock) => (
+            <NarrowRow key={lock.id} lock={lock} isGone={gone.has(lock.id)} />
+          ))}
+        </tbody>
+      </Table>
+    </div>
+  );
+}
+
+const NarrowRow = memo(function NarrowRow({ lock, isGone }: Pick<RowProps, "lock" | "isGone">) {
+  const times = useRowTimes(lock);
+  return (
+    <tr data-row data-id={lock.id} className="border-line border-b text-[13px] last:border-b-0">
+      <Cell className={`${DENSE_CELL} pl-0`}>
+        <ResourceLink lock={lock} />
+        {isGone ? <span className="block text-mute leading-6">no longer listed</span> : <StatusLabel lock={lock} />}
+      </Cell>
+      <Cell className={`${DENSE_CELL} @max-[380px]:hidden`}>{!isGone && <HeldFor lock={lock} times={times} />}</Cell>
+      <Cell className={`${DENSE_CELL} pl-0`}>{!isGone && <RowActions lock={lock} />}</Cell>
+    </tr>
+  );
+});
+
 const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
   const head = (column: SortColumn, label: string, className?: string) => {
     if (sort === undefined || onSort === undefined) return <ColumnHead className={className}>{label}</ColumnHead>;
@@ -85,16 +119,17 @@ const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
           </ColumnHead>
         )}
         {head("resource", "Resource")}
-        {head("verdict", "Status", "w-[136px] pr-0 @min-[1480px]:w-[240px]")}
+        {head("verdict", "Status", "w-[136px] pr-0 @min-[1150px]:w-[184px] @min-[1480px]:w-[280px]")}
         <ColumnHead className="w-[104px] pr-0 max-[52rem]:hidden">Nodes</ColumnHead>
         {head(
           "holder",
           "Holder",
           "w-[136px] max-lg:hidden @min-[1195px]:w-[172px] @min-[1210px]:w-[186px] @min-[1480px]:w-[300px]",
         )}
+        <ColumnHead className="w-[76px] pr-0">Waiting</ColumnHead>
         {head("remaining", "Validity left", "w-[104px]")}
         {head("since", "Age", "w-[96px] max-xl:hidden")}
-        <ColumnHead className="w-[184px] text-right">Actions</ColumnHead>
+        <ColumnHead className="w-[156px] text-right">Actions</ColumnHead>
       </tr>
     </thead>
   );
@@ -126,8 +161,6 @@ function UnknownRow({ index }: { readonly index: number }) {
 
 const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false, onToggle }: RowProps) {
   const times = useRowTimes(lock);
-  // The details continue below the node marks.
-  const hasWideDetails = lock.nodes.length <= ONE_LINE_NODES_MAX && formatStatusDetails(lock) !== "";
   return (
     <tr
       data-row
@@ -151,19 +184,15 @@ const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false,
         ) : (
           <>
             <StatusLabel lock={lock} />
-            <StatusDetails
-              lock={lock}
-              className={`-mt-1 mb-1 truncate ${hasWideDetails ? "relative min-[52rem]:-mr-[104px]" : ""}`}
-            />
+            <StatusDetails lock={lock} className="-mt-1 mb-1 truncate" />
           </>
         )}
       </Cell>
-      <Cell className={`${DENSE_CELL} max-[52rem]:hidden ${hasWideDetails ? "*:mb-4" : ""}`}>
-        {!isGone && <LockPips lock={lock} />}
-      </Cell>
+      <Cell className={`${DENSE_CELL} max-[52rem]:hidden`}>{!isGone && <LockPips lock={lock} />}</Cell>
       <Cell className={`${DENSE_CELL} truncate max-lg:hidden`}>
         <HolderName hasProcess lock={lock} />
       </Cell>
+      <Cell className={DENSE_CELL}>{!isGone && <WaitingCount lock={lock} />}</Cell>
       <Cell className={DENSE_CELL}>
         {isGone ? <span className="text-mute">–</span> : <HeldFor lock={lock} times={times} />}
       </Cell>

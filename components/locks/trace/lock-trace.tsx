@@ -2,18 +2,18 @@ import type { ReactNode } from "react";
 import { countOf, type LockDetail, type Trace } from "@/lib/contract";
 import { change, formatDuration } from "@/lib/web";
 import { Badge } from "../../ui/badge";
-import { Button } from "../../ui/button";
 import { ClockTime } from "../../ui/clock-time";
 import { openOverlay } from "../../ui/overlay";
 import { Paged } from "../../ui/paged";
 import { ResourceName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
+import type { MenuAction } from "../action-menu";
 import { useBlockedReason } from "../use-blocked-reason";
 import { TraceDialog } from "./trace-dialog";
 
 const ROLE_TONES = { holder: "ok", waiter: "risk", other: "plain" } as const;
 
-export function TraceButton({ lock }: { readonly lock: LockDetail }): ReactNode {
+export function useTraceAction(lock: LockDetail): MenuAction {
   const { id, resource, traceMs } = lock;
   const blocked = useBlockedReason(resource, "admin");
   const open = (): void =>
@@ -33,11 +33,7 @@ export function TraceButton({ lock }: { readonly lock: LockDetail }): ReactNode 
         {({ clients }) => <Connections clients={clients} />}
       </TraceDialog>,
     );
-  return (
-    <Button disabledReason={blocked} onClick={open}>
-      Trace…
-    </Button>
-  );
+  return { label: "Trace", disabledReason: blocked, open };
 }
 
 /** What the latest trace found about the current hold. */

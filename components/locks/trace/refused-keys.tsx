@@ -81,7 +81,7 @@ function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][numb
         rule === undefined && (
           <p className="flex flex-wrap items-center gap-2">
             <span>
-              Mark <ResourceName name={pattern} /> as:
+              Keys that match <ResourceName name={pattern} />:
             </span>
             <MarkButtons pattern={pattern} />
           </p>

@@ -84,7 +84,8 @@ export function listIssues(locks: Iterable<LockRow>, cluster: Cluster, grouping:
   for (const group of groups.values()) group.since = Math.min(group.since, began.get(group.key) ?? now);
   began.clear();
   for (const { key, since } of groups.values()) began.set(key, since);
-  return [...groups.values()].sort(byUrgency).map((group) => ({
+  const ranked = [...groups.values()].map((group) => ({ group, impact: rateImpact(group) })).sort(byUrgency);
+  return ranked.map(({ group }) => ({
     id: idOf(group),
     kind: group.kind,
     severity: group.severity,
@@ -237,10 +238,20 @@ function quote(name: string): string {
   return `"${name.split('"')[0]}"`;
 }
 
-/** Critical issues first. Of two of the same kind, the one that lasts longer by itself comes first. */
-function byUrgency(a: Group, b: Group): number {
+/** An outage blocks everybody. Waiters count by their order of magnitude, so that issues do not swap places with each one that comes or goes. */
+function rateImpact({ kind, locks }: Group): number {
+  if (kind === "no_quorum") return Number.MAX_SAFE_INTEGER;
+  let waiters = 0;
+  for (const { waiting, evidence } of locks)
+    waiters += waiting?.count || Number(evidence.some((each) => each.kind === "clients_refused"));
+  return Math.ceil(Math.log10(waiters + 1));
+}
+
+type Ranked = { readonly group: Group; readonly impact: number };
+
+/** By severity, impact, kind and age. Not by TTL, which would change the order with every renewal. */
+function byUrgency({ group: a, impact }: Ranked, { group: b, impact: otherImpact }: Ranked): number {
   if (a.severity !== b.severity) return a.severity === "critical" ? -1 : 1;
   const kinds = CAUSE_KINDS.indexOf(a.kind) - CAUSE_KINDS.indexOf(b.kind);
-  if (kinds !== 0 || a.freeAt !== b.freeAt) return kinds || (a.freeAt > b.freeAt ? -1 : 1);
-  return b.locks.length - a.locks.length || (a.key < b.key ? -1 : 1);
+  return otherImpact - impact || kinds || a.since - b.since || (a.key < b.key ? -1 : 1);
 }

@@ -203,7 +203,8 @@ describe("force-expire", () => {
     stub((request) => answerTo(request));
     const actions = { ...detail.actions, revoke: { allowed: false, reason: "It has no replaceable token." } };
     show(<LockActions lock={{ ...detail, actions, takenAt: null }} />);
-    const revoke = await screen.findByRole("button", { name: /^Revoke….*no replaceable token/ });
+    await userEvent.click(screen.getByRole("button", { name: "More actions" }));
+    const revoke = await screen.findByRole("menuitem", { name: /^Revoke….*no replaceable token/ });
     expect(revoke.getAttribute("aria-disabled")).toBe("true");
   });
 

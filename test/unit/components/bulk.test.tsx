@@ -65,6 +65,16 @@ async function choose(...resources: string[]) {
   return within(await screen.findByRole("dialog"));
 }
 
+it("a bulk preview drops a lock whose holder changes, and never takes it back", async () => {
+  const dry: Record<string, Ending> = {};
+  const posts = open({ dry });
+  const dialog = await choose("orders:1", "orders:2", "orders:3");
+  await dialog.findByRole("button", { name: /^Force-expire 3/ });
+  dry["orders:2"] = "lock_changed";
+  await dialog.findByRole("button", { name: /^Force-expire 2/ }, { timeout: 8000 });
+  await waitFor(() => expect(posts().at(-1)?.body.items).toHaveLength(2), { timeout: 8000 });
+}, 20_000);
+
 async function freeTwo() {
   const dialog = await choose("orders:1", "orders:2");
   await userEvent.type(await dialog.findByLabelText("Reason"), "worker crashed");

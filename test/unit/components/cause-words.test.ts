@@ -7,12 +7,13 @@ const waiting = { count: 10, longestMs: 40_000 };
 const service = { name: "billing", processes: 20 };
 
 test.each<[Partial<Cause>, string]>([
-  [{ waiting }, "text-bad | stuck | orders:42 | queue stalled"],
-  [{ waiting, severity: "warning", blocking: true }, "text-risk | blocking | 10 waiting for 40s | orders:42"],
+  [{ waiting }, "text-bad | stuck | 10 waiting for 40s · orders:42 | "],
+  [{ waiting, severity: "warning", blocking: true }, "text-risk | blocking | 10 waiting for 40s · orders:42 | "],
+  [{ waiting, severity: "warning", blocking: true, evidence: ["clients_refused"] }, "text-risk | blocking | 10 refused in a trace · orders:42 | "],
   [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
   [
     { kind: "client", severity: "warning", service, locks: 20, names: "orders:*" },
-    "text-risk | clients | 20 processes of billing are unreachable | 20 locks: orders:*",
+    "text-risk | clients | orders:* | 20 locks held by 20 unreachable processes of billing",
   ],
 ])("the card of %j reads %s", (over, expected) => {
   const cause = causeOf({ evidence: ["queue_stalled"], ...over });

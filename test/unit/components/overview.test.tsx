@@ -70,10 +70,20 @@ describe("the Overview", () => {
     const advice: Advice = { action: "force_expire", reason: "Clients wait.", check: "Has it exited?" };
     const issue = causeOf({ kind: "client", locks: 2, items: [...second.items, ...first.items], advice });
     await open({ now: [issue] }, { url: "?lock=first" });
-    expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("Force-expire (check first) · second");
+    expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("Force-expire…secondcheck first");
     await userEvent.click(await screen.findByRole("button", { name: "Show that lock" }));
     await screen.findByRole("article", { name: "second" });
     expect(screen.queryByRole("button", { name: "Show that lock" })).toBeNull();
+  });
+
+  it("leads a card with its impact and lock, shows no TTL, and opens the advised action", async () => {
+    const advice: Advice = { action: "revoke", reason: "Hung.", check: "Has it stopped?" };
+    await open({ now: [{ ...first, advice, freeFromMs: 28_100, waiting: { count: 10, longestMs: 420_000 } }] });
+    const card = within(screen.getByRole("list", { name: "Issues" })).getByRole("listitem");
+    expect(card.textContent).toMatch(/^10 waiting for 7m.* first/);
+    expect(within(card).queryByRole("timer")).toBeNull();
+    await userEvent.click(within(card).getByRole("button", { name: "Revoke, advised for first" }));
+    expect(await screen.findByRole("dialog", { name: /Revoke.*first/ })).toBeTruthy();
   });
 
   it("keeps the lock beside its buttons when a more urgent cause appears", async () => {
@@ -85,7 +95,7 @@ describe("the Overview", () => {
     expect(screen.getByRole("article", { name: "first" })).toBeTruthy();
   });
 
-  it("keeps the order of issues, and moves an urgent one up only once the pointer has left", async () => {
+  it("takes the server's order of issues only once the pointer has left", async () => {
     const causes = { now: [first, second] };
     await open(causes);
     const list = screen.getByRole("list", { name: "Issues" });
@@ -98,7 +108,7 @@ describe("the Overview", () => {
     await within(list).findByText("third");
     expect(readOrder()).toEqual(["1", "2", "3"]);
     await userEvent.unhover(list);
-    expect(readOrder()).toEqual(["3", "1", "2"]);
+    expect(readOrder()).toEqual(["3", "2", "1"]);
   });
 
   it("says when the chosen cause is over, and offers the next one instead of showing it", async () => {

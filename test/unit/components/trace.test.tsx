@@ -22,7 +22,7 @@ it("offers a rule only for a refused key that is neither confirmed nor the field
   await userEvent.click(screen.getByRole("button", { name: "Trace refused keys…" }));
   await userEvent.click(await screen.findByRole("button", { name: "Start trace" }));
   const items = within(await screen.findByRole("list", { name: "Refused keys" })).getAllByRole("listitem");
-  expect(items.map((item) => within(item).queryByRole("button", { name: "Locks" }) !== null)).toEqual([
+  expect(items.map((item) => within(item).queryByRole("button", { name: "Mark as locks" }) !== null)).toEqual([
     false,
     true,
     false,
@@ -55,6 +55,7 @@ it("a lock's page keeps its last trace, and proposes a duration that spans a ren
   show(<LockView id="job" resource="job" variant="panel" />);
   expect((await screen.findByRole("region", { name: "Holder" })).textContent).toContain("10.0.0.7:50211 (web)");
   expect(screen.getByRole("region", { name: "Last trace" }).textContent).toContain("2 connections refused");
-  await userEvent.click(screen.getByRole("button", { name: "Trace…" }));
+  await userEvent.click(screen.getByRole("button", { name: "More actions" }));
+  await userEvent.click(await screen.findByRole("menuitem", { name: "Trace…" }));
   expect(await screen.findByRole("combobox", { name: "Duration" })).toHaveProperty("value", "12000");
 });

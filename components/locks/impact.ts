@@ -1,0 +1,15 @@
+import { type Evidence, formatDuration, type Waiting } from "@/lib/contract";
+
+/** "10 waiting for 7m"; null if nobody is known to wait. */
+export function describeWaiting(waiting: Waiting | null, evidence: readonly Evidence["kind"][]): string | null {
+  if (!waiting?.count) return null;
+  const count = waiting.count.toLocaleString("en-US");
+  return isFromTrace(evidence)
+    ? `${count} refused in a trace`
+    : `${count} waiting for ${formatDuration(waiting.longestMs)}`;
+}
+
+/** A trace does not tell for how long clients have waited. */
+export function isFromTrace(evidence: readonly Evidence["kind"][]): boolean {
+  return evidence.includes("clients_refused") && !evidence.includes("queue_stalled");
+}
