@@ -61,7 +61,8 @@ function Overview({ cluster, list, page }: Props): ReactNode {
   const possible =
     listed || groups.reduce((sum, { recent, likelihood }) => sum + (likelihood === "likely" ? recent : 0), 0);
   const hasSuspects = groups.some(({ examples }) => examples.some(({ sign }) => sign !== null));
-  const isInviting = useIsFirstRun(cluster, page) && list.total === 0;
+  const isFirstRun = useIsFirstRun(cluster, page);
+  const isInviting = list.total === 0 && isFirstRun;
   const panel = useRef<HTMLDivElement>(null);
   const [openCount, setOpenCount] = useState(0);
   // The focused card is now hidden on a phone, and the top of the panel may be off screen.
@@ -96,7 +97,8 @@ function Overview({ cluster, list, page }: Props): ReactNode {
           )}
           <PossibleLocksNotice count={possible} groups={groups} />
           <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
-          {isInviting ? <DemonstrationInvitation cluster={cluster} /> : <CurrentLocks isCompact={hasPanel} />}
+          {isInviting && <DemonstrationInvitation cluster={cluster} />}
+          {isInviting === false && <CurrentLocks isCompact={hasPanel} />}
         </div>
         {hasPanel && (
           <div ref={panel} tabIndex={-1} className={clsx("min-w-0 outline-none", !isOpen && "max-md:hidden")}>
@@ -116,7 +118,7 @@ function Overview({ cluster, list, page }: Props): ReactNode {
             <IncidentsPanel />
             <RecentActions />
           </div>
-          {!isInviting && <DemonstrationButton cluster={cluster} />}
+          {isInviting === false && <DemonstrationButton cluster={cluster} />}
         </div>
       </div>
     </>

@@ -3,8 +3,8 @@ import type { Cluster } from "@/lib/contract";
 import { type LockPage, presetCounts, useAudit } from "@/lib/web";
 import { useLastHour } from "./last-hour";
 
-/** Whether the embedded nodes show no sign of use. An empty list alone may be the moment between two holds. */
-export function useIsFirstRun({ demonstration }: Cluster, page: LockPage | null): boolean {
+/** Whether the embedded nodes show no sign of use. An empty list alone may be the moment between two holds. Null until that is known. */
+export function useIsFirstRun({ demonstration }: Cluster, page: LockPage | null): boolean | null {
   const history = useLastHour();
   const audit = useAudit();
   const [wasUsed, setWasUsed] = useState(false);
@@ -13,6 +13,6 @@ export function useIsFirstRun({ demonstration }: Cluster, page: LockPage | null)
     history.data?.locks.some(({ held, atRisk }) => held + atRisk > 0) ||
     audit.data?.entries.some(({ action }) => action.startsWith("lock."));
   if (isUsed && !wasUsed) setWasUsed(true);
-  const isKnown = page !== null && history.kind !== "loading" && audit.kind !== "loading";
-  return isKnown && !wasUsed && demonstration.available && !demonstration.running;
+  if (isUsed || wasUsed || !demonstration.available || demonstration.running) return false;
+  return history.kind === "loading" || audit.kind === "loading" ? null : page !== null;
 }

@@ -35,7 +35,7 @@ test.afterAll(async () => {
   await running.stop();
 });
 
-/** Two foreign holders of one lock: the first is forced, the second gets in before its time is over. */
+/** Two foreign holders of one lock: the first is forced, the second gets in before its time is over, and the first writes again. */
 async function makeIncident() {
   const nodes = (await running.cluster()).nodes.filter(({ id }) => id !== "e");
   const set = (token: string) =>
@@ -50,6 +50,13 @@ async function makeIncident() {
     await running.get("/api/v1/locks");
     return (await running.get<IncidentList>("/api/v1/incidents")).incidents.length > 0;
   }, "the incident");
+  for (const { address } of nodes.slice(0, 1))
+    await redisCli(address, "SET", "twice:held", "1".repeat(40), "PX", "600000");
+  await until(async () => {
+    await running.get("/api/v1/locks");
+    const { incidents } = await running.get<IncidentList>("/api/v1/incidents");
+    return incidents.some((each) => each.kind === "double_holder" && each.oldHolderActiveAt !== undefined);
+  }, "the first holder's return");
 }
 
 async function expectToFit(page: Page) {

@@ -1,6 +1,6 @@
 // The Content-Security-Policy: pages and dialogs work under it, and a foreign script does not.
 
-import { expect, type Page } from "@playwright/test";
+import { expect, type Locator, type Page } from "@playwright/test";
 import { reportsOf } from "../support/browser/content-policy";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
@@ -28,16 +28,26 @@ test.afterAll(async () => {
 /** Opens and closes each dialog of the page whose button was not on one of the pages before. @returns their titles */
 async function openDialogs(page: Page, pressed: Set<string>): Promise<string[]> {
   const titles: string[] = [];
-  for (const opener of await page.getByRole("button", { name: OPENER, disabled: false }).all()) {
-    const text = (await opener.textContent())?.replace(/ node .$/, "") ?? "";
-    if (pressed.has(text)) continue;
-    pressed.add(text);
+  const visit = async (opener: Locator): Promise<void> => {
     await opener.click();
     const title = page.getByRole("dialog").getByRole("heading").first();
     await expect(title).toBeAttached();
     titles.push((await title.textContent()) ?? "");
     await page.keyboard.press("Escape");
     await expect(page.getByRole("dialog")).toHaveCount(0);
+  };
+  for (const opener of await page.getByRole("button", { name: OPENER, disabled: false }).all()) {
+    const text = (await opener.textContent())?.replace(/ node .$/, "") ?? "";
+    if (pressed.has(text)) continue;
+    pressed.add(text);
+    await visit(opener);
+  }
+  const menu = page.getByRole("button", { name: "More actions", exact: true });
+  for (const name of (await menu.count()) > 0 ? ["Revoke…", "Silence…"] : []) {
+    if (pressed.has(name)) continue;
+    pressed.add(name);
+    await menu.click();
+    await visit(page.getByRole("menuitem", { name }));
   }
   return titles;
 }

@@ -199,7 +199,7 @@ test("a lock acquired on its own page is exactly that one, and its token stays o
   await page.getByRole("button", { name: "Acquire…" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "Acquire", exact: true }).click();
-  await expect(page.getByRole("button", { name: /^Force-expire…/, includeHidden: true })).toBeAttached();
+  await expect(page.getByRole("button", { name: /^Force-expire…/, includeHidden: true })).toBeEnabled();
   await expect(dialog.getByRole("status").first()).toContainText("Acquired");
   const token = await dialog.locator("code").first().textContent();
   expect(await onNodes("GET", " two\nlines")).toEqual(Array(5).fill(token));

@@ -66,7 +66,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
 
   await test.step("a bulk action warns first", async () => {
     await page.getByRole("checkbox", { name: "Select session:1" }).check();
-    await page.getByRole("button", { name: /^Force-expire/ }).click();
+    await page.getByRole("button", { name: /^Force-expire…/ }).click();
     await expect(dialog.getByRole("list", { name: "Warnings" })).toContainText("may not be a lock");
     await expectNoQuorumTerms(page);
     await dialog.getByRole("button", { name: "Cancel" }).click();

@@ -40,7 +40,7 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
     open: () => openOverlay(<SilenceDialog resources={[lock.resource]} />),
   };
   return (
-    <div className="flex flex-wrap items-center gap-2">
+    <div className="flex flex-wrap items-center gap-2 max-sm:gap-x-1">
       {isMine && verdict !== "leftover" && (
         <span className="text-[13px] text-mute">Held by this tab: extend or release it below</span>
       )}

@@ -9,7 +9,10 @@ const service = { name: "billing", processes: 20 };
 test.each<[Partial<Cause>, string]>([
   [{ waiting }, "text-bad | stuck | 10 waiting for 40s · orders:42 | "],
   [{ waiting, severity: "warning", blocking: true }, "text-risk | blocking | 10 waiting for 40s · orders:42 | "],
-  [{ waiting, severity: "warning", blocking: true, evidence: ["clients_refused"] }, "text-risk | blocking | 10 refused in a trace · orders:42 | "],
+  [
+    { waiting, severity: "warning", blocking: true, evidence: ["clients_refused"] },
+    "text-risk | blocking | 10 refused in a trace · orders:42 | ",
+  ],
   [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
   [
     { kind: "client", severity: "warning", service, locks: 20, names: "orders:*" },

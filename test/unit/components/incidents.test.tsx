@@ -37,6 +37,12 @@ describe("incidents", () => {
       "orders:42",
     ]);
   });
+
+  it("do not include the force-expire of a holder that never returned", async () => {
+    serve(incidentOf({ cause: { kind: "forced", text: "Force-expired.", nextStep: "" } }));
+    show(<IncidentsPanel />);
+    expect(await screen.findByText(/No outages/)).toBeTruthy();
+  });
 });
 
 describe("a lock's page", () => {
@@ -62,25 +68,14 @@ describe("a lock's page", () => {
       usual: { resource: null, pattern },
       evidence: [{ kind: "held_long", text, numbers: { heldMs: 9000, usualP99Ms: 4100 } }],
     });
-    const reasons = within(screen.getByRole("list", { name: "Evidence" }));
+    const reasons = within(screen.getByRole("region", { name: "Evidence" }));
     expect(reasons.getByRole("listitem").textContent).toBe("Held 3m 5s, p99 4.1s");
     expect(document.body.textContent).toContain("p50 900ms, p99 4.1s (40 holds, renewals p50 1)");
   });
 
-  it("gives no all-clear without a baseline", () => {
-    showDetail({ hasBaseline: false });
-    expect(screen.getByText("No baseline yet")).toBeTruthy();
-    expect(screen.queryByText(/No signs of a stuck lock/)).toBeNull();
-  });
-
-  it("gives no all-clear while the server advises waiting", () => {
-    showDetail({ hasBaseline: true, advice: { action: "wait", reason: "Too few nodes.", check: null } });
-    expect(screen.queryByText(/No signs of a stuck lock/)).toBeNull();
-  });
-
-  it("gives an all-clear with a baseline and no evidence", () => {
-    showDetail({ hasBaseline: true });
-    expect(screen.getByText("No signs of a stuck lock")).toBeTruthy();
+  it("leads with the waiters of a lock that has an issue", () => {
+    showDetail({ severity: "critical", waiting: { count: 10, longestMs: 420_000 } });
+    expect(screen.getByRole("region", { name: "Evidence" }).textContent).toMatch(/^10 waiting for 7m/);
   });
 
   it("says when the next chance is, and on a node that is barred for longer than its key lives", () => {

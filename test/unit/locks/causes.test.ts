@@ -127,7 +127,14 @@ test("a node that is down is a cause also without a lock", () => {
   expect(grouped([])).toEqual([]);
 });
 
-test("critical issues come first, then the most urgent kind, and of two alike the one that lasts longer", () => {
+test("of two critical issues, the one with many more waiters comes first, whatever its TTL", () => {
+  const waitedFor = (resource: string, ttlMs: number, count: number) =>
+    stuck(resource, onAll(`t@${ttlMs}`), { waiting: { count, longestMs: 1000 } });
+  const locks = [waitedFor("a:1", 90_000, 2), waitedFor("b:1", 40_000, 30), stuck("c:1")];
+  expect(brief(locks).map(([, names]) => names)).toEqual(["b:1", "a:1", "c:1"]);
+});
+
+test("critical issues come first, then the most urgent kind", () => {
   const locks = [
     lock("risk:1", "t@60000 t@60000 t@60000 - -"),
     lock("half:1", LEFTOVER),
