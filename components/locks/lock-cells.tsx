@@ -48,7 +48,10 @@ function formatStatusDetails(lock: LockState): string {
     getSecondaryVerdict(lock),
     lock.noExpiry && lock.status !== "no_expiry" ? "no TTL" : null,
     lock.revoked && lock.status !== "revoked" ? "revoked" : null,
-    ...listExtraEvidence(lock).map(({ kind }) => EVIDENCE_WORDS[kind]),
+    // The number of waiters beside it already tells of a stalled queue.
+    ...listExtraEvidence(lock).map(({ kind }) =>
+      kind === "queue_stalled" && lock.waiting?.count ? null : EVIDENCE_WORDS[kind],
+    ),
   ]
     .filter((detail) => detail !== null)
     .join(", ");

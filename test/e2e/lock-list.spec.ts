@@ -72,7 +72,7 @@ for (const width of [390, 1280]) {
       expect(await isCut(long.getByRole("link"))).toBe(false);
       if (width === 1280) expect((await long.getByRole("link").boundingBox())?.height, "one line").toBeLessThan(30);
       expect(await isCut(huge.getByRole("link"))).toBe(true);
-      // Beside an issue, the Overview shows cards instead of table rows.
+      // Beside an issue, the Overview shows a narrower table.
       expect((await huge.boundingBox())?.height).toBeLessThan(width === 1280 && path === "/locks" ? 44 : 200);
       expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(width);
     }

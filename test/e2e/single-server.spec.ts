@@ -73,7 +73,9 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
   });
 
   const patterns = page.getByRole("list", { name: "Patterns" }).getByRole("listitem");
-  const hideSessions = page.getByRole("button", { name: "Mark as not locks" });
+  const hideSessions = page
+    .getByRole("region", { name: "Review possible locks" })
+    .getByRole("button", { name: "Mark as not locks" });
 
   await test.step("the review lists patterns, and sessions last", async () => {
     await page.getByRole("link", { name: "Review 3 possible locks" }).click();

@@ -68,7 +68,7 @@ export function NarrowLocksTable({ caption, rows, gone }: Parameters<typeof Shor
           <tr>
             <ColumnHead className="pl-0">Resource</ColumnHead>
             <ColumnHead className="w-[96px] pr-0 @max-[380px]:hidden">Validity left</ColumnHead>
-            <ColumnHead className="w-[148px] pr-0 text-right">Actions</ColumnHead>
+            <ColumnHead className="w-[152px] pr-0 text-right">Actions</ColumnHead>
           </tr>
         </thead>
         <tbody>
@@ -119,17 +119,17 @@ const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
           </ColumnHead>
         )}
         {head("resource", "Resource")}
-        {head("verdict", "Status", "w-[136px] pr-0 @min-[1150px]:w-[184px] @min-[1480px]:w-[280px]")}
+        {head("verdict", "Status", "w-[136px] pr-0 @min-[1480px]:w-[280px]")}
         <ColumnHead className="w-[104px] pr-0 max-[52rem]:hidden">Nodes</ColumnHead>
         {head(
           "holder",
           "Holder",
           "w-[136px] max-lg:hidden @min-[1195px]:w-[172px] @min-[1210px]:w-[186px] @min-[1480px]:w-[300px]",
         )}
-        <ColumnHead className="w-[76px] pr-0">Waiting</ColumnHead>
-        {head("remaining", "Validity left", "w-[104px]")}
-        {head("since", "Age", "w-[96px] max-xl:hidden")}
-        <ColumnHead className="w-[156px] text-right">Actions</ColumnHead>
+        <ColumnHead className="w-[60px] pr-0">Waiting</ColumnHead>
+        {head("remaining", "Validity left", "w-[96px] pr-0")}
+        {head("since", "Age", "w-[80px] max-xl:hidden")}
+        <ColumnHead className="w-[152px] text-right">Actions</ColumnHead>
       </tr>
     </thead>
   );

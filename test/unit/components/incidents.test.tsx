@@ -1,6 +1,6 @@
 import { act, screen, within } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
-import { LockEvidence } from "@/components/locks/detail/lock-evidence";
+import { HoldFacts, LockEvidence } from "@/components/locks/detail/lock-evidence";
 import { LockValidity } from "@/components/locks/detail/lock-validity";
 import { NodeMatrix } from "@/components/locks/detail/node-matrix";
 import { IncidentsPanel } from "@/components/overview/incidents-panel";
@@ -53,6 +53,7 @@ describe("a lock's page", () => {
     show(
       <>
         <LockEvidence lock={lock} />
+        <HoldFacts lock={lock} />
         <LockValidity lock={lock} />
         <NodeMatrix lock={lock} />
       </>,
