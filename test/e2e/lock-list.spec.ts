@@ -70,7 +70,8 @@ for (const width of [390, 1280]) {
       const huge = page.locator("[data-row]", { hasText: HUGE_NAME });
       await expect(long.getByRole("button", { name: "no TTL" })).toBeVisible();
       expect(await isCut(long.getByRole("link"))).toBe(false);
-      if (width === 1280) expect((await long.getByRole("link").boundingBox())?.height, "one line").toBeLessThan(30);
+      if (width === 1280 && path === "/locks")
+        expect((await long.getByRole("link").boundingBox())?.height, "one line").toBeLessThan(30);
       expect(await isCut(huge.getByRole("link"))).toBe(true);
       // Beside an issue, the Overview shows a narrower table.
       expect((await huge.boundingBox())?.height).toBeLessThan(width === 1280 && path === "/locks" ? 44 : 200);

@@ -86,7 +86,7 @@ const NarrowRow = memo(function NarrowRow({ lock, isGone }: Pick<RowProps, "lock
   return (
     <tr data-row data-id={lock.id} className="border-line border-b text-[13px] last:border-b-0">
       <Cell className={`${DENSE_CELL} pl-0`}>
-        <ResourceLink lock={lock} />
+        <ResourceLink lock={lock} clamp="line-clamp-3" />
         {isGone ? <span className="block text-mute leading-6">no longer listed</span> : <StatusLabel lock={lock} />}
       </Cell>
       <Cell className={`${DENSE_CELL} @max-[380px]:hidden`}>{!isGone && <HeldFor lock={lock} times={times} />}</Cell>
