@@ -4,16 +4,7 @@ import clsx from "clsx";
 import { ChevronLeft } from "lucide-react";
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import type { CauseList, Cluster, ListFilter } from "@/lib/contract";
-import {
-  type LockPage,
-  presetCounts,
-  type Timed,
-  useCauses,
-  useCluster,
-  useLocks,
-  useReview,
-  WINDOW_ROWS,
-} from "@/lib/web";
+import { type LockPage, type Timed, useCauses, useCluster, useLocks, useReview, WINDOW_ROWS } from "@/lib/web";
 import { CurrentLocks } from "../locks/list/current-locks";
 import { PossibleLocksNotice } from "../locks/possible-locks";
 import { Loaded } from "../ui/states";
@@ -27,6 +18,7 @@ import { RecentActions } from "./recent-actions";
 import { StateLine } from "./state-line";
 import { UnreadNotice } from "./unread-notice";
 import { useChosen } from "./use-chosen";
+import { useIsFirstRun } from "./use-first-run";
 
 const LIST: ListFilter = { q: "", preset: "all", sort: "attention" };
 const ROWS = { offset: 0, limit: WINDOW_ROWS };
@@ -63,14 +55,14 @@ function Overview({ cluster, list, page }: Props): ReactNode {
   const hasPanel = cause !== null || isOver;
   // On a phone, an open issue replaces the rest of the page.
   const outsidePanel = clsx("grid grid-cols-1 gap-3", isOpen && "max-md:hidden");
-  const { available, running } = cluster.demonstration;
   const { confirmed, possible: listed } = page ?? list;
   const groups = useReview().data?.groups ?? [];
   // Short-lived locks await their review between two holds too.
   const possible =
     listed || groups.reduce((sum, { recent, likelihood }) => sum + (likelihood === "likely" ? recent : 0), 0);
   const hasSuspects = groups.some(({ examples }) => examples.some(({ sign }) => sign !== null));
-  const isInviting = list.total === 0 && page !== null && presetCounts(page).all === 0 && available && !running;
+  const isFirstRun = useIsFirstRun(cluster, page);
+  const isInviting = list.total === 0 && isFirstRun;
   const panel = useRef<HTMLDivElement>(null);
   const [openCount, setOpenCount] = useState(0);
   // The focused card is now hidden on a phone, and the top of the panel may be off screen.
@@ -105,7 +97,8 @@ function Overview({ cluster, list, page }: Props): ReactNode {
           )}
           <PossibleLocksNotice count={possible} groups={groups} />
           <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
-          {isInviting ? <DemonstrationInvitation cluster={cluster} /> : <CurrentLocks isCompact={hasPanel} />}
+          {isInviting && <DemonstrationInvitation cluster={cluster} />}
+          {isInviting === false && <CurrentLocks isCompact={hasPanel} />}
         </div>
         {hasPanel && (
           <div ref={panel} tabIndex={-1} className={clsx("min-w-0 outline-none", !isOpen && "max-md:hidden")}>
@@ -125,7 +118,7 @@ function Overview({ cluster, list, page }: Props): ReactNode {
             <IncidentsPanel />
             <RecentActions />
           </div>
-          {!isInviting && <DemonstrationButton cluster={cluster} />}
+          {isInviting === false && <DemonstrationButton cluster={cluster} />}
         </div>
       </div>
     </>

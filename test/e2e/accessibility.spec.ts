@@ -35,7 +35,7 @@ test.afterAll(async () => {
   await running.stop();
 });
 
-/** Two foreign holders of one lock: the first is forced, the second gets in before its time is over. */
+/** Two foreign holders of one lock: the first is forced, the second gets in before its time is over, and the first writes again. */
 async function makeIncident() {
   const nodes = (await running.cluster()).nodes.filter(({ id }) => id !== "e");
   const set = (token: string) =>
@@ -50,6 +50,13 @@ async function makeIncident() {
     await running.get("/api/v1/locks");
     return (await running.get<IncidentList>("/api/v1/incidents")).incidents.length > 0;
   }, "the incident");
+  for (const { address } of nodes.slice(0, 1))
+    await redisCli(address, "SET", "twice:held", "1".repeat(40), "PX", "600000");
+  await until(async () => {
+    await running.get("/api/v1/locks");
+    const { incidents } = await running.get<IncidentList>("/api/v1/incidents");
+    return incidents.some((each) => each.kind === "double_holder" && each.oldHolderActiveAt !== undefined);
+  }, "the first holder's return");
 }
 
 async function expectToFit(page: Page) {
@@ -141,10 +148,10 @@ test.describe("full, with a node stopped", () => {
     }
   });
 
-  for (const { name, path, button, tag = [] } of [
+  for (const { name, path, button, item, tag = [] } of [
     { name: "acquire", path: "/locks", button: /^Acquire/, tag: ["@long"] },
     { name: "force-expire", path: "/locks/orders%3A42", button: /^Force-expire…/ },
-    { name: "revoke", path: "/locks/orders%3A42", button: "Revoke…", tag: ["@long"] },
+    { name: "revoke", path: "/locks/orders%3A42", button: "More actions", item: "Revoke…", tag: ["@long"] },
     { name: "silence", path: "/alerts", button: "New silence…", tag: ["@long"] },
     { name: "start empty", path: "/nodes?node=e", button: "Start empty… node e", tag: ["@long"] },
   ]) {
@@ -155,6 +162,7 @@ test.describe("full, with a node stopped", () => {
       const opener = page.getByRole("button", { name: button }).first();
       const dialog = page.getByRole("dialog");
       await opener.press("Enter");
+      if (item !== undefined) await page.getByRole("menuitem", { name: item }).press("Enter");
       await expect(dialog).toBeVisible();
       await expect(dialog.getByText("Loading preview")).toHaveCount(0);
       await expectNoViolationsInBothThemes(page);

@@ -161,7 +161,8 @@ test("a revoked lock cannot be extended by its holder and keeps others out for t
   const won = await running.send("POST", "/api/v1/locks", { resources: ["revoke:me"], ttlMs: 600_000 });
   const { token, fingerprint } = (won.body.data as unknown as { lock: { token: string; fingerprint: string } }).lock;
   await openPage(page, `${running.url}/locks/revoke%3Ame`);
-  await page.getByRole("button", { name: "Revoke…" }).click();
+  await page.getByRole("button", { name: "More actions", exact: true }).click();
+  await page.getByRole("menuitem", { name: "Revoke…" }).click();
   const dialog = page.getByRole("dialog");
   await expect(dialog).toContainText(fingerprint);
   await dialog.getByLabel("Reason").fill("holder is off the rails");
@@ -198,7 +199,7 @@ test("a lock acquired on its own page is exactly that one, and its token stays o
   await page.getByRole("button", { name: "Acquire…" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "Acquire", exact: true }).click();
-  await expect(page.getByRole("button", { name: /^Force-expire…/, includeHidden: true })).toBeAttached();
+  await expect(page.getByRole("button", { name: /^Force-expire…/, includeHidden: true })).toBeEnabled();
   await expect(dialog.getByRole("status").first()).toContainText("Acquired");
   const token = await dialog.locator("code").first().textContent();
   expect(await onNodes("GET", " two\nlines")).toEqual(Array(5).fill(token));

@@ -66,14 +66,16 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
 
   await test.step("a bulk action warns first", async () => {
     await page.getByRole("checkbox", { name: "Select session:1" }).check();
-    await page.getByRole("button", { name: /^Force-expire/ }).click();
+    await page.getByRole("button", { name: /^Force-expire…/ }).click();
     await expect(dialog.getByRole("list", { name: "Warnings" })).toContainText("may not be a lock");
     await expectNoQuorumTerms(page);
     await dialog.getByRole("button", { name: "Cancel" }).click();
   });
 
   const patterns = page.getByRole("list", { name: "Patterns" }).getByRole("listitem");
-  const hideSessions = page.getByRole("button", { name: "Mark as not locks" });
+  const hideSessions = page
+    .getByRole("region", { name: "Review possible locks" })
+    .getByRole("button", { name: "Mark as not locks" });
 
   await test.step("the review lists patterns, and sessions last", async () => {
     await page.getByRole("link", { name: "Review 3 possible locks" }).click();
@@ -114,7 +116,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await page.getByRole("button", { name: "Force-expire…" }).click();
     await expect(dialog.getByRole("list", { name: "Warnings" })).toContainText("may not be a lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
-    await page.getByRole("button", { name: "Locks", exact: true }).click();
+    await page.getByRole("button", { name: "Mark as locks" }).click();
     await expect(notifications).toContainText("1 possible lock confirmed");
     await notifications.getByRole("button", { name: "Add hold time or runbook" }).click();
     await dialog.getByLabel("Expected hold time").fill("90 min");
@@ -170,7 +172,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await expect(page.getByRole("link", { name: "lock:1", exact: true })).toBeVisible();
     await openPage(page, `${running.url}/discovery`);
     await page.getByRole("button", { name: "Sample keys" }).click();
-    await page.getByRole("row", { name: "lock:*" }).getByRole("button", { name: "Not locks" }).click();
+    await page.getByRole("row", { name: "lock:*" }).getByRole("button", { name: "Mark as not locks" }).click();
     await expect(dialog).toContainText("This hides 1 confirmed lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("checkbox", { name: "Select session:*" }).check();
