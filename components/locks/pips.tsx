@@ -47,9 +47,8 @@ export function Pips({ readings, holder, fill }: Props) {
   );
 }
 
-/** The leading token has the color of the verdict, but a lock with an issue is not green. */
+/** The leading token has the color of the verdict. */
 export function getPipFill(lock: LockState): string {
-  if (lock.verdict === "held" && lock.severity !== null) return "bg-mute";
   return LOCK_STATUS_LOOKS[isPossibleLock(lock) ? "possible" : lock.verdict].bar;
 }
 

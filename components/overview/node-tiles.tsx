@@ -1,24 +1,16 @@
-import { Fragment } from "react";
-import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/contract";
+import type { Cluster, ClusterNode } from "@/lib/contract";
 import { formatRoundTrip } from "@/lib/web";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
 import { NodePip } from "../nodes/quorum-pips";
 import { Link } from "../ui/link";
 
-/** The nodes in order, with a line after as many as a quorum needs. */
 export function NodeTiles({ cluster }: { readonly cluster: Cluster }) {
-  const { quorum, n } = assessAvailability(cluster);
   const labels = shortenNodeIds(cluster.nodes.map(({ id }) => id));
   return (
     <ul aria-label="Nodes" className="flex flex-wrap items-stretch gap-1 max-sm:w-full sm:gap-1.5">
-      {cluster.nodes.map((node, index) => (
-        <Fragment key={node.id}>
-          <Tile node={node} label={labels.get(node.id) ?? node.id} />
-          {index + 1 === quorum && index + 1 < n && (
-            <li aria-hidden title={`Quorum: ${quorum} of ${n}`} className="my-1 w-[2px] rounded-full bg-edge" />
-          )}
-        </Fragment>
+      {cluster.nodes.map((node) => (
+        <Tile key={node.id} node={node} label={labels.get(node.id) ?? node.id} />
       ))}
     </ul>
   );

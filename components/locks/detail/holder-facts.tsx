@@ -49,7 +49,8 @@ export function LockHolder({ lock }: Props): ReactNode {
       </p>
       {client !== null && (
         <p title={STATUS_LOOKS[client.status].meaning} className="flex flex-wrap items-center gap-x-2">
-          <StatusBadge status={client.status} /> <StatusSince at={client.statusSince} />
+          <StatusBadge status={client.status} holds={lock.severity === null ? 0 : undefined} />{" "}
+          <StatusSince at={client.statusSince} />
         </p>
       )}
       <Facts
