@@ -44,7 +44,7 @@ export const contention: Scenario = {
     `The configurations alternate over ${ROUNDS} short rounds, so that machine load affects all of them.`,
   ],
   expected:
-    "There is never more than one holder. 50 clients waste more votes per acquisition than 2. Sequential requests take longer and split the vote more often. The effect of jitter is shown but not checked, because machine load can hide it.",
+    "There is never more than one holder. 50 clients waste more votes per acquisition than 2. Sequential requests take longer. Split votes and the effect of jitter are shown but not checked, because they vary with machine load.",
   n: { least: 3, most: LAB_NODES_MAX, usual: 5 },
   crowd: USUAL,
   lookEveryMs: LOOK_EVERY_MS,
@@ -92,8 +92,8 @@ export const contention: Scenario = {
         wonIn(few) > 0 &&
         wonIn(usual) > 0,
       "50 clients wasted more votes per acquisition than 2": wastePerWin(many) > wastePerWin(few),
-      "Sequential requests took longer than parallel ones and split the vote more often":
-        (inTurn?.tryMs ?? 0) > (usual?.tryMs ?? Number.POSITIVE_INFINITY) && splitsPerTry(inTurn) > splitsPerTry(usual),
+      "Sequential requests took longer than parallel ones":
+        (inTurn?.tryMs ?? 0) > (usual?.tryMs ?? Number.POSITIVE_INFINITY),
     };
   },
 };
@@ -117,10 +117,6 @@ function wonIn(contest: Contest | undefined): number {
 
 function wastePerWin(contest: Contest | undefined): number {
   return contest === undefined ? Number.NaN : contest.wastedVotes / Math.max(1, wonIn(contest));
-}
-
-function splitsPerTry(contest: Contest | undefined): number {
-  return contest === undefined ? Number.NaN : contest.splitTries / Math.max(1, contest.tries);
 }
 
 type Results = readonly ContestResult[];

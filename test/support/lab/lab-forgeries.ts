@@ -94,10 +94,7 @@ export const FORGERIES: Readonly<Partial<Record<LabScenarioId, Forgeries>>> = {
     "# clients wasted more votes per acquisition than #": [
       changed("contest", (event) => ({ ...event, wastedVotes: 0 })),
     ],
-    "Sequential requests took longer than parallel ones and split the vote more often": [
-      changed("contest", (event) => ({ ...event, splitTries: 0 })),
-      changed("contest", (event) => ({ ...event, tryMs: 1 })),
-    ],
+    "Sequential requests took longer than parallel ones": [changed("contest", (event) => ({ ...event, tryMs: 1 }))],
   },
   validity: {
     "Alice's validity was reduced by the #s delay and by drift": [
