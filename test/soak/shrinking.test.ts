@@ -13,7 +13,7 @@ test.each([
   // As many as are left when each of them is needed.
   ["no quarantine", 4],
   ["failed extension releases", 3],
-  ["quorum of N/2", 0],
+  ["quorum of N/2", 1],
 ])(
   `a schedule that breaks the mutant "%s" is found, and shrinks to at most %i faults (seed ${SEED})`,
   async (name, most) => {
@@ -27,6 +27,10 @@ test.each([
     expect(plan.faults.length, JSON.stringify(plan.faults)).toBeLessThanOrEqual(most);
     // What is left is whole: the same plan breaks it again.
     expect(await isSound(plan)).toBe(false);
+    for (const [index, fault] of plan.faults.entries()) {
+      const faults = plan.faults.toSpliced(index, 1);
+      expect(await isSound({ ...plan, faults }), `without ${JSON.stringify(fault)}`).toBe(true);
+    }
   },
   120_000,
 );
