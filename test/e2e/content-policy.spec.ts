@@ -10,6 +10,7 @@ import { type RunningConsole, startConsole } from "../support/console/console";
 const PATH = "/locks-console";
 /** Without a login its page leads away at once. */
 const LOGIN = "/login";
+const NODE_DETAILS = ["/nodes?node=a", "/nodes?node=e"];
 /** Names of the buttons that open a dialog. */
 const OPENER = /…|^(Acquire a lock|Command palette|Help)/;
 
@@ -55,7 +56,7 @@ async function openDialogs(page: Page, pressed: Set<string>): Promise<string[]> 
 test("no page and no dialog needs what the policy forbids", async ({ page }) => {
   const reports = reportsOf(page);
   const [titles, pressed] = [[] as string[], new Set<string>()];
-  for (const path of listPages().filter((each) => each !== LOGIN)) {
+  for (const path of [...listPages().filter((each) => each !== LOGIN), ...NODE_DETAILS]) {
     await visitPage(page, running.url + PATH + path);
     titles.push(...(await openDialogs(page, pressed)));
     expect(reports, path).toEqual([]);
