@@ -1,13 +1,16 @@
 import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { createFigures } from "@/lib/history/holds/figures";
 import { getCluster, metrics } from "@/lib/server";
 import { apiConsole } from "../../support/console/api-console";
+import { withMarkedText } from "../../support/marked-text.mjs";
 
-// The alert rules and the dashboard against what the console really answers.
+// The alert rules, the dashboard and the manual against what the console really answers.
 
 const RULES = "lib/server/deploy/prometheus-rules.yml";
 const DASHBOARD = "lib/server/deploy/grafana-dashboard.json";
+const PAGE = resolve("docs/monitoring.md");
 /** Labels that Prometheus or `REDLOCK_CLUSTERS` adds. */
 const ADDED = ["cluster"];
 const { acquire } = apiConsole(3);
@@ -23,9 +26,13 @@ function expressionsIn(path: string): readonly string[] {
   );
 }
 
+async function scrape(): Promise<string> {
+  return (await metrics(new Request("http://127.0.0.1:3000/metrics"))).text();
+}
+
 /** Each series of the answer: its name, and its labels with their values. */
 async function seriesNow(): Promise<ReadonlyMap<string, readonly Readonly<Record<string, string>>[]>> {
-  const text = await (await metrics(new Request("http://127.0.0.1:3000/metrics"))).text();
+  const text = await scrape();
   const series = new Map<string, Record<string, string>[]>();
   for (const [, name = "", labels = ""] of text.matchAll(/^(\w+)(?:\{(.*)\})? \S+$/gm)) {
     const pairs = Array.from(labels.matchAll(/(\w+)="((?:\\.|[^"\\])*)"/g), ([, label = "", value = ""]) => [
@@ -62,4 +69,31 @@ test.each([RULES, DASHBOARD])("%s names only metrics, labels and values that the
   const shown = Array.from(text.matchAll(/\{\{ ?(?:\$labels\.)?([a-z]\w+) ?\}\}/g), ([, label = ""]) => label);
   const named = [...grouped, ...shown].filter((label) => label !== "end" && !ADDED.includes(label));
   expect(named.filter((label) => !labels.has(label))).toEqual([]);
+});
+
+test("docs/monitoring.md has the current table of metrics; `--update` writes it", async () => {
+  await acquire("orders:43");
+  (await getCluster()).recorder.totals.set("orders:*", { ...createFigures(), waitMs: 0, ttls: [[1000, 1]] });
+  const families = Array.from((await scrape()).matchAll(/^# HELP (\w+) (.+)$/gm), ([, name = "", help]) => ({
+    name,
+    help,
+  }));
+  const series = new Map<string, Readonly<Record<string, string>> | undefined>();
+  // Labels show only on a series, and a node's round trip and clock have none until they are measured.
+  await expect
+    .poll(
+      async () => {
+        const now = await seriesNow();
+        for (const { name } of families) series.set(name, (now.get(name) ?? now.get(`${name}_count`))?.[0]);
+        return families.filter(({ name }) => series.get(name) === undefined);
+      },
+      { timeout: 10_000 },
+    )
+    .toEqual([]);
+  const rows = families.map(({ name, help }) => {
+    const labels = Object.keys(series.get(name) ?? {}).join(",");
+    return `| \`${name}${labels && `{${labels}}`}\` | ${help} |`;
+  });
+  const table = ["| Metric | Meaning |", "|---|---|", ...rows].join("\n");
+  await expect(withMarkedText(readFileSync(PAGE, "utf8"), "metrics", table)).toMatchFileSnapshot(PAGE);
 });
