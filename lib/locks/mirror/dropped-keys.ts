@@ -17,6 +17,8 @@ const ENTRIES_MAX = 5_000_000;
 /**
  * Remembers the keys of one node that were read and not stored, so that the next scan need not read them. A key is known by its name and its
  * expiry time, which changes with nearly every write. It is forgotten when a whole scan has not found it.
+ *
+ * Without tracking, a write that keeps the expiry time is therefore missed, such as a token written over data without a TTL.
  */
 export class DroppedKeys {
   #current = new HashFilter(ENTRIES_MIN);
