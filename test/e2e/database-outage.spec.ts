@@ -207,7 +207,8 @@ test("pages, alerts, audit log and history survive the loss of the database, a c
     for (const server of servers.slice(1)) server.resume();
     await expectFiring([]);
   });
-  const regainedAt = Date.now();
+  // The history measures a moment after a change, so the alert can end first.
+  const recordedBy = Date.now() + 5000;
 
   await test.step("the killed console starts without the database, which then returns", async () => {
     const restarted = stopLater(
@@ -231,7 +232,7 @@ test("pages, alerts, audit log and history survive the loss of the database, a c
 
   await test.step("the history has the outage and no gap", () =>
     expect(async () => {
-      const { data } = await traffic.request<History>(`/history?kind=outage&from=${lostAt}&to=${regainedAt}`);
+      const { data } = await traffic.request<History>(`/history?kind=outage&from=${lostAt}&to=${recordedBy}`);
       expect(data?.events).toMatchObject([{ kind: "outage", voting: 1, until: expect.any(Number), isEndKnown: true }]);
       expect(data?.quorum.filter(({ voting }) => voting === null)).toEqual([]);
     }).toPass({ timeout: 30_000 }));
