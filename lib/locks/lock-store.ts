@@ -285,9 +285,8 @@ export class LockStore {
     const { firstSeenAt } = hold;
     const isRevoked = recognition?.id === REVOKED_LAYOUT_ID;
     const spreadMs = spreadOf(states, fingerprint, now);
-    const uneven = isUneven(spreadMs, hold.fullMs)
-      ? unevenPeriod(states, fingerprint, context, unevenBefore ?? null)
-      : null;
+    const ownPeriod = before?.fingerprint === fingerprint ? (unevenBefore ?? null) : null;
+    const uneven = isUneven(spreadMs, hold.fullMs) ? unevenPeriod(states, fingerprint, context, ownPeriod) : null;
     const holder = this.holds.continueAbsence(resource, context.clients?.findHolder(fingerprint, states) ?? null, now);
     const rule = rules?.match(resource) ?? null;
     let readings: readonly Reading[] | undefined;

@@ -41,7 +41,8 @@ test("locks that are taken, extended and released as they should raise no alarm"
   await until(() => !names.some((name) => incidents.isFollowing(name)), "the watch to decide", PATIENCE_MS);
   unsubscribe();
   expect(incidents.list()).toEqual([]);
-  expect(alarms.filter(({ resource }) => !keptWaiting.has(resource))).toEqual([]);
+  const falseAlarms = alarms.filter(({ resource }) => !keptWaiting.has(resource));
+  expect(falseAlarms, JSON.stringify(falseAlarms)).toEqual([]);
 });
 
 test("a second holder is found all the same, and why", { timeout: PATIENCE_MS }, async () => {

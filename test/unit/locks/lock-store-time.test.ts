@@ -39,6 +39,12 @@ describe("what only time shows", () => {
     expect(judgeLate(3400, 3300)).toMatchObject({ view: { evidence: [{ kind: "uneven_expiry" }] } });
   });
 
+  test("two holders that are each read during an extension have no uneven expiry", () => {
+    judge("t@20000 t@20000 t@9000 t@9000 t@9000");
+    now += 1500;
+    expect(judge("u@20000 u@20000 u@9000 u@9000 u@9000")).toMatchObject({ view: { evidence: [] } });
+  });
+
   /** Holds of a name like that of `r:1`, each for so long. */
   function holdOthers(ms: number, times = 5): void {
     for (let count = 0; count < times; count += 1) {
