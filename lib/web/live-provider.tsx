@@ -97,11 +97,12 @@ export function applyEvent<Name extends StreamEventName>(name: Name, payload: St
       put(keys.cluster, timed(event.data.cluster));
       put(keys.locks, pageOfSnapshot(event.data, url));
       // Events that happened without a stream were missed.
-      refetch(new Set([keys.incidents, keys.audit]));
+      for (const path of [keys.incidents, keys.audit]) void refetch(path);
       return;
     case "locks":
       void mutate<LockPage>(keys.locks, (page) => mergeDifference(page, event.data, url), { revalidate: false });
-      refetch(new Set([...event.data.changed.map((lock) => lock.id), ...event.data.removed].map(keys.lock)));
+      for (const id of [...event.data.changed.map((lock) => lock.id), ...event.data.removed])
+        void refetch(keys.lock(id));
       return;
     case "cluster":
       put(keys.cluster, timed(event.data));
@@ -137,9 +138,21 @@ function isOther({ id }: { readonly id: string }): (each: { readonly id: string 
   return (each) => each.id !== id;
 }
 
-/** SWR only requests keys that a mounted component uses. */
-function refetch(paths: ReadonlySet<string>): void {
-  void mutate((key) => typeof key === "string" && paths.has(key));
+/** The paths being fetched, each with whether it has changed again since. */
+const refetching = new Map<string, boolean>();
+
+/**
+ * SWR only requests keys that a mounted component uses. It discards a response once a later request has begun, so these take turns: otherwise a
+ * lock that changes faster than the console responds would never be updated.
+ */
+async function refetch(path: string): Promise<void> {
+  const isUnderWay = refetching.has(path);
+  refetching.set(path, isUnderWay);
+  if (isUnderWay) return;
+  await mutate(path);
+  const hasChanged = refetching.get(path);
+  refetching.delete(path);
+  if (hasChanged) void refetch(path);
 }
 
 function put(key: string, value: unknown): void {

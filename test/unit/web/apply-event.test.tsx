@@ -1,9 +1,17 @@
-import { act, screen } from "@testing-library/react";
+import { act, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, it } from "vitest";
-import { useAudit, useCluster, useLocks } from "@/lib/web";
+import { useAudit, useCluster, useLock, useLocks } from "@/lib/web";
 import { applyEvent } from "@/lib/web/live-provider";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
-import { clusterOf, HELD_SPECS, lockList, lockView, pageNowOf, scanOf } from "../../support/fakes/view-fixtures";
+import {
+  clusterOf,
+  HELD_SPECS,
+  lockDetail,
+  lockList,
+  lockView,
+  pageNowOf,
+  scanOf,
+} from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
 
@@ -63,4 +71,33 @@ it("shows what the stream brings, and asks again only for what was done while th
   });
   await screen.findByText("voting 3, 2 locks, 1 actions");
   expect(seen.slice(asked).map(({ path }) => path)).toEqual(["/audit"]);
+});
+
+function Renewals() {
+  return <p>renewals: {useLock(lock.id).data?.renewals}</p>;
+}
+
+it("updates a lock that changes again before each response arrives", async () => {
+  const responses: (() => void)[] = [];
+  stubApi({
+    [`GET /locks/${lock.id}`]: async () => {
+      const renewals = responses.length;
+      await new Promise<void>((resolve) => responses.push(resolve));
+      return [lockDetail({ ...lock, renewals })];
+    },
+  });
+  const change = () =>
+    act(async () => {
+      const page = pageNowOf([lock]);
+      applyEvent("locks", { changed: [lock], removed: [], scan: scanOf(5), readAt: lock.readAt, page }, URL);
+    });
+  show(<Renewals />, { cache: "shared" });
+  await waitFor(() => expect(responses).toHaveLength(1));
+  await change();
+  for (const renewals of [1, 2]) {
+    await waitFor(() => expect(responses.length).toBeGreaterThan(renewals));
+    await change();
+    responses[renewals]?.();
+    await screen.findByText(`renewals: ${renewals}`);
+  }
 });
