@@ -16,6 +16,11 @@ const UNIT_MS_MIN = 100;
 const POLL = 0.1;
 const SLOWDOWN = 1.2;
 
+/** Many waiters that try often split the vote until none wins. So each backs off when the nodes disagree, and recovers when they agree. */
+const BACKOFF = 1.4;
+const RECOVERY = 0.75;
+const BACKOFF_MAX = 20;
+
 /** A process that has waited this long tries twice as often: 600 ms. */
 const OVERDUE = 3;
 
@@ -58,6 +63,7 @@ export class Turns {
   #holders: readonly (string | null)[] | null = null;
   #refusedAt = -NEVER;
   #pollMs = NEVER;
+  #backoff = 1;
 
   constructor(isHeldHere: boolean) {
     this.#state = isHeldHere ? "held" : "free";
@@ -93,7 +99,11 @@ export class Turns {
     const hasChangedHands = before !== null && !holders.some((holder) => before.includes(holder));
     this.#pollMs = hasChangedHands ? POLL * unitMs : SLOWDOWN * this.#pollMs;
     const haste = now - this.#waitingSince > OVERDUE * unitMs ? 0.5 : 1;
-    this.nextAttemptAt = this.#pollMs < unitMs ? now + haste * this.#pollMs * (0.5 + jitter) : NEVER;
+    const isSplit =
+      holders.some((holder) => holder !== holders[0]) || ballots.some(({ vote }) => vote.kind === "granted");
+    this.#backoff = Math.min(Math.max(1, this.#backoff * (isSplit ? BACKOFF : RECOVERY)), BACKOFF_MAX);
+    const pollMs = haste * this.#backoff * this.#pollMs;
+    this.nextAttemptAt = this.#pollMs < unitMs ? now + pollMs * (0.5 + jitter) : NEVER;
     this.#state = "refused";
     this.#holders = holders;
     this.#refusedAt = now;

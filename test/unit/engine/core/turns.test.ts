@@ -11,13 +11,15 @@ interface Load {
   readonly pauseMs?: number;
 }
 
-/** Processes that compete for one lock on near servers, with default settings. */
-function createContest(masters: number, forMs: number) {
+/** Processes that compete for one lock with default settings. */
+function createContest(masters: number, forMs: number, roundTripMsMax = 0.3) {
   const { clock, servers, values } = makeRig(masters);
   const random = new SeededRandom(1);
   const sleep = (ms: number) => new Promise<void>((resolve) => clock.schedule(ms, resolve));
   const join = () => {
-    const links = servers.map((server) => server.connect({ roundTripMs: 0.1 + 0.2 * random.fraction() }));
+    const links = servers.map((server) =>
+      server.connect({ roundTripMs: 0.1 + (roundTripMsMax - 0.1) * random.fraction() }),
+    );
     return { links, engine: new RedlockEngine(links, { clock, random }) };
   };
   /** Each call tries by itself, eleven times. */
@@ -99,6 +101,15 @@ test.each([
     expect(await measure("engine")).toBeGreaterThan((await measure("node-redlock")) - 0.02);
   },
 );
+
+test("fifty processes on distant masters get nearly as many grants as with node-redlock's retries", async () => {
+  const count = async (library: "engine" | "node-redlock") => {
+    const { clock, run } = createContest(5, 4000, 12);
+    const all = Array.from({ length: 50 }, () => run({ callers: 1, holdMs: 25 }, library));
+    return (await clock.until(Promise.all(all))).reduce((sum, each) => sum + each);
+  };
+  expect(await count("engine")).toBeGreaterThan(0.8 * (await count("node-redlock")));
+});
 
 test("a single caller gets the lock from a busy process within its default retries", async () => {
   const { clock, sleep, join, run } = createContest(1, 20_000);
