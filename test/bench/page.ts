@@ -72,10 +72,10 @@ async function serverCost({ url }: RunningConsole): Promise<BenchRow> {
   const bytes = (await (await fetch(`${url}/locks?sort=resource`)).arrayBuffer()).byteLength;
   return {
     what: "the server",
-    "document, first ms": rounded(page.first),
-    "document ms": rounded(page.median),
-    "document kB": rounded(bytes / 1024),
-    "200 rows by the API ms": rounded(api.median),
+    firstDocumentMs: rounded(page.first),
+    documentMs: rounded(page.median),
+    documentKb: rounded(bytes / 1024),
+    listMs: rounded(api.median),
   };
 }
 
@@ -92,8 +92,8 @@ async function openings({ url }: RunningConsole, page: Page): Promise<BenchRow> 
   }
   return {
     what: "page load",
-    "first rows ms": rounded(percentile(shown, 0.5)),
-    "live ms": rounded(percentile(live, 0.5)),
+    firstRowsMs: rounded(percentile(shown, 0.5)),
+    liveMs: rounded(percentile(live, 0.5)),
   };
 }
 
@@ -105,8 +105,8 @@ async function filters(page: Page): Promise<BenchRow> {
   }
   return {
     what: "filter latency",
-    "p50 ms": rounded(percentile(times, 0.5)),
-    "worst ms": rounded(Math.max(...times)),
+    p50Ms: rounded(percentile(times, 0.5)),
+    worstMs: rounded(Math.max(...times)),
   };
 }
 

@@ -4,7 +4,7 @@ import { headlineOf } from "./headline.mjs";
 import { inWords, markdownOf } from "./markdown.mjs";
 
 const LEFT_OUT_OF_MIRROR = /SCAN alone|\b10000 locks|, one node$|idle/;
-const LEFT_OUT_OF_PAGE = /wheel|120 px|standing/;
+const LEFT_OUT_OF_PAGE = /server|wheel|standing/;
 
 const PUBLISHED = {
   throughput: headlineOf,

@@ -102,9 +102,9 @@ async function framesSeen(page: Page, session: CDPSession, px: number) {
   await Promise.all(sent);
   const { gaps, missing } = await watched;
   return {
-    "frame p50 ms": percentile(gaps, 0.5),
-    "frame p95 ms": percentile(gaps, 0.95),
-    "frames without rows %": (100 * missing) / gaps.length,
+    frameP50Ms: percentile(gaps, 0.5),
+    frameP95Ms: percentile(gaps, 0.95),
+    framesWithoutRowsPercent: (100 * missing) / gaps.length,
   };
 }
 
