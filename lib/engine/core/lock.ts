@@ -165,6 +165,7 @@ export class Holding implements LockKey {
   readonly resources: readonly string[];
   readonly token: Token;
   readonly startedAt: MonotonicMs;
+  readonly grantedAt: MonotonicMs;
   readonly attempts: number;
   readonly cancellation: Cancellation;
   readonly settings: Settings;
@@ -202,6 +203,7 @@ export class Holding implements LockKey {
     this.resources = call.resources;
     this.token = win.token;
     this.startedAt = win.startedAt;
+    this.grantedAt = engine.clock.now();
     this.attempts = win.attempts;
     this.cancellation = win.cancellation;
     this.settings = call.settings;

@@ -9,6 +9,8 @@ export interface Clock {
    * @returns cancels the call; without effect when it has already run
    */
   schedule(delayMs: number, callback: () => void, keepsAlive?: boolean): () => void;
+  /** Time stands still while its owner awaits a call, so the engine must not pause before it takes a free lock. */
+  readonly isManual?: true;
 }
 
 /** Random values, as the engine needs them. */

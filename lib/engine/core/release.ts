@@ -18,7 +18,7 @@ export function releaseEverywhere(engine: Engine, key: LockKey, holding: Holding
   const isValid = holding.markReleased();
   if (!isValid && !holding.cancellation.isCancelled) reportIfLate(holding);
   holding.cancellation.cancel();
-  holding.releasing ??= sendRelease(engine, new ReleasePoll(engine, holding, holding, isValid), holding.startedAt);
+  holding.releasing ??= sendRelease(engine, new ReleasePoll(engine, holding, holding, isValid), holding.grantedAt);
   engine.cancellations.letGo(holding);
   return holding.releasing;
 }

@@ -27,7 +27,7 @@ export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<A
   if (isStopped(engine, call)) return Promise.resolve(lostFor("aborted", 0, null));
   if (retryCount === 0 && !fair) return attempt(engine, call);
   const waiter = engine.lines.join(call.resources, fair);
-  const turns = engine.lines.findTurns(call.resources);
+  const turns = engine.lines.enterTurns(call.resources);
   turns?.noteCall(call.settings.retryDelay);
   if (fair || !waiter.isFirst() || turns?.isPausing(engine.clock.now())) return waitInLine(engine, call, waiter, null);
   turns?.noteAttempt(engine.clock.now());

@@ -4,6 +4,9 @@ import { Turns } from "./turns";
 /** Locks whose turns are remembered. Forgetting one starts a new turn. */
 const TURNS_MAX = 1000;
 
+/** A waiter of another process soon finds the moment between two shorter holds, milliseconds. */
+const LONG_HOLD_MS = 10;
+
 interface Line {
   first: Waiter | undefined;
   /** In order. Created with the second waiter, which most lines never have. */
@@ -21,9 +24,11 @@ interface Line {
 export class WaitingLines {
   readonly #lines = new Map<string, Line>();
   readonly #fairLines = new Map<string, Line>();
-  /** Only of locks for which a caller has had to wait. They outlast the lines, which end with each grant. */
+  /** Only of locks for which a caller has had to wait, or that it takes in a loop. They outlast the lines, which end with each grant. */
   readonly #turns = new Map<string, Turns>();
   readonly #clock: Clock;
+  /** The last long hold without turns. A call for its lock before `until` is a loop, which never waits and so would never pause. */
+  #lastHold: { readonly name: string; readonly until: number } | null = null;
   #isClosed = false;
   #isShutDown = false;
 
@@ -35,8 +40,18 @@ export class WaitingLines {
     return this.#turns.size === 0 ? undefined : this.#turns.get(lineName(resources));
   }
 
+  /** As `findTurns`, for a call that begins. */
+  enterTurns(resources: readonly string[]): Turns | undefined {
+    const turns = this.findTurns(resources);
+    const last = this.#lastHold;
+    if (turns !== undefined || last === null || last.name !== lineName(resources)) return turns;
+    this.#lastHold = null;
+    return this.#clock.now() < last.until ? this.addTurns(resources, false) : undefined;
+  }
+
   addTurns(resources: readonly string[], isHeldHere: boolean): Turns {
     const turns = new Turns(isHeldHere);
+    if (this.#clock.isManual) return turns;
     const [oldest = ""] = this.#turns.set(lineName(resources), turns).keys();
     if (this.#turns.size > TURNS_MAX) this.#turns.delete(oldest);
     return turns;
@@ -76,8 +91,11 @@ export class WaitingLines {
   /** Wakes the first waiters for these resources, unless it is the turn of other processes. @param heldSince monotonic; undefined if not known */
   noteRelease(resources: readonly string[], heldSince: number | undefined): void {
     const turns = this.findTurns(resources);
-    const now = turns === undefined ? 0 : this.#clock.now();
-    const mayFollow = turns?.noteRelease(now - (heldSince ?? now), now) ?? true;
+    const now = this.#clock.now();
+    const heldMs = now - (heldSince ?? now);
+    if (turns === undefined && heldMs >= LONG_HOLD_MS)
+      this.#lastHold = { name: lineName(resources), until: now + heldMs };
+    const mayFollow = turns?.noteRelease(heldMs, now) ?? true;
     if (this.#lines.size === 0 && this.#fairLines.size === 0) return;
     const name = lineName(resources);
     const [waiter, fairWaiter] = [this.#lines.get(name)?.first, this.#fairLines.get(name)?.first];

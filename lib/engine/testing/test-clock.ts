@@ -22,6 +22,7 @@ export function realClock(keepsAlive: boolean): SimulatedClock {
 
 /** Time that stands still until a test moves it. What is due at once happens at once, so an acquire of a free lock needs no `advance`. */
 export class TestClock implements SimulatedClock {
+  readonly isManual = true;
   readonly #clock = new VirtualClock();
   #moved: Promise<void> = Promise.resolve();
 

@@ -83,6 +83,13 @@ test.each(CONTESTS)(
   },
 );
 
+test.each([250, 500, 1000, 2500])("two processes that each loop over holds of %i ms share the lock", async (holdMs) => {
+  const { clock, sleep, run } = createContest(1, 40 * holdMs);
+  const load = { callers: 1, holdMs };
+  const grants = await clock.until(Promise.all([run(load), sleep(50).then(() => run(load))]));
+  expect(Math.min(...grants)).toBeGreaterThanOrEqual(12);
+});
+
 test.each([
   { callers: 2, holdMs: 20, pauseMs: 10 },
   { callers: 10, holdMs: 20, pauseMs: 10 },

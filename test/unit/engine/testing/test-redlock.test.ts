@@ -85,3 +85,14 @@ test("listeners are called for the event `error` only, once or until they are re
   expect(called).toEqual(["always", "once", "always", "always"]);
   expect(() => redlock.on("error", null as never)).toThrow("listener must be a function");
 });
+
+test("in manual time, a free lock is granted without an advance, however long it was held before", async () => {
+  const redlock = createTestRedlock({ time: "manual" });
+  const other = redlock.connectAnother();
+  for (let round = 0; round < 5; round += 1) {
+    const lock = await redlock.acquire("job", 5000);
+    await redlock.advance(1500);
+    await lock.release();
+  }
+  expect(await other.tryAcquire("job", 5000)).toMatchObject({ kind: "acquired" });
+});
