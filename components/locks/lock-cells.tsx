@@ -195,7 +195,7 @@ export function WaitingCount({ lock: { waiting, evidence } }: Props): ReactNode 
     <span title={describeWaiting(waiting, kinds) ?? undefined}>
       <b className="font-semibold">{waiting.count.toLocaleString("en-US")}</b>{" "}
       <span className="block truncate text-[12px] text-mute">
-        {isFromTrace(kinds) ? "in a trace" : formatDuration(waiting.longestMs)}
+        {isFromTrace(kinds) ? "traced" : formatDuration(waiting.longestMs)}
       </span>
     </span>
   );

@@ -17,17 +17,18 @@ export function DemonstrationButton({ cluster, isProminent = false }: Props) {
   const forbidden = useForbiddenReason("admin");
   if (!available) return null;
   const reason = isBusy ? "in progress" : cluster.readOnly ? "this console is read-only" : forbidden;
+  const toggle = async () => {
+    await change("POST /demonstration", { body: { running: !running } });
+    // The issues appear at the top of the page.
+    if (!running) window.scrollTo({ top: 0 });
+  };
   return (
     <div className="flex flex-wrap items-center gap-3">
       {running && (
         <span className="text-[13px] text-mute max-sm:sr-only">{countOf(clients, "demonstration client")} running</span>
       )}
       <Problem text={problem} />
-      <Button
-        look={isProminent ? "primary" : "plain"}
-        disabledReason={reason}
-        onClick={() => act(() => change("POST /demonstration", { body: { running: !running } }))}
-      >
+      <Button look={isProminent ? "primary" : "plain"} disabledReason={reason} onClick={() => act(toggle)}>
         {running ? <Square aria-hidden className="size-4" /> : <Play aria-hidden className="size-4" />}
         {running ? "Stop demonstration" : "Start demonstration clients"}
       </Button>

@@ -22,10 +22,11 @@ function Tray({ locks }: { readonly locks: readonly HeldLock[] }) {
       aria-label="Held here"
       className="sticky bottom-0 z-20 border-line border-t bg-raised shadow-[0_-6px_20px_rgb(0_0_0/0.08)]"
     >
-      <details open className="mx-auto max-w-[1600px] px-4 py-2 md:px-6">
+      <details open={held.length > 0} className="mx-auto max-w-[1600px] px-4 py-2 md:px-6">
         <summary className="flex min-h-7 items-center gap-2 font-semibold text-[13px]">
           <KeyRound aria-hidden className={`size-4 ${held.length > 0 ? "text-ok" : "text-mute"}`} />
           {countOf(held)}
+          {held.length < locks.length && <span className="text-bad">· {locks.length - held.length} ended</span>}
           {held.length > 0 && (
             <span className="font-normal text-mute">· Closing this tab discards the token needed to release</span>
           )}

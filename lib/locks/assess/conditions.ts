@@ -129,7 +129,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
           investigate(
             facts.layout?.isBrief
               ? `A ${facts.layout.label} is normally held for a moment. It has no TTL, so it blocks its clients indefinitely if its holder died. Check whether a process crashed or is still working under it. If none is working, force-expire it.`
-              : "The key has no TTL, which says nothing about its holder. Find out which application wrote it and whether it is still in use.",
+              : "The key has no TTL, which says nothing about its holder. Find out which application wrote it and whether it is still in use. If it is a lock and its holder has stopped, force-expire it.",
           )),
   },
   {
