@@ -60,6 +60,15 @@ test("scrolling to the end shows the last name, at its place, without drawing mo
   expect(await rows().count()).toBeLessThan(200);
 });
 
+test("a scroll past the drawn rows stays where it ends", async () => {
+  await page.evaluate(() => window.scrollTo(0, 0));
+  await expect(link(NAMES.first)).toBeVisible();
+  await page.mouse.move(640, 500);
+  await page.mouse.wheel(0, 42_000);
+  await expect(link("many:001000")).toBeVisible();
+  await expect.poll(() => page.evaluate(() => window.scrollY)).toBe(42_000);
+});
+
 test("while it is scrolled by the wheel rows keep coming", async () => {
   await page.evaluate(() => window.scrollTo(0, 0));
   await expect(link(NAMES.first)).toBeVisible();

@@ -71,7 +71,8 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
         ref={list}
         aria-busy={isPending}
         {...watching}
-        className={`rounded-xl border border-line bg-panel px-2 ${isStale ? "stale-look" : ""}`}
+        // The browser would otherwise follow the empty space after the rows, which moves with each scroll, to the end of the list.
+        className={`rounded-xl border border-line bg-panel px-2 [overflow-anchor:none] ${isStale ? "stale-look" : ""}`}
       >
         {(total > 0 || selection.items.size > 0) && (
           <SelectionBar

@@ -44,6 +44,8 @@ export async function scrolling(page: Page): Promise<BenchRow[]> {
 }
 
 async function toTop(page: Page): Promise<void> {
+  // The last turns of the wheel take effect after they are acknowledged.
+  await sleep(500);
   await page.evaluate(() => window.scrollTo(0, 0));
   await page.getByRole("link", { name: "many:000001", exact: true }).waitFor();
   await sleep(500);
