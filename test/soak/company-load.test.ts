@@ -55,7 +55,7 @@ test(
       const load = { console, clients, pages, answered };
       await fillBoundedLists(load);
       const warmUp = await applyLoad(load, WARM_UP_MS);
-      const last = await applyLoad(load, FOR_MS - WARM_UP_MS);
+      const last = await applyLoad(load, FOR_MS - WARM_UP_MS, warmUp.idleMb + RETAINED_MB_MAX);
       await clients.hold(LISTED_MIN);
       for (const { query, pages } of streams) await areRight(console, query, pages);
       await until(() => isRight(console, shown[2]), "the browser to show the locks as they are");
@@ -98,7 +98,11 @@ async function fillBoundedLists({ console, clients, answered }: Load): Promise<v
  * Runs the load, then lets the console idle with its streams open, and measures the heap in both states.
  * Only the idle heap shows a small leak: work in flight takes megabytes, and more on a busier machine.
  */
-async function applyLoad({ console, clients, pages, answered }: Load, forMs: number) {
+async function applyLoad(
+  { console, clients, pages, answered }: Load,
+  forMs: number,
+  expectedMb = Number.POSITIVE_INFINITY,
+) {
   for (const page of pages) page.resumePolling();
   occupyCores(forMs);
   const ended = AbortSignal.timeout(forMs);
@@ -110,7 +114,7 @@ async function applyLoad({ console, clients, pages, answered }: Load, forMs: num
     ...names.map((name) => useLocks(console, answered, name, ended)),
   ]);
   await Promise.all(pages.map((page) => page.pausePolling()));
-  return { granted, loadedMb, idleMb: await measureIdleHeapMb(console) };
+  return { granted, loadedMb, idleMb: await measureIdleHeapMb(console, expectedMb) };
 }
 
 async function areRight(console: RunningConsole, query: string, pages: readonly StreamPage[]): Promise<void> {
