@@ -1,20 +1,20 @@
-// Callers that compete for one resource: `npm run bench -- contention [--json FILE] [--seconds 10] [--subjects engine-default,redlock-5,…]
+// Callers that compete for one resource: `npm run bench -- contention [--json FILE] [--seconds 10] [--rounds 3] [--subjects engine-default,redlock-5,…]
 // [--masters 1,5] [--hold MS] [--callers "5 × 10,…"]`. Every client retries ten times, about 200 ms apart.
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { Socket } from "node:net";
 import type { Readable, Writable } from "node:stream";
 import { startRedisServers } from "../support/servers/redis-server";
-import { percentile, rounded, sleep } from "./support/bench";
-import { cycle, openSubject } from "./support/bench-subjects";
+import { median, percentile, rounded, sleep } from "./support/bench";
+import { cycle, openSubject, type Subject } from "./support/bench-subjects";
 import { benchWords, listOf, numberOf } from "./support/bench-words";
 
 const SUBJECTS = ["engine-default", "engine-default-fair", "redlock-5", "redlock-4", "sesamecare", "redis-kit"];
-const RESOURCE = "bench:contended";
+const RESOURCE = "bench:contended:";
 /** Requests that a grant needs on each node: one to acquire and one to release. */
 const REQUESTS_NEEDED = 2;
 /** Otherwise five processes would compete with their compilers for the cores. */
-const WARM_UP_LOCKS = 500;
+const WARM_UP_LOCKS = 1000;
 /** Clients that have just connected are not compared with each other: they begin together, so long after the last of them, milliseconds. */
 const SETTLE_MS = 1000;
 /** A worker that has not ended so long after its time is stuck, milliseconds. */
@@ -22,7 +22,11 @@ const GRACE_MS = 30_000;
 
 /** The callers of one process, and their pause between a release and the next call. */
 interface Load {
+  /** Of each lock. */
   readonly callers: number;
+  /** Instances of the library, with connections of their own. The callers are divided among them. */
+  readonly instances: number;
+  readonly locks: number;
   readonly holdMs: number;
   readonly pauseMs: number;
 }
@@ -34,15 +38,17 @@ interface Setting extends Load {
   readonly guest?: Load;
 }
 
-const BUSY = { holdMs: 10, pauseMs: 0 };
-const GUEST = { callers: 4, holdMs: 1, pauseMs: 1500 };
+const BUSY = { instances: 1, locks: 1, holdMs: 10, pauseMs: 0 };
+/** Several locks give more samples. More guests at one lock would keep it from being busy. */
+const VISITED = { ...BUSY, processes: 1, locks: 6, guest: { ...BUSY, callers: 4, locks: 6, holdMs: 1, pauseMs: 1500 } };
 
 const SETTINGS: readonly Setting[] = [
   { name: "1 × 50", processes: 1, callers: 50, ...BUSY },
   { name: "5 × 10", processes: 5, callers: 10, ...BUSY },
   { name: "5 × 1", processes: 5, callers: 1, ...BUSY },
-  { name: "2 with pauses", processes: 1, callers: 2, holdMs: 20, pauseMs: 10, guest: GUEST },
-  { name: "10 without", processes: 1, callers: 10, ...BUSY, guest: GUEST },
+  { name: "5 × 10 apart", processes: 5, callers: 10, ...BUSY, instances: 10 },
+  { name: "2 with pauses", ...VISITED, callers: 2, holdMs: 20, pauseMs: 10 },
+  { name: "10 without", ...VISITED, callers: 10 },
 ];
 
 interface Row {
@@ -87,9 +93,9 @@ interface Report {
   readonly requests: number;
 }
 
-/** @returns a row per number of masters, setting and subject */
+/** @returns a row per number of masters, setting and subject: medians of the rounds, and the sums of the guest's calls */
 export async function run(words: readonly string[]): Promise<readonly Row[]> {
-  const given = benchWords(words, ["--seconds", "--subjects", "--masters", "--callers", "--hold"]);
+  const given = benchWords(words, ["--seconds", "--rounds", "--subjects", "--masters", "--callers", "--hold"]);
   const forMs = numberOf(given, "--seconds", 10) * 1000;
   const names = listOf(
     given,
@@ -98,13 +104,36 @@ export async function run(words: readonly string[]): Promise<readonly Row[]> {
   );
   const rows: Row[] = [];
   for (const masters of listOf(given, "--masters", ["1", "5"]).map(Number))
-    for (const setting of SETTINGS.filter(({ name }) => names.includes(name)))
-      for (const subject of listOf(given, "--subjects", SUBJECTS))
-        if (setting.guest === undefined || /^(engine-default|redlock-5)$/.test(subject))
-          rows.push(
-            await play(subject, masters, { ...setting, holdMs: numberOf(given, "--hold", setting.holdMs) }, forMs),
-          );
+    for (const setting of SETTINGS.filter(({ name }) => names.includes(name))) {
+      const subjects = listOf(given, "--subjects", SUBJECTS).filter(
+        (subject) => setting.guest === undefined || /^(engine-default|redlock-5)$/.test(subject),
+      );
+      const holdMs = numberOf(given, "--hold", setting.holdMs);
+      const played: Row[] = [];
+      // In turn, since the speed of a shared machine changes within minutes.
+      for (let round = 0; round < numberOf(given, "--rounds", 3); round += 1)
+        for (const subject of subjects) played.push(await play(subject, masters, { ...setting, holdMs }, forMs));
+      for (const first of played.slice(0, subjects.length))
+        rows.push(
+          combine(
+            first,
+            played.filter(({ subject }) => subject === first.subject),
+          ),
+        );
+    }
   return rows;
+}
+
+function combine(first: Row, rounds: readonly Row[]): Row {
+  const figures = ["share", "held", "jain", "p99WaitMs", "failed", "wastedPerGrant"] as const;
+  const total = (name: "guestCalls" | "guestGranted"): number | null =>
+    first[name] === null ? null : sum(rounds.map((row) => row[name] ?? 0));
+  return {
+    ...first,
+    ...Object.fromEntries(figures.map((name) => [name, median(rounds.map((row) => row[name]))])),
+    guestCalls: total("guestCalls"),
+    guestGranted: total("guestGranted"),
+  };
 }
 
 async function play(subject: string, masters: number, setting: Setting, forMs: number): Promise<Row> {
@@ -130,8 +159,8 @@ async function play(subject: string, masters: number, setting: Setting, forMs: n
       subject,
       masters,
       callers: name,
-      share: rounded((granted * load.holdMs) / forMs, 2),
-      held: rounded(count(reports, "heldMs") / forMs, 2),
+      share: rounded((granted * load.holdMs) / load.locks / forMs, 2),
+      held: rounded(count(reports, "heldMs") / load.locks / forMs, 2),
       jain: rounded(granted ** 2 / (processes * sum(grants.map((each) => each ** 2))), 2),
       p99WaitMs: rounded(percentile(waitsMs, 0.99), 0),
       failed: rounded(count(reports, "failed") / (granted + count(reports, "failed")), 3),
@@ -155,7 +184,7 @@ function sum(values: readonly number[]): number {
  * @returns reads the count
  */
 function countRequests(): () => number {
-  const argument = `\r\n${RESOURCE}\r\n`;
+  const argument = `\r\n${RESOURCE}`;
   const { write } = Socket.prototype;
   let count = 0;
   Socket.prototype.write = function (this: Socket, ...args: unknown[]): boolean {
@@ -197,18 +226,20 @@ class Worker {
 }
 
 /** Waits for the start message, then contends and prints the result of each client. */
-export async function work({ subject, servers, callers, holdMs, pauseMs, forMs }: Task): Promise<void> {
-  const opened = await openSubject(subject, servers, { retries: true });
-  const { take } = opened;
-  const warmUp = async (_: unknown, index: number): Promise<void> => {
-    for (let count = 0; count < WARM_UP_LOCKS; count += 1) await cycle(opened, `bench:${process.pid}:${index}`);
+export async function work({ subject, servers, forMs, ...load }: Task): Promise<void> {
+  const { callers, instances, locks, holdMs, pauseMs } = load;
+  const open = async (_: unknown, index: number): Promise<Subject> => {
+    const opened = await openSubject(subject, servers, { retries: true });
+    for (let count = 0; count < WARM_UP_LOCKS / instances; count += 1)
+      await cycle(opened, `bench:${process.pid}:${index}`);
+    return opened;
   };
-  await Promise.all(Array.from({ length: 2 }, warmUp));
+  const opened = await Promise.all(Array.from({ length: instances }, open));
   process.stdout.write("ready\n");
   await new Promise((resolve) => process.stdin.once("data", resolve));
   const requests = countRequests();
   const startedAt = performance.now();
-  const contend = async (): Promise<Result> => {
+  const contend = async ({ take }: Subject, lock: number): Promise<Result> => {
     const waitsMs: number[] = [];
     let failed = 0;
     let late = 0;
@@ -217,7 +248,7 @@ export async function work({ subject, servers, callers, holdMs, pauseMs, forMs }
       // Random, so that the callers with long pauses do not stay in step.
       if (pauseMs > 0) await sleep(pauseMs > 100 ? 2 * pauseMs * Math.random() : pauseMs);
       const askedAt = performance.now();
-      const release = await take(RESOURCE).catch(() => null);
+      const release = await take(RESOURCE + lock).catch(() => null);
       // Locks that are granted after the end do not count.
       const isInTime = performance.now() - startedAt < forMs;
       if (release === null) failed += isInTime ? 1 : 0;
@@ -233,6 +264,9 @@ export async function work({ subject, servers, callers, holdMs, pauseMs, forMs }
     }
     return { grants: waitsMs.length, heldMs, waitsMs, failed, late };
   };
-  const results = await Promise.all(Array.from({ length: callers }, contend));
+  const calls = opened.flatMap((each) =>
+    Array.from({ length: (callers / instances) * locks }, (_, index) => contend(each, index % locks)),
+  );
+  const results = await Promise.all(calls);
   process.stdout.write(JSON.stringify({ results, requests: requests() } satisfies Report), () => process.exit());
 }
