@@ -17,8 +17,8 @@ const POLL = 0.1;
 const SLOWDOWN = 1.2;
 
 /** Many waiters that try often split the vote until none wins. So each backs off when the nodes disagree, and recovers when they agree. */
-const BACKOFF = 1.4;
-const RECOVERY = 0.75;
+const BACKOFF = 4;
+const RECOVERY = 0.3;
 const BACKOFF_MAX = 20;
 
 /** A process that has waited this long tries twice as often: 600 ms. */
@@ -29,10 +29,8 @@ const PAUSE = 0.15;
 const PAUSE_OF_HOLD = 0.25;
 const PAUSE_MAX = 1.5;
 
-/** A turn is a share of the wait for it, which evens out luck: from 150 to 400 ms. */
-const TURN_OF_WAIT = 0.25;
-const TURN_MIN = 0.75;
-const TURN_MAX = 2;
+/** 150 ms. Longer turns even out too slowly among many processes, and shorter ones lose too much time between them. */
+const TURN = 0.75;
 
 /** After each pause that nobody used, the turn doubles up to this: 2 s. */
 const LONE_TURN = 10;
@@ -114,8 +112,7 @@ export class Turns {
     const freeMs = now - this.#releasedAt;
     this.#busyMs = Math.max(0, this.#busyMs - freeMs / GAP_OF_HOLD);
     if (this.#state === "refused") {
-      const earnedMs = TURN_OF_WAIT * (now - this.#waitingSince);
-      this.#turnMs = Math.min(Math.max(earnedMs, TURN_MIN * unitMs), TURN_MAX * unitMs);
+      this.#turnMs = TURN * unitMs;
       this.#turnEndsAt = now + this.#turnMs;
       this.#isShared = true;
     } else if (this.#turnEndsAt === NEVER || freeMs >= PAUSE * unitMs || (!this.#isShared && this.#busyMs === 0)) {

@@ -12,9 +12,9 @@ interface Load {
 }
 
 /** Processes that compete for one lock with default settings. */
-function createContest(masters: number, forMs: number, roundTripMsMax = 0.3) {
+function createContest(masters: number, forMs: number, roundTripMsMax = 0.3, seed = 1) {
   const { clock, servers, values } = makeRig(masters);
-  const random = new SeededRandom(1);
+  const random = new SeededRandom(seed);
   const sleep = (ms: number) => new Promise<void>((resolve) => clock.schedule(ms, resolve));
   const join = () => {
     const links = servers.map((server) =>
@@ -68,12 +68,13 @@ const CONTESTS = [
   { processes: 2, callers: 10, holdMs: 5 },
   { processes: 3, callers: 2, holdMs: 50 },
   { processes: 1, callers: 50, holdMs: 5 },
+  { processes: 10, callers: 5, holdMs: 10 },
 ].flatMap((contest) => [1, 5].map((masters) => ({ ...contest, masters })));
 
 test.each(CONTESTS)(
   "$processes processes with $callers callers that hold for $holdMs ms share a lock on $masters masters",
   async ({ processes, masters, ...load }) => {
-    const forMs = 10_000;
+    const forMs = Math.max(10_000, 1500 * processes);
     const { clock, run } = createContest(masters, forMs);
     const grants = await clock.until(Promise.all(Array.from({ length: processes }, () => run(load))));
     const sum = grants.reduce((all, each) => all + each);
@@ -109,14 +110,24 @@ test.each([
   },
 );
 
-test("fifty processes on distant masters get nearly as many grants as with node-redlock's retries", async () => {
-  const count = async (library: "engine" | "node-redlock") => {
-    const { clock, run } = createContest(5, 4000, 12);
-    const all = Array.from({ length: 50 }, () => run({ callers: 1, holdMs: 25 }, library));
-    return (await clock.until(Promise.all(all))).reduce((sum, each) => sum + each);
-  };
-  expect(await count("engine")).toBeGreaterThan(0.8 * (await count("node-redlock")));
-});
+test.each([
+  { forMs: 4000, roundTripMsMax: 12, rounds: 1 },
+  { forMs: 800, roundTripMsMax: 24, rounds: 12 },
+])(
+  "fifty processes on distant masters get nearly as many grants in $forMs ms as with node-redlock's retries",
+  async ({ forMs, roundTripMsMax, rounds }) => {
+    const count = async (library: "engine" | "node-redlock") => {
+      let grants = 0;
+      for (let seed = 1; seed <= rounds; seed += 1) {
+        const { clock, run } = createContest(5, forMs, roundTripMsMax, seed);
+        const all = Array.from({ length: 50 }, () => run({ callers: 1, holdMs: 25 }, library));
+        for (const each of await clock.until(Promise.all(all))) grants += each;
+      }
+      return grants;
+    };
+    expect(await count("engine")).toBeGreaterThan(0.8 * (await count("node-redlock")));
+  },
+);
 
 test("a single caller gets the lock from a busy process within its default retries", async () => {
   const { clock, sleep, join, run } = createContest(1, 20_000);
