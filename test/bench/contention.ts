@@ -55,10 +55,8 @@ interface Row {
   readonly subject: string;
   readonly masters: number;
   readonly callers: string;
-  /** Of the grants that would be possible if taking and giving back took no time. */
+  /** Of the grants that would be possible if taking and giving back took no time. From measured holds, since a timer errs by up to a millisecond. */
   readonly share: number;
-  /** Of the time. Higher than `share`, since a timer fires late. */
-  readonly held: number;
   /** Jain's index of the processes' grants: 1 = all alike. */
   readonly jain: number;
   readonly p99WaitMs: number;
@@ -125,7 +123,7 @@ export async function run(words: readonly string[]): Promise<readonly Row[]> {
 }
 
 function combine(first: Row, rounds: readonly Row[]): Row {
-  const figures = ["share", "held", "jain", "p99WaitMs", "failed", "wastedPerGrant"] as const;
+  const figures = ["share", "jain", "p99WaitMs", "failed", "wastedPerGrant"] as const;
   const total = (name: "guestCalls" | "guestGranted"): number | null =>
     first[name] === null ? null : sum(rounds.map((row) => row[name] ?? 0));
   return {
@@ -159,8 +157,7 @@ async function play(subject: string, masters: number, setting: Setting, forMs: n
       subject,
       masters,
       callers: name,
-      share: rounded((granted * load.holdMs) / load.locks / forMs, 2),
-      held: rounded(count(reports, "heldMs") / load.locks / forMs, 2),
+      share: rounded(count(reports, "heldMs") / load.locks / forMs, 2),
       jain: rounded(granted ** 2 / (processes * sum(grants.map((each) => each ** 2))), 2),
       p99WaitMs: rounded(percentile(waitsMs, 0.99), 0),
       failed: rounded(count(reports, "failed") / (granted + count(reports, "failed")), 3),
