@@ -1,5 +1,6 @@
 import type { EngineOptions } from "./engine";
 import type { EventName, Listener, RedlockWarning } from "./events";
+import { checkFlag, checkUnknown } from "./options";
 import type { Fault, LockNode } from "./ports";
 import { RedlockEngine } from "./redlock";
 import type { NodeId } from "./units";
@@ -115,9 +116,13 @@ export class RedlockClient extends RedlockEngine {
 
   /**
    * Refuses waiters and later calls, aborts the signal of every lock, waits up to `graceMs` for their release, then closes the connections. After that time
-   * a lock whose `using` function still runs is left to expire, and the others are released. Locks with `intent: "expire"` are left alone. Never rejects.
+   * a lock whose `using` function still runs is left to expire, and the others are released. Locks with `intent: "expire"` are left alone.
+   *
+   * @throws TypeError for a misspelled or invalid `closeClients`, before anything is closed. Never rejects.
    */
-  shutdown({ graceMs = GRACE_MS, closeClients = true }: ShutdownOptions = {}): Promise<void> {
+  shutdown({ graceMs = GRACE_MS, closeClients = true, ...others }: ShutdownOptions = {}): Promise<void> {
+    for (const name of Object.keys(others)) checkUnknown(name, ["closeClients"]);
+    checkFlag("closeClients", closeClients);
     this.#closing ??= this.endLocks(graceMs).then(() => (closeClients ? this.quit() : this.#close(false)));
     return this.#closing;
   }

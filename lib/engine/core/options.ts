@@ -277,8 +277,8 @@ function merge(base: Settings, given: Partial<Settings>): Settings {
  * node-redlock ignores settings that it does not know, and programs pass some that belong to other libraries. So only a name that is nearly one of ours is
  * refused: it is a mistake, and without its effect the program would run with a default that its author did not choose.
  */
-function checkUnknown(name: string): void {
-  const nearest = nearestName(name, SETTING_NAMES);
+export function checkUnknown(name: string, known: readonly string[] = SETTING_NAMES): void {
+  const nearest = nearestName(name, known);
   if (nearest !== null) throw new TypeError(`unknown setting ${name}: did you mean ${nearest}?`);
 }
 
@@ -302,7 +302,7 @@ function parseClientName(value: unknown): string {
   throw new RangeError(`clientName must have 1 to ${TEXT_LENGTH_MAX} characters, got ${value.length}`);
 }
 
-function checkFlag(name: string, value: unknown): void {
+export function checkFlag(name: string, value: unknown): void {
   if (typeof value !== "boolean") throw new TypeError(`${name} must be true or false, got ${typeof value}`);
 }
 

@@ -29,6 +29,14 @@ test("a shutdown can leave the application's client open", async () => {
   await expect(redlock.acquire("job", 60_000)).rejects.toThrow("shutting down");
 });
 
+test.each([{ closeClient: false }, { closeClients: "false" }])("a shutdown with %j closes nothing", async (options) => {
+  const client = await connect();
+  const redlock = new Redlock([client], { nodeTimeoutMs: 5000 });
+  onTestFinished(() => redlock.shutdown({ closeClients: false }));
+  expect(() => redlock.shutdown(options as never)).toThrow("closeClients");
+  expect(await redlock.using("job", 60_000, () => client.ping())).toBe("PONG");
+});
+
 test("background work does not run in the context of the request that created the engine", async () => {
   const [client, requests] = [await connect(), new AsyncLocalStorage<string>()];
   const redlock = await requests.run("request", async () => {
