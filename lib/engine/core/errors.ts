@@ -72,7 +72,7 @@ export class ReleaseRequestedError extends Error {
   }
 }
 
-const HELD_HERE = ". The holder is this process, and locks are not reentrant";
+const HELD_HERE = ". The holder is this process. If the call is nested, remove it: locks are not reentrant";
 const FIRST_START = ". If no client can currently hold a lock, such as on first deployment, call bootstrap()";
 
 /** @param details with the reason of the caller's signal as cause, when that ended the wait */
@@ -85,14 +85,14 @@ export function acquireError(
   const why = details.cause instanceof ShutdownError ? details.cause.message : describeRefusal(outcome.refusal);
   const reason = `${why} (${describeBallots(outcome.ballots)})`;
   const isQuarantined = outcome.ballots.some(({ vote }) => vote.kind === "quarantined");
-  const note = isQuarantined ? FIRST_START : isHeldHere ? HELD_HERE : "";
-  const message = `could not acquire ${resources.join(", ")} in ${tries}: ${reason}${note}`;
   const count = (isCounted: (kind: string) => boolean): number =>
     outcome.ballots.filter(({ vote }) => isCounted(vote.kind)).length;
   // A deadline does not tell why the lock was not available. The votes do.
   const faults = count((kind) => kind !== "refused" && kind !== "granted" && kind !== "pending");
   const wasRefused = count((kind) => kind === "refused") > 0 && 2 * faults < outcome.ballots.length;
   const isLocked = outcome.refusal === "held_by_other" || (outcome.refusal === "deadline" && wasRefused);
+  const note = isQuarantined ? FIRST_START : isLocked && isHeldHere ? HELD_HERE : "";
+  const message = `could not acquire ${resources.join(", ")} in ${tries}: ${reason}${note}`;
   return isLocked ? new ResourceLockedError(message, outcome, details) : new ExecutionError(message, outcome, details);
 }
 

@@ -26,4 +26,7 @@ test("the error of a nested call says who holds the lock", async () => {
   await expect(nested).rejects.toThrow("The holder is this process");
   await redlock.connectAnother().acquire("report", 1000);
   await expect(redlock.acquire("report", 1000)).rejects.not.toThrow("this process");
+  await redlock.acquire("own", 1000);
+  const aborted = redlock.acquire("own", 1000, { signal: AbortSignal.abort() });
+  await expect(aborted).rejects.not.toThrow("this process");
 });
