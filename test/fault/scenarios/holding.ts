@@ -81,7 +81,7 @@ export const HOLDING_SCENARIOS: readonly Scenario[] = [
       await Promise.all(nodes.map(({ server }) => server.client.pexpire(RESOURCE, 5 * ttlMs)));
       await comesTrue(() => lock.remainingMs() <= 0, 2 * ttlMs);
       // A client that counts in whole milliseconds still accepts the last one.
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await pauseMs(5);
       if ((await keysOn(nodes)) !== nodes.length) throw new Error("the keys were gone");
       const settled = await settledWithin(lock.extend(ttlMs), 3000);
       if (settled === null) return notLive("no answer in 3 s");
