@@ -16,9 +16,9 @@ const UNIT_MS_MIN = 100;
 const POLL = 0.1;
 const SLOWDOWN = 1.2;
 
-/** Many waiters that try often split the vote until none wins. So each backs off when the nodes disagree, and recovers when they agree. */
+/** Many waiters that try often split the vote until none wins. So each backs off when the nodes disagree, and slowly recovers when they agree. */
 const BACKOFF = 4;
-const RECOVERY = 0.3;
+const RECOVERY = 0.8;
 const BACKOFF_MAX = 20;
 
 /** A process that has waited this long tries twice as often: 600 ms. */
@@ -29,8 +29,8 @@ const PAUSE = 0.15;
 const PAUSE_OF_HOLD = 0.25;
 const PAUSE_MAX = 1.5;
 
-/** 150 ms. Longer turns even out too slowly among many processes, and shorter ones lose too much time between them. */
-const TURN = 0.75;
+/** 120 ms. Longer turns even out too slowly among many processes, and shorter ones lose too much time between them. */
+const TURN = 0.6;
 
 /** After each pause that nobody used, the turn doubles up to this: 2 s. */
 const LONE_TURN = 10;
