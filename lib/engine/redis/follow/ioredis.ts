@@ -1,4 +1,5 @@
 import type { Command, Redis, RedisOptions } from "ioredis";
+import { chooseConnector } from "../connection/socket-connector";
 import { FollowedClient, parseLogin } from "./followed-client";
 
 const SENTINEL_OPTIONS: RedisOptions = {
@@ -26,7 +27,8 @@ export function followIoredis(client: Redis): FollowedClient {
     create(options) {
       // Includes the Sentinels that the client has discovered since it was configured.
       const sentinels = Reflect.get(client, "connector")?.sentinelIterator?.sentinels ?? client.options.sentinels;
-      return client.duplicate({ ...SENTINEL_OPTIONS, sentinels, ...options });
+      const Connector = chooseConnector({ ...client.options, ...options });
+      return client.duplicate({ ...SENTINEL_OPTIONS, sentinels, ...options, Connector });
     },
   });
   observeLogins(client, followed);

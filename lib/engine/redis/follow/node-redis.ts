@@ -1,8 +1,8 @@
 import type { EventEmitter } from "node:events";
-import { connect, type LookupFunction, type NetConnectOpts, type Socket } from "node:net";
-import { AbstractConnector, Redis, type RedisOptions } from "ioredis";
+import type { LookupFunction } from "node:net";
+import { Redis, type RedisOptions } from "ioredis";
 import { serverName } from "../connection/address";
-import { SAFE_OPTIONS } from "../connection/client-options";
+import { socketConnector } from "../connection/socket-connector";
 import { authenticate, FollowedClient, type Login, parseLogin } from "./followed-client";
 
 interface StreamingProvider {
@@ -126,24 +126,9 @@ function translateOptions({ options = {} }: NodeRedis, socket: SocketOptions): R
     ...tlsOptions
   } = socket;
   const secure = tls ? { ...serverName(host), ...tlsOptions } : undefined;
-  const Connector = tls || socket.lookup === undefined ? undefined : lookupConnector({ ...socket, host, port });
+  // Without TLS, ioredis would pass on no `lookup` function, and the system's resolver may name another server.
+  const Connector = tls ? undefined : socketConnector({ ...(socket.lookup && socket), host, port, path, family });
   return { host, port, path, family, connectTimeout, username, password, tls: secure, Connector };
-}
-
-/** Without TLS, ioredis passes on no `lookup` function, and the system's resolver may name another server. */
-function lookupConnector(options: SocketOptions): RedisOptions["Connector"] {
-  return class extends AbstractConnector {
-    constructor() {
-      super(SAFE_OPTIONS.disconnectTimeout);
-    }
-
-    override async connect(): Promise<Socket> {
-      this.stream = connect(options as NetConnectOpts).once("error", (error) => {
-        this.firstError = error;
-      });
-      return this.stream;
-    }
-  };
 }
 
 function observeLogins(client: object, followed: FollowedClient): void {
