@@ -164,7 +164,7 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
     this.resources = resources;
     this.token = engine.identity?.token(settings.intent) ?? engine.random.token();
     this.ttlMs = ttlMs;
-    this.cancellation = engine.cancellations.beginAttempt();
+    this.cancellation = engine.cancellations.begin(this.token);
     this.proposal = proposal;
     this.queue = fairWaiter?.beginRound(this.token, this.cancellation);
     announce(engine, this.token, ttlMs);
@@ -203,7 +203,7 @@ class AcquirePoll extends Poll<AcquireVote, Decision> implements AcquireRequest 
   }
 
   protected override whenSettled(votes: readonly VoteSoFar<AcquireVote>[]): void {
-    this.#engine.cancellations.endAttempt(this.token, this.cancellation);
+    this.#engine.cancellations.drop(this.cancellation);
     if (this.proposal !== undefined) recoverAfterWin(this.#engine, votes);
   }
 }

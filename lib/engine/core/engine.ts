@@ -90,15 +90,22 @@ export function announce({ identity, lockNodes, lines }: Engine, token: Token, t
 
 /** Shared by all requests of one token. After `cancel` none of them may send a further command, or it would arrive behind the release. */
 export class Cancellation {
+  readonly token: Token;
   /** Requests that use it at the moment, and the lock. */
   users = 0;
   /** The lock that was won with this token, until it is released. */
   holding: Holding | null = null;
   /** Set by a shutdown that waits for the release. */
   onCancel: (() => void) | null = null;
-  /** It can be found by its token. */
-  isListed = false;
+  /** Its neighbors in `Cancellations`, while it has users. */
+  older: Cancellation | null = null;
+  newer: Cancellation | null = null;
+  isIndexed = false;
   #isCancelled = false;
+
+  constructor(token: Token) {
+    this.token = token;
+  }
 
   get isCancelled(): boolean {
     return this.#isCancelled;
@@ -115,90 +122,84 @@ export class Cancellation {
  *
  * They are found by token because a release may run while an extension of the same lock is in flight, and both may have been given nothing but the
  * token. The extension would otherwise put back keys that the release has just deleted.
+ *
+ * Most locks are never looked up, so they are only linked, and indexed by the next lookup: a map of all added a tenth to the processor time of a lock.
  */
 export class Cancellations {
   readonly #byToken = new Map<Token, Cancellation>();
-  #attempts = 0;
+  #newest: Cancellation | null = null;
+  #size = 0;
   #sweepAt = SWEEP_FROM;
   #onIdle: (() => void) | null = null;
 
-  /** For an acquire. Nobody knows its token before the grant, so it is only counted. Needs one call of `endAttempt` later. */
-  beginAttempt(): Cancellation {
-    const cancellation = new Cancellation();
-    cancellation.users = 1;
-    this.#attempts += 1;
-    return cancellation;
+  /** For a new token. Needs one call of `drop` later. */
+  begin(token: Token): Cancellation {
+    return this.#use(new Cancellation(token));
   }
 
-  endAttempt(token: Token, cancellation: Cancellation): void {
-    this.#attempts -= 1;
-    if (cancellation.isListed) this.drop(token);
-    else cancellation.users -= 1;
-    if (this.#isIdle) this.#onIdle?.();
-  }
-
-  get #isIdle(): boolean {
-    return this.#attempts === 0 && this.#byToken.size === 0;
-  }
-
-  /** Every call needs one call of `drop` later. */
-  take(token: Token): Cancellation {
-    let cancellation = this.#byToken.get(token);
-    if (cancellation === undefined) {
-      cancellation = new Cancellation();
-      cancellation.isListed = true;
-      this.#byToken.set(token, cancellation);
+  /** Needs one call of `drop` later. @param known an earlier cancellation of this token, which saves the lookup while it is in use */
+  take(token: Token, known?: Cancellation): Cancellation {
+    if (known !== undefined && known.users > 0) return this.#use(known);
+    for (let each = this.#newest; each !== null && !each.isIndexed; each = each.older) {
+      each.isIndexed = true;
+      this.#byToken.set(each.token, each);
     }
+    return this.#use(this.#byToken.get(token) ?? new Cancellation(token));
+  }
+
+  #use(cancellation: Cancellation): Cancellation {
     cancellation.users += 1;
+    if (cancellation.users > 1) return cancellation;
+    cancellation.older = this.#newest;
+    if (this.#newest !== null) this.#newest.newer = cancellation;
+    this.#newest = cancellation;
+    this.#size += 1;
     return cancellation;
   }
 
-  drop(token: Token): void {
-    const cancellation = this.#byToken.get(token);
-    if (cancellation === undefined) return;
+  drop(cancellation: Cancellation): void {
     cancellation.users -= 1;
     if (cancellation.users > 0) return;
-    this.#byToken.delete(token);
-    cancellation.isListed = false;
-    if (this.#isIdle) this.#onIdle?.();
+    const { older, newer } = cancellation;
+    if (older !== null) older.newer = newer;
+    if (newer !== null) newer.older = older;
+    else this.#newest = older;
+    if (cancellation.isIndexed) this.#byToken.delete(cancellation.token);
+    cancellation.older = null;
+    cancellation.newer = null;
+    cancellation.isIndexed = false;
+    this.#size -= 1;
+    if (this.#size === 0) this.#onIdle?.();
   }
 
-  /** Lists a lock until `letGo`. Here and not in a list of its own, which would add a tenth to the processor time of a lock. */
+  /** Lists a lock until `letGo`. */
   hold(holding: Holding): void {
-    const { cancellation, token } = holding;
-    if (this.#byToken.size >= this.#sweepAt) this.#sweep();
-    if (!cancellation.isListed) this.#byToken.set(token, cancellation);
-    cancellation.isListed = true;
-    cancellation.users += 1;
-    cancellation.holding = holding;
+    if (this.#size >= this.#sweepAt) this.#sweep();
+    this.#use(holding.cancellation).holding = holding;
   }
 
   letGo(holding: Holding): void {
-    const { cancellation, token } = holding;
+    const { cancellation } = holding;
     if (cancellation.holding !== holding) return;
     cancellation.holding = null;
-    // Usually the release is in flight and drops the entry, which saves a search.
-    if (cancellation.users > 1) cancellation.users -= 1;
-    else this.drop(token);
+    this.drop(cancellation);
   }
 
-  /** The locks that were not released. */
+  /** The locks that were not released, oldest first. */
   held(): readonly Holding[] {
     const held: Holding[] = [];
-    for (const { holding } of this.#byToken.values()) if (holding !== null) held.push(holding);
-    return held;
+    for (let each = this.#newest; each !== null; each = each.older) if (each.holding !== null) held.push(each.holding);
+    return held.reverse();
   }
 
   /** Whether a valid lock has one of these resources. */
   isHolding(resources: readonly string[]): boolean {
-    for (const { holding } of this.#byToken.values())
-      if (holding?.resources.some((name) => resources.includes(name)) && holding.remaining() > 0) return true;
-    return false;
+    return this.held().some((each) => each.resources.some((name) => resources.includes(name)) && each.remaining() > 0);
   }
 
   /** Resolves when no request is in flight and no lock is held. Each request has a time limit. */
   async idle(): Promise<void> {
-    if (this.#isIdle) return;
+    if (this.#size === 0) return;
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });
@@ -207,6 +208,6 @@ export class Cancellations {
   /** A program may let its locks expire instead of releasing them. */
   #sweep(): void {
     for (const holding of this.held()) if (holding.remaining() === 0) this.letGo(holding);
-    this.#sweepAt = Math.max(SWEEP_FROM, 2 * this.#byToken.size);
+    this.#sweepAt = Math.max(SWEEP_FROM, 2 * this.#size);
   }
 }

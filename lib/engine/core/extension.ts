@@ -58,10 +58,10 @@ export async function extendOnce(engine: Engine, call: ExtendCall): Promise<Exte
     holding?.prolong(deadline, ttlMs);
     const remainingMs = (): number => holding?.remaining() ?? deadline - engine.clock.now();
     const healing = healMissing(engine, key, { poll, isCancelled, remainingMs });
-    void healing.done.then(() => engine.cancellations.drop(key.token));
+    void healing.done.then(() => engine.cancellations.drop(cancellation));
     return { kind: "extended", validityMs, healing: healing.nodes, ...counted };
   }
-  void poll.settled().then(() => engine.cancellations.drop(key.token));
+  void poll.settled().then(() => engine.cancellations.drop(cancellation));
   if (ownMs === 0) return { kind: "lost", ...counted };
   if (decision !== "lost") return { kind: "unknown", ...counted };
   const outcome = { kind: "lost", ...counted } as const;

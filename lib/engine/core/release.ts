@@ -1,6 +1,6 @@
 import { reportIfLate } from "./activity";
 import type { BreakerNode } from "./breaker";
-import type { Engine } from "./engine";
+import type { Cancellation, Engine } from "./engine";
 import type { Holding } from "./lock";
 import { TTL_MS_MAX } from "./options";
 import type { LockKey, ReleaseOutcome } from "./outcomes";
@@ -25,7 +25,7 @@ export function releaseEverywhere(engine: Engine, key: LockKey, holding: Holding
 
 function sendRelease(engine: Engine, poll: ReleasePoll, heldSince?: number): Promise<ReleaseOutcome> {
   // Before the first request: an acquire, extension or heal of this token that sends another command would land behind the release.
-  engine.cancellations.take(poll.token).cancel();
+  poll.cancellation.cancel();
   poll.start();
   // Each node executes in the order sent, so the next waiter can send its acquire at once.
   engine.lines.noteRelease(poll.resources, heldSince);
@@ -39,6 +39,7 @@ class ReleasePoll extends Poll<ReleaseVote, ReleaseOutcome> implements ReleaseRe
   readonly keepTryingForMs: number;
   readonly queue: ReleaseRequest["queue"];
   readonly isValid: boolean;
+  readonly cancellation: Cancellation;
   readonly #engine: Engine;
   readonly #holding: Holding | null;
 
@@ -51,6 +52,7 @@ class ReleasePoll extends Poll<ReleaseVote, ReleaseOutcome> implements ReleaseRe
     this.keepTryingForMs = holding?.ttlMs ?? TTL_MS_MAX;
     this.queue = holding?.queue;
     this.isValid = isValid;
+    this.cancellation = engine.cancellations.take(key.token, holding?.cancellation);
   }
 
   protected send(node: BreakerNode, nodeIndex: number): Fault | null {
@@ -77,7 +79,7 @@ class ReleasePoll extends Poll<ReleaseVote, ReleaseOutcome> implements ReleaseRe
   }
 
   protected override whenSettled(): void {
-    this.#engine.cancellations.drop(this.token);
+    this.#engine.cancellations.drop(this.cancellation);
   }
 
   #allowAnotherRelease(): void {

@@ -48,7 +48,7 @@ export async function takeOverLock(
     engine.identity?.recordTakeover(holding, ttlMs, engine.lockNodes);
     return holding;
   } finally {
-    cancellations.drop(token);
+    cancellations.drop(cancellation);
   }
 }
 
@@ -66,7 +66,7 @@ async function repeatRelease(holding: Holding, takeover: ExtendOutcome): Promise
   const lastArrivalAt = startedAt + quorumWaitMs(TTL_MS_MAX);
   if (clock.now() >= lastArrivalAt) return;
   // Makes a shutdown wait for the first repeat.
-  cancellations.take(token);
+  const cancellation = cancellations.take(token);
   try {
     const ballots = await takeover.settled();
     const unconfirmed = nodes.filter((_, index) => ballots[index]?.vote.kind !== "extended");
@@ -83,6 +83,6 @@ async function repeatRelease(holding: Holding, takeover: ExtendOutcome): Promise
     };
     repeat(REPEAT_AFTER_MS_MIN);
   } finally {
-    cancellations.drop(token);
+    cancellations.drop(cancellation);
   }
 }

@@ -22,7 +22,7 @@ interface Line {
  * nodes and take votes from each other. Callers that wait for a fair lock have lines of their own, since their order is kept on the nodes.
  */
 export class WaitingLines {
-  readonly #lines = new Map<string, Line>();
+  #lines = new Map<string, Line>();
   readonly #fairLines = new Map<string, Line>();
   /** Only of locks for which a caller has had to wait, or that it takes in a loop. They outlast the lines, which end with each grant. */
   readonly #turns = new Map<string, Turns>();
@@ -63,6 +63,8 @@ export class WaitingLines {
 
   /** Joins at the end. The caller must call `leave`, whatever happens. */
   join(resources: readonly string[], isFair: boolean): Waiter {
+    // V8 rebuilds a map whose keys keep changing, and does so in the old generation once the map has got there.
+    if (this.#lines.size === 0) this.#lines = new Map();
     const lines = isFair ? this.#fairLines : this.#lines;
     const name = lineName(resources);
     const line: Line = lines.get(name) ?? { first: undefined, others: null, triedAt: Number.NEGATIVE_INFINITY };

@@ -146,7 +146,7 @@ test("locks that a program lets expire are not kept in memory", () => {
     const token = asToken(String(turn));
     const cancellation = cancellations.take(token);
     cancellations.hold({ token, cancellation, remaining: () => 0 } as Holding);
-    cancellations.drop(token);
+    cancellations.drop(cancellation);
   }
   expect(cancellations.held().length).toBeLessThanOrEqual(100);
 });
