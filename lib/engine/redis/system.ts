@@ -82,27 +82,17 @@ export const systemRandom: Random = {
   fraction: () => Math.random(),
 };
 
-const NO_PREFIX: readonly number[] = [];
-
-let pool = Buffer.alloc(0);
+let pool = "";
 let poolAt = 0;
 
-/**
- * Takes a token from the pool and overwrites it there, so that no token in use remains in it.
- *
- * @param prefix values of its first hexadecimal digits. They are set in the bytes: a joined string would cost more at each later use.
- */
-export function nextToken(prefix: readonly number[] = NO_PREFIX): Token {
-  if (poolAt + TOKEN_BYTES > pool.length) {
-    pool = randomBytes(POOL_TOKENS * TOKEN_BYTES);
+/** @param prefix replaces the first hexadecimal digits */
+export function nextToken(prefix = ""): Token {
+  if (poolAt === pool.length) {
+    pool = randomBytes(POOL_TOKENS * TOKEN_BYTES).toString("hex");
     poolAt = 0;
   }
-  for (let index = 0; index < prefix.length; index += 2) {
-    const at = poolAt + index / 2;
-    pool[at] = ((prefix[index] ?? 0) << 4) | (prefix[index + 1] ?? (pool[at] ?? 0) & 0xf);
-  }
-  const hex = pool.toString("hex", poolAt, poolAt + TOKEN_BYTES);
-  pool.fill(0, poolAt, poolAt + TOKEN_BYTES);
-  poolAt += TOKEN_BYTES;
-  return asToken(hex);
+  const from = poolAt + prefix.length;
+  poolAt += 2 * TOKEN_BYTES;
+  // `join` copies if two parts are not empty. A slice would keep the whole pool alive, and a string made with `+` costs more at each later use.
+  return asToken([prefix, pool[from], pool.slice(from + 1, poolAt)].join(""));
 }

@@ -214,7 +214,9 @@ export class VotingNode extends SendingNode {
     nodeIndex: number,
   ): void {
     const verbs: Verbs = this.verbs;
-    verbs[verb](request, sink, nodeIndex);
+    // V8 is fast only where a lookup always has the same name.
+    const send = verb === "acquire" ? verbs.acquire : verb === "release" ? verbs.release : verbs[verb];
+    (send as Verbs[Name]).call(verbs, request, sink, nodeIndex);
   }
 
   status(): MasterStatus {

@@ -26,7 +26,7 @@ export class EngineIdentity implements Identity {
   readonly client: ProcessClient;
   /** Kept here for the engine's lifetime, since the client refers to it weakly. */
   #activity: Activity | null = null;
-  readonly #prefixes: Partial<Record<LockIntent | "none", readonly number[]>> = {};
+  readonly #prefixes: Partial<Record<LockIntent | "none", string>> = {};
 
   constructor(clientName?: string) {
     // The engine's constructor reports a bad name.
@@ -45,9 +45,7 @@ export class EngineIdentity implements Identity {
 
   token(intent: LockIntent | undefined): Token {
     const kind = intent ?? "none";
-    this.#prefixes[kind] ??= Array.from(tokenPrefix(this.client.info.id, intent), (digit) =>
-      Number.parseInt(digit, 16),
-    );
+    this.#prefixes[kind] ??= tokenPrefix(this.client.info.id, intent);
     return nextToken(this.#prefixes[kind]);
   }
 

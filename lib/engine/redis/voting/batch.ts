@@ -260,6 +260,7 @@ export class Item {
   readonly token: string;
   /** The proposed fence and its limit; empty without fencing. */
   readonly proposal: string;
+  #awaitedUntil: number | null | undefined;
 
   /** @param keyPrefix of the ioredis client, for every key */
   constructor(verb: Verb, asked: Request, sink: VoteSink<AnyVote>, keyPrefix: string) {
@@ -280,6 +281,15 @@ export class Item {
     this.keys = keys;
     this.token = bulk(token);
     this.proposal = proposal === undefined ? "" : proposalText(proposal);
+  }
+
+  /** When the engine stops waiting for the vote, monotonic; null if the node's own limit applies. Read once for all nodes. */
+  get awaitedUntil(): number | null {
+    if (this.#awaitedUntil === undefined) {
+      const leftMs = this.asked.timeLeftMs?.() ?? null;
+      this.#awaitedUntil = leftMs === null ? null : performance.now() + leftMs;
+    }
+    return this.#awaitedUntil;
   }
 
   get isCancelled(): boolean {
@@ -363,6 +373,8 @@ const WORDS_PER_RUN = 5;
 interface Run {
   readonly first: Item;
   readonly count: number;
+  /** The words before the latest time of execution, which differs between the nodes. */
+  readonly head: string;
   readonly tokens: string;
 }
 
@@ -401,8 +413,9 @@ function newRequests(items: readonly Item[]): Requests {
     }
     keyCount += (at - from) * first.keyCount;
     isFenced ||= first.verb.isFenced;
+    const head = [first.verb.letter, at - from, first.asked.resources.length, first.ttlMs].map(bulk).join("");
     // `join`, because V8 keeps a string made with `+` as a tree of its parts, which would be copied piece by piece for every node.
-    runs.push({ first, count: at - from, tokens: tokens.join("") });
+    runs.push({ first, count: at - from, head, tokens: tokens.join("") });
     from = at;
   }
   return { items, runs, keys: keys.join(""), keyCount, isFenced };
@@ -433,10 +446,9 @@ function textOfBatch(
 ): string {
   let words = "";
   let argCount = 2 + admission.argCount;
-  for (const { first, count, tokens } of runs) {
-    const { verb, ttlMs, asked } = first;
-    words += `${bulk(verb.letter)}${bulk(count)}${bulk(asked.resources.length)}${bulk(ttlMs)}${bulk(notAfter(first))}${first.proposal}${tokens}`;
-    argCount += WORDS_PER_RUN + (verb.isFenced ? 2 : 0) + count;
+  for (const { first, count, head, tokens } of runs) {
+    words += `${head}${bulk(notAfter(first))}${first.proposal}${tokens}`;
+    argCount += WORDS_PER_RUN + (first.verb.isFenced ? 2 : 0) + count;
   }
   const highWater = isFenced ? highWaterText(runs[0]?.first.keyPrefix ?? "") : "";
   const allKeys = keyCount + (isFenced ? 1 : 0) + admission.keyCount;

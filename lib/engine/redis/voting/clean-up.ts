@@ -107,6 +107,7 @@ export class CleanUp {
 
   /** Stores a release if it has to be repeated. @param result of the first try */
   add(request: ReleaseRequest, result: ReleaseResult): void {
+    if (result === "confirmed" && this.#doubts.size === 0) return;
     const { resources, token, keepTryingForMs, queue } = request;
     const isDone = result === "confirmed" && !this.#doubts.has(ownerOf(request));
     const isNeedless = result === "cut_off" && this.#unsent.has(ownerOf(request));

@@ -119,13 +119,12 @@ export class LockVerbs implements Verbs {
   }
 
   /** Counted from the request of the engine, not from when the batch is sent, since the engine's time limit is. */
-  readonly #notAfter = ({ verb, asked, askedAt, ttlMs }: Item): number => {
-    if (!verb.isVote) return 0;
+  readonly #notAfter = (item: Item): number => {
+    if (!item.verb.isVote) return 0;
     const { health, limits } = this.#setup;
-    const leftMs = asked.timeLeftMs?.() ?? null;
-    return leftMs === null
-      ? health.clock.time.deadline(askedAt, Math.min(limits.voteMs, ttlMs / 2))
-      : health.guard.notAfter(leftMs);
+    const { askedAt, awaitedUntil, ttlMs } = item;
+    const limitMs = awaitedUntil === null ? Math.min(limits.voteMs, ttlMs / 2) : awaitedUntil - askedAt;
+    return health.clock.time.deadline(askedAt, limitMs);
   };
 
   /** `cannotVote`, checked once per turn of the event loop: until its end only a reply can change the result, and that resets it. */
