@@ -16,12 +16,14 @@ function createKeys(prefix: string, count: number): Record<string, string> {
 /** Each is held by a client of its own that has disconnected, with enough time left to be critical. */
 async function abandonLocks({ server }: AlertWorld, call: LocalCall, count: number): Promise<void> {
   const link = await Link.start(server.port);
-  const clients = Array.from(
-    { length: count },
-    (_, index) => new Redlock([link.url], { clientName: `worker ${index}`, nodeTimeoutMs: 5000 }),
-  );
+  const clients: Redlock[] = [];
   onTestFinished(async () => void (await Promise.allSettled(clients.map((client) => client.quit()))));
-  await Promise.all(clients.map((client, index) => client.acquire([`batch:${index}`], 1_200_000)));
+  // One by one: the link accepts one connection per turn of the event loop, which it shares with the console and these clients.
+  for (let index = 0; index < count; index += 1) {
+    const client = new Redlock([link.url], { clientName: `worker ${index}`, nodeTimeoutMs: 5000 });
+    clients.push(client);
+    await client.acquire([`batch:${index}`], 1_200_000);
+  }
   await until(
     async () =>
       (await call("GET /clients", {})).clients.filter(({ status }) => status === "responsive").length === count,
