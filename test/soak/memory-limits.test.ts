@@ -39,7 +39,12 @@ test("more locks than fit into the heap give an incomplete list with the reason"
 });
 
 test("polling first pages keeps no names of locks that have ended", async () => {
-  running = await startConsole({ REDLOCK_NODES: server.url, NODE_OPTIONS: REPORT_HEAP });
+  // Without a pattern, the console changes from tracking to polling at a moment that depends on the speed of the machine.
+  running = await startConsole({
+    REDLOCK_NODES: server.url,
+    REDLOCK_KEY_PATTERNS: "lock:*",
+    NODE_OPTIONS: REPORT_HEAP,
+  });
   const measureAfter = async (rounds: number) => {
     for (let round = 0; round < rounds; round += 1) {
       await writeLocks(server.client, 5000, `lock:${"x".repeat(200)}:${randomUUID()}-`);
@@ -47,7 +52,11 @@ test("polling first pages keeps no names of locks that have ended", async () => 
       await server.client.del(await server.client.keys("lock:*"));
       await until(async () => (await list()).total === 0, "their end", 60_000);
     }
-    return measureIdleHeapMb(running);
+    // The names of the last 3 to 6 seconds of changes take megabytes, and are kept until later changes replace them.
+    const changes = setInterval(() => void server.client.set("lock:later", randomUUID(), "EX", 600), 500);
+    const heapMb = await measureIdleHeapMb(running).finally(() => clearInterval(changes));
+    await server.client.del("lock:later");
+    return heapMb;
   };
   const before = await measureAfter(4);
   // The names of 16 rounds take 22 MB. Bounded lists, such as timelines, vary by about 3 MB.
