@@ -40,6 +40,8 @@ export class Redlock extends RedlockClient {
    *   databases
    */
   constructor(given: Iterable<GivenClient>, settings: RedlockSettings = {}, scripts: ScriptSettings = {}) {
+    if (typeof given === "string" || given?.[Symbol.iterator] === undefined)
+      throw new TypeError("clients must be a list, also for one server: new Redlock([client])");
     // node-redlock ignores scripts that are not functions.
     const changed = Object.entries(scripts).find(([, script]) => typeof script === "function");
     if (changed !== undefined)

@@ -114,8 +114,8 @@ async function queryDatabase(client: CommandSender): Promise<number | undefined>
 
 function warnUnknownDatabase(): void {
   process.emitWarning(
-    "Redlock could not read the database of a node-redis client (CLIENT INFO was refused or timed out) and uses the one in its options. " +
-      "If the client called select() earlier, set `database` in its options instead.",
+    "Redlock could not read the database of a node-redis client (its server is down, slow or refuses CLIENT INFO) and uses the one in its options. " +
+      "This matters only if the client called select() earlier: then set `database` in its options instead.",
     { code: "REDLOCK_DATABASE_UNKNOWN" },
   );
 }

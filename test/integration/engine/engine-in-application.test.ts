@@ -37,6 +37,11 @@ test.each([{ closeClient: false }, { closeClients: "false" }])("a shutdown with 
   expect(await redlock.using("job", 60_000, () => client.ping())).toBe("PONG");
 });
 
+test("a client or URL outside a list is refused with the remedy", async () => {
+  for (const given of [await connect(), servers.servers[0]?.url])
+    expect(() => new Redlock(given as never)).toThrow("new Redlock([client])");
+});
+
 test("background work does not run in the context of the request that created the engine", async () => {
   const [client, requests] = [await connect(), new AsyncLocalStorage<string>()];
   const redlock = await requests.run("request", async () => {
