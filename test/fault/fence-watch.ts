@@ -1,4 +1,4 @@
-import type { FenceReading, NodeId } from "@/lib/engine/core";
+import type { FenceReading, NodeId, RestoreFenceRequest } from "@/lib/engine/core";
 import type { MasterNode } from "@/lib/masters";
 
 /**
@@ -12,18 +12,17 @@ export function watchFences(masters: readonly MasterNode[], onGuess: () => void)
   const isAnyKnown = (): boolean =>
     [...readings.values()].some((reading) => reading.kind === "high_water" && reading.fence !== null);
   for (const master of masters) {
-    const read = master.readFence.bind(master);
-    master.readFence = async () => {
-      readings.delete(master.id);
-      const reading = await read();
-      readings.set(master.id, reading);
-      return reading;
-    };
-    const restore = master.restoreFence.bind(master);
-    master.restoreFence = (request) => {
+    const send = master.send.bind(master);
+    master.send = (verb, request, sink, nodeIndex) => {
       // After a loss of all counters the engine sees no difference to a first use, of which there is only one at the beginning.
-      if (request.isGuess || !isAnyKnown()) onGuess();
-      return restore(request);
+      if (verb === "restoreFence" && ((request as RestoreFenceRequest).isGuess || !isAnyKnown())) onGuess();
+      if (verb !== "readFence") return send(verb, request, sink, nodeIndex);
+      readings.delete(master.id);
+      const vote: typeof sink.vote = (index, reading, tookMs) => {
+        readings.set(master.id, reading as FenceReading);
+        sink.vote(index, reading, tookMs);
+      };
+      return send(verb, request, { vote }, nodeIndex);
     };
   }
 }
