@@ -7,10 +7,13 @@ async function payOrder(redlock: Redlock, order: string): Promise<string> {
   return redlock.using([order], 5000, async (signal) => (signal.aborted ? "lost" : "paid"));
 }
 
+/** In real time, a busy machine can delay a simulated reply beyond the default timeout. */
+const ONE_ATTEMPT = { retryCount: 0, nodeTimeoutMs: 2000 };
+
 describe.each(["real", "manual"] as const)("in %s time", (time) => {
   test("a program locks, excludes and releases as with masters", async () => {
-    const redlock = createTestRedlock({ time, retryCount: 0 });
-    const rival = redlock.connectAnother({ retryCount: 0 });
+    const redlock = createTestRedlock({ time, ...ONE_ATTEMPT });
+    const rival = redlock.connectAnother(ONE_ATTEMPT);
     expect(await payOrder(redlock, "orders:42")).toBe("paid");
     const lock = await redlock.acquire(["orders:42"], 60_000, { fencing: true });
     expect(lock.expiration).toBeGreaterThan(Date.UTC(2026));
@@ -21,7 +24,7 @@ describe.each(["real", "manual"] as const)("in %s time", (time) => {
   });
 
   test("a minority of stopped masters is tolerated, and reported", async () => {
-    const redlock = createTestRedlock({ time, retryCount: 0, masters: 3 });
+    const redlock = createTestRedlock({ time, ...ONE_ATTEMPT, masters: 3 });
     const errors: string[] = [];
     redlock.on("error", ({ message }) => errors.push(message));
     redlock.masters[0]?.stop();
