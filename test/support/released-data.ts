@@ -68,6 +68,9 @@ export function testReleasedData(kind: "sqlite" | "postgres"): void {
   });
   const get = async <Data>(path: string): Promise<Data> =>
     (await (await callApi(path, { headers: { cookie: old.cookie } })).json()).data;
+  const folders = ["pending-audit", "pending-history", "pending-logouts"];
+  const untilImported = (): Promise<void> =>
+    until(() => folders.every((name) => readdirSync(join(dataDir, name)).length === 0), "the import");
 
   test("sessions, rules, silences, notes, the audit log and the history are as they were", async () => {
     expect((await callApi("me", { headers: { cookie: old.endedCookie } })).status).toBe(401);
@@ -76,14 +79,16 @@ export function testReleasedData(kind: "sqlite" | "postgres"): void {
     expect((await get<NoteList>("locks/invoice%3A7/notes")).notes).toMatchObject(old.notes);
     const { entries } = await get<{ entries: AuditEntry[] }>("audit");
     expect(entries.slice(-old.audit.length)).toMatchObject(old.audit);
-    const { from, to, quorum, nodes, locks } = old.history;
+    if (kind === "postgres") await untilImported();
+    const { from, to, quorum, nodes } = old.history;
+    // One count of this period had not reached PostgreSQL when the response was recorded.
+    const locks = [...old.history.locks, ...(kind === "postgres" ? [{ at: 1_798_257_350_000, held: 2 }] : [])];
     expect(await get(`history?from=${from}&to=${to}&tz=UTC`)).toMatchObject({ quorum, nodes, locks });
   });
 
   if (kind === "postgres") {
     test("what waited in the data folder reaches the database", async () => {
-      const folders = ["pending-audit", "pending-history", "pending-logouts"];
-      await until(() => folders.every((name) => readdirSync(join(dataDir, name)).length === 0), "the import");
+      await untilImported();
       expect(await get("audit?resource=lock:urgent")).toMatchObject({ entries: [{ outcome: "expired" }, {}] });
       expect(await get(`history/moment?at=${old.stoppedAt - 3000}`)).toMatchObject({ voting: 1 });
     });
