@@ -49,8 +49,8 @@ test("an operator finds a holder and requests release, and the waiter enters aft
   await expect(page.getByRole("region", { name: "Holder", exact: true })).toContainText("job 42");
   await expect(page.getByRole("list", { name: "Waiting clients" })).toContainText("billing");
 
-  await page.getByRole("button", { name: "More actions", exact: true }).click();
-  await page.getByRole("menuitem", { name: "Request release…" }).click();
+  // It moves out of the menu when it is advised, after 20 seconds of waiting. A busy machine needs as long to get here.
+  await page.getByRole("button", { name: "Request release…" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "job is hung" }).click();
   await dialog.getByRole("button", { name: "Request release", exact: true }).click();
