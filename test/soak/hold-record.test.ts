@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -140,6 +141,24 @@ test.skipIf(!hasLockLibraries()).each([1, 5])(
     expect((await readHolds(next, "job:engine:3"))[0]).toMatchObject({ client: { name: "billing", pid: process.pid } });
   },
 );
+
+test("keys that expire one node after another are an expiry, not a release", async () => {
+  const { servers, start } = await setUp(5);
+  const running = await start();
+  await running.send("POST", "/api/v1/rules", { pattern: "job:*", kind: "locks" });
+  // Redis looks for expired keys ten times a second, so its reports come at every distance from the expiries.
+  const names = Array.from({ length: 30 }, (_, index) => `job:${index}`);
+  for (const name of names) {
+    const token = randomUUID();
+    await Promise.all(servers.map(({ client }, index) => client.set(name, token, "PX", TTL_MS + (index < 2 ? 0 : 60))));
+    await sleep(37);
+  }
+  const readEnds = () => Promise.all(names.map(async (name) => (await readHolds(running, name))[0]?.end ?? null));
+  await expect.poll(readEnds, { timeout: 30_000, interval: 1000 }).not.toContain(null);
+  const ends = await readEnds();
+  expect(ends).not.toContain("released");
+  expect(ends).toContain("expired");
+});
 
 test("work that outlasts its TTL is an overlap and one warning, which outlives the console", async () => {
   const { servers, start } = await setUp(1);

@@ -95,7 +95,11 @@ export function describeDisappearance(
   const { now, readUntil, stall, serverChangedAt, singleServer } = context;
   const deciding = selectDeciding(after, context);
   const answering = deciding.filter(({ silent }) => silent === null);
-  const reportedAt = times !== undefined && times.changedAt <= now ? times.changedAt : undefined;
+  const changedAt = times?.changedAt ?? Number.POSITIVE_INFINITY;
+  // Keys expire one node after another, so the first report dates a release only if no key had expired by then.
+  const hadExpired = ({ key }: NodeKeyState, index: number): boolean =>
+    key !== null && earliestEnd(key) <= changedAt && after[index]?.silent === null;
+  const reportedAt = changedAt > now ? undefined : before.some(hadExpired) ? now : changedAt;
   const isExplained = ({ node, key }: NodeKeyState, index: number): boolean =>
     key === null ||
     key.fingerprint === after[index]?.key?.fingerprint ||
