@@ -21,6 +21,9 @@ const BACKOFF = 4;
 const RECOVERY = 0.8;
 const BACKOFF_MAX = 20;
 
+/** A single split also happens between two processes, so it slows nobody down. */
+const BACKOFF_MIN = 1 / BACKOFF;
+
 /** A process that has waited this long tries twice as often: 600 ms. */
 const OVERDUE = 3;
 
@@ -61,7 +64,7 @@ export class Turns {
   #holders: readonly (string | null)[] | null = null;
   #refusedAt = -NEVER;
   #pollMs = NEVER;
-  #backoff = 1;
+  #backoff = BACKOFF_MIN;
 
   constructor(isHeldHere: boolean) {
     this.#state = isHeldHere ? "held" : "free";
@@ -99,8 +102,8 @@ export class Turns {
     const haste = now - this.#waitingSince > OVERDUE * unitMs ? 0.5 : 1;
     const isSplit =
       holders.some((holder) => holder !== holders[0]) || ballots.some(({ vote }) => vote.kind === "granted");
-    this.#backoff = Math.min(Math.max(1, this.#backoff * (isSplit ? BACKOFF : RECOVERY)), BACKOFF_MAX);
-    const pollMs = haste * this.#backoff * this.#pollMs;
+    this.#backoff = Math.min(Math.max(BACKOFF_MIN, this.#backoff * (isSplit ? BACKOFF : RECOVERY)), BACKOFF_MAX);
+    const pollMs = haste * Math.max(1, this.#backoff) * this.#pollMs;
     this.nextAttemptAt = this.#pollMs < unitMs ? now + pollMs * (0.5 + jitter) : NEVER;
     this.#state = "refused";
     this.#holders = holders;

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { type Lock, RedlockEngine, ResourceLockedError } from "@/lib/engine/core";
+import { Turns } from "@/lib/engine/core/turns";
 import { SeededRandom } from "@/lib/engine/testing";
 import { makeRig } from "@/test/support/engine/redlock-rig";
 
@@ -74,7 +75,8 @@ const CONTESTS = [
 test.each(CONTESTS)(
   "$processes processes with $callers callers that hold for $holdMs ms share a lock on $masters masters",
   async ({ processes, masters, ...load }) => {
-    const forMs = Math.max(10_000, 1500 * processes);
+    // Turns come in random order, so the index needs enough of them.
+    const forMs = Math.max(10_000, 1500 * processes, 400 * load.holdMs);
     const { clock, run } = createContest(masters, forMs);
     const grants = await clock.until(Promise.all(Array.from({ length: processes }, () => run(load))));
     const sum = grants.reduce((all, each) => all + each);
@@ -128,6 +130,21 @@ test.each([
     expect(await count("engine")).toBeGreaterThan(0.8 * (await count("node-redlock")));
   },
 );
+
+test("a waiter slows down after the second split vote, not after the first", () => {
+  const turns = new Turns(false);
+  turns.noteCall(200);
+  const delaysMs = ["aaa", "bbb", "ccd", "eef"].map((holders) => {
+    turns.noteAttempt(0);
+    turns.noteRefusal(
+      { ballots: [...holders].map((holder) => ({ vote: { kind: "refused", holder } })) } as never,
+      0,
+      0.5,
+    );
+    return turns.nextAttemptAt;
+  });
+  expect(delaysMs.slice(1)).toEqual([20, 20, 80]);
+});
 
 test("a single caller gets the lock from a busy process within its default retries", async () => {
   const { clock, sleep, join, run } = createContest(1, 20_000);
