@@ -25,7 +25,8 @@ export function publishedOf(name, rows) {
 /** A table for each number of masters, and one for the guest. */
 function contentionOf(rows) {
   const percent = (share) => `${Math.round(100 * share)} %`;
-  const own = (row) => `${percent(row.share)} · ${row.jain.toFixed(2)} · ${percent(row.failed)}`;
+  const index = (jain) => (Number.isFinite(jain) ? jain.toFixed(2) : "–");
+  const own = (row) => `${percent(row.share)} · ${index(row.jain)} · ${percent(row.failed)}`;
   const tables = [...new Set(rows.map(({ masters }) => masters))].map((masters) => {
     const some = rows.filter((row) => row.masters === masters && row.guestCalls === null);
     return `${masters === 1 ? "One master" : `${masters} masters`}:\n\n${markdownOf(pivot(some, "callers", own))}`;
