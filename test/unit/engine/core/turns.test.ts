@@ -112,6 +112,18 @@ test.each([
   },
 );
 
+test("callers that pause leave as much free time as node-redlock's, although each guest starts a new turn", async () => {
+  const count = async (library: "engine" | "node-redlock") => {
+    const { clock, run } = createContest(1, 120_000);
+    const guests = run({ callers: 4, holdMs: 1, pauseMs: 1500 }, "node-redlock");
+    const [grants] = await clock.until(Promise.all([run({ callers: 2, holdMs: 20, pauseMs: 10 }, library), guests]));
+    return grants;
+  };
+  const ratio = (await count("engine")) / (await count("node-redlock"));
+  expect(ratio).toBeLessThanOrEqual(1);
+  expect(ratio).toBeGreaterThan(0.9);
+});
+
 test.each([
   { forMs: 4000, roundTripMsMax: 12, rounds: 1 },
   { forMs: 800, roundTripMsMax: 24, rounds: 12 },
