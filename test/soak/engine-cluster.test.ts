@@ -6,12 +6,17 @@ import { Redlock } from "@/lib/engine/redis";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
-/** A cluster of one member. */
-async function startCluster(): Promise<TestServer> {
+async function startMember(): Promise<TestServer> {
   const started = await startRedisServers(1, ["--cluster-enabled", "yes", "--cluster-announce-ip", "127.0.0.1"]);
   onTestFinished(() => started.stop());
   const [server] = started.servers;
   if (server === undefined) throw new Error("no server");
+  return server;
+}
+
+/** A cluster of one member. */
+async function startCluster(): Promise<TestServer> {
+  const server = await startMember();
   await server.client.call("CLUSTER", "ADDSLOTS", ...Array.from({ length: 16_384 }, (_, slot) => slot));
   await until(async () => String(await server.client.cluster("INFO")).includes("state:ok"), "the cluster to be up");
   return server;
@@ -72,3 +77,21 @@ test.each(CLIENTS)(
     expect(await admin.pttl("app:waited")).toBeGreaterThan(60_000);
   },
 );
+
+test.each(CLIENTS)("the connections to two shards close when a Cluster of %s disconnects", async (_, Client) => {
+  const [first, second] = await Promise.all([startMember(), startMember()]);
+  const askBoth = async (command: string, subcommand: string) =>
+    String(await Promise.all([first, second].map(({ client }) => client.call(command, subcommand))));
+  await first.client.call("CLUSTER", "ADDSLOTS", 0);
+  await second.client.call("CLUSTER", "ADDSLOTS", ...Array.from({ length: 16_383 }, (_, slot) => slot + 1));
+  await first.client.call("CLUSTER", "MEET", "127.0.0.1", second.port);
+  await expect.poll(() => askBoth("CLUSTER", "INFO"), { timeout: 20_000 }).not.toContain("state:fail");
+  const cluster = new Client([{ host: "127.0.0.1", port: first.port }]);
+  const redlock = new Redlock([cluster], { nodeTimeoutMs: 5000 });
+  onTestFinished(() => redlock.quit());
+  const [lock] = await Promise.all([redlock.acquire("report", 60_000), cluster.ping()]);
+  cluster.disconnect();
+  const listConnections = async () => (await askBoth("CLIENT", "LIST")).match(/\bid=/g);
+  await expect.poll(listConnections, { timeout: 15_000 }).toHaveLength(2);
+  expect(await lock.release()).toMatchObject({ kind: "released" });
+});

@@ -30,6 +30,11 @@ function describeMember({ options: { host, port } }: Redis): string {
   return `${host}:${port}`;
 }
 
+/** ioredis 5 goes back to "close" for each member that ends after the cluster has. */
+function isClosed({ status }: Cluster): boolean {
+  return status === "end" || status === "close";
+}
+
 /** The engine's one duplicate of an application's Cluster. While idle, it does not keep the process alive, and it disconnects after the original. */
 export class SharedCluster {
   readonly firstContact: Promise<void>;
@@ -83,7 +88,8 @@ export class SharedCluster {
     });
     own.on("+node", (node: Redis) => this.#adopt(node, configured));
     // Not through `clusterRetryStrategy`, whose timer would keep the process alive and stop under fake timers.
-    own.on("end", () => setTimeout(() => this.#reconnect(), RECONNECT_MS).unref());
+    const retry = setTimeout(() => this.#reconnect(), RECONNECT_MS).unref();
+    own.on("close", () => retry.refresh());
     own.on("error", (error: unknown) => {
       this.reason = connectionCause(error).text;
     });
@@ -125,7 +131,7 @@ export class SharedCluster {
   /** To be called before each request. @returns what the request must wait for, if the duplicate had disconnected. Never rejects. */
   use(): Promise<void> | null {
     this.#requests += 1;
-    if (this.#given.status === "end") this.#followEnd();
+    if (isClosed(this.#given)) this.#followEnd();
     if (!this.#isSuspended) return this.#resuming;
     this.#isSuspended = false;
     this.#resuming = withinLimit(once(this.#own, "ready"), CONNECT_TIMEOUT_MS)
@@ -164,11 +170,11 @@ export class SharedCluster {
   }
 
   #reconnect(): void {
-    if (this.#users.size > 0 && !this.#isSuspended && this.#own.status === "end") startConnecting(this.#own);
+    if (this.#users.size > 0 && !this.#isSuspended && isClosed(this.#own)) startConnecting(this.#own);
   }
 
   async #suspend(): Promise<void> {
-    if (this.#given.status !== "end" || this.#isSuspended) return;
+    if (!isClosed(this.#given) || this.#isSuspended) return;
     const requests = this.#requests;
     await Promise.all([...this.#users].map((user) => user.onSuspend()));
     await this.subscriber.closeIfUnused();
