@@ -72,7 +72,7 @@ export class ReleaseRequestedError extends Error {
   }
 }
 
-const HELD_HERE = ". The holder is this process. If the call is nested, remove it: locks are not reentrant";
+const HELD_HERE = ". The holder is this process. Locks are not reentrant: remove a nested call, otherwise raise waitMs";
 const FIRST_START = ". If no client can currently hold a lock, such as on first deployment, call bootstrap()";
 
 /** @param details with the reason of the caller's signal as cause, when that ended the wait */
@@ -82,7 +82,8 @@ export function acquireError(
   { isHeldHere = false, ...details }: ErrorDetails & { readonly isHeldHere?: boolean },
 ): ExecutionError {
   const tries = outcome.attempts === 1 ? "1 attempt" : `${outcome.attempts} attempts`;
-  const why = details.cause instanceof ShutdownError ? details.cause.message : describeRefusal(outcome.refusal);
+  const refusal = isHeldHere && outcome.refusal === "held_by_other" ? "already held" : describeRefusal(outcome.refusal);
+  const why = details.cause instanceof ShutdownError ? details.cause.message : refusal;
   const reason = `${why} (${describeBallots(outcome.ballots)})`;
   const isQuarantined = outcome.ballots.some(({ vote }) => vote.kind === "quarantined");
   const count = (isCounted: (kind: string) => boolean): number =>

@@ -24,6 +24,7 @@ test("the error of a nested call says who holds the lock", async () => {
   const redlock = createTestRedlock({ time: "manual", retryCount: 0 });
   const nested = redlock.using("report", 1000, () => redlock.acquire("report", 1000));
   await expect(nested).rejects.toThrow("The holder is this process");
+  await expect(nested).rejects.not.toThrow("another client");
   await redlock.connectAnother().acquire("report", 1000);
   await expect(redlock.acquire("report", 1000)).rejects.not.toThrow("this process");
   await redlock.acquire("own", 1000);
