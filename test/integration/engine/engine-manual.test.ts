@@ -135,13 +135,15 @@ test("a request handler answers 409 while the order is being paid", async () => 
 });
 
 test("a leader: one instance works, and when it ends the next one", async () => {
-  type Program = { lead(work: (signal: AbortSignal) => Promise<void>, stop: AbortSignal): Promise<void> };
+  type Work = (signal: AbortSignal, lock: { check(): void }) => Promise<void>;
+  type Program = { lead(work: Work, stop: AbortSignal): Promise<void> };
   const { lead } = await load<Program>("leader");
   const stops = [new AbortController(), new AbortController()];
   const working = new Set<number>();
   const crowds: number[] = [];
   const instances = stops.map((stop, index) =>
-    lead(async (signal) => {
+    lead(async (signal, lock) => {
+      lock.check();
       working.add(index);
       crowds.push(working.size);
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
