@@ -95,3 +95,28 @@ test.each(CLIENTS)("the connections to two shards close when a Cluster of %s dis
   await expect.poll(listConnections, { timeout: 15_000 }).toHaveLength(2);
   expect(await lock.release()).toMatchObject({ kind: "released" });
 });
+
+test.each(CLIENTS)(
+  "a Cluster of %s that is closed during an outage stays closed until it connects",
+  async (_, Client) => {
+    const server = await startCluster();
+    const cluster = new Client([{ host: "127.0.0.1", port: server.port }]).on("error", () => {});
+    const redlock = new Redlock([cluster], { nodeTimeoutMs: 5000 });
+    onTestFinished(() => redlock.quit());
+    await redlock.using("before", 30_000, () => cluster.ping());
+    await server.kill();
+    const isVoting = () => redlock.status()[0]?.isVoting === true;
+    await until(() => cluster.status === "reconnecting" && !isVoting(), "the outage");
+    cluster.disconnect();
+    // ioredis 5 does not end here, so the engine notices only when it has reconnected.
+    if (Client !== Cluster5) await until(isVoting, "the engine to rest");
+    await server.restart();
+    await until(async () => String(await server.client.cluster("INFO")).includes("state:ok"), "the cluster to be up");
+    await until(isVoting, "the engine to rest or reconnect");
+    const listConnections = async () => String(await server.client.client("LIST")).match(/\bid=/g);
+    await expect.poll(listConnections, { timeout: 15_000 }).toHaveLength(1);
+    await cluster.connect();
+    const { value } = await redlock.acquire("after", 30_000);
+    expect(await server.client.get("after")).toBe(value);
+  },
+);

@@ -72,7 +72,8 @@ export class ReleaseRequestedError extends Error {
   }
 }
 
-const HELD_HERE = ". The holder is this process. Locks are not reentrant: remove a nested call, otherwise raise waitMs";
+const HELD_HERE =
+  ". The holder is this process. Locks are not reentrant: if the call is nested, remove it; if not, raise waitMs";
 const FIRST_START = ". If no client can currently hold a lock, such as on first deployment, call bootstrap()";
 
 /** @param details with the reason of the caller's signal as cause, when that ended the wait */

@@ -35,6 +35,11 @@ function isClosed({ status }: Cluster): boolean {
   return status === "end" || status === "close";
 }
 
+/** A Cluster that is closed while it has no connection can stay "disconnecting", and never end. */
+function isClosing(cluster: Cluster): boolean {
+  return isClosed(cluster) || cluster.status === "disconnecting";
+}
+
 /** The engine's one duplicate of an application's Cluster. While idle, it does not keep the process alive, and it disconnects after the original. */
 export class SharedCluster {
   readonly firstContact: Promise<void>;
@@ -90,6 +95,7 @@ export class SharedCluster {
     // Not through `clusterRetryStrategy`, whose timer would keep the process alive and stop under fake timers.
     const retry = setTimeout(() => this.#reconnect(), RECONNECT_MS).unref();
     own.on("close", () => retry.refresh());
+    own.on("ready", () => (this.#isSuspended ? own.disconnect() : this.#followEnd()));
     own.on("error", (error: unknown) => {
       this.reason = connectionCause(error).text;
     });
@@ -131,7 +137,7 @@ export class SharedCluster {
   /** To be called before each request. @returns what the request must wait for, if the duplicate had disconnected. Never rejects. */
   use(): Promise<void> | null {
     this.#requests += 1;
-    if (isClosed(this.#given)) this.#followEnd();
+    if (isClosing(this.#given)) this.#followEnd();
     if (!this.#isSuspended) return this.#resuming;
     this.#isSuspended = false;
     this.#resuming = withinLimit(once(this.#own, "ready"), CONNECT_TIMEOUT_MS)
@@ -174,13 +180,13 @@ export class SharedCluster {
   }
 
   async #suspend(): Promise<void> {
-    if (!isClosed(this.#given) || this.#isSuspended) return;
+    if (!isClosing(this.#given) || this.#isSuspended) return;
     const requests = this.#requests;
     await Promise.all([...this.#users].map((user) => user.onSuspend()));
     await this.subscriber.closeIfUnused();
     if (requests !== this.#requests || this.#unanswered > 0 || this.#resuming !== null) return this.#followEnd();
     this.#isSuspended = true;
-    this.#own.disconnect();
+    if (this.isReady) this.#own.disconnect();
   }
 
   #connectToMaster(options: RedisOptions): Redis {
