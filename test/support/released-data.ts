@@ -6,19 +6,30 @@ import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { afterAll, expect, test } from "vitest";
 import { webhooksById } from "@/lib/alerts/webhook";
-import type { AlertList, AuditEntry, History, LockNote, NoteList, Rule, RuleList } from "@/lib/contract";
+import type {
+  AlertList,
+  AuditEntry,
+  History,
+  HoldList,
+  IncidentList,
+  LockNote,
+  NoteList,
+  Rule,
+  RuleList,
+  Stats,
+} from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
 import { identifyDatabase } from "@/lib/history";
 import { callApi } from "./console/api";
 import { startConsoleForFile } from "./console/api-console";
-import { readRecording } from "./released";
+import { type Release, readRecording } from "./released";
 import { postgresPrograms, startPostgres, type TestPostgres } from "./servers/postgres";
 import { startRedisServers, type TestServers } from "./servers/redis-server";
 import { startWebhookReceiver, type WebhookReceiver } from "./servers/webhook-receiver";
 import { until } from "./until";
 import { takeOverWallClock, type WallClock } from "./wall-clock";
 
-/** See test/released/1a11fd45/README.md. */
+/** See the README of each release in test/released. */
 interface StoppedConsole {
   readonly stoppedAt: number;
   readonly settings: Record<string, string>;
@@ -33,11 +44,13 @@ interface StoppedConsole {
   readonly notes: LockNote[];
   readonly audit: AuditEntry[];
   readonly history: History;
+  /** By request path. */
+  readonly responses?: Record<string, Partial<HoldList & Stats & IncidentList>>;
 }
 
-/** Starts a console on the data that release 1a11fd45 left, at the time when that one stopped. */
-export function testReleasedData(kind: "sqlite" | "postgres"): void {
-  const old = readRecording<StoppedConsole>("1a11fd45", `${kind}-console`);
+/** Starts a console on the data that a release left, at the time when that one stopped. */
+export function testReleasedData(release: Release, kind: "sqlite" | "postgres"): void {
+  const old = readRecording<StoppedConsole>(release, `${kind}-console`);
   let clock: WallClock;
   let redis: TestServers;
   let receiver: WebhookReceiver;
@@ -57,7 +70,7 @@ export function testReleasedData(kind: "sqlite" | "postgres"): void {
       const programs = postgresPrograms() ?? "";
       postgres = await startPostgres(programs);
       place = { kind, url: await postgres.newDatabase() };
-      const input = gunzipSync(readFileSync("test/released/1a11fd45/postgres.sql.gz"));
+      const input = gunzipSync(readFileSync(`test/released/${release}/postgres.sql.gz`));
       execFileSync(join(programs, "psql"), ["-q", "-v", "ON_ERROR_STOP=1", place.url], { input });
       env.REDLOCK_DATABASE_URL = place.url;
     }
@@ -82,7 +95,8 @@ export function testReleasedData(kind: "sqlite" | "postgres"): void {
     if (kind === "postgres") await untilImported();
     const { from, to, quorum, nodes } = old.history;
     // One count of this period had not reached PostgreSQL when the response was recorded.
-    const locks = [...old.history.locks, ...(kind === "postgres" ? [{ at: 1_798_257_350_000, held: 2 }] : [])];
+    const pending = release === "1a11fd45" && kind === "postgres" ? [{ at: 1_798_257_350_000, held: 2 }] : [];
+    const locks = [...old.history.locks, ...pending];
     expect(await get(`history?from=${from}&to=${to}&tz=UTC`)).toMatchObject({ quorum, nodes, locks });
   });
 
@@ -94,17 +108,27 @@ export function testReleasedData(kind: "sqlite" | "postgres"): void {
     });
   }
 
+  for (const [path, { holds, patterns, incidents }] of Object.entries(old.responses ?? {})) {
+    test(`GET ${path} lists what the release listed`, async () => {
+      if (kind === "postgres") await untilImported();
+      // The other fields depend on how long this console has been running.
+      expect(await get(path)).toMatchObject({
+        ...(holds && { holds }),
+        ...(patterns && { patterns }),
+        ...(incidents && { incidents }),
+      });
+    });
+  }
+
   test("rules apply, silences hold, and a firing alert is not sent again and later resolves", async () => {
     const client = redis.servers[0]?.client;
     // Its message shows that the stored alerts have been evaluated too.
     await client?.set("lock:new", old.keys["invoice:7"] ?? "");
     await until(() => receiver.received.length > 0, "the message about a new lock");
     const { alerts } = await get<AlertList>("alerts");
-    expect(alerts.map(({ resources, isSilenced, endedAt }) => `${resources} ${isSilenced} ${endedAt}`).sort()).toEqual([
-      "invoice:7 false null",
-      "lock:batch:1 true null",
-      "lock:new false null",
-    ]);
+    const summarize = (list: AlertList["alerts"]): string[] =>
+      list.map(({ cause, resources, isSilenced, endedAt }) => `${cause} ${resources} ${isSilenced} ${endedAt}`);
+    expect(summarize(alerts).sort()).toEqual([...summarize(old.alerts.alerts), "no_expiry lock:new false null"].sort());
     await client?.del("invoice:7");
     await until(() => receiver.received.length > 1, "the resolved message");
     const { cause, cluster, title, since, runbookUrl } = old.message;

@@ -1,3 +1,3 @@
 import { testReleasedData } from "../../support/released-data";
 
-testReleasedData("sqlite");
+testReleasedData("1a11fd45", "sqlite");
