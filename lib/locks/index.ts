@@ -14,6 +14,7 @@ export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./inventory-options";
 export { findDataKeys } from "./key-search/find-data-keys";
 export { searchKeys } from "./key-search/search-keys";
+export type { KeyFate } from "./mirror/continuity";
 export type { LockDifference } from "./publisher";
 export { isPatternWithin, LockRules } from "./rules";
 export { waitAtMost } from "./timing";

@@ -22,6 +22,7 @@ import {
   type TraceFinding,
 } from "@/lib/contract";
 import type { NodeId } from "@/lib/engine/core";
+import type { Master } from "@/lib/masters";
 import type { Client } from "./clients/client";
 import type { HolderFacts } from "./clients/directory";
 import { describeClient, listClients } from "./clients/listing";
@@ -37,8 +38,10 @@ import { Causes, type CausesNow } from "./issues/issues";
 import { PageFeed, type PageView, pageOf } from "./list/page";
 import { nameHolder, toLockState } from "./lock-state";
 import { LockStore } from "./lock-store";
+import type { KeyFate } from "./mirror/continuity";
 import { earliestEnd, type NodeKeyState, withoutContent } from "./mirror/key-state";
 import type { Mirror } from "./mirror/mirror";
+import type { NodeWatch } from "./mirror/watch";
 import { CLIENTS_MS_MAX, Monitor } from "./monitor";
 import type { LockDifference } from "./publisher";
 import { waitAtMost } from "./timing";
@@ -255,6 +258,21 @@ export class Inventory {
         locks.set(resource, toLockState(this.#store.inspect(resource, context, states), context));
     }
     return locks;
+  }
+
+  /** Prepares `readKeyFates` for a key that was just read. @returns whether each of its changes on these nodes will be seen */
+  async watchKey(resource: string, masters: readonly Master[]): Promise<boolean> {
+    return (await Promise.all(this.#selectWatches(masters).map((watch) => watch.watchKey(resource)))).every(Boolean);
+  }
+
+  /** What became of a key on each of these nodes within the last `periodMs`. */
+  readKeyFates(resource: string, masters: readonly Master[], periodMs: number): Promise<readonly KeyFate[]> {
+    const since = this.#options.clock.now() - periodMs;
+    return Promise.all(this.#selectWatches(masters).map((watch) => watch.readKeyFate(resource, since)));
+  }
+
+  #selectWatches(masters: readonly Master[]): readonly NodeWatch[] {
+    return this.#mirror.watches.filter(({ column }) => masters.some(({ id }) => id === column.master.id));
   }
 
   /** The client that holds a lock under this fingerprint now. */

@@ -13,6 +13,8 @@ export interface BulkItem {
   readonly isNamed?: boolean;
   /** From the dry run, for a lock without a unique token. */
   readonly expiry?: string;
+  /** From the dry run. */
+  readonly holdId?: string;
 }
 
 /** The value that all of the locks have, if it names their holder. */
@@ -119,11 +121,11 @@ export async function takeAway(
   item: BulkItem,
   { reason, dryRun }: Pick<BulkBody, "reason" | "dryRun">,
 ): Promise<BulkReport> {
-  const { id, fingerprint, expiry } = item;
+  const { id, fingerprint, expiry, holdId } = item;
   try {
     const answer = await call(`POST /locks/{id}/${verb}`, {
       params: { id },
-      body: { fingerprint, expiry, reason, dryRun },
+      body: { fingerprint, expiry, holdId, reason, dryRun },
     });
     return report(item, outcomeOf(answer), null, answer);
   } catch (cause) {
@@ -148,7 +150,7 @@ async function sendChunk(
 ): Promise<readonly BulkReport[]> {
   const body: BulkBody = {
     ...options,
-    items: chunk.map(({ resource, fingerprint, expiry }) => ({ resource, fingerprint, expiry })),
+    items: chunk.map(({ resource, fingerprint, expiry, holdId }) => ({ resource, fingerprint, expiry, holdId })),
   };
   const send = (sent: BulkBody): Promise<BulkAnswer> =>
     call(`POST /locks/bulk/${verb}`, {
@@ -187,9 +189,9 @@ async function reportError(item: BulkItem, code: string, message: string): Promi
         : report(
             item,
             "changed",
-            item.expiry === undefined
+            (item.holdId ?? item.expiry) === undefined
               ? "Skipped: no node has the selected token."
-              : "Skipped: renewed or acquired again since the preview.",
+              : "Skipped: acquired again, or possibly renewed, since the preview.",
           );
     case "layout_refused":
       return report(item, "refused", message);

@@ -38,6 +38,7 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
       "--holder",
       item.fingerprint,
       ...(expiry === undefined ? [] : ["--expiry", expiry]),
+      ...(answer?.mayRepeat && answer.holdId && expiry === undefined ? ["--hold", answer.holdId] : []),
       ...(only ? [] : ["--yes"]),
     ];
   };
@@ -62,14 +63,14 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
             : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
         </DatabaseNotice>
         {only?.answer && <Cautions answer={only.answer} />}
-        {only?.answer?.warnings?.some(({ kind }) => kind === "constant_value") && (
+        {only?.answer?.mayRepeat && (
           <label className="flex items-center gap-2">
             <input
               type="checkbox"
               checked={ignoresExpiry}
               onChange={(event) => setIgnoresExpiry(event.target.checked)}
             />
-            Ignore the expiry: act even if the lock was renewed or has a new holder
+            Ignore the expiry: act even if the console cannot tell a renewal from a new hold
           </label>
         )}
         <OverlapWarning verb={verb} reports={targets} />

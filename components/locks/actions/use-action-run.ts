@@ -26,9 +26,11 @@ const REFRESH_PER_LOCK_MS = 20;
 const sendEach: typeof bulkTakeAway = (verb, items, options) =>
   Promise.all(items.map((item) => takeAway(verb, item, options)));
 
-/** Locks can only drop out: each keeps the token and expiry of its first preview, so that a later holder never becomes a target. */
+/** Locks can only drop out: each keeps the hold of its first preview, so that a later holder never becomes a target. */
 async function refreshPreview(verb: TakeAwayVerb, preview: Reports, signal: AbortSignal): Promise<Reports> {
-  const targets = preview.filter(isApplied).map(({ item, answer }) => ({ ...item, expiry: answer?.expiry }));
+  const targets = preview
+    .filter(isApplied)
+    .map(({ item, answer }) => ({ ...item, expiry: answer?.expiry, holdId: answer?.holdId }));
   const reports = new Map((await bulkTakeAway(verb, targets, DRY_RUN, { signal })).map((each) => [each.item.id, each]));
   return preview.map((old) => {
     const report = reports.get(old.item.id);
@@ -80,7 +82,7 @@ export function useActionRun(
     const { preview } = step;
     const targets = preview
       .filter(isApplied)
-      .map(({ item, answer }) => ({ ...item, expiry: ignoresExpiry ? "any" : answer?.expiry }));
+      .map(({ item, answer }) => ({ ...item, expiry: ignoresExpiry ? "any" : answer?.expiry, holdId: answer?.holdId }));
     const stop = new AbortController();
     setStep({ kind: "running", total: targets.length, stop });
     const sent = await send(verb, targets, { reason, dryRun: false }, { signal: stop.signal });

@@ -13,10 +13,11 @@ import {
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
 import { expireSeenLock, forceExpireAnswerSchema } from "./force-expire";
+import { holdIdSchema } from "./hold-id";
 import { dryRunSchema, expirySchema, fingerprintSchema, reasonSchema, resourceSchema } from "./input";
 import { type ActionName, type Done, recorded } from "./record";
 import { revokeAnswerSchema, revokeSeenLock } from "./revoke";
-import type { ChosenLock } from "./seen-expiry";
+import type { ChosenLock } from "./seen-hold";
 import type { NodeResult } from "./seen-lock";
 
 // One action on a list of locks, each by the token that the operator saw. A refusal of one lock does not stop the others.
@@ -25,11 +26,18 @@ import type { NodeResult } from "./seen-lock";
 const PARALLEL_MAX = 8;
 
 /** Room for `BULK_ITEMS_MAX` locks with the longest names, and for `HOLDER_ITEMS_MAX` with names of 100 bytes. */
-const BYTES_MAX = 1024 * 1024;
+const BYTES_MAX = 2 * 1024 * 1024;
 
 const bodySchema = z.strictObject({
   items: z
-    .array(z.strictObject({ resource: resourceSchema, fingerprint: fingerprintSchema, expiry: expirySchema }))
+    .array(
+      z.strictObject({
+        resource: resourceSchema,
+        fingerprint: fingerprintSchema,
+        expiry: expirySchema,
+        holdId: holdIdSchema,
+      }),
+    )
     .min(1, "at least one lock is required")
     .max(HOLDER_ITEMS_MAX),
   reason: reasonSchema,
@@ -178,7 +186,12 @@ async function actOnPermitted<Answer extends Changed>(
   };
   if (dryRun) return checked((await run()).answer);
   const resources = items.map(({ resource }) => resource);
-  const intent = { action, target: resources[0] ?? "", reason, details: { resources, items } };
+  const intent = {
+    action,
+    target: resources[0] ?? "",
+    reason,
+    details: { resources, items: items.map(({ holdId: _, ...item }) => item) },
+  };
   try {
     const results = await recorded(context, intent, async () => {
       const done = await run();

@@ -8,15 +8,18 @@ import {
   SHELL_TOKEN_COMMAND,
 } from "@/lib/contract";
 import type { ActionContext, ConsoleServices } from "./context";
-import type { ChosenLock } from "./seen-expiry";
+import { parseHoldId } from "./hold-id";
+import type { ChosenLock } from "./seen-hold";
 
 /** Adds the emergency command to the refusal of a force-expire. It ends the message, so that no punctuation is copied with it. */
 export function offerEmergencyCommand(
   refusal: AppError,
   context: ActionContext,
-  { resource, fingerprint, expiry, reason }: Omit<ChosenLock, "dryRun">,
+  { resource, fingerprint, expiry, holdId, reason }: Omit<ChosenLock, "dryRun">,
 ): { readonly message: string; readonly details: EmergencyOffer } {
   const lock = [lockWord(resource), "--holder", fingerprint, ...(expiry === undefined ? [] : ["--expiry", expiry])];
+  if (expiry === undefined && holdId !== undefined && parseHoldId(holdId).expiry !== undefined)
+    lock.push("--hold", holdId);
   const emergencyCommand = formatWithFlags(
     ["force-expire", "--emergency", ...lock, ["--reason", reason], "--yes"],
     context,

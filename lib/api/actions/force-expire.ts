@@ -3,10 +3,11 @@ import { AppError, endpoint, listStillBlocked } from "@/lib/contract";
 import { explainFairQueue, type FairQueue, readFairQueues } from "@/lib/locks";
 import type { ActionContext } from "./context";
 import { offerEmergencyCommand } from "./emergency";
+import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
-import type { ChosenLock } from "./seen-expiry";
+import type { ChosenLock } from "./seen-hold";
 import {
   auditToken,
   changeNodes,
@@ -41,6 +42,7 @@ export const forceExpire = endpoint("POST /locks/{id}/force-expire", {
   body: z.strictObject({
     fingerprint: fingerprintSchema,
     expiry: expirySchema,
+    holdId: holdIdSchema,
     reason: reasonSchema,
     /** Only on these nodes; all when left out. */
     nodes: z.array(z.string().min(1)).min(1).optional(),

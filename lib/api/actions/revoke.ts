@@ -4,10 +4,11 @@ import { quorumOf } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { revokedValue } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";
+import { holdIdSchema } from "./hold-id";
 import { auditClient, notifyHolder } from "./holder";
 import { dryRunSchema, expirySchema, fingerprintSchema, lockParamsSchema, reasonSchema } from "./input";
 import { type Done, recorded } from "./record";
-import type { ChosenLock } from "./seen-expiry";
+import type { ChosenLock } from "./seen-hold";
 import {
   auditToken,
   changeNodes,
@@ -52,6 +53,7 @@ export const revoke = endpoint("POST /locks/{id}/revoke", {
   body: z.strictObject({
     fingerprint: fingerprintSchema,
     expiry: expirySchema,
+    holdId: holdIdSchema,
     reason: reasonSchema,
     dryRun: dryRunSchema,
   }),

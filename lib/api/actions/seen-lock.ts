@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { AppError, type HolderClient, type LockDetail, readableKey } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
-import { fingerprintOfBytes } from "@/lib/engine/redis";
+import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
 import { boundValidityMs, readTopology } from "@/lib/locks";
 import { asSighting, type ChangeAnswer, type KeyReading, type Master } from "@/lib/masters";
 import {
@@ -10,13 +10,14 @@ import {
   isDocument,
   isHelperKey,
   isUniqueToken,
+  mayReuseValue,
   NUMBER_LAYOUT_ID,
   type ReleaseRecipe,
 } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";
-import { type ChosenLock, formatExpiry, NO_TTL, verifyExpiry } from "./seen-expiry";
+import { type ChosenLock, formatExpiry, NO_TTL, type ValueScope, verifyHold } from "./seen-hold";
 
-// Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint and, without a unique token, by its expiry.
+// Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint and by `verifyHold`.
 
 const READING_AGE_MS_MAX = 100;
 
@@ -29,6 +30,7 @@ const warningSchema = z.strictObject({
     "holders_indistinguishable",
     "holder_not_notified",
     "no_ttl",
+    "unchecked_release",
     "waiters_not_woken",
     "queue_blocked",
   ]),
@@ -45,6 +47,11 @@ const MAY_BE_COUNTER =
 const MAY_DEDUPLICATE =
   "Only a trace suggests that this key is a lock. An idempotency key refuses a retry in the same way, and deleting it lets the duplicate run.";
 
+const UNCHECKED_RELEASE: Warning = {
+  kind: "unchecked_release",
+  text: "By default, this library does not compare the token when it extends or releases a lock. If the old job is still running, it can overwrite or delete its successor's lock. Stop its process first.",
+};
+
 /** Why the key may not be a lock; null if it is one. */
 function findDoubt({ rule, certainty, confirmedBy }: LockDetail, hasDocument: boolean): string | null {
   if (rule?.kind === "not_locks")
@@ -58,7 +65,7 @@ function findDoubt({ rule, certainty, confirmedBy }: LockDetail, hasDocument: bo
 function warnOfConstantValue(expiresAt: readonly number[] | undefined): Warning {
   if (expiresAt !== undefined && !expiresAt.includes(NO_TTL)) {
     const text =
-      "The value is not a unique token, so the holder ID cannot tell holders apart. Only the expiry from a dry run can, and a renewal changes it too.";
+      "The value is not a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can. Unless the key was watched since, a renewal also counts as a change.";
     return { kind: "constant_value", text };
   }
   const cause = expiresAt === undefined ? "its expiry is not compared" : "the key has no TTL";
@@ -105,7 +112,13 @@ export interface SeenLock {
   /** A confirmed lock whose token no other holder can have. */
   readonly hasUniqueToken: boolean;
   /** For the response, see `seenLockAnswer`. */
-  readonly cautions: { readonly warnings: Warning[]; readonly check: string | null; readonly expiry?: string };
+  readonly cautions: {
+    readonly warnings: Warning[];
+    readonly check: string | null;
+    readonly expiry?: string;
+    readonly holdId?: string;
+    readonly mayRepeat?: true;
+  };
 }
 
 const remainingMs = z.number().nonnegative();
@@ -133,6 +146,10 @@ export const seenLockAnswer = {
   check: z.string().nullable().optional(),
   /** Identifies the holder of a lock without a unique token. Send it with the action that follows a dry run. */
   expiry: z.string().optional(),
+  /** Identifies the hold that a dry run saw. Send it with the action. */
+  holdId: z.string().optional(),
+  /** A later hold may have the same value. */
+  mayRepeat: z.literal(true).optional(),
 };
 
 /**
@@ -176,13 +193,15 @@ export async function readSeenLock(
   });
   const counted = nodes.filter(({ master }) => singleServer === null || master.id === singleServer);
   const isSwappable = key.value !== null && (identity === null || identity.isRevocable);
-  const isUnique = isUniqueToken(identity?.owner ?? key.value ?? "", identity?.recognition.id);
+  const scope = findValueScope(key, identity);
   const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
-  const expiresAt = isUnique ? undefined : await verifyExpiry(context, chosen, holding);
+  const { expiresAt, holdId, isUnwatched } = await verifyHold(context, chosen, holding, scope);
   const doubt = isNumber ? MAY_BE_COUNTER : findDoubt(detail, isDocument(key.value, identity?.recognition ?? null));
   const caution = doubt ?? (detail.confirmedBy === "trace" && detail.renewals === 0 ? MAY_DEDUPLICATE : null);
   const warnings: Warning[] = caution === null ? [] : [{ kind: "may_not_be_lock", text: caution }];
-  if (!isUnique) warnings.push(warnOfConstantValue(expiresAt));
+  if (scope === "none" || (scope === "holder" && isUnwatched)) warnings.push(warnOfConstantValue(expiresAt));
+  if (identity !== null && context.cluster.layouts.ignoresToken(identity.recognition.id))
+    warnings.push(UNCHECKED_RELEASE);
   // In a split, the chosen token may not be that of the listed holder.
   const holder =
     detail.holder?.fingerprint === fingerprint
@@ -195,11 +214,22 @@ export async function readSeenLock(
     nodes,
     counted,
     expiresAt,
-    hasUniqueToken: isUnique && doubt === null,
-    cautions: { warnings, check: detail.advice.check, expiry: formatExpiry(expiresAt) },
+    hasUniqueToken: scope !== "none" && doubt === null,
+    cautions: {
+      warnings,
+      check: detail.advice.check,
+      expiry: scope === "none" ? formatExpiry(expiresAt) : undefined,
+      holdId,
+      mayRepeat: scope === "hold" ? undefined : true,
+    },
     swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
     isOneServer: identity?.recognition.locksOn === "one_server",
   };
+}
+
+function findValueScope({ value }: KeyReading, identity: Identity | null): ValueScope {
+  if (!isUniqueToken(identity?.owner ?? value ?? "", identity?.recognition.id)) return "none";
+  return mayReuseValue(identity?.recognition ?? null) && parseToken(value ?? "") === null ? "holder" : "hold";
 }
 
 export function readNodes(context: ActionContext, resource: string): Promise<NodeRead[]> {

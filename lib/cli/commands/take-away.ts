@@ -24,6 +24,7 @@ const OUTCOME_LABELS = {
 
 const options = {
   holder: { type: "string", takes: "ID", help: "holder ID printed by show; only this holder's lock is changed" },
+  hold: { type: "string", takes: "ID", help: "hold ID printed by --dry-run; a later hold is not changed" },
   expiry: {
     type: "string",
     takes: "VALUE",
@@ -69,24 +70,31 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       // After the holder was printed, so that the caller can pass it next time.
       if (!isDryRun && !output.isTerminal) requireUnattendedOptions(values);
       const reason = isDryRun ? DRY_RUN_REASON : reasonOf(values);
-      let expiry = typeof values.expiry === "string" ? values.expiry : undefined;
+      const expiry = typeof values.expiry === "string" ? values.expiry : undefined;
+      let holdId = typeof values.hold === "string" ? values.hold : undefined;
       const call = values.emergency === true ? createEmergencyCall(session) : session.call;
       const act = (dryRun: boolean) => {
-        const body = { fingerprint, expiry, reason, dryRun };
+        const body = { fingerprint, expiry, holdId, reason, dryRun };
         return call(`POST /locks/{id}/${verb}`, { params: { id: resourceIdOf(resource) }, body, signal });
       };
       const mustAsk = !isDryRun && values.yes !== true;
       if (mustAsk || isDryRun) {
-        const preview = await act(true);
+        let preview = await act(true);
+        if (mustAsk && preview.mayRepeat && holdId === undefined) {
+          // Only watching the key while the user decides tells a renewal from a new hold.
+          await session.inventory.start();
+          preview = await act(true);
+        }
         if (isDryRun) {
           output.answer(preview, () => printAnswer(verb, preview, session, output));
           printCautions(preview, output);
           if (preview.expiry !== undefined) output.note(`To compare this expiry, add: --expiry ${preview.expiry}`);
+          else if (preview.mayRepeat) output.note(`To act only on this hold, add: --hold ${preview.holdId}`);
           return EXIT.done;
         }
         printAnswer(verb, preview, session, output);
         printCautions(preview, output);
-        expiry ??= preview.expiry;
+        holdId = preview.holdId;
         if (!(await isConfirmed(question, signal))) return EXIT.refused;
       }
       // If this dry run is refused, the action reports the refusal and records it in the audit log.

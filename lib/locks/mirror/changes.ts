@@ -77,6 +77,11 @@ export class ChangeQueue {
     return this.#waiting.has(resource) || this.#underWay.has(resource);
   }
 
+  /** Whether a key changed after its last reading was requested. */
+  isWaiting(resource: string): boolean {
+    return this.#waiting.has(resource);
+  }
+
   /** Reads every key that waits. @returns false after a failure, or if the queue was cleared */
   readAll(): Promise<boolean> {
     this.#wantsAll = true;

@@ -1,10 +1,11 @@
 import type { Scan } from "@/lib/contract";
 import { type Clock, type MonotonicMs, monotonicMs } from "@/lib/engine/core";
-import type { ChangeFeed, Master } from "@/lib/masters";
+import type { ChangeFeed, Master, ReadAnswer } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";
 import type { Pace } from "../pace";
-import { AverageRate, ChangeQueue, type ChangeQueueSetup, MOMENT_MS } from "./changes";
+import { AverageRate, ChangeQueue, type ChangeQueueSetup, MOMENT_MS, type Reports } from "./changes";
 import { type ColumnSetup, NodeColumn } from "./column";
+import { Continuity, type KeyFate } from "./continuity";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
 import type { Patterns } from "./patterns";
 import { refusalSentence, retryAfterMs } from "./scan-reasons";
@@ -60,7 +61,16 @@ export class NodeWatch {
   constructor(setup: WatchSetup) {
     const { clock } = setup;
     this.#setup = setup;
-    this.column = new NodeColumn(setup);
+    this.column = new NodeColumn({
+      ...setup,
+      listener: {
+        ...setup.listener,
+        keyChanged: (resource, times) => {
+          this.#follower.continuity.noteReading(resource);
+          setup.listener.keyChanged(resource, times);
+        },
+      },
+    });
     this.#elsewhere = new Elsewhere(setup);
     this.#scanner = new Scanner(this.column, clock);
     this.#follower = new Follower({
@@ -176,6 +186,29 @@ export class NodeWatch {
     return false;
   }
 
+  /** See `Continuity.watch`. @returns whether each change of the key will be seen */
+  async watchKey(resource: string): Promise<boolean> {
+    return this.#follower.continuity.watch(resource) && this.#verifyChanges();
+  }
+
+  /** @param since monotonic milliseconds */
+  async readKeyFate(resource: string, since: number): Promise<KeyFate> {
+    const isCurrent = await this.#verifyChanges();
+    const fate = this.#follower.continuity.findFate(resource, since);
+    return fate === "renewed" && !isCurrent ? "rewritten" : fate;
+  }
+
+  async #verifyChanges(): Promise<boolean> {
+    return (
+      (await this.#catchUp()) &&
+      within(
+        this.#setup.clock,
+        PROOF_WITHIN_MS,
+        this.#follower.verifying.then(() => true),
+      )
+    );
+  }
+
   /** Resolves when every key is known as it was at the time of the call; on a polled node up to `maxAgeMs` before. */
   async freshen(maxAgeMs: number): Promise<void> {
     const calledAt = this.#setup.clock.now();
@@ -227,6 +260,7 @@ export class NodeWatch {
   }
 
   #noteStale(why: string, when: "now" | "again"): void {
+    this.#follower.continuity.interrupt();
     // With FLUSHDB on another database every second, no scan would ever end.
     if (this.#stale !== "now") this.#stale = this.#wasVoid ? "again" : when;
     if (when === "now") this.#scanner.restart();
@@ -286,6 +320,9 @@ interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax" | "isStored"
 export class Follower {
   readonly #setup: FollowerSetup;
   readonly queue: ChangeQueue;
+  readonly continuity: Continuity;
+  /** Resolves when `continuity` knows of all readings so far. */
+  verifying: Promise<void> = Promise.resolve();
   readonly #master: Master;
   #feed: ChangeFeed | null = null;
   #isArmed = false;
@@ -308,9 +345,10 @@ export class Follower {
   constructor(setup: FollowerSetup) {
     this.#setup = setup;
     this.#master = setup.column.master;
+    this.continuity = new Continuity(setup.clock, (resource) => setup.column.stateOf(resource, null).key);
     this.queue = new ChangeQueue({
       ...setup,
-      read: (resources, reports) => setup.column.read(resources, reports),
+      read: (resources, reports) => this.#read(resources, reports),
       areGone: (resources) => setup.column.areGone(resources),
       onOverflow: () => setup.onStale("keys changed faster than they could be read", "again"),
     });
@@ -395,6 +433,16 @@ export class Follower {
     this.#missed.clear();
   }
 
+  async #read(resources: readonly string[], reports: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
+    const answer = await this.#setup.column.read(resources, reports);
+    const feed = this.#feed;
+    if (answer.kind !== "readings" || feed === null || !this.isFollowing) return answer;
+    const settled = resources.filter((resource) => !this.queue.isWaiting(resource));
+    const verified = this.continuity.verify(settled, reports, () => feed.fence());
+    this.verifying = this.verifying.then(() => verified);
+    return answer;
+  }
+
   #armed(): void {
     this.#isArmed = true;
     this.#swaps = null;
@@ -413,11 +461,14 @@ export class Follower {
     this.#count(resources.length);
     if (this.#missed.size > 0) for (const resource of resources) this.#missed.delete(resource);
     const kept: string[] = [];
+    let isUrgent = false;
     for (const resource of resources) {
+      if (this.continuity.noteReport(resource)) isUrgent = true;
       if (this.#setup.patterns.keeps(resource, false)) kept.push(resource);
       else this.#setup.column.noteSkipped(resource);
     }
     this.queue.add(kept);
+    if (isUrgent) void this.queue.readLasting();
   }
 
   #lost(reason: string, isRefused: boolean): void {

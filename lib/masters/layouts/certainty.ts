@@ -139,6 +139,17 @@ export function isUniqueToken(value: Bytes, layoutId: string | undefined): boole
   return (layoutId !== undefined && TOKEN_LAYOUTS.has(layoutId)) || UNIQUE_PARTS.some((part) => part.test(value));
 }
 
+/** Their token belongs to a lock object, which can be acquired many times. */
+const TOKEN_PER_OBJECT: readonly string[] = ["python-redis-lock", "symfony-string"];
+
+/** Whether a later hold may have the same value. Looking random does not rule that out: an instance ID or Redisson's `UUID:thread` does too. */
+export function mayReuseValue(recognition: Recognition | null): boolean {
+  if (recognition === null) return true;
+  const { id, confidence } = recognition;
+  if (id === REVOKED_LAYOUT_ID || id === "shedlock") return false;
+  return confidence === "possible" || !TOKEN_LAYOUTS.has(id) || TOKEN_PER_OBJECT.includes(id);
+}
+
 function isLibrarySpecific({ id, confidence }: Recognition): boolean {
   // Any string can be revoked.
   if (id === REVOKED_LAYOUT_ID) return false;

@@ -8,7 +8,7 @@ function frameworkLock(layout: Omit<StringLayout, "confidence"> & Partial<String
 }
 
 /** These clients decode the value and release without checking the owner, so a revoke would break them or have no effect. */
-const WITHOUT_TOKEN = { mayRepeat: true, isRevocable: false };
+const WITHOUT_TOKEN = { mayRepeat: true, isRevocable: false, ignoresToken: true };
 
 const NEXTCLOUD = { ...WITHOUT_TOKEN, id: "nextcloud", label: "Nextcloud file lock" };
 const PHP_SESSION = { id: "phpredis-session", label: "phpredis session lock" };
@@ -41,6 +41,7 @@ export const frameworkLocks: readonly Layout[] = [
   frameworkLock({
     ...WITHOUT_TOKEN,
     id: "laravel-schedule-run",
+    ignoresToken: false,
     label: "Laravel onOneServer marker",
     confidence: "possible",
     key: /framework[/\\]schedule-[0-9a-f]{40}\d{4}$/,

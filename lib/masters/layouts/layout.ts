@@ -117,6 +117,8 @@ export interface Layout {
   readonly locksOn: LocksOn;
   /** Some of these clients extend a lock by SET, even if the key is gone. */
   readonly mayReturn?: boolean;
+  /** By default, its clients release or extend a lock without comparing the token. */
+  readonly ignoresToken?: boolean;
   /** @returns null when the key does not belong to this family */
   identify(sighting: Sighting): Identified | null;
   /** Where the waiters for a lock can be read. Left out where they cannot. */
@@ -128,7 +130,7 @@ export interface Layout {
 /** The description of a layout with string keys. */
 export interface StringLayout
   extends Pick<Recognition, "id" | "label" | "confidence" | "mayRepeat" | "isBrief">,
-    Partial<Pick<Layout, "locksOn" | "mayReturn" | "waiters">> {
+    Partial<Pick<Layout, "locksOn" | "mayReturn" | "ignoresToken" | "waiters">> {
   /** Must match the key when given. */
   readonly key?: Pick<RegExp, "test">;
   /** Must match the value when given. */
@@ -160,6 +162,7 @@ export function stringLayout(layout: StringLayout): Layout {
     type: "string",
     locksOn,
     mayReturn,
+    ignoresToken: layout.ignoresToken,
     ...(waiters === undefined ? {} : { waiters }),
     identify(sighting) {
       const match = matchOf(layout, sighting);

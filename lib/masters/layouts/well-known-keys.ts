@@ -34,6 +34,7 @@ export const wellKnownKeys: readonly Layout[] = [
     id: "shedlock-key",
     locksOn: "one_server",
     label: "ShedLock",
+    ignoresToken: true,
     confidence: "probable",
     key: /^job-lock:/,
     value: /^ADDED:(?:([0-9T:.Z+-]+)@([^:]+)$)?/,

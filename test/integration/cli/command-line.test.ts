@@ -351,3 +351,16 @@ describe("the command line", () => {
     expect((await run(["completion", "zsh"])).out).toBe(`autoload -U +X bashcompinit && bashcompinit\n${out}`);
   });
 });
+
+test("force-expire --hold spares a later hold with the same value", async () => {
+  const acquire = () => lockByOther("lock:job", "i-0abcd1234ef567890");
+  const words = ["force-expire", "lock:job", "--holder", await acquire()];
+  const preview = async () => /--hold (\S+)/.exec((await run([...words, "--dry-run"])).err)?.[1] ?? "";
+  const confirm = (hold: string) => run([...words, "--hold", hold, "--reason", "stuck", "--yes"]);
+  const earlier = await preview();
+  await acquire();
+  expect((await confirm(earlier)).err).toContain("Nothing was changed");
+  expect(await valuesOf("lock:job")).not.toContain(null);
+  expect(await confirm(await preview())).toMatchObject({ code: 0 });
+  expect(await valuesOf("lock:job")).toEqual([null, null, null]);
+});

@@ -68,7 +68,13 @@ describe("force-expire", () => {
     async (expiry) => {
       const warnings = [{ kind: "constant_value" as const, text: "Not a unique token." }];
       const seen = stub((request) =>
-        answerTo(request, { warnings, check: "Has it stopped?", expiry: "1798000000000" }),
+        answerTo(request, {
+          warnings,
+          check: "Has it stopped?",
+          expiry: "1798000000000",
+          holdId: "seen",
+          mayRepeat: true,
+        }),
       );
       show(<Dialog />);
       const list = await screen.findByRole("list", { name: "Warnings" });
@@ -77,7 +83,7 @@ describe("force-expire", () => {
       await userEvent.click(screen.getByRole("button", { name: "holder crashed" }));
       await userEvent.click(screen.getByRole("button", { name: "Force-expire" }));
       await screen.findByRole("table", { name: "Result per node" });
-      expect(seen.find(({ body }) => body.dryRun === false)?.body.expiry).toBe(expiry);
+      expect(seen.find(({ body }) => body.dryRun === false)?.body).toMatchObject({ expiry, holdId: "seen" });
     },
   );
 

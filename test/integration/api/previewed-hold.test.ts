@@ -1,0 +1,123 @@
+import { fakeMasters } from "../../support/fakes/fake-master";
+import type { Redis } from "ioredis";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { type ActionContext, forceExpire } from "@/lib/api/actions";
+import { getCluster } from "@/lib/server";
+import { callApi, errorOf } from "../../support/console/api";
+import { apiConsole } from "../../support/console/api-console";
+import { inputOf } from "../../support/fakes/action-input";
+import { inventoryOver } from "../../support/locks/inventory-over";
+import { contextOver } from "../../unit/api/actions/context-over";
+
+const { act, detail, everywhere, list, server } = apiConsole(3);
+
+const UUID = "3f2a9c1b-77d0-4ab8-9f3a-91c25b77d0ab";
+const KEY = "lock:job";
+const CHANGED = { code: "lock_changed" };
+const REDISSON = "redis.call('hincrby', KEYS[1], ARGV[1], 1) redis.call('pexpire', KEYS[1], ARGV[2])";
+
+type Acquire = (client: Redis) => Promise<unknown>;
+type Body = { fingerprint: string; holdId: string; reason: string; dryRun: false };
+
+const redisson: Acquire = (client) => client.eval(REDISSON, 1, KEY, `${UUID}:1`, 60_000);
+const set =
+  (value: string): Acquire =>
+  (client) =>
+    client.set(KEY, value, "PX", 60_000);
+const release = () => everywhere((client) => client.del(KEY));
+const renew = () => everywhere((client) => client.pexpire(KEY, 90_000));
+const dump = () => server("a").client.dumpBuffer(KEY);
+
+async function preview(verb = "force-expire"): Promise<Body> {
+  await list();
+  const body = { fingerprint: (await detail(KEY)).holder?.fingerprint ?? "", reason: "stuck job" };
+  const { data } = await (await act(KEY, verb, { ...body, dryRun: true })).json();
+  return { ...body, holdId: data.holdId, dryRun: false };
+}
+
+describe.each([
+  ["force-expire", "Redisson", redisson],
+  ["force-expire", "an instance ID", set("i-0abcd1234ef567890")],
+  ["revoke", "a worker ID", set(`worker-${UUID}`)],
+  ["revoke", "a UUID", set(UUID)],
+  ["force-expire", "a constant", set("1")],
+  ["force-expire", "no TTL", (client: Redis) => client.set(KEY, `worker-${UUID}`)],
+])("%s with %s", (verb, _, acquire) => {
+  test("spares a hold that began right after the previewed one, also in bulk", async () => {
+    await everywhere(acquire);
+    const body = await preview(verb);
+    await release();
+    await everywhere(acquire);
+    const before = await dump();
+    expect(await errorOf(act(KEY, verb, body))).toMatchObject(CHANGED);
+    const { reason, fingerprint, holdId } = body;
+    const items = [{ resource: KEY, fingerprint, holdId }];
+    const bulk = await callApi(`locks/bulk/${verb}`, { method: "POST", body: { items, reason } });
+    expect((await bulk.json()).data.items).toMatchObject([{ error: CHANGED }]);
+    expect(await dump()).toEqual(before);
+  });
+
+  test("removes a hold that was only renewed", async () => {
+    await everywhere(acquire);
+    const [body, before] = [await preview(verb), await dump()];
+    await renew();
+    expect((await act(KEY, verb, body)).status).toBe(200);
+    expect(await dump()).not.toEqual(before);
+  });
+});
+
+test("ignoring the expiry does not remove a hold that is known to be a later one", async () => {
+  await everywhere(redisson);
+  const body = await preview();
+  await release();
+  await detail(KEY);
+  await everywhere(redisson);
+  expect(await errorOf(act(KEY, "force-expire", { ...body, expiry: "any" }))).toMatchObject(CHANGED);
+});
+
+describe("another process", () => {
+  async function openOther(): Promise<ActionContext> {
+    const cluster = await getCluster();
+    const inventory = inventoryOver(cluster.masters);
+    onTestFinished(() => inventory.stop());
+    return { ...contextOver(fakeMasters(1)), cluster: { ...cluster, inventory } };
+  }
+  const confirm = (body: Body & { expiry?: string }, context: ActionContext) =>
+    forceExpire.run(inputOf({ resource: KEY }, body), context);
+
+  test("tells a renewal from a new hold if it was watching", async () => {
+    const other = await openOther();
+    const { inventory, masters } = other.cluster;
+    await everywhere(redisson);
+    await inventory.start();
+    await expect.poll(() => inventory.scan().nodes.every(({ mode }) => mode === "tracking")).toBe(true);
+    const first = await preview();
+    await release();
+    await everywhere(redisson);
+    await expect(confirm(first, other)).rejects.toMatchObject(CHANGED);
+    await inventory.readKeyFates(KEY, masters, 0);
+    const second = await preview();
+    await renew();
+    expect(await confirm(second, other)).toMatchObject({ outcome: "expired" });
+  });
+
+  test("compares the expiry if it was not, unless told to ignore it", async () => {
+    const other = await openOther();
+    await everywhere(redisson);
+    expect(await confirm(await preview(), other)).toMatchObject({ outcome: "expired" });
+    await everywhere(redisson);
+    const body = await preview();
+    await renew();
+    await expect(confirm(body, other)).rejects.toMatchObject(CHANGED);
+    expect(await confirm({ ...body, expiry: "any" }, other)).toMatchObject({ outcome: "expired" });
+  });
+});
+
+test.each(["force-expire", "revoke"])("the preview to %s a ShedLock lock warns of the old job", async (verb) => {
+  const key = "job-lock:default:report";
+  for (const suffix of ["", `:${UUID}`]) {
+    await server("a").client.set(key, `ADDED:2026-01-31T08:00:00.123Z@web-1${suffix}`, "PX", 60_000);
+    const body = { fingerprint: (await detail(key)).holder?.fingerprint, reason: "stuck job", dryRun: true };
+    expect(await (await act(key, verb, body)).text()).toContain("overwrite or delete its successor's lock");
+  }
+});
