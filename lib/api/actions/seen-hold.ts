@@ -80,6 +80,7 @@ export async function verifyHold(
   // Otherwise the acquire of a very young hold would count as a change since the preview.
   if (isWatched) await sleep(2 * CLOCK_ERROR_MS);
   const [first] = masters;
+  if (first === undefined) throw new RangeError("A hold needs a node that has its key.");
   const time = { clock: nameClock(first), at: readClock(context, first) };
   const current = scope === "hold" ? undefined : await readExpiries(resource, masters);
   return {
