@@ -7,7 +7,7 @@ import { hasRole, mayChange, type Rights } from "./person";
 
 export type Reader = Pick<Rights, "role" | "patterns">;
 
-/** The permission of the key search. */
+/** The permission for any key under this name, and for the readable part of its value. */
 export function maySeeKey(reader: Reader, resource: string): boolean {
   return hasRole(reader, "operator") && mayChange(reader, resource);
 }
@@ -16,10 +16,26 @@ export function maySeeEveryKey(reader: Reader): boolean {
   return hasRole(reader, "operator") && reader.patterns === null;
 }
 
-/** Everybody sees a listed lock, unless it is unconfirmed and named like application data. */
-export function maySeeLock(reader: Reader, lock: Pick<LockState, "resource" | "certainty">): boolean {
-  return lock.certainty === "confirmed" || !hasDataWord(lock.resource) || maySeeKey(reader, lock.resource);
+/** `data`: a rule says that the key is not a lock, or nothing suggests that it is one. */
+export type KeyStanding = LockState["certainty"] | "data";
+
+/**
+ * The rule for a key's name, fingerprint and past, on every route except the audit log. Everybody sees a confirmed lock, and a possible one that
+ * is not named like application data. Any other key needs `maySeeKey`.
+ */
+export function maySeeLock(
+  reader: Reader,
+  { resource, certainty }: { readonly resource: string; readonly certainty: KeyStanding },
+): boolean {
+  return (
+    certainty === "confirmed" || (certainty === "possible" && !hasDataWord(resource)) || maySeeKey(reader, resource)
+  );
 }
+
+/** `maySeeLock` for one reader, by what is known of each name now. */
+export type KeyFilter = (resource: string) => boolean;
+
+export const EVERY_KEY: KeyFilter = () => true;
 
 /** For viewers without the arguments of redis-cli, which name the Redis user and certificate files. */
 export function clusterFor(reader: Reader, cluster: Cluster): Cluster {

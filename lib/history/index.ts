@@ -4,7 +4,7 @@ export { ActionRecord } from "./audit/action-record";
 export type { AuditLog, Spooling } from "./audit/audit-log";
 export { followActions } from "./audit/new-actions";
 export { takeOverFile } from "./audit/old-record";
-export { type Figures, findRangeEndMs, listDurations } from "./holds/figures";
+export { type Figures, findRangeEndMs, listDurations, selectVisibleFigures } from "./holds/figures";
 export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { readHolds } from "./holds/read-holds";
 export { readHoldTrend, readStats } from "./holds/read-stats";

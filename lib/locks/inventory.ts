@@ -6,6 +6,8 @@ import {
   type HoldChanges,
   type HoldRecord,
   type IssuePeriod,
+  type KeyFilter,
+  type KeyStanding,
   type LockDetail,
   type LockList,
   type LockState,
@@ -134,10 +136,21 @@ export class Inventory {
     return row?.fingerprint === fingerprint && row.holderName !== null;
   }
 
-  /** Whether someone may learn the name of a key. */
-  isVisibleTo(reader: Reader, resource: string): boolean {
-    const row = this.#store.rows.all.get(resource);
-    return row === undefined ? maySeeKey(reader, resource) : maySeeLock(reader, row);
+  /**
+   * Which keys someone may see. The present rules decide, also for what was recorded before them.
+   *
+   * @param unlisted what a name counts as that is not listed now. Records are of confirmed locks.
+   */
+  createKeyFilter(reader: Reader, unlisted: KeyStanding = "confirmed"): KeyFilter {
+    return (resource) => {
+      const known = this.#store.rows.all.get(resource)?.certainty ?? unlisted;
+      return this.#maySee(reader, resource, known);
+    };
+  }
+
+  #maySee(reader: Reader, resource: string, known: KeyStanding): boolean {
+    const isData = this.#mirror.patterns.isMarkedAs("not_locks", resource);
+    return maySeeLock(reader, { resource, certainty: isData ? "data" : known });
   }
 
   /** The first event of the stream. */
@@ -225,8 +238,9 @@ export class Inventory {
   }
 
   #mayOpen(reader: Reader, lock: LockState, states: readonly NodeKeyState[]): boolean {
-    if (lock.certainty === "confirmed" || this.isVisibleTo(reader, lock.resource)) return true;
-    return states.every(({ key }) => key === null) && maySeeLock(reader, lock);
+    const { resource, certainty } = lock;
+    if (certainty === "confirmed") return this.#maySee(reader, resource, certainty);
+    return this.createKeyFilter(reader, states.every(({ key }) => key === null) ? "possible" : "data")(resource);
   }
 
   /** Shows only that the name is taken, and until when. A store without a past judges it, so that no earlier reading shows either. */

@@ -9,11 +9,12 @@ import {
   encodeLockScope,
   endpoint,
   mayChange,
+  maySeeEveryKey,
   momentSchema,
   refusedField,
 } from "@/lib/contract";
 import { isPatternWithin } from "@/lib/locks";
-import type { ActionContext, Caller } from "./context";
+import { type ActionContext, type Caller, keyFilterOf } from "./context";
 import { resourceSchema } from "./input";
 import { recorded } from "./record";
 
@@ -22,6 +23,13 @@ const MUTE_MS_MAX = 30 * 24 * 60 * 60 * 1000;
 
 /** `checkScope` checks the permission, because a scope need not be a lock name. */
 const BY_SCOPE = { names: (): string[] => [] };
+
+const HIDDEN_ALERT = {
+  title: "Alert about a hidden key",
+  text: "You do not have permission to see one of its keys.",
+  nextStep: "Ask an operator to open it.",
+  page: "/",
+};
 
 const muteBodySchema = z
   .strictObject({
@@ -140,6 +148,26 @@ function checkScope(cause: string | null, { person }: Caller): void {
   throw new AppError("forbidden", `You may only change silences within ${person.patterns.join(", ")}.`);
 }
 
-function alertsNow({ cluster: { alerts, wallClock } }: ActionContext) {
-  return alerts.list(Math.round(wallClock()));
+/** An alert about a hidden key stays listed, without the words that may name it. */
+async function alertsNow(context: ActionContext): Promise<AlertList> {
+  const { cluster } = context;
+  const list = await cluster.alerts.list(Math.round(cluster.wallClock()));
+  const maySee = keyFilterOf(context);
+  const alerts = list.alerts.map((alert) => {
+    const { resources = [] } = alert;
+    return resources.every(maySee) ? alert : { ...alert, ...HIDDEN_ALERT, resources: resources.filter(maySee) };
+  });
+  // A delivery does not record its locks. Where any key is hidden, only a title that the caller can read above is known to be safe.
+  const hidesKeys =
+    alerts.some((alert, index) => alert !== list.alerts[index]) ||
+    (!maySeeEveryKey(context.caller.person) && cluster.rules.all.some(({ kind }) => kind === "not_locks"));
+  const titles = new Set(alerts.map(({ title }) => title));
+  return {
+    ...list,
+    alerts,
+    mutes: list.mutes.filter(({ resource }) => resource === undefined || maySee(resource)),
+    deliveries: list.deliveries.map((each) =>
+      hidesKeys && each.event !== "test" && !titles.has(each.title) ? { ...each, title: "Alert" } : each,
+    ),
+  };
 }

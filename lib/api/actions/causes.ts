@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import * as z from "zod";
 import { AppError, causeListSchema, causeSchema, endpoint } from "@/lib/contract";
-import type { ActionContext } from "./context";
+import { type ActionContext, keyFilterOf } from "./context";
 
 /** Issues are live data, and must not wait for a slow database. */
 const NOTES_WAIT_MS = 500;
@@ -9,7 +9,9 @@ const NOTES_WAIT_MS = 500;
 export const listCauses = endpoint("GET /causes", {
   summary: "List node and lock issues, most urgent first",
   answer: causeListSchema,
-  async run(_, { cluster: { inventory, status, notes, rules } }: ActionContext) {
+  async run(_, context: ActionContext) {
+    const { inventory, status, notes, rules } = context.cluster;
+    const maySee = keyFilterOf(context);
     const reading = notes.list().catch(() => null);
     const now = await inventory.causes(status());
     const written = await Promise.race([reading, sleep(NOTES_WAIT_MS, null, { ref: false })]);
@@ -21,6 +23,7 @@ export const listCauses = endpoint("GET /causes", {
     return {
       ...list,
       causes,
+      followed: list.followed.filter(({ resource }) => maySee(resource)),
       ...(written === null && { notesUnavailable: true as const }),
       ...(!rules.isLoaded && { rulesUnavailable: true as const }),
     };

@@ -1,5 +1,5 @@
 import type { Alerts } from "@/lib/alerts";
-import type { AuditEntry, Cluster, ClusterSummary, Person } from "@/lib/contract";
+import type { AuditEntry, Cluster, ClusterSummary, KeyFilter, Person } from "@/lib/contract";
 import type { Notes, Store, StoredRules } from "@/lib/database";
 import type { EmbeddedCluster } from "@/lib/embedded";
 import type { RedlockEngine } from "@/lib/engine/core";
@@ -28,6 +28,11 @@ export interface ConsoleContext {
 /** One request to a cluster. */
 export interface ActionContext extends ConsoleContext {
   readonly cluster: ClusterServices;
+}
+
+/** Which locks the caller may see, live or recorded. */
+export function keyFilterOf({ cluster, caller }: ActionContext): KeyFilter {
+  return cluster.inventory.createKeyFilter(caller.person);
 }
 
 /** What endpoints use of the console. */

@@ -8,7 +8,7 @@ import {
   noteListSchema,
   resourceIdSchema,
 } from "@/lib/contract";
-import type { ActionContext } from "./context";
+import { type ActionContext, keyFilterOf } from "./context";
 import { lockParamsSchema } from "./input";
 import { reportUnconfirmed } from "./record";
 
@@ -16,7 +16,8 @@ export const listNotes = endpoint("GET /locks/{id}/notes", {
   summary: "List the notes on a lock",
   params: lockParamsSchema,
   answer: noteListSchema,
-  run: async ({ params }, context: ActionContext) => describeNotes(await context.cluster.notes.list(params.resource)),
+  run: async ({ params }, context: ActionContext) =>
+    describeNotes(keyFilterOf(context)(params.resource) ? await context.cluster.notes.list(params.resource) : []),
 });
 
 export const addNote = endpoint("POST /locks/{id}/notes", {

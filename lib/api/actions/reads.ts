@@ -39,7 +39,7 @@ import {
   readStats,
 } from "@/lib/history";
 import { maskIds } from "@/lib/locks";
-import type { ActionContext, ConsoleContext } from "./context";
+import { type ActionContext, type ConsoleContext, keyFilterOf } from "./context";
 import { lockParamsSchema } from "./input";
 
 // Endpoints that only read.
@@ -87,8 +87,21 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
   params: lockParamsSchema,
   query: holdsQuerySchema,
   answer: holdListSchema,
-  async run({ params: { resource }, query }, { cluster: { inventory, store, wallClock } }: ActionContext) {
+  async run({ params: { resource }, query }, context: ActionContext) {
+    const { inventory, store, wallClock } = context.cluster;
     const recent = await inventory.listHolds(resource);
+    if (!keyFilterOf(context)(resource)) {
+      const notes = ["You do not have permission to see the holds of this key."];
+      return {
+        readAt: Math.round(wallClock()),
+        pattern: maskIds(resource),
+        holds: [],
+        hasMore: false,
+        gaps: [],
+        sampled: false,
+        notes,
+      };
+    }
     return readHolds(store, { ...query, ...recent, resource }, Math.round(wallClock()));
   },
 });
@@ -97,12 +110,14 @@ export const listStats = endpoint("GET /stats", {
   summary: "Get holds, expiries and waiting by name pattern for a time range",
   query: statsQuerySchema,
   answer: statsSchema,
-  async run({ query }, { cluster: { store, recorder, wallClock } }: ActionContext) {
+  async run({ query }, context: ActionContext) {
+    const { store, recorder, wallClock } = context.cluster;
     // A database that refuses writes can still be read.
     await recorder.flush().catch(() => undefined);
     const now = Math.round(wallClock());
     const { to = now } = query;
-    return readStats(store, { from: Math.min(query.from ?? Math.max(0, to - HOUR_MS), to), to }, now, query.pattern);
+    const from = Math.min(query.from ?? Math.max(0, to - HOUR_MS), to);
+    return readStats(store, { from, to }, now, query.pattern, keyFilterOf(context));
   },
 });
 
@@ -116,21 +131,39 @@ export const readClient = endpoint("GET /clients/{id}", {
   summary: "Get a client with the locks that it holds and waits for",
   params: z.object({ id: z.string().max(64) }),
   answer: clientDetailSchema,
-  run: async ({ params }, { cluster: { inventory } }: ActionContext) => inventory.readClient(params.id),
+  async run({ params }, context: ActionContext) {
+    const client = await context.cluster.inventory.readClient(params.id);
+    const maySee = keyFilterOf(context);
+    return {
+      ...client,
+      held: client.held.filter(({ resource }) => maySee(resource)),
+      awaited: client.awaited.filter(({ resource }) => maySee(resource)),
+    };
+  },
 });
 
 export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
   summary: "Get hold times of similarly named locks over the last seven days",
   params: lockParamsSchema,
   answer: holdTrendSchema,
-  run: ({ params: { resource } }, { cluster: { store, wallClock } }: ActionContext) =>
-    readHoldTrend(store, maskIds(resource), namePatternOf(resource), Math.round(wallClock())),
+  async run({ params: { resource } }, context: ActionContext) {
+    const { store, wallClock } = context.cluster;
+    if (!keyFilterOf(context)(resource)) return { name: null, times: [] };
+    return readHoldTrend(store, maskIds(resource), namePatternOf(resource), Math.round(wallClock()));
+  },
 });
 
 export const listIncidents = endpoint("GET /incidents", {
   summary: "List detected overlaps and quorum outages, newest first",
   answer: incidentListSchema,
-  run: async (_, context: ActionContext) => incidentList(context),
+  async run(_, context: ActionContext) {
+    const list = await incidentList(context);
+    const maySee = keyFilterOf(context);
+    return {
+      ...list,
+      incidents: list.incidents.filter((each) => each.kind === "outage" || maySee(each.lock.resource)),
+    };
+  },
 });
 
 /** Also for the pages that show incidents. */
@@ -147,7 +180,7 @@ export const discover = endpoint("GET /discovery", {
   summary: "Sample each node's keys and report which look like locks; one sample at a time",
   answer: discoverySchema,
   run: async (_, { cluster: { discovery, inventory }, caller }: ActionContext) =>
-    discovery.run((key) => inventory.isVisibleTo(caller.person, key)),
+    discovery.run(inventory.createKeyFilter(caller.person, "data")),
 });
 
 export const reviewPossibleLocks = endpoint("GET /review", {
@@ -176,9 +209,10 @@ export const listHistory = endpoint("GET /history", {
   summary: "Get quorum, node states, lock counts and events for a time range",
   query: historyQuerySchema,
   answer: historySchema,
-  async run({ query }, { cluster: { store, wallClock } }: ActionContext) {
+  async run({ query }, context: ActionContext) {
+    const { store, wallClock } = context.cluster;
     const to = query.to ?? Math.round(wallClock());
-    return readHistory(store, { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to });
+    return readHistory(store, { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to }, keyFilterOf(context));
   },
 });
 
@@ -186,5 +220,13 @@ export const readHistoryMoment = endpoint("GET /history/moment", {
   summary: "Get nodes and locks with issues at a point in time",
   query: momentQuerySchema,
   answer: historyMomentSchema,
-  run: async ({ query }, { cluster: { store } }: ActionContext) => readMoment(store, query.at),
+  async run({ query }, context: ActionContext) {
+    const moment = await readMoment(context.cluster.store, query.at);
+    const maySee = keyFilterOf(context);
+    return {
+      ...moment,
+      locks: moment.locks.filter(({ resource }) => maySee(resource)),
+      doubleHolders: moment.doubleHolders.filter(({ lock }) => maySee(lock.resource)),
+    };
+  },
 });

@@ -3,7 +3,6 @@ import {
   AppError,
   endpoint,
   hasRole,
-  maySeeLock,
   RULES_MAX,
   type Rule,
   type RuleList,
@@ -18,7 +17,7 @@ import {
 import { findDataKeys, isPatternWithin, LockRules } from "@/lib/locks";
 import { globMatcher, hasDataWord, hasLockWord } from "@/lib/masters/layouts";
 import { createConcurrencyLimit } from "./concurrency-limit";
-import type { ActionContext, Caller, ClusterServices } from "./context";
+import { type ActionContext, type Caller, type ClusterServices, keyFilterOf } from "./context";
 import { recorded, reportUnconfirmed } from "./record";
 
 const EXAMPLES_MAX = 5;
@@ -29,10 +28,11 @@ const limitPreviews = createConcurrencyLimit(3, "rule previews");
 export const listRules = endpoint("GET /rules", {
   summary: "List rules that mark name patterns as locks or not locks",
   answer: ruleListSchema,
-  async run(_, { cluster }: ActionContext) {
+  async run(_, context: ActionContext) {
+    const { cluster } = context;
     // Fails during an outage: an empty list would claim that there are no rules.
     if (!cluster.rules.isLoaded) await cluster.storedRules.load();
-    return describeRules(cluster);
+    return describeRules(context);
   },
 });
 
@@ -61,7 +61,7 @@ export const saveRule = endpoint("POST /rules", {
       if (!(await cluster.storedRules.save(rule).catch(reportUnconfirmed("rule")))) {
         throw refusedField("body", "pattern", pattern, `a cluster can have ${RULES_MAX} rules; remove one first`);
       }
-      return { answer: describeRules(cluster), outcome: "saved", details };
+      return { answer: describeRules(context), outcome: "saved", details };
     });
   },
 });
@@ -81,7 +81,7 @@ export const removeRule = endpoint("DELETE /rules/{rule}", {
     checkPattern(rule.pattern, caller);
     return recorded(context, { action: "rule.removed", target: rule.pattern, details: rule }, async () => {
       if (!(await cluster.storedRules.remove(rule.id).catch(reportUnconfirmed("rule")))) reportMissing();
-      return { answer: describeRules(cluster), outcome: "removed", details: rule };
+      return { answer: describeRules(context), outcome: "removed", details: rule };
     });
   },
 });
@@ -97,15 +97,15 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   const possible: string[] = [];
   // Brings the list up to date on a console that nobody is watching.
   const { scan } = await cluster.inventory.list({ q: "", sort: "verdict", limit: 1 });
-  for (const lock of cluster.inventory.listNames()) {
-    const { resource, confirmedBy } = lock;
-    if (matches(resource) && rules.match(resource) === draft && maySeeLock(context.caller.person, lock))
+  const maySee = keyFilterOf(context);
+  for (const { resource, confirmedBy } of cluster.inventory.listNames()) {
+    if (matches(resource) && rules.match(resource) === draft && maySee(resource))
       (confirmedBy === null ? possible : confirmed).push(resource);
   }
   const listed = new Set([...confirmed, ...possible]);
   const isUnlisted = (name: string): boolean => !listed.has(name) && rules.match(name) === draft;
   // A pattern without wildcards matches one key, so there is nothing more to find.
-  const isFullyListed = listed.size > 0 && !/[*?[]/.test(pattern.replace(/\\./g, ""));
+  const isFullyListed = listed.size > 0 && !hasWildcard(pattern);
   const unlisted = kind === "locks" && !isFullyListed ? await checkUnlistedKeys(pattern, isUnlisted, context) : null;
   const dataNames = kind === "locks" ? possible.filter((name) => hasDataWord(name, pattern)) : [];
   // Keys in other databases or outside the key patterns are not listed, with or without the rule.
@@ -144,8 +144,14 @@ function formatExamples(names: readonly string[]): string {
     .join(", ");
 }
 
-function describeRules(cluster: ClusterServices): RuleList {
-  const rules = cluster.rules.all.map((rule) => ({ ...rule, warning: warnIfUnread(rule, cluster) }));
+function describeRules(context: ActionContext): RuleList {
+  const { cluster } = context;
+  const maySee = keyFilterOf(context);
+  // A pattern without wildcards spells out a name.
+  const visible = cluster.rules.all.filter(
+    ({ pattern }) => hasWildcard(pattern) || maySee(pattern.replace(/\\(.)/gs, "$1")),
+  );
+  const rules = visible.map((rule) => ({ ...rule, warning: warnIfUnread(rule, cluster) }));
   return { rules, warning: cluster.storedRules.warning };
 }
 
@@ -187,4 +193,8 @@ function checkPattern(pattern: string, { person: { patterns } }: Caller): void {
 
 function reportMissing(): never {
   throw new AppError("not_found", "Rule not found. It may have been replaced or removed.");
+}
+
+function hasWildcard(pattern: string): boolean {
+  return /[*?[]/.test(pattern.replace(/\\./g, ""));
 }

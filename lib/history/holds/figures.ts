@@ -1,4 +1,4 @@
-import type { HoldRecord } from "@/lib/contract";
+import type { HoldRecord, KeyFilter } from "@/lib/contract";
 
 /** Each doubling of a duration has this many ranges, so a percentile is at most 9 % too high. */
 const RANGES_PER_DOUBLING = 8;
@@ -94,4 +94,18 @@ function addCount<Key>(counts: Counts<Key>, key: Key, count: number): void {
   const entry = counts.find(([other]) => other === key);
   if (entry !== undefined) entry[1] += count;
   else if (counts.length < 10 * HOLDERS_MAX) counts.push([key, count]);
+}
+
+/** The figures by pattern that a reader may see. A pattern can spell out most of a name, so it goes with the last of its examples. */
+export function selectVisibleFigures(all: ReadonlyMap<string, Figures>, maySee: KeyFilter): Map<string, Figures> {
+  const visible = new Map<string, Figures>();
+  const isVisible = ([resource]: Example): boolean => maySee(resource);
+  for (const [pattern, figures] of all) {
+    const examples = [...figures.longest, ...figures.lastExpired];
+    if (!(examples.length === 0 ? maySee(pattern) : examples.some(isVisible))) continue;
+    const [longest, lastExpired] = [figures.longest.filter(isVisible), figures.lastExpired.filter(isVisible)];
+    // A holder's name can come from the value of a hidden key.
+    visible.set(pattern, examples.every(isVisible) ? figures : { ...figures, longest, lastExpired, holders: [] });
+  }
+  return visible;
 }

@@ -1,7 +1,9 @@
 import {
+  EVERY_KEY,
   formatDuration,
   groupedBy,
   type HoldTrend,
+  type KeyFilter,
   OTHER_PATTERNS,
   PATTERNS_MAX,
   type PatternStats,
@@ -10,7 +12,15 @@ import {
 } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import type { Range } from "../past/timelines";
-import { addFigures, createFigures, type Figures, findQuantileMs, findRangeEndMs, listDurations } from "./figures";
+import {
+  addFigures,
+  createFigures,
+  type Figures,
+  findQuantileMs,
+  findRangeEndMs,
+  listDurations,
+  selectVisibleFigures,
+} from "./figures";
 import { COVERAGE, decodeStep, MINUTES_KEPT_MS, type Slice, STEPS_MS } from "./stats-rows";
 
 /** The shortest step is chosen that gives at most this many. */
@@ -41,7 +51,13 @@ async function readSteps(
 }
 
 /** The figures of each pattern in a range. */
-export async function readStats(store: Store, range: Range, now: number, only?: string): Promise<Stats> {
+export async function readStats(
+  store: Store,
+  range: Range,
+  now: number,
+  only?: string,
+  maySee: KeyFilter = EVERY_KEY,
+): Promise<Stats> {
   const fits = (step: number, index: number): boolean =>
     (range.to - range.from) / step <= STEPS_MAX && (index > 0 || now - range.from < MINUTES_KEPT_MS);
   const stepMs = STEPS_MS.find(fits) ?? Math.max(...STEPS_MS);
@@ -51,7 +67,7 @@ export async function readStats(store: Store, range: Range, now: number, only?: 
   ];
   const steps = await readSteps(store, { from, to: to - 1 }, stepMs, only);
   const entries = steps.flatMap(({ at, figures }) =>
-    [...figures].map(([pattern, each]) => ({ at, pattern, figures: each })),
+    [...selectVisibleFigures(figures, maySee)].map(([pattern, each]) => ({ at, pattern, figures: each })),
   );
   const ranked = [...groupedBy(entries, ({ pattern }) => pattern)]
     .map(([pattern, own]) => ({ own, stats: summarize(pattern, own, only !== undefined) }))

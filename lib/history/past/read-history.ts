@@ -1,5 +1,5 @@
 import { sql } from "kysely";
-import type { History, HistoryKind } from "@/lib/contract";
+import { EVERY_KEY, type History, type HistoryKind, type KeyFilter } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import type { ActionFilter } from "../audit/action-filter";
 import { BUCKET_MS } from "../recording/measurements";
@@ -23,14 +23,14 @@ export interface HistoryAsked extends Omit<ActionFilter, keyof Range>, Range {
 }
 
 /** What the store has measured, and what people did, between two times. */
-export async function readHistory(store: Store, asked: HistoryAsked): Promise<History> {
+export async function readHistory(store: Store, asked: HistoryAsked, maySee: KeyFilter = EVERY_KEY): Promise<History> {
   const { from, to, tz } = asked;
   const stepMs = Math.max(1, Math.ceil((to - from) / STEPS_MAX / BUCKET_MS)) * BUCKET_MS;
   const { runs, quorum, nodes } = await lanesIn(store, asked);
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
   const outages = outagesIn(lanes);
-  const doubleHolders = await doubleHoldersIn(store, asked);
-  const stuck = await stuckIn(store, runs, asked, outages);
+  const doubleHolders = (await doubleHoldersIn(store, asked)).filter(({ lock }) => maySee(lock.resource));
+  const stuck = await stuckIn(store, runs, asked, outages, maySee);
   const events = await eventsIn(store, asked, { lanes, stuck, outages, doubleHolders });
   const freed = await freedIn(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });

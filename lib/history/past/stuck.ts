@@ -1,4 +1,4 @@
-import { groupedBy, type HistoryEvent, namePatternOf } from "@/lib/contract";
+import { groupedBy, type HistoryEvent, type KeyFilter, namePatternOf } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { decodeProblem, type RecordedState } from "../problem-rows";
 import type { Run } from "./combined";
@@ -36,6 +36,7 @@ export async function stuckIn(
   runs: Awaited<ReturnType<typeof runsIn>>,
   range: Range,
   outages: readonly { readonly at: number; readonly until: number | null }[],
+  maySee: KeyFilter,
 ): Promise<readonly Stuck[]> {
   const { database, owner } = store;
   const rows = await database
@@ -61,7 +62,10 @@ export async function stuckIn(
   // Earlier versions also called a lock stuck that an outage kept from being renewed.
   const isConsequence = ({ from, isInferred }: Hold) =>
     isInferred && outages.some(({ at, until }) => from >= at && from <= (until ?? range.to) + AFTER_OUTAGE_MS);
-  const holds: readonly Hold[] = rows.toReversed().map(decodeProblem);
+  const holds: readonly Hold[] = rows
+    .filter(({ resource }) => maySee(resource))
+    .toReversed()
+    .map(decodeProblem);
   const stuck = holds.filter((hold) => hold.status === "stuck" && !isConsequence(hold));
   // Uneven TTLs follow from a node's failure, which is an event already.
   const unusualTtls = holds.filter(

@@ -1,21 +1,30 @@
-import { clusterFor, type LockState, maySeeEveryKey, maySeeLock, type Reader, resourceOfId } from "@/lib/contract";
+import {
+  clusterFor,
+  type KeyFilter,
+  type LockState,
+  maySeeEveryKey,
+  maySeeLock,
+  type Reader,
+  resourceOfId,
+} from "@/lib/contract";
 import type { StreamEvent } from "./hub";
 
 /**
  * Removes from the events of all locks what one reader may not see. An event that loses nothing keeps its data, whose encoded bytes all streams
  * share.
  */
-export function createReaderFilter(reader: Reader): (event: StreamEvent) => StreamEvent {
+export function createReaderFilter(reader: Reader, maySee: KeyFilter): (event: StreamEvent) => StreamEvent | null {
   if (maySeeEveryKey(reader)) return (event) => event;
   const needsConfirmation = (resource: string): boolean => !maySeeLock(reader, { resource, certainty: "possible" });
   /** IDs of the locks that the reader sees only because they are confirmed. A removal does not say whether its lock was. */
   const sent = new Set<string>();
   const select = (locks: readonly LockState[]): readonly LockState[] => {
-    const visible = locks.filter((lock) => maySeeLock(reader, lock));
+    const visible = locks.filter((lock) => maySeeLock(reader, lock) && maySee(lock.resource));
     for (const { id, resource } of visible) if (needsConfirmation(resource)) sent.add(id);
     return visible.length === locks.length ? locks : visible;
   };
   return (event) => {
+    if (event.name === "incident") return maySee(event.data.lock.resource) ? event : null;
     if (event.name === "cluster") return { ...event, data: clusterFor(reader, event.data) };
     if (event.name === "snapshot") {
       const { data } = event;

@@ -32,8 +32,11 @@ const events = endpoint("GET /events", {
     return streamFor(context, async (writer) => {
       const limit = query.limit ?? (isFiltered(query) ? FILTERED_MAX : undefined);
       const reader = context.caller.person;
-      const filter = createReaderFilter(reader);
-      const send = (event: StreamEvent): void => writer.send(filter(event));
+      const filter = createReaderFilter(reader, inventory.createKeyFilter(reader));
+      const send = (event: StreamEvent): void => {
+        const visible = filter(event);
+        if (visible !== null) writer.send(visible);
+      };
       // What happens before the snapshot is sent follows it.
       let backlog: StreamEvent[] | null = [...events.since(lastIdOf(headers))];
       const unsubscribe = events.subscribe((event) => {

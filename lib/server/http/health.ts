@@ -66,7 +66,7 @@ export function metrics(request: Request): Promise<Response> {
       throw error;
     }
     const headers = { "content-type": METRICS_TYPE, "cache-control": "no-store", [REQUEST_ID_HEADER]: requestId };
-    return new Response(metricsOf(permitted), { headers });
+    return new Response(metricsOf(permitted, person ?? undefined), { headers });
   });
 }
 

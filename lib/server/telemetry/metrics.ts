@@ -1,12 +1,15 @@
 import { getHeapStatistics } from "node:v8";
+import { ANONYMOUS } from "@/lib/api/run-endpoint";
 import {
   assessAvailability,
   type Cluster,
   type ClusterNode,
   clusterSchema,
   nodeSchema,
+  type Reader,
   VERDICTS,
 } from "@/lib/contract";
+import { selectVisibleFigures } from "@/lib/history";
 import type { Inventory } from "@/lib/locks";
 import type { ClusterRuntime } from "../cluster";
 import { expositionOf, type Family, type Series } from "./exposition";
@@ -25,8 +28,8 @@ type MetricsParts = Pick<ClusterRuntime, "status" | "inventory" | "tally" | "con
  * The text of `GET /metrics`. It needs no request to any node, so a node that hangs cannot delay it. With `REDLOCK_CLUSTERS` each series of a
  * cluster has the label `cluster`.
  */
-export function metricsOf(clusters: readonly MetricsParts[]): string {
-  const [first = [], ...others] = clusters.map(familiesOf);
+export function metricsOf(clusters: readonly MetricsParts[], reader: Reader = ANONYMOUS): string {
+  const [first = [], ...others] = clusters.map((cluster) => familiesOf(cluster, reader));
   const families = first.map((family, index) => ({
     ...family,
     series: [first, ...others].flatMap((each) => [...(each[index]?.series ?? [])]),
@@ -34,7 +37,7 @@ export function metricsOf(clusters: readonly MetricsParts[]): string {
   return expositionOf([...families, ...processFamilies()]);
 }
 
-function familiesOf({ status, inventory, tally, config, alerts, recorder }: MetricsParts): Family[] {
+function familiesOf({ status, inventory, tally, config, alerts, recorder }: MetricsParts, reader: Reader): Family[] {
   const now = status();
   const families = [
     ...quorumFamilies(now),
@@ -48,7 +51,7 @@ function familiesOf({ status, inventory, tally, config, alerts, recorder }: Metr
     ...lockFamilies(inventory),
     ...alertFamilies(alerts.counts()),
     ...countedFamilies(tally),
-    ...holdFamilies(recorder.totals),
+    ...holdFamilies(selectVisibleFigures(recorder.totals, inventory.createKeyFilter(reader))),
   ];
   if (config.clusters === null) return families;
   const named = (series: Series): Series => ({ ...series, labels: { cluster: config.id, ...series.labels } });
