@@ -1,6 +1,14 @@
-import { readDuration, readMoment } from "@/lib/contract";
+import { readDuration, readLocalDay, readMoment } from "@/lib/contract";
 import { type CommandOptions, UsageError, type Values } from "./command";
 import { plain } from "./text";
+
+const FORMS =
+  "a local day (2026-01-31), a time (2026-01-31T03:00, with Z for UTC), Unix time, a duration ago (24h), or now";
+
+interface Range {
+  readonly from?: number;
+  readonly to?: number;
+}
 
 /** @param fallback what an omitted `--from` means, for the help */
 export function rangeOptions(fallback: string): CommandOptions {
@@ -8,27 +16,39 @@ export function rangeOptions(fallback: string): CommandOptions {
     from: {
       type: "string",
       takes: "WHEN",
-      help: `such as 2026-01-31T03:00Z, or 24h for that long ago (default: ${fallback})`,
+      help: `${FORMS} (default: ${fallback})`,
     },
     to: { type: "string", takes: "WHEN", help: "end of the range, in the same forms (default: now)" },
   };
 }
 
 /** `--from` and `--to` as Unix time in milliseconds. @throws UsageError */
-export function readRange(values: Values): { readonly from?: number; readonly to?: number } {
-  const now = Date.now();
-  const read = (option: string): number | undefined => {
-    const given = values[option];
-    if (typeof given !== "string") return undefined;
+export function readRange(values: Values, now: number = Date.now()): Range {
+  const [from, to] = (["from", "to"] as const).map((end) => {
+    const given = values[end];
+    return typeof given === "string" ? readEnd(given.trim(), end, now) : undefined;
+  });
+  if (from !== undefined && from > Math.min(to ?? now, now))
+    throw new UsageError("--from must be before --to, and in the past.");
+  return { from, to };
+}
+
+function readEnd(given: string, end: keyof Range, now: number): number {
+  if (/^now$/i.test(given)) return now;
+  const day = readLocalDay(given);
+  if (day !== null) return end === "from" ? day.from : Math.min(day.to, now);
+  // As Unix time, `0300` or `60` would be in 1970.
+  if (given === "0" || !/^\d{1,8}([.:]\d+)*$/.test(given)) {
     const moment = readMoment(given);
     if ("at" in moment) return moment.at;
     const ago = readDuration(given);
     if ("ms" in ago) return Math.max(0, Math.round(now - ago.ms));
-    throw new UsageError(`--${option} "${plain(given)}": ${moment.problem}, or a duration such as 24h.`);
-  };
-  const [from, to] = [read("from"), read("to")];
-  if (from !== undefined && from > (to ?? now)) throw new UsageError("--from must be before --to, and in the past.");
-  return { from, to };
+  }
+  throw new UsageError(`--${end} "${plain(given)}" is invalid or ambiguous. Use ${FORMS}.`);
+}
+
+export function describeRange({ from, to = Date.now() }: Range): string {
+  return `Range: ${from === undefined ? "the latest holds up" : formatMoment(from)} to ${formatMoment(to)}.`;
 }
 
 /** In UTC, to the second, in a form that `--from` accepts. */

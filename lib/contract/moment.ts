@@ -56,3 +56,15 @@ function numberOf(digits: string): ReturnType<typeof readMoment> {
     return { problem: `could be a date or a Unix time; ${FORM}` };
   return at < YEAR_10000_MS ? { at } : { problem: `later than the year 9999; ${FORM}` };
 }
+
+/** The first and last millisecond of a date without a time, in the zone of this machine; null for other text. */
+export function readLocalDay(text: string): { readonly from: number; readonly to: number } | null {
+  const written = text.normalize("NFKC").trim();
+  const day = inIsoForm(written);
+  if (!DAY.test(day) || "problem" in readMoment(day)) return null;
+  const start = new Date(`${day}T00:00`);
+  const [year, month, date] = [start.getFullYear(), start.getMonth(), start.getDate()];
+  const isMonth = /^\d{4}[-/.]\d{1,2}$/.test(written);
+  const next = isMonth ? new Date(year, month + 1) : new Date(year, month, date + 1);
+  return { from: start.getTime(), to: next.getTime() - 1 };
+}

@@ -2,7 +2,7 @@ import { type Hold, type HoldList, resourceIdOf } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { resourceOf } from "../resource";
 import { plain, printTable, time } from "../text";
-import { formatMoment, rangeOptions, readRange } from "../time-range";
+import { describeRange, formatMoment, rangeOptions, readRange } from "../time-range";
 
 export const holds: Command = {
   isRead: true,
@@ -14,11 +14,15 @@ export const holds: Command = {
   },
   async run({ words, values, output }, session) {
     const resource = resourceOf(words[0]);
+    const range = readRange(values);
     const answer = await session.call("GET /locks/{id}/holds", {
       params: { id: resourceIdOf(resource) },
-      query: { ...readRange(values), limit: values.limit },
+      query: { ...range, limit: values.limit },
     });
-    output.answer(answer, () => printHolds(answer, output));
+    output.answer(answer, () => {
+      printHolds(answer, output);
+      output.note(describeRange(range));
+    });
     if (values.to === undefined) output.note("Holds of the last ten seconds may not be stored yet.");
     for (const note of answer.notes) output.note(plain(note));
     return answer.holds.length === 0 && answer.gaps.length > 0 ? EXIT.unknown : EXIT.done;
