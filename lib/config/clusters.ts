@@ -3,6 +3,7 @@
 import { withCommonFiles } from "./common-files";
 import { isObject, readJsonList, shortText } from "./json";
 import { FLAGS, fieldName, nearest } from "./names";
+import { parseNodes } from "./node-urls";
 import { type DisplayedSetting, displayTable, type ReadContext, readTable, readText, type Variables } from "./setting";
 import { CLUSTER_SETTINGS } from "./table";
 
@@ -101,7 +102,7 @@ function readEntry(
     else errors.push(`${name} applies to the whole console: set ${variable} in the environment instead.`);
   }
   const usesTls = /\b(rediss|sentinels):/i.test(
-    readText(CLUSTER_SETTINGS.nodes, own, { ...context, errors: [] }) ?? "",
+    parseNodes(readText(CLUSTER_SETTINGS.nodes, own, { ...context, errors: [] }) ?? "", { errors: [] }).join(" "),
   );
   const inherited = Object.entries(env).filter(
     ([name]) => !name.startsWith("REDLOCK_NODES") && (usesTls || !name.startsWith("REDLOCK_TLS_")),

@@ -13,7 +13,7 @@ export function withCommonFiles(
   const forTls = optionsIn({ cacert: files.tlsCa, cert: files.tlsCert, key: files.tlsKey });
   const forLogin = optionsIn({ password_file: files.passwordFile });
   const isTls = (url: string) => /^(rediss|sentinels):/i.test(url);
-  if (forTls.length > 0 && !urls.some(isTls))
+  if (forTls.length > 0 && !urls.some(isTls) && errors.length === 0)
     errors.push("REDLOCK_TLS_CA, _CERT and _KEY require TLS: use rediss:// in REDLOCK_NODES.");
   const problems = new Set<string | null>();
   const all = urls.map((url) => {

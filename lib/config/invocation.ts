@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { FLAGS, type SettingFlag } from "./names";
+import { mayHoldPassword } from "./pasted-nodes";
 import type { Variables } from "./setting";
 import { SETTINGS } from "./table";
 
@@ -29,7 +30,7 @@ export function describeInvocation(flags: Variables, environment: Variables): In
 
 function isPrintable({ name, variable, value: placeholder }: SettingFlag, value: string): boolean {
   if (/\p{Cc}/u.test(value)) return false;
-  if (name === "nodes") return !/[@%]|pass|secret/i.test(value);
+  if (name === "nodes") return !/[@%]|pass|secret/i.test(value) && !mayHoldPassword(value);
   if (name === "database-url") return !/\/\/.*:.*@|%|pass|secret/i.test(value);
   // In place of a path, the secret itself may have been given by mistake.
   const mayBeSecret = placeholder === "FILE" || SETTINGS.some((row) => row.variable === variable && row.secret);

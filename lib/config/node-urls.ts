@@ -1,20 +1,28 @@
 // REDLOCK_NODES: a list of URLs, one per independent master, each with a `#label`.
 
-import { maskUrl, type NodeUrl, readNodeUrl } from "@/lib/engine/node-url";
+import { type NodeUrl, readNodeUrl } from "@/lib/engine/node-url";
+import { convertPastedNodes } from "./pasted-nodes";
 import { bareText, QUOTED } from "./quotes";
 import type { ReadContext } from "./setting";
 
+/** Takes the place of a refused entry, which the list of settings would otherwise show. */
+const HIDDEN = "***";
 const LABEL = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 /** An entry of a list without a scheme of its own: host, port, database, label. */
 const HOST = /^(\[[\da-f:.]+\]|[^\s:/?#@[\]]+)(:\d+)?(\/\d+|\/?\?db=\d+)?\/?(#[^\s#]*)?$/i;
 
 /**
- * The URLs in `text`. Errors are added to `errors`, without passwords.
+ * The URLs in `text`. Errors are added to `errors`. They repeat nothing of it: any part of a text that is not understood may be a password.
  *
  * @param text separated by commas, semicolons, spaces or line ends
  */
-export function parseNodes(text: string, { errors }: ReadContext): readonly string[] {
-  const list = text.replace(new RegExp(QUOTED, "g"), bareText).replace(/^\[(.*)\]$/s, "$1");
+export function parseNodes(text: string, { errors }: Pick<ReadContext, "errors">): readonly string[] {
+  const converted = convertPastedNodes(text);
+  if ("problem" in converted) {
+    errors.push(`REDLOCK_NODES: ${converted.problem}`);
+    return [];
+  }
+  const list = converted.urls.replace(new RegExp(QUOTED, "g"), bareText).replace(/^\[(.*)\]$/s, "$1");
   // Only a separator before a scheme is certain, since Sentinel URLs and passwords may contain commas.
   const urls = list
     .split(/[\s,;]+(?=[a-z][a-z0-9+.-]*:\/\/)/i)
@@ -23,11 +31,11 @@ export function parseNodes(text: string, { errors }: ReadContext): readonly stri
     .flatMap(urlsIn);
   if (urls.length === 0) errors.push("REDLOCK_NODES lists no nodes: use redis://host:port#label, or unset it.");
   const [labels, places] = [new Set<string>(), new Set<string>()];
-  urls.forEach((url, index) => {
+  return urls.map((url, index) => {
     const problem = problemOf(url, labels, places);
-    if (problem !== null) errors.push(`REDLOCK_NODES, entry ${index + 1} (${maskUrl(url)}): ${problem}`);
+    if (problem !== null) errors.push(`REDLOCK_NODES, entry ${index + 1}: ${problem}`);
+    return problem === null ? url : HIDDEN;
   });
-  return urls;
 }
 
 /**
@@ -47,7 +55,7 @@ function problemOf(url: string, labels: Set<string>, places: Set<string>): strin
   if (/\s#/.test(url))
     return "a # after a space starts a comment; use redis://host:port#label, and put comments on separate lines.";
   if (!/^[a-z][a-z0-9+.-]*:\//i.test(url))
-    return "must start with redis:// or rediss://, as in redis://host:port#label.";
+    return "must start with redis:// or rediss://, as in redis://host:port#label, or be host:port, a redis-cli line or a connection string.";
   if (/\s/.test(url)) {
     const rule = "separate nodes with commas or spaces, and start each with redis:// or rediss://.";
     return url.includes("@") ? `${rule} In a password, encode a space as %20.` : rule;
@@ -68,7 +76,7 @@ function problemOf(url: string, labels: Set<string>, places: Set<string>): strin
   if (repeated !== undefined) return `the option ${repeated} has two different values. Keep one.`;
   if (label !== "") {
     if (!LABEL.test(label)) return "a label has up to 32 letters, digits, dots, dashes or underscores.";
-    if (labels.has(label)) return `the label ${label} is used twice.`;
+    if (labels.has(label)) return "its label is used twice.";
     labels.add(label);
   }
   // With two votes for one master, a single crash could cost the majority.

@@ -2,9 +2,13 @@
 
 import type * as z from "zod";
 import { describeFileError } from "@/lib/engine/node-url";
+import { mayHoldPassword } from "./pasted-nodes";
 import { bareText, FENCE, FENCE_MISTAKE, hasLoneQuote } from "./quotes";
 
 export type Variables = Readonly<Record<string, string | undefined>>;
+
+const MISPLACED_ADDRESS =
+  "is invalid, and not shown because it may contain a password. Redis addresses belong in REDLOCK_NODES.";
 
 export interface ReadContext {
   readonly readFile: (path: string) => string;
@@ -77,7 +81,11 @@ export function readTable<Rows extends Table>(
     given.add(key);
     if (typeof row.schema === "function") return [key, row.schema(text, context, row.variable)];
     const result = row.schema.safeParse(text);
-    for (const { message } of result.error?.issues ?? []) context.errors.push(`${row.variable} ${message}`);
+    for (const { message } of result.error?.issues ?? []) {
+      // Only a message that begins with "must" does not quote the value.
+      const isSafe = message.startsWith("must") || !mayHoldPassword(text);
+      context.errors.push(`${row.variable} ${isSafe ? message : MISPLACED_ADDRESS}`);
+    }
     return [key, result.success ? result.data : row.fallback];
   });
   return { values: Object.fromEntries(entries), given };
@@ -111,6 +119,8 @@ export function readText({ variable, secret, shared }: Setting, env: Variables, 
     // Otherwise a secret that is still empty would silently start the embedded cluster.
     return unquote(fileVariable, content) ?? fail(`${fileVariable} points to ${path}, which is empty.`);
   } catch (error) {
+    if (mayHoldPassword(path))
+      return fail(`${fileVariable} takes the path of a file. For the value itself, set ${variable}.`);
     return fail(`${fileVariable} points to ${path}, which cannot be read (${describeFileError(error)}).`);
   }
 }

@@ -76,7 +76,8 @@ export function readNodeUrl(text: string): NodeUrl | Problem {
   if (group !== null && "problem" in group) return group;
   // A URL may not have a user without a host, and a socket has no host.
   const written = group?.url ?? text.replace(/^(redis\+unix:\/\/[^/]*@)\//i, "$1localhost/");
-  if (!URL.canParse(written)) return { problem: "it is not a URL; use redis://host:port#label." };
+  if (!/^[\w+]+:\//.test(written.trim()) || !URL.canParse(written))
+    return { problem: "it is not a URL; use redis://host:port#label." };
   const url = new URL(written);
   if (!SCHEMES.includes(url.protocol))
     return {
@@ -174,8 +175,11 @@ function isDecodable(text: string): boolean {
 
 /** A URL, also an invalid one, without any part that may be a password. In doubt a part is replaced. */
 export function maskUrl(url: string): string {
+  if (!/^[a-z][a-z0-9+.-]*:\/|^[\w.-]+:\d+$|^[^\s=]*@[\w.-]+(:\d+)?$/i.test(url)) return "***";
   return (
     url
+      // First, since its value may contain an @.
+      .replace(/(?<=[?&,;\s]\w*password=).*/is, "***")
       // Up to the last @, since a password may contain one that is not escaped.
       .replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@/is, "$1***@")
       // Without a host, the password is in place of the port: `redis://user:password`, `redis://:12#34`.

@@ -33,7 +33,7 @@ test.each([
   ["a setting of the whole console", [{ ...A, port: 80 }], "prod: port applies to the whole console: set PORT"],
   ["an unknown setting", [{ ...A, maxTtl: 1 }], "prod: maxTtl is not a cluster setting. Did you mean maxTtlMs"],
   ["a bad value", [{ ...A, guard: "maybe" }], 'prod: guard is "maybe": it must be one of full, connection, off.'],
-  ["a master twice", [{ ...A, nodes: ["redis://a", "redis://a"] }], "prod: nodes, entry 2 (redis://a): the same node"],
+  ["a master twice", [{ ...A, nodes: ["redis://a", "redis://a"] }], "prod: nodes, entry 2: the same node"],
   ["no masters", [{ id: "prod" }], "prod: nodes is missing"],
   ["an id twice", [A, A], "the id prod is used twice"],
   ["an id that no address can have", [{ ...A, id: "a b" }], "entry 1: id must be"],

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { readEnvironment } from "@/lib/config";
+import { describeInvocation } from "@/lib/config/invocation";
+import { Redlock } from "@/lib/engine/redis";
 
 const read = (nodes: string) => readEnvironment({ REDLOCK_NODES: nodes });
 
@@ -52,7 +54,7 @@ test.each(["p@ss", "pa,ss", "p:ss", "a+b", "$x", "a|b'c"])(
   },
 );
 
-test.each(["10.0.0.1,10.0.0.2", "node-a:6379", "localhost"])("%s is refused: it may need TLS or not", (text) => {
+test.each(["10.0.0.1,10.0.0.2", "localhost"])("%s is refused: without a port it may be any word", (text) => {
   expect(read(text).errors[0]).toContain("must start with redis:// or rediss://");
 });
 
@@ -62,4 +64,49 @@ test.each(["redis://a and redis://b", '"redis://a" and "redis://b"'])("%s does n
 
 test("the same master is found again in other letter case", () => {
   expect(read("redis://Node-A redis://node-a:6379#x").errors[0]).toContain("listed twice");
+});
+
+test.each([
+  ["a:6379", "redis://a:6379"],
+  ["a:1#eu, [::1]:2/3", "redis://a:1#eu redis://[::1]:2/3"],
+  ["rediss://a:1,\n b:2", "rediss://a:1 rediss://b:2"],
+  ["a:6380,password=Wc9/3z+=,ssl=True,abortConnect=False", "rediss://:Wc9%2F3z%2B%3D@a:6380"],
+  ["a, ssl=true, User=u, Password=Wc9#;z, defaultDatabase=2", "rediss://u:Wc9%23%3Bz@a:6380?db=2"],
+  ["a:1,password=Wc9,ssl=False b:2,password=Wc9z", "redis://:Wc9@a:1 redis://:Wc9z@b:2"],
+  ["a:26379,b:26379,serviceName=main,password=Wc9", "sentinel://:Wc9@a:26379,b:26379/main"],
+  ["redis-cli -h a -p 6379 -a Wc9", "redis://:Wc9@a:6379"],
+  ["$ valkey-cli --tls -c -h a \\\n --user u --pass 'Wc9 #@z' -n 3 ping", "rediss://u:Wc9%20%23%40z@a:6379?db=3"],
+  ["redis-cli --tls -u redis://default:Wc9@a:1", "rediss://default:Wc9@a:1"],
+  ['redis-cli -u "redis://Wc9@a:1"', "redis://:Wc9@a:1"],
+  ["REDISCLI_AUTH=Wc9 redis-cli -s /run/r.sock", "redis+unix://:Wc9@/run/r.sock"],
+  ["redis-cli -p 1 -a -Wc9\nb:2\nredis://c", "redis://:-Wc9@127.0.0.1:1 redis://b:2 redis://c"],
+])("%j connects, also in a list of clusters, and its password is not shown", (text, urls) => {
+  const { errors, config, displayed } = read(text);
+  expect([errors, config.nodes?.join(" ")]).toEqual([[], urls]);
+  expect(JSON.stringify([displayed, describeInvocation({ REDLOCK_NODES: text }, {})])).not.toContain("Wc9");
+  const REDLOCK_CLUSTERS = JSON.stringify([{ id: "x", nodes: [text.replace("\\\n", "")] }]);
+  expect(readEnvironment({ REDLOCK_CLUSTERS }).config.clusters?.[0]?.nodes.join(" ")).toBe(urls);
+});
+
+test.each([
+  "Wc9",
+  "Wc9:x@a:1",
+  "a:1 Wc9",
+  "a:1:Wc9",
+  "a:1,password=x,Wc9",
+  "redis://a:1,password=Wc9",
+  "redis://a:1 -a Wc9",
+  "redis://a:1/Wc9",
+  "redis-cli -h a -a x Wc9",
+  "redis-cli -h a -p Wc9",
+  '{"host":"a","password":"Wc9"}',
+])("%s is refused without being repeated", (text) => {
+  const { errors, displayed } = read(text);
+  expect(errors).not.toEqual([]);
+  expect(JSON.stringify([errors, displayed])).not.toMatch(/Wc9/i);
+  expect(() => new Redlock([text])).toThrow(/^(?!.*Wc9)/is);
+});
+
+test.each(["HOST", "PORT", "REDLOCK_NODES_FILE", "REDLOCK_GUARD"])("an address in %s is not repeated", (name) => {
+  expect(readEnvironment({ [name]: "redis://:Wc9@a:1" }).errors).toEqual([expect.not.stringMatching(/Wc9/i)]);
 });

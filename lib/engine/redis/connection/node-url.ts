@@ -30,11 +30,11 @@ export const BEHIND_SENTINELS = "sentinel ";
  * password, each may have `?password_file=FILE`.
  *
  * @returns the endpoint; without a label the address is the name of the node
- * @throws RangeError with a message for the operator that never contains the password
+ * @throws RangeError with a message for the operator that repeats nothing of the text
  */
 export function parseNodeUrl(text: string): NodeEndpoint {
   const read = readNodeUrl(text);
-  if ("problem" in read) throw new RangeError(`${maskUrl(text)}: ${read.problem}`);
+  if ("problem" in read) throw new RangeError(`Invalid node URL: ${read.problem}`);
   const { place, database, label, servername, fingerprint } = read;
   const files = { ...read.files, servername, fingerprint };
   const login = { ...loginOf(read, files.password_file, files), db: database };

@@ -1,0 +1,137 @@
+// Turns the addresses that providers show for copying into URLs: `host:port`, a redis-cli line, or a connection string of StackExchange.Redis.
+
+import { parseArgs } from "node:util";
+import { listItems, QUOTED } from "./quotes";
+
+const HOST = "(?:\\[[\\da-fA-F:.]+\\]|[\\w.-]+)";
+const ENDPOINT = new RegExp(`^${HOST}(:\\d+)?$`);
+/** The port is required: a lone word may be a password. */
+const BARE_ADDRESS = new RegExp(`^${HOST}:\\d+(/\\d+)?(#[\\w.-]+)?$`);
+const CLI = "(?:\\$ +)?(?:REDISCLI_AUTH=\\S+ +)?(?:[\\w./-]*/)?(?:redis6?|valkey|keydb)-cli(?:\\.exe)?(?=\\s|$)";
+const CONNECTION_STRING = new RegExp(`^(?:${HOST}(?::\\d+)?\\s*[,;]\\s*)+\\w+\\s*=`);
+const NEXT_ENTRY = new RegExp(
+  `(?<![,;]\\s*)\\n|(?:[,;]|&&)\\s*(?=${CLI})|(?<==[^,]*)[\\s,;]+(?=${HOST}:\\d+[,;]\\s*\\w+=)`,
+);
+const ONLY_QUOTED = new RegExp(`^\\[?\\s*(?:${QUOTED}[\\s,;]*)+\\]?$`);
+const SHELL_PART = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs;
+const SHELL_WORD = new RegExp(`(?:${SHELL_PART.source}|\\S)+`, "gs");
+
+const CLI_VALUES = ["h", "p", "a", "n", "u", "s", "user", "pass", "sni", "cacert", "cert", "key"];
+const CLI_SWITCHES = ["tls", "c", "2", "3", "no-auth-warning", "raw"];
+
+/** Options of a connection string that do not change where or as whom it connects. */
+const TUNING =
+  /^(abortconnect|allowadmin|channelprefix|checkcertificaterevocation|config\w+|connectretry|\w*timeout|highintegrity|keepalive|name|protocol|resolvedns|setlib|sslprotocols|tiebreaker|version|writebuffer)$/;
+const CONNECTING = ["user", "password", "ssl", "sslhost", "defaultdatabase", "servicename"];
+
+type Options = Readonly<Record<string, string | undefined>>;
+
+/** `problem` repeats nothing of the text. */
+type Converted = { readonly urls: string } | { readonly problem: string };
+
+/** @returns the text with URLs in place of the other forms; anything else is left as it is */
+export function convertPastedNodes(text: string): Converted {
+  const items = ONLY_QUOTED.test(text) ? listItems(text) : [text.replace(/\\\r?\n/g, " ")];
+  const urls: string[] = [];
+  for (const entry of items.flatMap((item) => item.split(NEXT_ENTRY))) {
+    const converted = convertEntry(entry.trim());
+    if ("problem" in converted) return converted;
+    urls.push(converted.urls);
+  }
+  return { urls: urls.join("\n") };
+}
+
+/** For text that is not parsed as an address, but may be one. */
+export function mayHoldPassword(text: string): boolean {
+  return /:.*@|(pass(word)?|pwd|auth)\s*=|\s(-a|--pass)/is.test(text);
+}
+
+function convertEntry(entry: string): Converted {
+  if (new RegExp(`^${CLI}`).test(entry)) return convertCliLine(entry);
+  if (CONNECTION_STRING.test(entry)) return convertConnectionString(entry);
+  const words = listItems(entry);
+  if (!BARE_ADDRESS.test(words[0] ?? "")) return { urls: entry };
+  return { urls: words.map((word) => (BARE_ADDRESS.test(word) ? `redis://${word}` : word)).join(" ") };
+}
+
+function convertCliLine(line: string): Converted {
+  const words = (line.replace(/^\$ +/, "").match(SHELL_WORD) ?? []).map((word) =>
+    word.replace(SHELL_PART, (_, single, double, escaped) => single ?? escaped ?? double.replace(/\\([$`"\\])/g, "$1")),
+  );
+  const inherited = /^REDISCLI_AUTH=(.*)$/s.exec(words[0] ?? "")?.[1];
+  const { values, positionals } = parseArgs({
+    args: words.slice(inherited === undefined ? 1 : 2),
+    options: Object.fromEntries(CLI_VALUES.map((name) => [name, { type: "string" } as const])),
+    strict: false,
+  });
+  const isKnown = ([name, value]: [string, unknown]): boolean =>
+    (typeof value === "string" ? CLI_VALUES : CLI_SWITCHES).includes(name);
+  if (!Object.entries(values).every(isKnown) || !/^(ping|info)?$/i.test(positionals.join(" "))) {
+    return {
+      problem:
+        "a redis-cli line may have only -h, -p, -s, -u, -n, -a, --user, --pass, --sni, --cacert, --cert and --key with their values, -c and --tls. " +
+        "Quote a password with spaces, and put each node on its own line.",
+    };
+  }
+  const {
+    h = "127.0.0.1",
+    p = "6379",
+    u,
+    s,
+    n,
+    user,
+    a = inherited,
+    pass = a,
+    sni,
+    cacert,
+    cert,
+    key,
+  } = values as Options;
+  const address = `${h.includes(":") && !h.startsWith("[") ? `[${h}]` : h}:${p}`;
+  if (!ENDPOINT.test(address)) return { problem: "in a redis-cli line, -h takes a host and -p a port number." };
+  let url =
+    u?.replace(/^valkey/i, "redis") ?? (s === undefined ? `redis://${address}` : `redis+unix://${encodeURI(s)}`);
+  // For redis-cli, a login without a colon is the password.
+  url = url.replace(/^(\w+:\/\/)(?=[^:@/]+@)/, "$1:");
+  if (values.tls) url = url.replace(/^redis:/i, "rediss:");
+  return { urls: completeUrl(url, user, pass, { db: n, servername: sni, cacert, cert, key }) };
+}
+
+function convertConnectionString(text: string): Converted {
+  const parts = text.split(text.includes(",") ? "," : ";").flatMap((part) => part.trim() || []);
+  const endpoints = parts.splice(
+    0,
+    parts.findIndex((part) => !ENDPOINT.test(part)),
+  );
+  const options: Options = Object.fromEntries(
+    parts
+      .map((part) => /^(\w+)\s*=\s*(.*)$/s.exec(part) ?? [])
+      .map(([, name = "", value]) => [name.toLowerCase(), value]),
+  );
+  const { user, password, ssl = "false", sslhost, defaultdatabase, servicename } = options;
+  if (!Object.keys(options).every((name) => CONNECTING.includes(name) || TUNING.test(name)))
+    return { problem: "the connection string has an unknown option; use host:port,password=PASSWORD,ssl=True." };
+  if (!/^(true|false)$/i.test(ssl)) return { problem: "in a connection string, ssl must be True or False." };
+  const isTls = /true/i.test(ssl);
+  const scheme = `${servicename ? "sentinel" : "redis"}${isTls ? "s" : ""}`;
+  const places = servicename
+    ? [`${endpoints.join()}/${encodeURIComponent(servicename)}`]
+    : endpoints.map((endpoint) => (isTls && !/:\d+$/.test(endpoint) ? `${endpoint}:6380` : endpoint));
+  const query = { db: defaultdatabase, servername: isTls ? sslhost : undefined };
+  return { urls: places.map((place) => completeUrl(`${scheme}://${place}`, user, password, query)).join(" ") };
+}
+
+function completeUrl(url: string, user: string | undefined, password: string | undefined, options: Options): string {
+  const [, scheme = "", ownUser = "", ownPassword = "", rest = ""] =
+    /^([\w+]+:\/\/)?(?:([^:]*):(.*)@)?(.*)$/s.exec(url) ?? [];
+  const login = `${user ? encode(user) : ownUser}:${password ? encode(password) : ownPassword}@`;
+  const query = Object.entries(options).flatMap(([name, value]) =>
+    value ? `${name}=${encode(value).replaceAll("%2F", "/")}` : [],
+  );
+  return `${scheme}${login === ":@" ? "" : login}${rest}${query.length > 0 ? "?" : ""}${query.join("&")}`;
+}
+
+/** Also the single quote, which would be taken for the list's own. */
+function encode(text: string): string {
+  return encodeURIComponent(text).replaceAll("'", "%27");
+}
