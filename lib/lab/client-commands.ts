@@ -71,7 +71,7 @@ export class ClientCommands {
     this.#locks += 1;
     const id = `${this.#task.name}:${this.#locks}`;
     const askedMs = this.#now();
-    const outcome = await this.#engine.tryAcquire([resource], ttlMs, wishes);
+    const outcome = await this.#engine.tryAcquire([resource], ttlMs, { ...wishes, retryCount: 0 });
     const common = { atMs: this.#now(), client: this.#task.name, id, resource };
     if (outcome.kind === "not_acquired") {
       const votes = (await outcome.settled()).map(labVoteOf);

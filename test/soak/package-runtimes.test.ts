@@ -1,8 +1,9 @@
 // The packed engine in programs of other people: each supported version of Node, unbundled and bundled.
 
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
+import ioredis from "ioredis/package.json";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runProgram } from "@/lib/setup/children.mjs";
 import { npmEnvironment } from "@/lib/setup/dependencies.mjs";
@@ -11,8 +12,10 @@ import { engineManifest } from "@/lib/setup/package/manifest.mjs";
 import project from "@/package.json";
 import { startRedisServers, type TestServers } from "../support/servers/redis-server";
 
-/** The oldest version that the package allows, and later ones: versions of the npm package `node`, which contains the program. */
-const NODES = ["20.19.0", "22.12.0", "24.9.0"];
+/** Versions on conda-forge, from the oldest that the package allows. */
+const NODES = ["20.19", "22", "24", "26"];
+/** The oldest that the package allows, and the newest. */
+const IOREDIS = ["5.4.0", ioredis.version];
 const BUNDLERS = ["esbuild@0.28.2", "webpack@5.114.1", "webpack-cli@7.3.3"];
 const INSTALL_MS_MAX = 300_000;
 const RUN_MS_MAX = 30_000;
@@ -25,13 +28,15 @@ const USE = `
   await lock.release();
   await (await redlock.acquire(["job"], 10_000)).release();
   await redlock.quit();
-  console.log(process.versions.node, refused);`;
+  console.log(refused);`;
 const NAMES = "{ ExecutionError, Redlock, ResourceLockedError }";
 
 const folder = mkdtempSync(join(tmpdir(), "redlock-console-runtimes-"));
 /** Among the project's packages, because the build loads the engine once, which needs ioredis. */
 const engine = mkdtempSync(join(process.cwd(), "node_modules/.engine-"));
 let servers: TestServers;
+
+const nodeOf = (version: string) => join(homedir(), ".cache/redlock-console", `node-${version}/bin/node`);
 
 async function run(cwd: string, limitMs: number, command: string, ...args: string[]): Promise<string> {
   const env = { ...npmEnvironment(process.env), NODE_ENV: "test" as const };
@@ -47,12 +52,18 @@ beforeAll(async () => {
   copyFileSync("LICENSE", join(engine, "LICENSE"));
   writeFileSync(join(folder, "package.json"), "{}");
   const packed = await run(folder, RUN_MS_MAX, "npm", "pack", engine, "--loglevel=error");
-  await run(folder, INSTALL_MS_MAX, "npm", "install", `./${packed.trim().split("\n").at(-1)}`, ...BUNDLERS);
-  for (const version of NODES) {
+  const tarball = join(folder, String(packed.trim().split("\n").at(-1)));
+  await run(folder, INSTALL_MS_MAX, "npm", "install", tarball, ...BUNDLERS);
+  for (const version of NODES.filter((each) => !existsSync(nodeOf(each)))) {
+    const target = ["-p", join(nodeOf(version), "../.."), "-c", "conda-forge", `nodejs=${version}`];
+    await run(folder, INSTALL_MS_MAX, "micromamba", "create", "-y", ...target);
+  }
+  for (const version of IOREDIS) {
     const own = join(folder, version);
     mkdirSync(own);
     writeFileSync(join(own, "package.json"), "{}");
-    await run(own, INSTALL_MS_MAX, "npm", "install", `node@${version}`);
+    await run(own, INSTALL_MS_MAX, "npm", "install", tarball, `ioredis@${version}`);
+    copyFileSync("test/support/applications/traced.cjs", join(own, "traced.cjs"));
   }
   writeFileSync(join(folder, "module.mjs"), `import ${NAMES} from "${project.name}-engine";${USE}`);
   writeFileSync(
@@ -88,8 +99,19 @@ describe.each(NODES)("in Node %s", (version) => {
     ["an ES module bundled by esbuild as in the manual", "esbuild.mjs"],
     ["a program bundled by webpack", "webpack.cjs"],
   ])("%s takes and releases a lock on three masters", async (_, program) => {
-    const node = join(folder, version, "node_modules/.bin/node");
     const urls = servers.servers.map(({ url }) => url);
-    expect(await run(folder, RUN_MS_MAX, node, program, ...urls)).toBe(`${version} true\n`);
+    expect(await run(folder, RUN_MS_MAX, nodeOf(version), program, ...urls)).toBe("true\n");
   });
+
+  test.each(IOREDIS.flatMap((each) => ["traced", "untraced"].map((mode) => [each, mode])))(
+    "with ioredis %s, %s, every kind of lock is in the client's keyspace",
+    async (ioredisVersion, mode) => {
+      const words = ["traced.cjs", mode, ...servers.servers.map(({ url }) => url)];
+      const output = await run(join(folder, ioredisVersion), RUN_MS_MAX, nodeOf(version), ...words);
+      const names = ["app:fair", "app:fenced", "app:größe", "app:plain"];
+      // ioredis 5.4 has no tracing channel.
+      const spans = mode === "traced" && ioredisVersion !== "5.4.0" ? names : [];
+      expect(JSON.parse(output)).toEqual({ held: names, left: [], spans, openSpans: 0 });
+    },
+  );
 });

@@ -129,6 +129,7 @@ export class Redlock extends EventEmitter {
     checkDuration(duration);
     const merged = mergeSettings(this.settings, settings);
     const options = {
+      retryCount: 0,
       driftFactor: merged.driftFactor,
       automaticExtensionThreshold: Math.max(0, merged.automaticExtensionThreshold),
       label: settings?.label,

@@ -19,6 +19,8 @@ export interface AcquireCall {
   readonly signal: AbortSignal | undefined;
   /** Monotonic time by which every attempt must have ended; infinite without a deadline. */
   readonly waitUntil: number;
+  /** False if the caller has asked for exactly one attempt. */
+  readonly retriesSplitVote: boolean;
   /** Only for a fair lock. Its failed attempts leave it in the queues of the nodes. */
   readonly fairWaiter?: FairWaiter;
   /** Of a retry: it is cut off at `waitUntil`, but gets at least this long, milliseconds. */

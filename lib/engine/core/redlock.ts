@@ -92,7 +92,8 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * Tries to lock all of `resources` as one lock; once, unless `options` have a `retryCount` or `waitMs`. Rejects only for a bad argument.
+   * Tries to lock all of `resources` as one lock. It does not wait for a holder, unless `options` have a `retryCount` or `waitMs`. A split vote is
+   * retried, unless `retryCount` is 0. Rejects only for a bad argument.
    *
    * @returns an object also when the lock was refused, so test its `kind`. `tryUsing` does that for you.
    */
@@ -220,7 +221,7 @@ export class RedlockEngine implements LockOperations {
   }
 
   /**
-   * As `using`, but only if the lock is free: there is one attempt, unless `settings` have a `retryCount` or `waitMs`.
+   * As `using`, but only if the lock is free, see `tryAcquire`.
    *
    * @throws LockLostError when the lock was lost before `routine` ended, unless `rejectOnLost` is false in the call
    */
@@ -324,13 +325,14 @@ export class RedlockEngine implements LockOperations {
   }
 
   /** @throws RangeError or TypeError for a bad argument */
-  #callFor(given: Resources, ttlMs: number, { signal, waitMs = 0 }: CallSettings, settings: Settings): AcquireCall {
+  #callFor(given: Resources, ttlMs: number, options: CallSettings, settings: Settings): AcquireCall {
+    const { signal, waitMs = 0, retryCount = this.settings.retryCount } = options;
     checkTtl(ttlMs, settings);
     this.#checkFencing(settings);
     const resources = checkResources(given);
     if (settings.fair) checkFair(this.#engine, resources);
     const waitUntil = waitMs > 0 ? this.#engine.clock.now() + waitMs : Number.POSITIVE_INFINITY;
-    return { resources, ttlMs, settings, signal, waitUntil };
+    return { resources, ttlMs, settings, signal, waitUntil, retriesSplitVote: retryCount !== 0 };
   }
 
   /** Null unless someone listens. */

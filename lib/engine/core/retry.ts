@@ -12,6 +12,7 @@ import type { Engine } from "./engine";
 import { FairWaiter } from "./fair-waiter";
 import { answerMsMax, NODE_TIMEOUT_MS } from "./options";
 import type { Refusal } from "./outcomes";
+import { retrySplitVote } from "./split-vote";
 import type { Turns } from "./turns";
 import { pause, type Waiter } from "./waiting-line";
 
@@ -23,13 +24,25 @@ const ROUND_TRIPS_PER_ATTEMPT = 3;
 
 /** Tries until an attempt wins or the retry limit, the deadline or the signal ends it. @returns the last attempt */
 export function acquireWithRetries(engine: Engine, call: AcquireCall): Promise<Attempt> {
+  const tried = tryAsConfigured(engine, call);
+  // In manual time nothing would end the delay.
+  if (!call.retriesSplitVote || engine.clock.isManual) return tried;
+  return tried.then((last) => {
+    if (last.kind === "won") return last;
+    const once = { ...call, settings: { ...call.settings, retryCount: 0 } };
+    return retrySplitVote(engine, call, last, () => tryAsConfigured(engine, once));
+  });
+}
+
+function tryAsConfigured(engine: Engine, call: AcquireCall): Promise<Attempt> {
   const { fair, retryCount } = call.settings;
   if (isStopped(engine, call)) return Promise.resolve(lostFor("aborted", 0, null));
   if (retryCount === 0 && !fair) return attempt(engine, call);
   const waiter = engine.lines.join(call.resources, fair);
   const turns = engine.lines.enterTurns(call.resources);
-  turns?.noteCall(call.settings.retryDelay);
-  if (fair || !waiter.isFirst() || turns?.isPausing(engine.clock.now())) return waitInLine(engine, call, waiter, null);
+  turns?.noteCall(call, engine.clock.now());
+  if (fair || !waiter.isFirst() || turns?.delaysNewCall(engine.clock.now()))
+    return waitInLine(engine, call, waiter, null);
   turns?.noteAttempt(engine.clock.now());
   const onError = (error: unknown): never => {
     waiter.leave();
@@ -74,11 +87,12 @@ interface Place {
   readonly turns: Turns | null;
 }
 
-function joinTurns({ lines, cancellations }: Engine, { resources, settings }: AcquireCall): Turns {
+function joinTurns({ lines, cancellations, clock }: Engine, call: AcquireCall): Turns {
+  const { resources } = call;
   const known = lines.findTurns(resources);
   if (known !== undefined) return known;
   const turns = lines.addTurns(resources, cancellations.isHolding(resources));
-  turns.noteCall(settings.retryDelay);
+  turns.noteCall(call, clock.now());
   return turns;
 }
 

@@ -6,6 +6,7 @@
 //
 // Durations are multiples of the retry delay; the comments give the default. None of this affects safety.
 
+import type { AcquireCall } from "./acquire";
 import type { Counted } from "./outcomes";
 import type { AcquireVote } from "./ports";
 
@@ -31,6 +32,9 @@ const OVERDUE = 3;
 const PAUSE = 0.15;
 const PAUSE_OF_HOLD = 0.25;
 const PAUSE_MAX = 1.5;
+
+/** The longest pause or gap for a caller that is already waiting, and whose signal may be a timeout. */
+const HURRIED_PAUSE_MS = 30;
 
 /** 120 ms. Longer turns even out too slowly among many processes, and shorter ones lose too much time between them. */
 const TURN = 0.6;
@@ -62,6 +66,12 @@ export class Turns {
   #busyMs = 0;
   /** Since the last release. A burst of calls ends by itself, so it needs no gaps. */
   #hasNewCall = false;
+  /**
+   * The latest call has a signal that may be a timeout, and so may abort during a pause, while the lock is free. One that has been in use for a
+   * long turn, such as a signal for shutdown, is not.
+   */
+  #isHurried = false;
+  readonly #signalsSince = new WeakMap<AbortSignal, number>();
   /** Those that refused the last attempt; empty after a turn, null if that was long ago. */
   #holders: readonly (string | null)[] | null = null;
   #refusedAt = -NEVER;
@@ -72,9 +82,16 @@ export class Turns {
     this.#state = isHeldHere ? "held" : "free";
   }
 
-  noteCall(retryDelayMs: number): void {
+  noteCall({ settings, signal }: Pick<AcquireCall, "settings" | "signal">, now: number): void {
     this.#hasNewCall = true;
-    this.#unitMs = Math.max(UNIT_MS_MIN, retryDelayMs);
+    this.#unitMs = Math.max(UNIT_MS_MIN, settings.retryDelay);
+    const usedSince = signal === undefined ? -NEVER : (this.#signalsSince.get(signal) ?? now);
+    if (signal !== undefined) this.#signalsSince.set(signal, usedSince);
+    this.#isHurried = now - usedSince < LONE_TURN * this.#unitMs;
+  }
+
+  delaysNewCall(now: number): boolean {
+    return !this.#isHurried && this.isPausing(now);
   }
 
   get isInGap(): boolean {
@@ -150,6 +167,8 @@ export class Turns {
       this.#state = "gap";
       this.nextAttemptAt = now + GAP_OF_HOLD * heldMs;
     }
-    return this.#state === "free";
+    if (this.#state === "free") return true;
+    if (this.#isHurried) this.nextAttemptAt = Math.min(this.nextAttemptAt, now + HURRIED_PAUSE_MS);
+    return false;
   }
 }

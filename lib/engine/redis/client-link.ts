@@ -67,6 +67,7 @@ export class ClientLink {
       reads: new Transport(createClient, true),
       subscriber: new Subscriber(createClient),
     };
+    this.sockets.votes.onDropped = () => this.reconnect();
     if (typeof client === "string") return;
     this.#wasOpen = !isIoredis(client) && client.isOpen;
     this.#isFirstAttempt = isConnecting(client) && Reflect.get(client, "status") !== "reconnecting";

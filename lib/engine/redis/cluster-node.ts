@@ -21,6 +21,11 @@ import type { BootstrapAnswer, MasterStatus } from "./master";
 import { sendWhenResumed } from "./resume";
 import { performance } from "./timers";
 
+/** The cluster was ready when the request was sent, so its connection has closed since. The engine then starts over on the next one. */
+function markLost<Vote extends { readonly kind: string }>(vote: Vote): Vote {
+  return vote.kind === "unreachable" ? { ...vote, isReplyLost: true } : vote;
+}
+
 /**
  * A whole Redis Cluster as one node, as in node-redlock.
  *
@@ -44,8 +49,8 @@ export class ClusterNode extends SendingNode {
   };
   readonly #verbs: PromisedVerbs = {
     acquire: async (request) =>
-      request.proposal ? NO_FENCES : (this.#findOutage(request) ?? this.#votes.acquire(request)),
-    extend: async (request) => this.#findOutage(request) ?? this.#votes.extend(request),
+      request.proposal ? NO_FENCES : (this.#findOutage(request) ?? this.#votes.acquire(request).then(markLost)),
+    extend: async (request) => this.#findOutage(request) ?? this.#votes.extend(request).then(markLost),
     heal: async (request) => this.#findOutage(request) ?? this.#votes.heal(request),
     release: (request) => this.#votes.release(request),
     raiseFence: async () => NO_FENCES,

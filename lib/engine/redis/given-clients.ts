@@ -3,7 +3,6 @@ import { type NodeId, nodeId } from "@/lib/engine/core";
 import { addressOf } from "./connection/address";
 import type { ClientFactory } from "./connection/connection";
 import { maskUrl, type NodeEndpoint, nodeOf, parseNodeUrl } from "./connection/node-url";
-import { chooseConnector } from "./connection/socket-connector";
 import type { FollowedClient } from "./follow/followed-client";
 import { followIoredis } from "./follow/ioredis";
 import { followNodeRedis, type NodeRedis, readSocketOptions } from "./follow/node-redis";
@@ -57,7 +56,8 @@ export function targetOf(client: GivenClient): Target {
     const endpoint = parseNodeUrl(client);
     const node = nodeOf(endpoint);
     const createClient: ClientFactory = (safe) => {
-      const own = node.createClient({ ...safe, Connector: chooseConnector(endpoint.connect), lazyConnect: true });
+      // Older versions of ioredis default to IPv4.
+      const own = node.createClient({ ...safe, family: 0, lazyConnect: true });
       runInRealTime(own);
       if (!safe.lazyConnect) startConnecting(own);
       return own;

@@ -3,13 +3,13 @@
 export { inHome, readNodeUrl } from "../node-url";
 export { ClusterVotes, replyFromError } from "./cluster-votes";
 export { SAFE_OPTIONS } from "./connection/client-options";
+export type { Argument } from "./connection/command";
 export type { ClientFactory } from "./connection/connection";
 export { Connection, type Reply, type Send } from "./connection/connection";
 export { keyArgument, resourceOf } from "./connection/key-bytes";
 export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, nodeOf, parseNodeUrl } from "./connection/node-url";
 export { whileAnswering, wholeMicroseconds, withinLimit } from "./connection/time-limit";
-export type { Argument } from "./connection/wire";
 export { Clocks } from "./guard/clocks";
 export type { Guard } from "./guard/guard";
 export { drain, undrain } from "./guard/operator-changes";

@@ -10,14 +10,39 @@ export interface SimulatedClock extends Clock {
 /** A longer `setTimeout` fires at once, milliseconds. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
-/** @param keepsAlive whether a timer keeps the process from ending */
-export function realClock(keepsAlive: boolean): SimulatedClock {
-  const schedule = (delayMs: number, callback: () => void) => {
-    const timer = setTimeout(callback, Math.min(delayMs, TIMER_MS_MAX));
-    if (!keepsAlive) timer.unref();
-    return () => clearTimeout(timer);
+function startTimer(delayMs: number, callback: () => void, keepsAlive: boolean): () => void {
+  const timer = setTimeout(callback, Math.min(delayMs, TIMER_MS_MAX));
+  if (!keepsAlive) timer.unref();
+  return () => clearTimeout(timer);
+}
+
+const now = (): MonotonicMs => monotonicMs(performance.now());
+
+/** Real time for an engine. Its timers do not keep the process from ending. */
+export function realClock(): Clock {
+  return { now, schedule: (delayMs, callback) => startTimer(delayMs, callback, false) };
+}
+
+/**
+ * Real time for simulated servers. A request and its reply pass within one timer, which is due before that of the engine's time limit. So no vote
+ * times out, however long the process is stalled.
+ */
+export function realNetworkClock(): SimulatedClock {
+  const due = new Set<() => void>();
+  const deliver = (): void => {
+    for (const callback of due) {
+      due.delete(callback);
+      callback();
+    }
   };
-  return { now: () => monotonicMs(performance.now()), schedule, scheduleQuietly: schedule };
+  const schedule = (delayMs: number, callback: () => void): (() => void) => {
+    if (delayMs > 0) return startTimer(delayMs, callback, true);
+    const entry = (): void => callback();
+    due.add(entry);
+    startTimer(0, deliver, true);
+    return () => void due.delete(entry);
+  };
+  return { now, schedule, scheduleQuietly: schedule };
 }
 
 /** Time that stands still until a test moves it. What is due at once happens at once, so an acquire of a free lock needs no `advance`. */

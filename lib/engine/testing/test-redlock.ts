@@ -16,7 +16,7 @@ import {
 import { SeededRandom } from "./seeded-random";
 import type { SimulatedNode } from "./simulated-node";
 import { SimulatedServer } from "./simulated-server";
-import { realClock, TestClock } from "./test-clock";
+import { realClock, realNetworkClock, TestClock } from "./test-clock";
 
 export interface TestRedlockOptions extends Partial<Settings> {
   /** Number of simulated masters. Default 3. */
@@ -59,7 +59,7 @@ let clients = 0;
  */
 export function createTestRedlock({ masters = 3, time = "real", ...settings }: TestRedlockOptions = {}): TestRedlock {
   const manual = time === "manual" ? new TestClock() : null;
-  const clock = manual ?? realClock(true);
+  const clock = manual ?? realNetworkClock();
   const servers = Array.from({ length: masters }, (_, index) => {
     // Nothing is secret here, and messages stay the same from run to run.
     const fingerprint = (token: string) => asFingerprint(token.slice(0, 8));
@@ -80,7 +80,7 @@ export class TestRedlock extends RedlockClient {
     const { manual, masters } = world;
     clients += 1;
     super(new SimulatedGroup(masters), {
-      clock: manual ?? realClock(false),
+      clock: manual ?? realClock(),
       random: new SeededRandom(clients),
       wallClock: () => (manual === null ? Date.now() : MANUAL_START_MS + manual.now()),
       settings,

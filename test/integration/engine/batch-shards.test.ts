@@ -2,7 +2,8 @@ import { Redis } from "ioredis";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { Connection, type Reply } from "@/lib/engine/redis/connection/connection";
 import { VERB } from "@/lib/engine/redis/scripts/verbs";
-import { Batcher, Item } from "@/lib/engine/redis/voting/batch";
+import { Batcher } from "@/lib/engine/redis/voting/batch";
+import { Item } from "@/lib/engine/redis/voting/items";
 import { acquireOf, scriptCalls, token, upTo } from "../../support/engine/batch-requests";
 import { MasterWorld } from "../../support/engine/test-master";
 import { freePort } from "../../support/servers/redis-server";
@@ -32,7 +33,7 @@ async function connect(url: string, isSingleServer: boolean): Promise<(prefix: s
   });
   return async (prefix) => {
     for (const index of upTo(20))
-      batcher.add(new Item(VERB.acquire, acquireOf(`${prefix}${index}`, index), { vote: () => {} }, ""), 0);
+      batcher.add(new Item(VERB.acquire, acquireOf(`${prefix}${index}`, index), { vote: () => {} }), 0);
     await until(() => replies.length >= 20, "all replies");
     return replies.splice(0);
   };

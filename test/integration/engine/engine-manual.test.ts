@@ -1,6 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { MetricOptions } from "@opentelemetry/api";
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { Pool } from "pg";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -61,7 +62,11 @@ test("telemetry: waits and holds become spans and histograms, without the token"
   const exporter = new InMemorySpanExporter();
   const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const recorded: unknown[] = [];
-  const createHistogram = (name: string) => ({ record: (...values: unknown[]) => recorded.push([name, ...values]) });
+  let bounds: readonly number[] = [];
+  const createHistogram = (name: string, { advice }: MetricOptions) => {
+    bounds = advice?.explicitBucketBoundaries ?? [];
+    return { record: (...values: unknown[]) => recorded.push([name, ...values]) };
+  };
   const messages: unknown[] = [];
   const note = (message: unknown) => messages.push(message);
   for (const name of ["acquire", "extend", "release"]) subscribe(`redlock:${name}`, note);
@@ -81,6 +86,8 @@ test("telemetry: waits and holds become spans and histograms, without the token"
     ["lock.hold", "released"],
   ]);
   expect(recorded.at(-1)).toEqual(["lock.hold.duration", expect.any(Number), { outcome: "released" }]);
+  const buckets = [0.001, 0.02, 0.3, 4].map((seconds) => bounds.findIndex((bound) => seconds <= bound));
+  expect(new Set(buckets).size).toBe(4);
   expect(messages).toContainEqual({ resources: ["stock"], label: "job 7", outcome: "extended" });
   expect(JSON.stringify(messages)).not.toContain(lock.token);
 });

@@ -12,7 +12,7 @@ const DISCONNECT_TIMEOUT_MS = 500;
 /**
  * The options of ioredis that locks need: a command is sent at once or never, at most once, and its promise always settles.
  *
- * Each option prevents a fault that was reproduced. `Connection` adds a `retryStrategy`, since it knows when a connection worked.
+ * Each option prevents a fault that was reproduced. `Transport` reconnects by itself, since it knows when a connection worked.
  */
 export const SAFE_OPTIONS = {
   // A queued acquire would be executed when the node is back, after its caller gave up: a lock without an owner.
@@ -49,3 +49,5 @@ export const SAFE_OPTIONS = {
   readOnly: false,
   monitor: false,
 } as const satisfies RedisOptions;
+
+export const ONE_ATTEMPT: RedisOptions = { ...SAFE_OPTIONS, retryStrategy: () => null };

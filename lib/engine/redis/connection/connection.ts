@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import type { Redis } from "ioredis";
 import { performance, setTimeout } from "../timers";
 import { type Cause, SILENT, serverCause } from "./cause";
+import { type Argument, spellCommand } from "./command";
 import {
   CLOSED,
   connectionCause,
@@ -11,10 +12,10 @@ import {
   isServerError,
   serverWords,
 } from "./connection-reason";
+import { SUSPECT_AFTER_MS } from "./dropped-socket";
 import type { Reply, Send } from "./reply";
 import { SilenceWatch } from "./silence-watch";
 import { type ClientFactory, Transport, type TransportUser } from "./transport";
-import { type Argument, bulk, WireCommand } from "./wire";
 
 export interface ConnectionSetup {
   /** Creates the ioredis client: address and login of the node, and the given options. */
@@ -90,6 +91,8 @@ export class Connection {
       downAfterMs: DOWN_AFTER_MS,
       giveUpAfterMs: GIVE_UP_AFTER_MS,
       onSilent: () => setup.onChange(),
+      suspectAfterMs: SUSPECT_AFTER_MS,
+      onSuspect: () => void this.#transport.replaceIfDropped(),
       onGiveUp: () => this.#drop(SILENT),
     });
     this.#transport = setup.transport ?? new Transport(setup.createClient);
@@ -205,18 +208,10 @@ export class Connection {
     return this.#write(command, args);
   };
 
-  /** As `send`, with the text of the whole command, see `wire.ts`. The caller must add the key prefix. */
-  sendText(command: string, text: string, onReply: (reply: Reply) => void): void {
-    if (this.#state !== "open") {
-      onReply({ kind: "not_sent", reason: this.reason });
-      return;
-    }
-    const sent = this.#begin(onReply);
-    if (sent === null) return;
-    const written = new WireCommand(command, text, (value, error) =>
-      onReply(error === null ? this.#answered(sent, { kind: "answer", value }) : this.#refused(sent, error)),
-    );
-    written.sendBy(this.#client);
+  /** As `send`, with a callback and without `beforeSend`. */
+  call(command: string, args: readonly Argument[], onReply: (reply: Reply) => void): void {
+    if (this.#state === "open") this.#call(command, args, onReply);
+    else onReply({ kind: "not_sent", reason: this.reason });
   }
 
   get keyPrefix(): string {
@@ -247,15 +242,16 @@ export class Connection {
   }
 
   #write(command: string, args: readonly Argument[]): Promise<Reply> {
-    return new Promise((resolve) => {
-      const sent = this.#begin(resolve);
-      if (sent === null) return;
-      // ioredis knows which of the arguments are keys, and adds the prefix.
-      this.#client.callBuffer(command, ...args).then(
-        (value) => resolve(this.#answered(sent, { kind: "answer", value })),
-        (error: unknown) => resolve(this.#refused(sent, error)),
-      );
-    });
+    return new Promise((resolve) => this.#call(command, args, resolve));
+  }
+
+  /** Callbacks run in the order of the replies. The promises of traced commands do not: a rejection takes longer than a result. */
+  #call(command: string, args: readonly Argument[], onReply: (reply: Reply) => void): void {
+    const sent = this.#begin(onReply);
+    if (sent === null) return;
+    void this.#client.callBuffer(spellCommand(command), args as Argument[], (error, value) =>
+      onReply(error ? this.#refused(sent, error) : this.#answered(sent, { kind: "answer", value })),
+    );
   }
 
   /** Registers a command that is about to be sent. @returns its number; null when nothing can be written, after `onReply` was called */
@@ -280,8 +276,7 @@ export class Connection {
   }
 
   #select(onReply: (error: Error | null) => void): void {
-    const text = `*2\r\n${bulk("select")}${bulk(this.#setup.database ?? this.#client.options.db ?? 0)}`;
-    new WireCommand("select", text, (_, error) => onReply(error)).sendBy(this.#client);
+    void this.#client.select(this.#setup.database ?? this.#client.options.db ?? 0, (error) => onReply(error ?? null));
   }
 
   /** Tries SELECT alone, so that a database that does not exist costs the other users of the socket nothing. */

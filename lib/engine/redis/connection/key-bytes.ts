@@ -1,5 +1,5 @@
 import { bytesOfKey, keyFromBytes } from "@/lib/engine/core";
-import type { Argument } from "./wire";
+import type { Argument } from "./command";
 
 /** Bytes, one character per byte (latin-1). */
 export type Bytes = string;

@@ -1,4 +1,4 @@
-import type { Argument } from "./wire";
+import type { Argument } from "./command";
 
 /** The result of one command. */
 export type Reply =

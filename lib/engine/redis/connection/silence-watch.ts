@@ -4,13 +4,19 @@ import { clearTimeout, performance, setImmediate, setTimeout } from "../timers";
 export interface SilenceWatchOptions {
   /** `onSilent` is called. May change. */
   silentAfterMs(): number;
+  /** `onSuspect` is called. */
+  readonly suspectAfterMs: number;
   /** `onSilent` is called again. */
   readonly downAfterMs: number;
   /** `onGiveUp` is called. */
   readonly giveUpAfterMs: number;
   onSilent(): void;
+  onSuspect(): void;
   onGiveUp(): void;
 }
+
+/** What each threshold but the last one means. */
+const STEPS = ["silent", "suspect", "silent"] as const;
 
 /** Answered commands are removed from the list in groups of this size: removing one costs as much as removing many. */
 const REMOVED_TOGETHER = 256;
@@ -82,9 +88,9 @@ export class SilenceWatch {
   }
 
   get #thresholdsMs(): readonly number[] {
-    const { downAfterMs, giveUpAfterMs } = this.#options;
+    const { suspectAfterMs, downAfterMs, giveUpAfterMs } = this.#options;
     const silentAfterMs = this.#options.silentAfterMs();
-    return [silentAfterMs, Math.max(silentAfterMs, downAfterMs), Math.max(silentAfterMs, giveUpAfterMs)];
+    return [0, suspectAfterMs, downAfterMs, giveUpAfterMs].map((ms) => Math.max(silentAfterMs, ms));
   }
 
   #oldestAgeMs(): number {
@@ -121,7 +127,11 @@ export class SilenceWatch {
     const thresholdsMs = this.#thresholdsMs;
     this.#passed = thresholdsMs.filter((threshold) => ageMs >= threshold).length;
     if (this.#passed === thresholdsMs.length) this.#options.onGiveUp();
-    else if (this.#passed > before) this.#options.onSilent();
+    else {
+      const steps = STEPS.slice(before, this.#passed);
+      if (steps.includes("suspect")) this.#options.onSuspect();
+      if (steps.includes("silent")) this.#options.onSilent();
+    }
     this.#setTimer();
   }
 }

@@ -1,6 +1,8 @@
 import type { Redis, RedisOptions } from "ioredis";
+import { inBackground } from "../background";
 import { clearTimeout, performance, setTimeout } from "../timers";
-import { SAFE_OPTIONS } from "./client-options";
+import { ONE_ATTEMPT } from "./client-options";
+import { isDropped } from "./dropped-socket";
 
 const PAUSE_MS_MIN = 50;
 const PAUSE_MS_MAX = 1000;
@@ -25,6 +27,8 @@ export class Transport {
   database: number | undefined | null;
   /** A SELECT was refused, so later commands on this socket ran in another database than intended. */
   isMisdirected = false;
+  /** Called when the network has dropped the socket, and probably the others to this server too. */
+  onDropped: () => void = () => this.drop();
   readonly #createClient: ClientFactory;
   readonly #isBackground: boolean;
   readonly #users = new Set<TransportUser>();
@@ -36,6 +40,7 @@ export class Transport {
   #failures = 0;
   #attemptedAt = Number.NEGATIVE_INFINITY;
   #holds = 0;
+  #isOnTrial = false;
 
   /** @param isBackground it keeps the process alive only between `hold` and `release` */
   constructor(createClient: ClientFactory, isBackground = false) {
@@ -103,6 +108,16 @@ export class Transport {
     this.#ended();
   }
 
+  /** To be called while the socket owes a reply, see `isDropped`. */
+  async replaceIfDropped(): Promise<void> {
+    if (this.#isOnTrial || !this.isReady) return;
+    const { client } = this;
+    this.#isOnTrial = true;
+    const isDead = await inBackground(() => isDropped(client.stream, this.#createClient(ONE_ATTEMPT)));
+    this.#isOnTrial = false;
+    if (isDead && client === this.#client) inBackground(() => this.onDropped());
+  }
+
   dropIfUnused(): void {
     if (this.#active.size > 0) return;
     clearTimeout(this.#retry);
@@ -119,7 +134,7 @@ export class Transport {
 
   #connect(): Redis {
     clearTimeout(this.#retry);
-    const client = this.#createClient({ ...SAFE_OPTIONS, retryStrategy: () => null });
+    const client = this.#createClient(ONE_ATTEMPT);
     this.#client = client;
     this.#state = "connecting";
     this.#attemptedAt = performance.now();

@@ -1,5 +1,4 @@
 import type { Command, Redis, RedisOptions } from "ioredis";
-import { chooseConnector } from "../connection/socket-connector";
 import { FollowedClient, parseLogin } from "./followed-client";
 
 const SENTINEL_OPTIONS: RedisOptions = {
@@ -27,8 +26,7 @@ export function followIoredis(client: Redis): FollowedClient {
     create(options) {
       // Includes the Sentinels that the client has discovered since it was configured.
       const sentinels = Reflect.get(client, "connector")?.sentinelIterator?.sentinels ?? client.options.sentinels;
-      const Connector = chooseConnector({ ...client.options, ...options });
-      return client.duplicate({ ...SENTINEL_OPTIONS, sentinels, ...options, Connector });
+      return client.duplicate({ ...SENTINEL_OPTIONS, sentinels, ...options });
     },
   });
   observeLogins(client, followed);

@@ -2,8 +2,8 @@ import type { EventEmitter } from "node:events";
 import type { LookupFunction } from "node:net";
 import { Redis, type RedisOptions } from "ioredis";
 import { serverName } from "../connection/address";
-import { socketConnector } from "../connection/socket-connector";
 import { authenticate, FollowedClient, type Login, parseLogin } from "./followed-client";
+import { lookupConnector } from "./lookup-connector";
 
 interface StreamingProvider {
   readonly type: "streaming-credentials-provider";
@@ -126,8 +126,7 @@ function translateOptions({ options = {} }: NodeRedis, socket: SocketOptions): R
     ...tlsOptions
   } = socket;
   const secure = tls ? { ...serverName(host), ...tlsOptions } : undefined;
-  // Without TLS, ioredis would pass on no `lookup` function, and the system's resolver may name another server.
-  const Connector = tls ? undefined : socketConnector({ ...(socket.lookup && socket), host, port, path, family });
+  const Connector = socket.lookup && !tls ? lookupConnector({ ...socket, host, port, path, family }) : undefined;
   return { host, port, path, family, connectTimeout, username, password, tls: secure, Connector };
 }
 

@@ -1,10 +1,12 @@
 import { once } from "node:events";
 import type { Cluster, Redis, RedisOptions } from "ioredis";
-import { CONNECT_TIMEOUT_MS, SAFE_OPTIONS } from "../connection/client-options";
+import { inBackground } from "../background";
+import { CONNECT_TIMEOUT_MS, ONE_ATTEMPT, SAFE_OPTIONS } from "../connection/client-options";
+import { type Argument, spellCommand } from "../connection/command";
 import { connectionCause, isReplyTo } from "../connection/connection-reason";
+import { isDropped, SUSPECT_AFTER_MS } from "../connection/dropped-socket";
 import { Subscriber } from "../connection/subscriber";
 import { withinLimit } from "../connection/time-limit";
-import type { Argument } from "../connection/wire";
 import { clearTimeout, performance, setTimeout } from "../timers";
 import { runInRealTime, startConnecting } from "./real-time";
 
@@ -17,6 +19,9 @@ const RECONNECT_MS = 500;
 /** Without a request for this long after the application has closed its Cluster, the duplicate disconnects, milliseconds. */
 const ABANDONED_MS = 2000;
 
+/** A member that replies within this time needs no trial connection, milliseconds. */
+const PING_MS = 20;
+
 export interface ClusterUser {
   /** The cluster has connected or lost its connection. */
   onChange(): void;
@@ -28,6 +33,13 @@ const shared = new WeakMap<Cluster, SharedCluster>();
 
 function describeMember({ options: { host, port } }: Redis): string {
   return `${host}:${port}`;
+}
+
+/** For commands that belong to no database: a refused SELECT would end the connection. */
+function connectTo(member: Redis, options: RedisOptions): Redis {
+  const client = member.duplicate({ ...options, db: 0, lazyConnect: true }) as Redis;
+  startConnecting(client);
+  return client;
 }
 
 /** ioredis 5 goes back to "close" for each member that ends after the cluster has. */
@@ -52,6 +64,7 @@ export class SharedCluster {
   readonly #given: Cluster;
   readonly #own: Cluster;
   readonly #users = new Set<ClusterUser>();
+  readonly #onTrial = new Set<Redis>();
   readonly #keepAlive = setTimeout(() => {}, KEEP_ALIVE_MS).unref();
   readonly #abandoned = setTimeout(() => void this.#suspend(), ABANDONED_MS).unref();
   #requests = 0;
@@ -158,9 +171,11 @@ export class SharedCluster {
   async call(command: string, args: readonly Argument[]): Promise<unknown> {
     this.#unanswered += 1;
     this.#keepAlive.refresh().ref();
+    const suspicion = setTimeout(() => inBackground(() => this.#replaceDropped()), SUSPECT_AFTER_MS).unref();
     try {
-      return await this.#own.callBuffer(command, ...args);
+      return await this.#own.callBuffer(spellCommand(command), ...args);
     } finally {
+      clearTimeout(suspicion);
       this.#unanswered -= 1;
       if (this.#unanswered === 0) this.#keepAlive.unref();
     }
@@ -173,6 +188,23 @@ export class SharedCluster {
     clearTimeout(this.#keepAlive);
     clearTimeout(this.#abandoned);
     this.#own.disconnect();
+  }
+
+  /** ioredis does not say which member owes the reply, so each is asked for one. */
+  #replaceDropped(): void {
+    for (const member of this.#own.nodes("master")) {
+      if (member.status !== "ready" || this.#onTrial.has(member)) continue;
+      this.#onTrial.add(member);
+      void withinLimit(member.ping().then(String, String), PING_MS).then(async (reply) => {
+        const { stream } = member;
+        const isDead = typeof reply !== "string" && (await isDropped(stream, connectTo(member, ONE_ATTEMPT)));
+        this.#onTrial.delete(member);
+        if (!isDead) return;
+        // Without its last member the cluster closes.
+        member.once("end", () => setTimeout(() => this.#reconnect(), PING_MS).unref());
+        stream.destroy();
+      });
+    }
   }
 
   #reconnect(): void {
@@ -193,10 +225,7 @@ export class SharedCluster {
     const masters = this.#own.nodes("master");
     // Subscriptions start after a reply, so a member is known even while the cluster is down.
     const member = (masters[Math.floor(Math.random() * masters.length)] ?? this.#lastMember) as Redis;
-    // Channels belong to no database, and a refused SELECT would end the connection.
-    const client = member.duplicate({ ...options, db: 0, lazyConnect: true }) as Redis;
-    startConnecting(client);
-    return client;
+    return connectTo(member, options);
   }
 
   #adopt(node: Redis, configured: RedisOptions): void {

@@ -1,5 +1,5 @@
+import type { Argument } from "../connection/command";
 import { keyArgument, prefixed } from "../connection/key-bytes";
-import type { Argument } from "../connection/wire";
 
 /** Sorted set of the waiters for a resource; the score is when the wait began. Not listed as a lock. */
 const QUEUE_KEY = "redlock:{guard}:queue";

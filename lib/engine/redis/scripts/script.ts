@@ -1,19 +1,17 @@
 import { createHash } from "node:crypto";
+import type { Argument } from "../connection/command";
 import type { Reply, Send } from "../connection/connection";
-import { type Argument, bulk } from "../connection/wire";
 
 /** A Lua script, and the hash by which the server knows it. */
 export interface Script {
   readonly source: string;
   /** SHA-1 of the source, hexadecimal. */
   readonly sha: string;
-  /** EVALSHA and the hash, as they are written to the socket. */
-  readonly callText: string;
 }
 
 export function script(source: string): Script {
   const sha = createHash("sha1").update(source).digest("hex");
-  return { source, sha, callText: bulk("evalsha") + bulk(sha) };
+  return { source, sha };
 }
 
 /** Keys and arguments of a script. */

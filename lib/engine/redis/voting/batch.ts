@@ -1,15 +1,10 @@
-import type { FenceProposal, VoteSink } from "@/lib/engine/core";
 import type { Connection, Reply } from "../connection/connection";
-import { keyArgument, prefixed } from "../connection/key-bytes";
-import { type Argument, bulk, NO_TEXT, type WordsText } from "../connection/wire";
-import type { NodeGuard } from "../guard/node-guard";
 import type { Exchange } from "../guard/server-time";
 import { BATCH } from "../lua/scripts.generated";
-import { counterKey, FENCE_KEY } from "../scripts/keys";
-import type { Script, ScriptInput } from "../scripts/script";
-import type { AnyVote, Request, Verb } from "../scripts/verbs";
+import type { Script } from "../scripts/script";
 import { UNEXPECTED } from "../scripts/votes";
 import { nextTick, performance } from "../timers";
+import { type Admission, type Item, inputOfBatch, inputOfOne } from "./items";
 
 /**
  * Keys per call at most. This limits how long the server is blocked: a key takes a few microseconds, whatever its value, since long values are never
@@ -20,8 +15,6 @@ const KEYS_MAX = 128;
 /** Characters of keys and tokens per call at most. A server reads a longer command in several steps anyway. */
 const CHARACTERS_MAX = 16_384;
 
-/** For a batch without votes: guard mode "off". */
-const NO_VOTES: WordsText = { keyCount: 0, keys: "", argCount: 2, args: bulk(0) + bulk("off") };
 const CANCELLED: Reply = { kind: "not_sent", reason: "canceled before it was sent" };
 const NEVER: Exchange = { sentAt: 0, receivedAt: 0 };
 
@@ -37,11 +30,8 @@ function endTurns(): void {
   for (const endTurn of callbacks) endTurn();
 }
 
-export interface BatcherSetup {
-  readonly connection: Pick<Connection, "sendText" | "keyPrefix" | "together">;
-  readonly guard: Pick<NodeGuard, "wordsOfVote">;
-  /** Latest time of execution of a vote, on the server's clock; 0 = any. */
-  notAfter(item: Item): number;
+export interface BatcherSetup extends Admission {
+  readonly connection: Pick<Connection, "call" | "together">;
   /** False: each request is sent alone, at once. */
   readonly coalesce: boolean;
   /**
@@ -52,9 +42,6 @@ export interface BatcherSetup {
   /** Called once per request. */
   onReply(item: Item, nodeIndex: number, reply: Reply, exchange: Exchange): void;
 }
-
-/** The last command for a single request. Nodes share its text if their guard arguments are equal, as for every release. */
-let lastCommand: { item: Item; callText: string; args: string; text: string } | null = null;
 
 /** Requests that are sent together. */
 interface Call {
@@ -74,7 +61,6 @@ interface Call {
  */
 export class Batcher {
   readonly #setup: BatcherSetup;
-  readonly #admission: AdmissionText;
   /** In the order sent. */
   readonly #inFlight: Call[] = [];
   #queue: Item[] = [];
@@ -97,7 +83,6 @@ export class Batcher {
 
   constructor(setup: BatcherSetup) {
     this.#setup = setup;
-    this.#admission = new AdmissionText(setup.connection.keyPrefix);
   }
 
   /** A new number for each turn with requests; without `coalesce`, for each request. */
@@ -120,13 +105,13 @@ export class Batcher {
         return;
       }
     }
-    const characters = item.keys.length + item.token.length;
-    const isFull = this.#keys + item.keyCount > KEYS_MAX || this.#characters + characters > CHARACTERS_MAX;
+    const { characters } = item;
+    const isFull = this.#keys + item.keys.length > KEYS_MAX || this.#characters + characters > CHARACTERS_MAX;
     // Another engine may know this node by another index.
     if (isFull || nodeIndex !== this.#nodeIndex) this.flush();
     this.#nodeIndex = nodeIndex;
     this.#queue.push(item);
-    this.#keys += item.keyCount;
+    this.#keys += item.keys.length;
     this.#characters += characters;
   }
 
@@ -157,13 +142,14 @@ export class Batcher {
     });
   }
 
-  /** @param command in lower case, or ioredis would convert it several times per call */
   #call(command: "evalsha" | "eval", script: Script, call: Call): void {
-    const callText = command === "eval" ? bulk(command) + bulk(script.source) : script.callText;
-    const text = this.#textOf(callText, call.items, script === BATCH);
+    const [first] = call.items;
+    if (first === undefined) return;
+    const { keys, args } = script === BATCH ? inputOfBatch(call.items, this.#setup) : inputOfOne(first, this.#setup);
+    const words = [command === "eval" ? script.source : script.sha, keys.length, ...keys, ...args];
     const sentAt = performance.now();
     this.#inFlight.push(call);
-    this.#setup.connection.sendText(command, text, (reply) => {
+    this.#setup.connection.call(command, words, (reply) => {
       this.#remove(call);
       if (reply.kind === "error" && this.#sendAgain(command, script, reply.reason, call)) return;
       const exchange = { sentAt, receivedAt: performance.now() };
@@ -184,25 +170,6 @@ export class Batcher {
     else this.#inFlight.splice(this.#inFlight.indexOf(call), 1);
   }
 
-  #textOf(callText: string, items: readonly Item[], isBatch: boolean): string {
-    const { guard, notAfter } = this.#setup;
-    const [first] = items;
-    if (first === undefined) return "";
-    if (isBatch) {
-      const requests = requestsOf(items);
-      let latest = -1;
-      for (const run of requests.runs) if (run.first.verb.isVote) latest = Math.max(latest, notAfter(run.first));
-      const admission = latest < 0 ? NO_VOTES : this.#admission.of(guard.wordsOfVote(latest));
-      return textOfBatch(callText, requests, admission, notAfter);
-    }
-    const admission = first.verb.isVote ? this.#admission.of(guard.wordsOfVote(notAfter(first))) : NO_TEXT;
-    const last = lastCommand;
-    if (last?.item === first && last.callText === callText && last.args === admission.args) return last.text;
-    const text = textOfOne(callText, first, admission);
-    lastCommand = { item: first, callText, args: admission.args, text };
-    return text;
-  }
-
   /** After a call that the server refused as a whole. @returns false when that cannot be repaired */
   #sendAgain(command: "evalsha" | "eval", script: Script, reason: string, { items, nodeIndex }: Call): boolean {
     const isUnknown = command === "evalsha" && reason.startsWith("NOSCRIPT");
@@ -213,7 +180,7 @@ export class Batcher {
     this.#isSharded ||= isCrossSlot;
     const left = items.filter((item) => this.#maySendAgain(item) || this.#cancel(item, nodeIndex));
     if (!isUnknown) this.#sendSeparately({ items: left, nodeIndex });
-    else if (left.length > 0) this.#call("eval", script, { items: left, nodeIndex });
+    else this.#call("eval", script, { items: left, nodeIndex });
     return true;
   }
 
@@ -237,223 +204,6 @@ export class Batcher {
 /** A cancelled request that creates no key is still sent: it does no harm, and its reply may be useful. */
 function isWanted(item: Item): boolean {
   return !item.verb.isCreating || !item.isCancelled;
-}
-
-// Requests as they are written to the socket. The text is made once for all nodes: putting a command together from its words, anew for each node,
-// took most of the client's processor time.
-
-/** One request, with its own words as text. */
-export class Item {
-  readonly verb: Verb;
-  readonly asked: Request;
-  readonly sink: VoteSink<AnyVote>;
-  readonly keyPrefix: string;
-  /** Monotonic, whole milliseconds, so that requests within one of them can share a latest time of execution. 0 for a release. */
-  readonly askedAt: number;
-  /** 0 for a release. */
-  readonly ttlMs: number;
-  /** How long the engine may wait for the vote, which decides its deadline on the server. */
-  readonly waitMs: number;
-  readonly keyCount: number;
-  /** With fencing, the keys of the counters come after those of the resources. */
-  readonly keys: string;
-  readonly token: string;
-  /** The proposed fence and its limit; empty without fencing. */
-  readonly proposal: string;
-  #awaitedUntil: number | null | undefined;
-
-  /** @param keyPrefix of the ioredis client, for every key */
-  constructor(verb: Verb, asked: Request, sink: VoteSink<AnyVote>, keyPrefix: string) {
-    this.verb = verb;
-    this.asked = asked;
-    this.sink = sink;
-    this.keyPrefix = keyPrefix;
-    this.askedAt = verb.isVote ? Math.floor(performance.now()) : 0;
-    this.ttlMs = "ttlMs" in asked ? asked.ttlMs : 0;
-    this.waitMs = "waitMs" in asked && typeof asked.waitMs === "number" ? asked.waitMs : 0;
-    const { resources, token } = asked;
-    const proposal = "proposal" in asked ? asked.proposal : undefined;
-    let keys = "";
-    for (const resource of resources) keys += bulk(prefixed(keyPrefix, keyArgument(resource)));
-    if (proposal !== undefined)
-      for (const resource of resources) keys += bulk(prefixed(keyPrefix, counterKey(resource)));
-    this.keyCount = proposal === undefined ? resources.length : 2 * resources.length;
-    this.keys = keys;
-    this.token = bulk(token);
-    this.proposal = proposal === undefined ? "" : proposalText(proposal);
-  }
-
-  /** When the engine stops waiting for the vote, monotonic; null if the node's own limit applies. Read once for all nodes. */
-  get awaitedUntil(): number | null {
-    if (this.#awaitedUntil === undefined) {
-      const leftMs = this.asked.timeLeftMs?.() ?? null;
-      this.#awaitedUntil = leftMs === null ? null : performance.now() + leftMs;
-    }
-    return this.#awaitedUntil;
-  }
-
-  get isCancelled(): boolean {
-    return "isCancelled" in this.asked && this.asked.isCancelled();
-  }
-}
-
-let lastProposal: FenceProposal = { fence: 0, limit: 0 };
-let lastProposalText = "";
-
-function proposalText(proposal: FenceProposal): string {
-  if (proposal !== lastProposal) lastProposalText = bulk(proposal.fence) + bulk(proposal.limit);
-  lastProposal = proposal;
-  return lastProposalText;
-}
-
-let lastItem: Item | null = null;
-
-/** The item of a request. The engine sends one request to all nodes in a row, and they share the item. */
-export function itemOf(verb: Verb, asked: Request, sink: VoteSink<AnyVote>, keyPrefix: string): Item {
-  const isSame =
-    lastItem?.asked === asked && lastItem.verb === verb && lastItem.sink === sink && lastItem.keyPrefix === keyPrefix;
-  if (lastItem === null || !isSame) lastItem = new Item(verb, asked, sink, keyPrefix);
-  return lastItem;
-}
-
-/** The words that the restart guard adds to votes. Only the latest time of execution changes often, so the text of the others is kept. */
-class AdmissionText {
-  readonly #keyPrefix: string;
-  #args: readonly Argument[] = [];
-  #restText = "";
-  #text: WordsText = NO_TEXT;
-
-  constructor(keyPrefix: string) {
-    this.#keyPrefix = keyPrefix;
-  }
-
-  of({ keys, args }: ScriptInput): WordsText {
-    let isRestSame = args.length === this.#args.length;
-    for (let index = 1; isRestSame && index < args.length; index += 1) isRestSame = args[index] === this.#args[index];
-    if (isRestSame && args[0] === this.#args[0]) return this.#text;
-    if (!isRestSame) this.#restText = args.slice(1).map(bulk).join("");
-    // The keys depend only on the guard's mode, which is one of the arguments.
-    const keyText = isRestSame ? this.#text.keys : keys.map((key) => bulk(this.#keyPrefix + String(key))).join("");
-    this.#args = args;
-    this.#text = {
-      keyCount: keys.length,
-      keys: keyText,
-      argCount: args.length,
-      args: bulk(args[0] ?? 0) + this.#restText,
-    };
-    return this.#text;
-  }
-}
-
-/**
- * The command for a single request.
- *
- * @param callText EVALSHA and a hash, or EVAL and a source
- * @param admission see `AdmissionText`; empty for a release
- */
-function textOfOne(callText: string, item: Item, admission: WordsText): string {
-  const { verb, ttlMs } = item;
-  const highWater = verb.isFenced ? highWaterText(item.keyPrefix) : "";
-  const ttl = verb.isVote ? bulk(ttlMs) : "";
-  const keyCount = item.keyCount + (verb.isFenced ? 1 : 0) + admission.keyCount;
-  const count = 3 + keyCount + (ttl === "" ? 1 : 2) + admission.argCount + (verb.isFenced ? 2 : 0);
-  const keys = item.keys + highWater + admission.keys;
-  return `*${count}\r\n${callText}${bulk(keyCount)}${keys}${item.token}${ttl}${admission.args}${item.proposal}`;
-}
-
-/** Key of the highest fence that the node has issued. */
-function highWaterText(keyPrefix: string): string {
-  return bulk(prefixed(keyPrefix, FENCE_KEY));
-}
-
-/** Words before the tokens of a run: verb, number of requests, resources per request, ttl, latest time of execution. */
-const WORDS_PER_RUN = 5;
-
-/** Consecutive requests that differ only in keys and tokens. */
-interface Run {
-  readonly first: Item;
-  readonly count: number;
-  /** The words before the latest time of execution, which differs between the nodes. */
-  readonly head: string;
-  readonly tokens: string;
-}
-
-interface Requests {
-  readonly items: readonly Item[];
-  readonly runs: readonly Run[];
-  readonly keys: string;
-  readonly keyCount: number;
-  readonly isFenced: boolean;
-}
-
-let lastRequests: Requests = { items: [], runs: [], keys: "", keyCount: 0, isFenced: false };
-
-/** The text of several requests. All nodes get the same requests in a row, and share it. */
-function requestsOf(items: readonly Item[]): Requests {
-  const { items: last } = lastRequests;
-  const isSame = items.length === last.length && items.every((item, index) => item === last[index]);
-  if (!isSame) lastRequests = newRequests(items);
-  return lastRequests;
-}
-
-function newRequests(items: readonly Item[]): Requests {
-  const keys: string[] = [];
-  const runs: Run[] = [];
-  let keyCount = 0;
-  let isFenced = false;
-  for (let from = 0; from < items.length; ) {
-    const first = items[from];
-    if (first === undefined) break;
-    const tokens: string[] = [];
-    let at = from;
-    for (let item: Item | undefined = first; item !== undefined && isAlike(first, item); item = items[at]) {
-      keys.push(item.keys);
-      tokens.push(item.token);
-      at += 1;
-    }
-    keyCount += (at - from) * first.keyCount;
-    isFenced ||= first.verb.isFenced;
-    const head = [first.verb.letter, at - from, first.asked.resources.length, first.ttlMs].map(bulk).join("");
-    // `join`, because V8 keeps a string made with `+` as a tree of its parts, which would be copied piece by piece for every node.
-    runs.push({ first, count: at - from, head, tokens: tokens.join("") });
-    from = at;
-  }
-  return { items, runs, keys: keys.join(""), keyCount, isFenced };
-}
-
-function isAlike(a: Item, b: Item): boolean {
-  return (
-    a.verb === b.verb &&
-    a.ttlMs === b.ttlMs &&
-    a.waitMs === b.waitMs &&
-    a.asked.resources.length === b.asked.resources.length &&
-    a.proposal === b.proposal &&
-    a.askedAt === b.askedAt
-  );
-}
-
-/**
- * The command for several requests, see `lua/batch.lua` for its input.
- *
- * @param admission with guard mode "off" when none of the requests is a vote
- * @param notAfter latest time of execution of a vote, on the clock of the node
- */
-function textOfBatch(
-  callText: string,
-  { runs, keys, keyCount, isFenced }: Requests,
-  admission: WordsText,
-  notAfter: (item: Item) => number,
-): string {
-  let words = "";
-  let argCount = 2 + admission.argCount;
-  for (const { first, count, head, tokens } of runs) {
-    words += `${head}${bulk(notAfter(first))}${first.proposal}${tokens}`;
-    argCount += WORDS_PER_RUN + (first.verb.isFenced ? 2 : 0) + count;
-  }
-  const highWater = isFenced ? highWaterText(runs[0]?.first.keyPrefix ?? "") : "";
-  const allKeys = keyCount + (isFenced ? 1 : 0) + admission.keyCount;
-  const start = `*${3 + allKeys + argCount}\r\n${callText}${bulk(allKeys)}${keys}${highWater}${admission.keys}`;
-  return `${start}${bulk(3 + admission.argCount)}${bulk(isFenced ? 1 : 0)}${admission.args}${words}`;
 }
 
 const ZERO: Reply = { kind: "answer", value: 0 };

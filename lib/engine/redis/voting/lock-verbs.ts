@@ -19,8 +19,9 @@ import type { Exchange } from "../guard/server-time";
 import { type AnyVote, VERB, type Verb } from "../scripts/verbs";
 import { performance } from "../timers";
 import { AwaitedReleases } from "./awaited-releases";
-import { Batcher, type Item, itemOf } from "./batch";
+import { Batcher } from "./batch";
 import { releaseResultOf } from "./clean-up";
+import { type Item, itemOf } from "./items";
 import { cannotVote, describeOutage, judge, type Queued, type ScriptVerbs, type VotingSetup } from "./script-verbs";
 
 /**
@@ -34,7 +35,6 @@ export class LockVerbs implements Verbs {
   cluster: PromisedVerbs<"acquire" | "extend" | "heal" | "release"> | null = null;
   readonly #setup: VotingSetup;
   readonly #scripts: ScriptVerbs;
-  readonly #keyPrefix: string;
   readonly #batcher: Batcher;
   readonly #releases: AwaitedReleases;
   /** The turn of the event loop in which `cannotVote` last returned null; -1 = none. */
@@ -48,7 +48,6 @@ export class LockVerbs implements Verbs {
     this.#setup = setup;
     this.#scripts = scripts;
     this.#releases = new AwaitedReleases(setup);
-    this.#keyPrefix = setup.connection.keyPrefix;
     this.#batcher = new Batcher({
       connection: setup.connection,
       guard: setup.health.guard,
@@ -92,7 +91,7 @@ export class LockVerbs implements Verbs {
     const verb = request.isValid === true ? VERB.releaseValid : VERB.release;
     if (this.cluster !== null) pass(this.cluster.release(request), sink, nodeIndex);
     else if (isQueued(request)) pass(this.#scripts.release(request), this.#releases.watch(request, sink), nodeIndex);
-    else this.#batcher.add(itemOf(verb, request, sink, this.#keyPrefix), nodeIndex);
+    else this.#batcher.add(itemOf(verb, request, sink), nodeIndex);
   }
 
   raiseFence(request: RaiseFenceRequest, sink: VoteSink<RaiseFenceVote>, nodeIndex: number): void {
@@ -115,7 +114,7 @@ export class LockVerbs implements Verbs {
       return;
     }
     if (verb.isCreating) this.#setup.cleanUp.noteSent(request.token);
-    this.#batcher.add(itemOf(verb, request, sink, this.#keyPrefix), nodeIndex);
+    this.#batcher.add(itemOf(verb, request, sink), nodeIndex);
   }
 
   /** Counted from the request of the engine, not from when the batch is sent, since the engine's time limit is. */

@@ -10,10 +10,10 @@ import type {
   RestoreFenceRequest,
   RestoreFenceVote,
 } from "@/lib/engine/core";
+import type { Argument } from "../connection/command";
 import type { Connection, Reply } from "../connection/connection";
 import { keyArgument } from "../connection/key-bytes";
 import type { TimeLimits } from "../connection/node-limits";
-import type { Argument } from "../connection/wire";
 import type { Health } from "../health/health";
 import { ACQUIRE_QUEUED, GRANT_NEXT_WAITER, RAISE_FENCE, READ_FENCE, RESTORE_FENCE } from "../lua/scripts.generated";
 import { FENCE_KEY, fenceKeys, queueKeys } from "../scripts/keys";

@@ -46,7 +46,7 @@ describe("waiting for a quorum", () => {
   });
 
   test("a split vote does not wait for a hung minority", async () => {
-    const { engine, clock, servers, join } = createRig(3);
+    const { engine, clock, servers, join } = createRig(3, { retryCount: 0 });
     await clock.until(join().engine.acquire(["r"], 30_000));
     present(servers[0]).stop();
     present(servers[0]).start({ isEmpty: true });

@@ -10,6 +10,7 @@ interface Load {
   readonly callers: number;
   readonly holdMs: number;
   readonly pauseMs?: number;
+  readonly signal?: () => AbortSignal;
 }
 
 /** Processes that compete for one lock with default settings. */
@@ -31,11 +32,13 @@ function createContest(masters: number, forMs: number, roundTripMsMax = 0.3, see
       await sleep(100 + 200 * random.fraction());
     }
   };
-  const run = async ({ callers, holdMs, pauseMs = 0 }: Load, library: "engine" | "node-redlock" = "engine") => {
+  const run = async ({ callers, holdMs, pauseMs = 0, signal }: Load, library: "engine" | "node-redlock" = "engine") => {
     const { engine } = join();
     const tryOnce = () => engine.tryAcquire("r", TTL_MS).then((each) => (each.kind === "acquired" ? each.lock : null));
     const acquire = (): Promise<Lock | null> =>
-      library === "engine" ? engine.acquire("r", TTL_MS).catch(() => null) : likeNodeRedlock(tryOnce);
+      library === "engine"
+        ? engine.acquire("r", TTL_MS, { signal: signal?.() }).catch(() => null)
+        : likeNodeRedlock(tryOnce);
     let grants = 0;
     const call = async () => {
       while (clock.now() < forMs) {
@@ -68,6 +71,7 @@ const CONTESTS = [
   { processes: 5, callers: 1, holdMs: 5 },
   { processes: 2, callers: 10, holdMs: 5 },
   { processes: 3, callers: 2, holdMs: 50 },
+  { processes: 2, callers: 5, holdMs: 10, signal: () => new AbortController().signal },
   { processes: 1, callers: 50, holdMs: 5 },
   { processes: 10, callers: 5, holdMs: 10 },
 ].flatMap((contest) => [1, 5].map((masters) => ({ ...contest, masters })));
@@ -88,7 +92,8 @@ test.each(CONTESTS)(
 
 test.each([250, 500, 1000, 2500])("two processes that each loop over holds of %i ms share the lock", async (holdMs) => {
   const { clock, sleep, run } = createContest(1, 40 * holdMs);
-  const load = { callers: 1, holdMs };
+  const shutdown = new AbortController();
+  const load = { callers: 1, holdMs, signal: () => shutdown.signal };
   const grants = await clock.until(Promise.all([run(load), sleep(50).then(() => run(load))]));
   expect(Math.min(...grants)).toBeGreaterThanOrEqual(12);
 });
@@ -145,7 +150,7 @@ test.each([
 
 test("a waiter slows down after the second split vote, not after the first", () => {
   const turns = new Turns(false);
-  turns.noteCall(200);
+  turns.noteCall({ settings: { retryDelay: 200 } } as never, 0);
   const delaysMs = ["aaa", "bbb", "ccd", "eef"].map((holders) => {
     turns.noteAttempt(0);
     turns.noteRefusal(
@@ -205,4 +210,19 @@ test("a deadline behind another holder is a ResourceLockedError with two of five
   await clock.until(join().engine.acquire("r", TTL_MS));
   for (const server of servers.slice(3)) server.stop();
   await expect(clock.until(engine.acquire("r", TTL_MS, { waitMs: 500 }))).rejects.toThrow(ResourceLockedError);
+});
+
+test.each([
+  [1000, 200],
+  [150, 5],
+  [5000, 50],
+])("a process alone runs every job of %i ms, although each call times out after %i ms", async (holdMs, timeoutMs) => {
+  const { clock, sleep, join } = createContest(1, 0);
+  const { engine } = join();
+  for (let job = 0; job < 40; job += 1) {
+    const timeout = new AbortController();
+    clock.schedule(timeoutMs, () => timeout.abort());
+    const done = engine.using("r", TTL_MS, { signal: timeout.signal }, () => sleep(holdMs).then(() => job));
+    expect(await clock.until(done)).toBe(job);
+  }
 });

@@ -7,7 +7,7 @@ const BEHAVIOURS: readonly Behaviour[] = ["grant", "refuse", "fault", "silent"];
 
 async function acquireOver(behaviours: readonly Behaviour[]) {
   const nodes = behaviours.map((behaviour, index) => new ScriptedNode(`n${index}`, behaviour));
-  const { engine, clock } = engineOver(nodes);
+  const { engine, clock } = engineOver(nodes, { settings: { retryCount: 0 } });
   const outcome = await clock.until(engine.tryAcquire(["r"], 1000));
   return { nodes, outcome, clock, tookMs: clock.now() };
 }

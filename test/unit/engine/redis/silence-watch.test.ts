@@ -16,6 +16,8 @@ test("a silence is told of at the same age each time, also when the one before i
   const ages = () => told.map((ms) => 10 * Math.floor(ms / 10));
   const watch = new SilenceWatch({
     silentAfterMs: () => 50,
+    suspectAfterMs: 200,
+    onSuspect: () => {},
     downAfterMs: 1000,
     giveUpAfterMs: 5000,
     onSilent: () => told.push(performance.now() - startedAt),

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import type { Redlock } from "@/lib/engine/package";
 import { createTestRedlock, type TestRedlock } from "@/lib/engine/testing";
 
@@ -7,8 +7,7 @@ async function payOrder(redlock: Redlock, order: string): Promise<string> {
   return redlock.using([order], 5000, async (signal) => (signal.aborted ? "lost" : "paid"));
 }
 
-/** In real time, a busy machine can delay a simulated reply beyond the default timeout. */
-const ONE_ATTEMPT = { retryCount: 0, nodeTimeoutMs: 2000 };
+const ONE_ATTEMPT = { retryCount: 0 };
 
 describe.each(["real", "manual"] as const)("in %s time", (time) => {
   test("a program locks, excludes and releases as with masters", async () => {
@@ -98,4 +97,12 @@ test("in manual time, a free lock is granted without an advance, however long it
     await lock.release();
   }
   expect(await other.tryAcquire("job", 5000)).toMatchObject({ kind: "acquired" });
+});
+
+test("no vote times out in real time, although the process stalls in every turn", async () => {
+  const stalls = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 70), 0);
+  onTestFinished(() => clearInterval(stalls));
+  const lock = await createTestRedlock(ONE_ATTEMPT).acquire("r", 60_000);
+  await lock.extend(60_000);
+  expect((await lock.release()).kind).toBe("released");
 });
