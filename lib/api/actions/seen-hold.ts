@@ -67,6 +67,8 @@ export async function verifyHold(
   const expiry = scope === "hold" ? "any" : chosen.expiry;
   if (holdId !== undefined) {
     const expiresAt = await verifyPreviewed(context, { ...chosen, expiry }, masters, parseHoldId(holdId));
+    // Any client's acquire can follow a release so closely that it looks like a renewal.
+    if (scope === "none" && expiry !== "any") compareExpiries(expiresAt, expiry);
     return { expiresAt, holdId: dryRun ? holdId : undefined };
   }
   if (!dryRun) {

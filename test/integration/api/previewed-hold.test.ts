@@ -121,3 +121,11 @@ test.each(["force-expire", "revoke"])("the preview to %s a ShedLock lock warns o
     expect(await (await act(key, verb, body)).text()).toContain("overwrite or delete its successor's lock");
   }
 });
+
+test("the expiry spares a constant that is released and acquired in one step", async () => {
+  await everywhere(set("1"));
+  const body = await preview();
+  const { expiry } = (await (await act(KEY, "force-expire", { ...body, dryRun: true })).json()).data;
+  await everywhere((client) => client.multi().del(KEY).set(KEY, "1", "PX", 90_000).exec());
+  expect(await errorOf(act(KEY, "force-expire", { ...body, expiry }))).toMatchObject(CHANGED);
+});

@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import type { Redis } from "ioredis";
 import { performance, setTimeout } from "../timers";
 import { type Cause, SILENT, serverCause } from "./cause";
-import { type Argument, spellCommand } from "./command";
+import type { Argument } from "./command";
 import {
   CLOSED,
   connectionCause,
@@ -249,7 +249,9 @@ export class Connection {
   #call(command: string, args: readonly Argument[], onReply: (reply: Reply) => void): void {
     const sent = this.#begin(onReply);
     if (sent === null) return;
-    void this.#client.callBuffer(spellCommand(command), args as Argument[], (error, value) =>
+    // Before 5.9, ioredis finds the keys that need the prefix only if the name is in lower case.
+    const name = this.#client.options.keyPrefix ? command.toLowerCase() : command;
+    void this.#client.callBuffer(name, args as Argument[], (error, value) =>
       onReply(error ? this.#refused(sent, error) : this.#answered(sent, { kind: "answer", value })),
     );
   }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { Cluster, Redis, RedisOptions } from "ioredis";
 import { inBackground } from "../background";
 import { CONNECT_TIMEOUT_MS, ONE_ATTEMPT, SAFE_OPTIONS } from "../connection/client-options";
-import { type Argument, spellCommand } from "../connection/command";
+import type { Argument } from "../connection/command";
 import { connectionCause, isReplyTo } from "../connection/connection-reason";
 import { isDropped, SUSPECT_AFTER_MS } from "../connection/dropped-socket";
 import { Subscriber } from "../connection/subscriber";
@@ -173,7 +173,8 @@ export class SharedCluster {
     this.#keepAlive.refresh().ref();
     const suspicion = setTimeout(() => inBackground(() => this.#replaceDropped()), SUSPECT_AFTER_MS).unref();
     try {
-      return await this.#own.callBuffer(spellCommand(command), ...args);
+      // Before 5.9, ioredis finds the keys, for the prefix and the member, only if the name is in lower case.
+      return await this.#own.callBuffer(command.toLowerCase(), ...args);
     } finally {
       clearTimeout(suspicion);
       this.#unanswered -= 1;
