@@ -70,7 +70,7 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
       // After the holder was printed, so that the caller can pass it next time.
       if (!isDryRun && !output.isTerminal) requireUnattendedOptions(values);
       const reason = isDryRun ? DRY_RUN_REASON : reasonOf(values);
-      const expiry = typeof values.expiry === "string" ? values.expiry : undefined;
+      let expiry = typeof values.expiry === "string" ? values.expiry : undefined;
       let holdId = typeof values.hold === "string" ? values.hold : undefined;
       const call = values.emergency === true ? createEmergencyCall(session) : session.call;
       const act = (dryRun: boolean) => {
@@ -94,6 +94,7 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
         }
         printAnswer(verb, preview, session, output);
         printCautions(preview, output);
+        expiry ??= preview.expiry;
         holdId = preview.holdId;
         if (!(await isConfirmed(question, signal))) return EXIT.refused;
       }
