@@ -1,11 +1,11 @@
 import { defineConfig } from "@playwright/test";
-import { ensureChromium } from "./lib/setup/chromium.mjs";
+import { requireProgram } from "./lib/setup/programs/find.mjs";
 import { CHROMIUM_ARGS } from "./test/support/browser/chromium";
 import { isolateFromSettings } from "./test/support/environment.mjs";
 
 isolateFromSettings();
 // Workers inherit it, and so do not search again.
-process.env.CHROMIUM_PATH ||= await ensureChromium(import.meta.dirname);
+process.env.CHROMIUM_PATH ||= requireProgram("chromium");
 
 /** Of what these show, `npm test` has tests without a browser. */
 const LONG_FILES =

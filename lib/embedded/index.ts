@@ -4,7 +4,6 @@
 
 export type { ClientListeners, ClientProcess } from "./client-process";
 export type { EmbeddedNode } from "./cluster-node";
-export { findServer } from "./find-server";
 export { closeLinks, Link, openLinks } from "./link";
 export { programFile } from "./program-file";
 export type { ProcessView } from "./server-process";

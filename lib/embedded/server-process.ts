@@ -130,11 +130,9 @@ export class ServerProcess {
 
   #launch(dataFolder: string): ChildProcess {
     const usual = serverArguments(this.port, dataFolder, this.#logFile);
-    // By `env`, since this module does not read the environment. `env` replaces itself with the server, which keeps the process id.
-    const assignments = Object.entries(this.#options.env).map(([name, value]) => `${name}=${value}`);
-    const words = [...assignments, this.#options.program, ...usual, ...this.#options.args];
-    const [program = "", ...args] = assignments.length === 0 ? words : ["env", ...words];
-    const child = spawn(/* turbopackIgnore: true */ program, args, {
+    const child = spawn(/* turbopackIgnore: true */ this.#options.program, [...usual, ...this.#options.args], {
+      // Redis 7.2 and later exit if the locale is not installed.
+      env: { ...process.env, LC_ALL: "C", ...this.#options.env },
       cwd: dataFolder,
       // A session of its own, so that Ctrl-C only reaches the console, which then ends its servers in order.
       detached: true,

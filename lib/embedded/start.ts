@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { join, resolve } from "node:path";
 import * as z from "zod";
 import type { NodeId } from "@/lib/engine/core";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { type ClientListeners, type ClientProcess, startClientProcess } from "./client-process";
 import { ClusterNode, type EmbeddedNode, type FaultKind } from "./cluster-node";
-import { findServer } from "./find-server";
 import { Keeper } from "./keeper-process";
 import { randomPort } from "./ports";
 import { buildServerShim, type ServerShim, type ShimBuild } from "./server-shim";
@@ -41,7 +41,7 @@ export async function startEmbeddedCluster(options: EmbeddedClusterOptions): Pro
   if (!Number.isInteger(size) || size < 1 || size > NAMES.length) {
     throw new RangeError(`size must be an integer from 1 to ${NAMES.length}, got ${size}`);
   }
-  const program = await findServer();
+  const program = requireProgram("redis");
   const folder = await makeRunFolder(options.folder);
   const keeper = await Keeper.start(resolve(options.folder), folder);
   const cluster = new EmbeddedCluster(keeper, folder, log);

@@ -10,7 +10,7 @@ import {
   type LabRunBody,
   type Lab as LabView,
 } from "@/lib/contract";
-import { findServer } from "@/lib/embedded";
+import { findProgram } from "@/lib/setup/programs/find.mjs";
 import { Audience } from "./audience";
 import { Feed, type LabStreamEvent } from "./feed";
 import { checkChoice, Run } from "./run";
@@ -204,12 +204,8 @@ export class Lab {
     } catch {
       return "The lab client is not built. Run `npm run build` and restart the console.";
     }
-    try {
-      if (!this.#hasServer) await findServer();
-      this.#hasServer = true;
-      return null;
-    } catch {
-      return "The lab starts its own servers, but neither redis-server nor valkey-server is on the PATH. Install one.";
-    }
+    this.#hasServer ||= findProgram("redis") !== null;
+    if (this.#hasServer) return null;
+    return "The lab starts its own servers, but neither redis-server nor valkey-server is on the PATH. Install one, or start the console once without your own nodes to download it.";
   }
 }

@@ -4,38 +4,45 @@ import { ensureBuild } from "./build.mjs";
 import { bundleDemonstrationClient, bundleLabClient } from "./bundle.mjs";
 import { runCheck, runSoak, runTests } from "./check.mjs";
 import { endWithSignals, runProgram } from "./children.mjs";
-import { ensureChromium } from "./chromium.mjs";
 import { ensureCliBundle } from "./cli-bundle.mjs";
 import { ensureDependencies } from "./dependencies.mjs";
 import { withLock } from "./lock.mjs";
-import { ensureLockLibraries } from "./lock-libraries.mjs";
-import { ensureNginx } from "./nginx.mjs";
 import { makeDist, pack } from "./package/make.mjs";
-import { ensurePostgres } from "./postgres.mjs";
-import { ensureRedis } from "./redis.mjs";
+import { ensureEmbeddedServer, ensurePrograms } from "./programs/ensure.mjs";
+import { requireProgram, searchPath } from "./programs/find.mjs";
+import { ALL_PROGRAMS } from "./programs/table.mjs";
 import { printError, SetupError, surviveClosedOutput } from "./sentences.mjs";
-import { ensureSoakPrograms } from "./soak-programs.mjs";
 
 const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+
+/** @typedef {readonly import("./programs/table.mjs").ProgramName[]} Programs */
+
+/** @type {Programs} */
+const REDIS = ["redis", "redis-cli"];
+/** @type {Programs} */
+const TEST_PROGRAMS = [...REDIS, "postgres", "nginx", "chromium"];
+/** @type {Record<string, Programs>} What a benchmark needs besides Redis. */
+const BENCH_PROGRAMS = { page: ["chromium"], clients: ["chromium"], history: ["postgres"], holds: ["postgres"] };
 
 /** What each npm script does. @type {Record<string, () => Promise<number | undefined>>} a number is the exit code */
 const VERBS = {
   start: () => runCli([]),
   dev: () => runCli([], { dev: true }),
-  test: () => testWith(runTests),
-  soak: () => testWith(runSoak),
+  test: () => testWith(runTests, TEST_PROGRAMS),
+  soak: () => testWith(runSoak, ALL_PROGRAMS),
   check,
   config: () => runCli(["config"]),
   password: () => runCli(["password"]),
   build,
   package: makePackages,
   prepare,
-  screenshots: () => tool("test/support/browser/screenshots.mjs", { needsBrowser: true }),
+  programs: getPrograms,
+  screenshots: () => tool("test/support/browser/screenshots.mjs", [...REDIS, "chromium"]),
   fault: () => tool("test/fault/main.mjs"),
   lab: () => tool("test/lab/main.mjs"),
   simulate: () => tool("test/simulation/main.mjs"),
-  versions: () => tool("test/versions/main.mjs", { needsRedis: process.argv.length < 4 }),
-  bench: () => tool("test/bench/main.mjs", { needsBrowser: ["page", "clients"].includes(process.argv[3]) }),
+  versions: () => tool("test/versions/main.mjs", process.argv.length < 4 ? ["redis"] : []),
+  bench: () => tool("test/bench/main.mjs", [...REDIS, ...(BENCH_PROGRAMS[process.argv[3] ?? ""] ?? [])]),
 };
 
 /**
@@ -83,8 +90,8 @@ async function runCli(command, { dev = false } = {}) {
  */
 async function prepareServer(config, dev) {
   const leaveSignals = endWithSignals();
+  await ensureEmbeddedServer(config, dev ? "npm run dev --" : "npm start --");
   await withLock(ROOT, async () => {
-    if (config.nodes === null && config.clusters === null) await ensureRedis();
     if (dev) await Promise.all([bundleLabClient(ROOT), bundleDemonstrationClient(ROOT)]);
     else await ensureBuild(ROOT);
   });
@@ -124,26 +131,26 @@ async function buildDist() {
   });
 }
 
-/** @param {typeof runTests} runner */
-async function testWith(runner) {
+/** Gets the programs that are named after the verb, or all, and prints their paths. */
+async function getPrograms() {
   endWithSignals();
-  await withLock(ROOT, async () => {
-    await ensureDependencies(ROOT);
-    await ensureRedis();
-    await ensurePostgres();
-    if (runner === runSoak) {
-      await ensureSoakPrograms();
-      await ensureLockLibraries();
-    }
-  });
+  const words = new Set(process.argv.slice(3));
+  const names = ALL_PROGRAMS.filter((name) => words.size === 0 || words.has(name));
+  if (names.length < words.size) throw new SetupError(`Unknown program. Choose from: ${ALL_PROGRAMS.join(", ")}.`);
+  await ensurePrograms(names);
+  for (const name of names) console.log(requireProgram(name));
+  return 0;
+}
+
+/** @param {typeof runTests} runner @param {Programs} programs */
+async function testWith(runner, programs) {
+  endWithSignals();
   await ensureCliBundle(ROOT);
-  const prepareBrowser = () =>
-    withLock(ROOT, async () => {
-      const browser = await ensureChromium(ROOT);
-      await ensureNginx();
-      await ensureBuild(ROOT);
-      return browser;
-    });
+  await ensurePrograms(programs);
+  const prepareBrowser = async () => {
+    await withLock(ROOT, () => ensureBuild(ROOT));
+    return requireProgram("chromium");
+  };
   return runner(ROOT, prepareBrowser);
 }
 
@@ -157,18 +164,16 @@ async function check() {
  * Runs a program for tests, measurements or screenshots, with the arguments after the verb.
  *
  * @param {string} program
- * @param {{ needsBrowser?: boolean, needsRedis?: boolean }} [options] whether it opens the built pages in a browser; whether it starts redis-servers
+ * @param {Programs} [programs] that it starts. With Chromium, the pages are built too
  */
-async function tool(program, { needsBrowser = false, needsRedis = true } = {}) {
+async function tool(program, programs = REDIS) {
   endWithSignals();
-  const browser = await withLock(ROOT, async () => {
+  await withLock(ROOT, async () => {
     await ensureDependencies(ROOT);
-    if (needsRedis) await ensureRedis();
-    if (!needsBrowser) return process.env.CHROMIUM_PATH;
-    await ensureBuild(ROOT);
-    return ensureChromium(ROOT);
+    if (programs.includes("chromium")) await ensureBuild(ROOT);
   });
-  const env = browser === undefined ? process.env : { ...process.env, CHROMIUM_PATH: browser };
+  await ensurePrograms(programs);
+  const env = { ...process.env, PATH: searchPath().join(":") };
   const words = process.argv.slice(3);
   const { code } = await runProgram(process.execPath, [program, ...words], { cwd: ROOT, env, output: "show" });
   return code;

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Browser } from "@playwright/test";
 import { Redis } from "ioredis";
 import { Redlock } from "@/lib/engine/package";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { CHROMIUM_ARGS } from "../support/browser/chromium";
 import { type RunningConsole, startConsole } from "../support/console/console";
 import { startRedisServers } from "../support/servers/redis-server";
@@ -67,7 +68,7 @@ async function measureLoads(running: RunningConsole, count: number, rounds: numb
   // Bundled, Playwright would not find its own files.
   const { chromium } = createRequire(join(process.cwd(), "package.json"))("@playwright/test");
   const browser: Browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium",
+    executablePath: requireProgram("chromium"),
     args: CHROMIUM_ARGS,
   });
   try {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Store, type StorePlace } from "@/lib/database";
 import { readHistory } from "@/lib/history";
 import { writeHistory } from "../support/fakes/made-history";
-import { postgresPrograms, startPostgres } from "../support/servers/postgres";
+import { startPostgres } from "../support/servers/postgres";
 import { rounded } from "./support/bench";
 import { benchWords, numberOf } from "./support/bench-words";
 
@@ -30,10 +30,9 @@ export async function run(words: readonly string[]): Promise<readonly Row[]> {
   const hours = 24 * numberOf(given, "--days", 30);
   const actionsPerHour = numberOf(given, "--actions", 20);
   const folder = mkdtempSync(join(tmpdir(), "redlock-history-"));
-  const programs = postgresPrograms();
-  const postgres = programs === null ? null : await startPostgres(programs);
+  const postgres = await startPostgres();
   const places: [string, StorePlace][] = [["SQLite", { kind: "file", path: join(folder, "console.db") }]];
-  if (postgres !== null) places.push(["PostgreSQL", { kind: "postgres", url: await postgres.newDatabase() }]);
+  places.push(["PostgreSQL", { kind: "postgres", url: await postgres.newDatabase() }]);
   try {
     const rows: Row[] = [];
     for (const [name, place] of places) rows.push(...(await rowsOf(name, place, { hours, actionsPerHour })));

@@ -12,7 +12,7 @@ import { encodeHold } from "@/lib/history/holds/hold-rows";
 import { createSlice, type Slice, STEPS_MS, writeSlices } from "@/lib/history/holds/stats-rows";
 import { trimStore } from "@/lib/history/recording/trim";
 import { HoldBudget } from "@/lib/locks/holds/budget";
-import { postgresPrograms, startPostgres } from "../support/servers/postgres";
+import { startPostgres } from "../support/servers/postgres";
 import { type BenchRow, median, rounded } from "./support/bench";
 import { benchWords, numberOf } from "./support/bench-words";
 
@@ -119,15 +119,13 @@ async function compare(name: string, newPlace: () => Promise<StorePlace>, hours:
 export async function run(words: readonly string[]): Promise<readonly BenchRow[]> {
   const hours = numberOf(benchWords(words, ["--hours"]), "--hours", 168);
   const folder = mkdtempSync(join(tmpdir(), "redlock-holds-"));
-  const programs = postgresPrograms();
-  const postgres = programs === null ? null : await startPostgres(programs);
+  const postgres = await startPostgres();
   try {
     const newFile = async (): Promise<StorePlace> => ({
       kind: "file",
       path: join(mkdtempSync(join(folder, "db-")), "console.db"),
     });
     const rows = await compare("SQLite", newFile, hours);
-    if (postgres === null) return rows;
     return [
       ...rows,
       ...(await compare("PostgreSQL", async () => ({ kind: "postgres", url: await postgres.newDatabase() }), hours)),

@@ -3,6 +3,7 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { CHROMIUM_ARGS } from "../support/browser/chromium";
 import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
 import { until } from "../support/until";
@@ -25,7 +26,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
   const { chromium } = createRequire(join(process.cwd(), "package.json"))("@playwright/test");
   const console_ = await startConsole();
   const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium",
+    executablePath: requireProgram("chromium"),
     args: CHROMIUM_ARGS,
   });
   try {

@@ -2,15 +2,13 @@
 
 import { expect, test } from "@playwright/test";
 import type { AlertList, AuditEntry, History } from "@/lib/contract";
-import { findNginx } from "@/lib/setup/nginx.mjs";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { sleep } from "../bench/support/bench";
 import { listPages, visitPage } from "../support/browser/pages";
 import { startConsole } from "../support/console/console";
 import { startAlertmanager } from "../support/servers/alertmanager";
 import { manualConfiguration, startNginx } from "../support/servers/nginx";
 import { startPgBouncer } from "../support/servers/pgbouncer";
-import { postgresPrograms, startPostgres } from "../support/servers/postgres";
+import { startPostgres } from "../support/servers/postgres";
 import { startRedisServers } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
@@ -25,12 +23,6 @@ const OTHER_READS = [
   "/locks/orders%3A42/hold-times",
 ];
 const PATIENCE_MS = 90_000;
-
-const programs = postgresPrograms();
-test.skip(
-  [programs, findNginx(), findProgram("pgbouncer"), findProgram("alertmanager")].includes(null),
-  "needs PostgreSQL, PgBouncer, nginx and Alertmanager",
-);
 
 const running: { stop(): Promise<unknown> }[] = [];
 test.afterEach(async () => {
@@ -122,7 +114,7 @@ function startTraffic(url: string) {
 test("pages, alerts, audit log and history survive the loss of the database, a console and the quorum @long", async ({
   page,
 }) => {
-  const postgres = stopLater(await startPostgres(programs ?? ""));
+  const postgres = stopLater(await startPostgres());
   const pgbouncer = stopLater(await startPgBouncer(await postgres.newDatabase(), { server_login_retry: 1 }));
   const alertmanager = stopLater(await startAlertmanager());
   const { servers } = stopLater(await startRedisServers(3));

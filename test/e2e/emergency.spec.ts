@@ -7,7 +7,7 @@ import { expect, test } from "@playwright/test";
 import type { Cluster } from "@/lib/contract";
 import { openPage } from "../support/browser/open-page";
 import { redisCli, startConsole } from "../support/console/console";
-import { postgresPrograms, startPostgres } from "../support/servers/postgres";
+import { startPostgres } from "../support/servers/postgres";
 
 const cleanups: (() => unknown)[] = [];
 test.afterEach(async () => {
@@ -19,7 +19,7 @@ test("the dialog's emergency command releases a lock while PostgreSQL is down", 
   test.slow();
   const folder = mkdtempSync(join(tmpdir(), "redlock-emergency-"));
   cleanups.push(() => rmSync(folder, { recursive: true, force: true }));
-  const postgres = await startPostgres(postgresPrograms() ?? "");
+  const postgres = await startPostgres();
   cleanups.push(() => postgres.stop());
   const options = { encoding: "utf8", timeout: 30_000 } as const;
   const password = "a long enough password";

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { expect, type Locator } from "@playwright/test";
-import { hasLockLibraries } from "@/lib/setup/lock-libraries.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
 import { type RunningConsole, startConsole } from "../support/console/console";
@@ -8,7 +8,11 @@ import { startRedisServers, type TestServer, type TestServers } from "../support
 import { until } from "../support/until";
 
 /** Debian's libraries are visible only to Debian's interpreters. */
-const INTERPRETERS = { cjs: process.execPath, py: "/usr/bin/python3", php: "/usr/bin/php" };
+const INTERPRETERS = {
+  cjs: () => process.execPath,
+  py: () => requireProgram("python"),
+  php: () => requireProgram("php"),
+};
 /** Without Laravel's usual prefix, some of its random tokens pass for names, and a trace does not confirm those. */
 const PREFIXES = { cjs: "billing", py: "reports", php: "laravel_database" };
 const LANGUAGES = ["cjs", "py", "php"] as const;
@@ -27,7 +31,7 @@ function startWorker(language: (typeof LANGUAGES)[number], job: string, behavior
   // The ID gives each job a name pattern of its own, and so an issue of its own.
   const name = `${PREFIXES[language]}_${job}:1`;
   const args = [`test/support/applications/worker.${language}`, `${server.port}`, name, behavior];
-  const child = spawn(INTERPRETERS[language], args, { stdio: ["ignore", "pipe", "ignore"] });
+  const child = spawn(INTERPRETERS[language](), args, { stdio: ["ignore", "pipe", "ignore"] });
   const worker = { name, child, hasAcquired: false };
   child.stdout.once("data", () => Object.assign(worker, { hasAcquired: true }));
   return worker;
@@ -35,13 +39,15 @@ function startWorker(language: (typeof LANGUAGES)[number], job: string, behavior
 
 const listNames = (workers: readonly Worker[]): string[] => [...new Set(workers.map(({ name }) => name))].sort();
 
-test.skip(!hasLockLibraries(), "needs the PHP and Python lock libraries");
-
 test.beforeAll(async () => {
   redis = await startRedisServers(1);
   server = redis.servers[0] as TestServer;
   for (const language of ["py", "php"] as const)
-    execFileSync(INTERPRETERS[language], [`test/support/applications/shop.${language}`, `${server.port}`, "populate"]);
+    execFileSync(INTERPRETERS[language](), [
+      `test/support/applications/shop.${language}`,
+      `${server.port}`,
+      "populate",
+    ]);
   dataKeys = await server.client.keys("*");
   for (const language of LANGUAGES)
     holders.push(startWorker(language, "migrations", "crash"), startWorker(language, "export", "hang"));

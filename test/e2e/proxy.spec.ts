@@ -1,7 +1,6 @@
 // The console as companies offer it: below a path of an nginx, with the configuration of the manual.
 
 import { expect, type Page } from "@playwright/test";
-import { findNginx } from "@/lib/setup/nginx.mjs";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
 import { type RunningConsole, redisCli, startConsole } from "../support/console/console";
@@ -10,8 +9,6 @@ import { manualConfiguration, type RunningNginx, startNginx } from "../support/s
 const PATH = "/locks-console";
 /** One every five seconds: for three minutes, while nginx ends a connection that is idle for one. */
 const PINGS = 36;
-
-test.skip(findNginx() === null, "nginx is not installed");
 
 let running: RunningConsole;
 

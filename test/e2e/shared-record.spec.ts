@@ -4,18 +4,15 @@ import { expect } from "@playwright/test";
 import { test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
 import { type RunningConsole, startConsole } from "../support/console/console";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { startRedisServers, type TestServers } from "../support/servers/redis-server";
-
-const programs = postgresPrograms();
-test.skip(programs === null, "PostgreSQL is not installed");
 
 let postgres: TestPostgres;
 let servers: TestServers;
 let consoles: readonly RunningConsole[] = [];
 
 test.beforeAll(async () => {
-  postgres = await startPostgres(programs ?? "");
+  postgres = await startPostgres();
   servers = await startRedisServers(3);
   const environment = {
     REDLOCK_DATABASE_URL: await postgres.newDatabase(),

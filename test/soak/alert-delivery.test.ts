@@ -7,7 +7,6 @@ import { post } from "@/lib/alerts/post";
 import { readEnvironment } from "@/lib/config";
 import { Store } from "@/lib/database";
 import { createOutboundFetch } from "@/lib/server/outbound-fetch";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { clusterNode, clusterOf, NODE_IDS } from "../support/fakes/view-fixtures";
 import { startAlertmanager } from "../support/servers/alertmanager";
 import { startTinyproxy } from "../support/servers/tinyproxy";
@@ -140,7 +139,7 @@ test("Retry-After pauses all messages to the webhook", async () => {
   await until(() => receiver.received.length === 5, "all messages");
 });
 
-describe.skipIf(!findProgram("alertmanager"))("Alertmanager", () => {
+describe("Alertmanager", () => {
   test("merges the alerts of two consoles, keeps them firing during a silence, and resolves them", async () => {
     const receiver = await startReceiver();
     const manager = await startAlertmanager(receiver.url);
@@ -177,23 +176,20 @@ describe.skipIf(!findProgram("alertmanager"))("Alertmanager", () => {
   });
 });
 
-test.skipIf(!findProgram("tinyproxy"))(
-  "webhooks use the proxy except for NO_PROXY, and report its refusals",
-  async () => {
-    const receiver = await startReceiver();
-    const proxy = await startTinyproxy("BasicAuth ann S3CRET\nConnectPort 443");
-    onTestFinished(() => proxy.stop());
-    const withLogin = proxy.url.replace("//", "//ann:S3CRET@");
-    const send = async (env: Record<string, string>, url = receiver.url) =>
-      (await startAlerts({ url }, undefined, env)).sendTest();
-    expect(await send({ HTTP_PROXY: withLogin })).toBeNull();
-    expect(await send({ HTTP_PROXY: withLogin.replace("http://", "") })).toBeNull();
-    expect(await send({ HTTP_PROXY: withLogin, NO_PROXY: "example.com, 127.0.0.1" })).toBeNull();
-    expect(receiver.requestHeaders.map(({ via }) => via !== undefined)).toEqual([true, true, false]);
-    expect(await send({ HTTP_PROXY: proxy.url })).toContain("status 407. Check the credentials");
-    expect(await send({ HTTPS_PROXY: withLogin }, receiver.url.replace("http", "https"))).toBe(
-      "The proxy responded with HTTP status 403.",
-    );
-    expect(await send({ HTTP_PROXY: withLogin.replace("http", "ftp") })).toMatch(/^HTTP_PROXY must be a URL/);
-  },
-);
+test("webhooks use the proxy except for NO_PROXY, and report its refusals", async () => {
+  const receiver = await startReceiver();
+  const proxy = await startTinyproxy("BasicAuth ann S3CRET\nConnectPort 443");
+  onTestFinished(() => proxy.stop());
+  const withLogin = proxy.url.replace("//", "//ann:S3CRET@");
+  const send = async (env: Record<string, string>, url = receiver.url) =>
+    (await startAlerts({ url }, undefined, env)).sendTest();
+  expect(await send({ HTTP_PROXY: withLogin })).toBeNull();
+  expect(await send({ HTTP_PROXY: withLogin.replace("http://", "") })).toBeNull();
+  expect(await send({ HTTP_PROXY: withLogin, NO_PROXY: "example.com, 127.0.0.1" })).toBeNull();
+  expect(receiver.requestHeaders.map(({ via }) => via !== undefined)).toEqual([true, true, false]);
+  expect(await send({ HTTP_PROXY: proxy.url })).toContain("status 407. Check the credentials");
+  expect(await send({ HTTPS_PROXY: withLogin }, receiver.url.replace("http", "https"))).toBe(
+    "The proxy responded with HTTP status 403.",
+  );
+  expect(await send({ HTTP_PROXY: withLogin.replace("http", "ftp") })).toMatch(/^HTTP_PROXY must be a URL/);
+});

@@ -2,7 +2,6 @@ import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import type { LocalCall } from "@/lib/api/run-endpoint";
 import { Redlock } from "@/lib/engine/package";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { AlertWorld, FIRING_AND_RESOLVED } from "../support/console/alert-world";
 import { startAlertmanager } from "../support/servers/alertmanager";
 import { Link } from "../support/servers/link";
@@ -50,7 +49,7 @@ test.each<[string, (world: AlertWorld, call: LocalCall) => Promise<unknown>]>([
   );
 });
 
-test.skipIf(!findProgram("alertmanager")).each([150, 3000])(
+test.each([150, 3000])(
   "%i issues are one message in every format, hide no later alert, and resolve after a restart",
   async (count) => {
     const world = await AlertWorld.start();

@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import type { LocalCall } from "@/lib/api/run-endpoint";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { AlertWorld, FIRING_AND_RESOLVED } from "../support/console/alert-world";
 import { startAlertmanager } from "../support/servers/alertmanager";
 import { until } from "../support/until";
@@ -21,7 +20,7 @@ async function listOutages(call: LocalCall): Promise<readonly { readonly until: 
   return events.filter((event) => event.kind === "outage");
 }
 
-describe.skipIf(!findProgram("alertmanager"))("an alert fires and resolves in Alertmanager", () => {
+describe("an alert fires and resolves in Alertmanager", () => {
   test.each([
     ["ahead, then back", STEP_MS, -STEP_MS],
     ["back, then ahead", -STEP_MS, STEP_MS],

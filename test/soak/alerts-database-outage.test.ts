@@ -5,13 +5,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { Alerts, type Facts } from "@/lib/alerts";
 import { Store } from "@/lib/database";
 import { clusterNode, clusterOf, NODE_IDS } from "../support/fakes/view-fixtures";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { startWebhookReceiver, type WebhookReceiver } from "../support/servers/webhook-receiver";
 import { until } from "../support/until";
 
-const programs = postgresPrograms();
-
-describe.skipIf(programs === null)("alerts without the database", () => {
+describe("alerts without the database", () => {
   let postgres: TestPostgres;
   let receiver: WebhookReceiver;
   let store: Store;
@@ -21,7 +19,7 @@ describe.skipIf(programs === null)("alerts without the database", () => {
   const consoles = new Map<Alerts, number>();
 
   beforeAll(async () => {
-    postgres = await startPostgres(programs ?? "");
+    postgres = await startPostgres();
   });
   afterAll(() => postgres.stop());
   beforeEach(async () => {

@@ -2,55 +2,49 @@ import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { AlertWorld } from "../support/console/alert-world";
 import { startAlertmanager } from "../support/servers/alertmanager";
-import { postgresPrograms, startPostgres } from "../support/servers/postgres";
+import { startPostgres } from "../support/servers/postgres";
 import { startWebhookReceiver } from "../support/servers/webhook-receiver";
 import { until } from "../support/until";
 
-const programs = postgresPrograms();
+test("a console that starts from its local copy does not fire what another one has resolved", async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const pager = await startWebhookReceiver();
+  const manager = await startAlertmanager(pager.url);
+  onTestFinished(async () => void (await Promise.all([manager.stop(), pager.close()])));
+  const world = await AlertWorld.start();
+  // With a delay, the alert is still unresolved at the first evaluation after the start.
+  world.webhooks.push({ url: manager.url, form: "alertmanager", afterMs: 1000 });
+  const settings = { REDLOCK_DATABASE_URL: await postgres.newDatabase() };
+  const [a, b] = [
+    await world.startConsole("a", settings),
+    await world.startConsole("b", { ...settings, PORT: "3001" }),
+  ];
+  const readCopy = (dataDir: string): { stored: string | null; unwritten: string | null } =>
+    JSON.parse(readFileSync(join(dataDir, "alerts-main.json"), "utf8"));
 
-test.skipIf(programs === null || !findProgram("alertmanager"))(
-  "a console that starts from its local copy does not fire what another one has resolved",
-  async () => {
-    const postgres = await startPostgres(programs ?? "");
-    onTestFinished(() => postgres.stop());
-    const pager = await startWebhookReceiver();
-    const manager = await startAlertmanager(pager.url);
-    onTestFinished(async () => void (await Promise.all([manager.stop(), pager.close()])));
-    const world = await AlertWorld.start();
-    // With a delay, the alert is still unresolved at the first evaluation after the start.
-    world.webhooks.push({ url: manager.url, form: "alertmanager", afterMs: 1000 });
-    const settings = { REDLOCK_DATABASE_URL: await postgres.newDatabase() };
-    const [a, b] = [
-      await world.startConsole("a", settings),
-      await world.startConsole("b", { ...settings, PORT: "3001" }),
-    ];
-    const readCopy = (dataDir: string): { stored: string | null; unwritten: string | null } =>
-      JSON.parse(readFileSync(join(dataDir, "alerts-main.json"), "utf8"));
+  // More locks than an alert stores by name.
+  const names = Array.from({ length: 20 }, (_, index) => `lock:ledger-${index}`);
+  await world.redis.mset(Object.fromEntries(names.map((name) => [name, randomUUID()])));
+  await until(() => pager.received.length === 1, "the alert to fire");
+  const hasDelivered = ({ dataDir }: typeof a): boolean =>
+    readCopy(dataDir).stored?.match(/"nextAt":null/g)?.length === 2;
+  await until(() => [a, b].every(hasDelivered), "both copies to have the deliveries");
+  await postgres.crash();
+  await a.stop();
+  await world.redis.del(names);
+  await until(() => pager.received.length === 2, "the other console to resolve it");
 
-    // More locks than an alert stores by name.
-    const names = Array.from({ length: 20 }, (_, index) => `lock:ledger-${index}`);
-    await world.redis.mset(Object.fromEntries(names.map((name) => [name, randomUUID()])));
-    await until(() => pager.received.length === 1, "the alert to fire");
-    const hasDelivered = ({ dataDir }: typeof a): boolean =>
-      readCopy(dataDir).stored?.match(/"nextAt":null/g)?.length === 2;
-    await until(() => [a, b].every(hasDelivered), "both copies to have the deliveries");
-    await postgres.crash();
-    await a.stop();
-    await world.redis.del(names);
-    await until(() => pager.received.length === 2, "the other console to resolve it");
-
-    const leaderOf = (): string => JSON.parse(readCopy(a.dataDir).unwritten ?? "{}").leader ?? "";
-    const before = leaderOf();
-    const { call } = await world.startConsole("a", settings);
-    await until(() => leaderOf() !== before, "the first evaluation");
-    await postgres.restart();
-    await until(() => [a, b].every(({ dataDir }) => readCopy(dataDir).unwritten === null), "both to store their state");
-    expect(await manager.alerts()).toEqual([]);
-    expect(pager.received.map(({ status }) => status)).toEqual(["firing", "resolved"]);
-    expect(world.messages.filter(({ event }) => event === "began")).toHaveLength(1);
-    expect((await call("GET /alerts", {})).alerts).toMatchObject([{ endedAt: expect.any(Number) }]);
-  },
-);
+  const leaderOf = (): string => JSON.parse(readCopy(a.dataDir).unwritten ?? "{}").leader ?? "";
+  const before = leaderOf();
+  const { call } = await world.startConsole("a", settings);
+  await until(() => leaderOf() !== before, "the first evaluation");
+  await postgres.restart();
+  await until(() => [a, b].every(({ dataDir }) => readCopy(dataDir).unwritten === null), "both to store their state");
+  expect(await manager.alerts()).toEqual([]);
+  expect(pager.received.map(({ status }) => status)).toEqual(["firing", "resolved"]);
+  expect(world.messages.filter(({ event }) => event === "began")).toHaveLength(1);
+  expect((await call("GET /alerts", {})).alerts).toMatchObject([{ endedAt: expect.any(Number) }]);
+});

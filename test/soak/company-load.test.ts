@@ -1,6 +1,7 @@
 import { chromium, type Page } from "@playwright/test";
 import { expect, test } from "vitest";
 import { LOCK_STATUS_LABELS, type LockList } from "@/lib/contract";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { sleep } from "../bench/support/bench";
 import { CHROMIUM_ARGS } from "../support/browser/chromium";
 import { type RunningConsole, startConsole } from "../support/console/console";
@@ -39,7 +40,7 @@ test(
   async () => {
     const console = await startConsole({ NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} ${REPORT_HEAP}` });
     const browser = await chromium.launch({
-      executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium",
+      executablePath: requireProgram("chromium"),
       args: CHROMIUM_ARGS,
     });
     const streams = QUERIES.map((query, kind) => {

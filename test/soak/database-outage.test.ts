@@ -10,14 +10,14 @@ import { type OpenRecord, openRecords } from "@/lib/server/record";
 import { callApi } from "../support/console/api";
 import { makeCommandLine } from "../support/console/command-line";
 import { cookieOf, loginConsole, TOKEN } from "../support/console/login-console";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { freePort } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
 let postgres: TestPostgres;
 const settings = { REDLOCK_DATABASE_URL: "", REDLOCK_METRICS_OPEN: "1" };
 beforeAll(async () => {
-  postgres = await startPostgres(postgresPrograms() ?? "");
+  postgres = await startPostgres();
   settings.REDLOCK_DATABASE_URL = await postgres.newDatabase();
   await postgres.crash();
   copyFileSync("test/unit/history/record-of-3823f10.jsonl", join(dataDir, "audit.jsonl"));

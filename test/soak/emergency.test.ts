@@ -13,14 +13,14 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import { ActionRecord, listPendingFiles } from "@/lib/history";
 import { openAsAdmin } from "../support/console/admin-context";
 import { type CommandLine, makeCommandLine } from "../support/console/command-line";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { until } from "../support/until";
 
 const TOKEN = "0123456789".repeat(4);
 let cli: CommandLine;
 let postgres: TestPostgres;
 beforeAll(async () => {
-  [cli, postgres] = await Promise.all([makeCommandLine(), startPostgres(postgresPrograms() ?? "")]);
+  [cli, postgres] = await Promise.all([makeCommandLine(), startPostgres()]);
 });
 afterAll(() => Promise.all([cli.remove(), postgres.stop()]));
 

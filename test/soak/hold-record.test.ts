@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { type CauseList, type HoldList, type IncidentList, resourceIdOf, type Stats } from "@/lib/contract";
 import { Redlock } from "@/lib/engine/redis";
-import { hasLockLibraries } from "@/lib/setup/lock-libraries.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { sleep } from "../bench/support/bench";
 import { type RunningConsole, startConsole } from "../support/console/console";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
@@ -57,7 +57,7 @@ async function work(acquire: Acquire, prefix: string): Promise<Logged[]> {
 
 async function workInPython({ port }: TestServer): Promise<Logged[]> {
   const plan = PLAN.map(([id, workMs]) => `job:python:${id}:${workMs / 1000}:${TTL_MS / 1000}`);
-  const { stdout } = await promisify(execFile)("/usr/bin/python3", [
+  const { stdout } = await promisify(execFile)(requireProgram("python"), [
     "test/support/applications/holds.py",
     String(port),
     ...plan,
@@ -110,7 +110,7 @@ async function expectRecord(running: RunningConsole, log: readonly Logged[]): Pr
   }
 }
 
-test.skipIf(!hasLockLibraries()).each([1, 5])(
+test.each([1, 5])(
   "the record agrees with the logs of three libraries on %d nodes, once, and after a crash",
   async (count) => {
     const { servers, start } = await setUp(count);

@@ -11,7 +11,6 @@ import {
   recordKey,
   replyChannel,
 } from "@/lib/engine/redis";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 
 import { Rig } from "../support/parity/rig";
 
@@ -62,24 +61,22 @@ test.concurrent("an active client restores its record after FLUSHALL", async ({ 
   await expect.poll(() => redlock.using(["next"], 10_000, () => client.exists(recordKey(id))), PATIENT).toBe(1);
 });
 
-test
-  .skipIf(!findProgram("twemproxy"))
-  .concurrent("behind twemproxy a client has a name and no subscription", async ({ expect, onTestFinished }) => {
-    const rig = new Rig("engine", "", onTestFinished);
-    const server = await rig.server();
-    const client = new Redis({
-      port: await rig.twemproxy(server),
-      protocol: 2,
-      enableReadyCheck: false,
-      disableClientInfo: true,
-    });
-    const redlock = new Redlock([client], { clientName: "proxied" });
-    onTestFinished(() => redlock.quit());
-    const lock = await redlock.acquire(["proxied"], 60_000);
-    const id = lock.value.slice(0, 12);
-    await expect
-      .poll(async () => parseRecord(await server.client.get(recordKey(id)), id), PATIENT)
-      .toMatchObject({ subscription: "unavailable" });
-    expect((await redlock.inspect("proxied")).holder?.client?.name).toBe("proxied");
-    expect((await lock.release()).kind).toBe("released");
+test.concurrent("behind twemproxy a client has a name and no subscription", async ({ expect, onTestFinished }) => {
+  const rig = new Rig("engine", "", onTestFinished);
+  const server = await rig.server();
+  const client = new Redis({
+    port: await rig.twemproxy(server),
+    protocol: 2,
+    enableReadyCheck: false,
+    disableClientInfo: true,
   });
+  const redlock = new Redlock([client], { clientName: "proxied" });
+  onTestFinished(() => redlock.quit());
+  const lock = await redlock.acquire(["proxied"], 60_000);
+  const id = lock.value.slice(0, 12);
+  await expect
+    .poll(async () => parseRecord(await server.client.get(recordKey(id)), id), PATIENT)
+    .toMatchObject({ subscription: "unavailable" });
+  expect((await redlock.inspect("proxied")).holder?.client?.name).toBe("proxied");
+  expect((await lock.release()).kind).toBe("released");
+});

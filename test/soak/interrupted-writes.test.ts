@@ -2,10 +2,9 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { LocalCall } from "@/lib/api/run-endpoint";
 import { AlertWorld } from "../support/console/alert-world";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { until } from "../support/until";
 
-const programs = postgresPrograms();
 /** In the text of the write that is interrupted. */
 const MARK = "ledger";
 
@@ -79,10 +78,10 @@ const WRITES: Record<
   },
 };
 
-describe.skipIf(programs === null).each(Object.entries(WRITES))("a %s", (_, { table, write, list }) => {
+describe.each(Object.entries(WRITES))("a %s", (_, { table, write, list }) => {
   let postgres: TestPostgres;
   beforeAll(async () => {
-    postgres = await startPostgres(programs ?? "");
+    postgres = await startPostgres();
   });
   afterAll(() => postgres.stop());
 

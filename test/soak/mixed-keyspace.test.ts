@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { Queue, Worker } from "bullmq";
 import { expect, onTestFinished, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
-import { hasLockLibraries } from "@/lib/setup/lock-libraries.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { APPLICATION_LOCKS } from "../support/applications/locks";
 import { dataOf } from "../support/console/api";
 import { apiConsole, PATIENT_MS } from "../support/console/api-console";
@@ -13,7 +13,7 @@ const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 /** @returns what the application printed, or its error */
 function runApplication(file: string, action: string): Promise<string> {
   // Debian's libraries are visible only to Debian's interpreters.
-  const interpreter = file.endsWith(".php") ? "/usr/bin/php" : "/usr/bin/python3";
+  const interpreter = file.endsWith(".php") ? requireProgram("php") : requireProgram("python");
   const args = [`test/support/applications/${file}`, String(server("a").port), action];
   return new Promise((resolve) => {
     execFile(interpreter, args, { timeout: 60_000 }, (error, stdout) => resolve(stdout.trim() || String(error)));
@@ -53,45 +53,42 @@ async function forceExpire(key: string): Promise<void> {
   });
 }
 
-test.skipIf(!hasLockLibraries())(
-  "on a server shared by PHP, Python and Node, every lock is listed, no other key is confirmed, and force-expire unblocks the client",
-  async () => {
-    const { client, url } = server("a");
-    for (const file of ["shop.php", "shop.py"]) expect(await runApplication(file, "populate")).toBe("populated");
-    const jobLock = await populateQueue();
-    const dataKeys = (await client.keys("*")).filter((key) => !key.startsWith("redlock:{guard}"));
-    expect(dataKeys.length).toBeGreaterThan(100);
+test("on a server shared by PHP, Python and Node, every lock is listed, no other key is confirmed, and force-expire unblocks the client", async () => {
+  const { client, url } = server("a");
+  for (const file of ["shop.php", "shop.py"]) expect(await runApplication(file, "populate")).toBe("populated");
+  const jobLock = await populateQueue();
+  const dataKeys = (await client.keys("*")).filter((key) => !key.startsWith("redlock:{guard}"));
+  expect(dataKeys.length).toBeGreaterThan(100);
 
-    const applicationLocks = [];
-    for (const lock of APPLICATION_LOCKS) {
-      const { file, action, contender = action } = lock;
-      const key = await findNewKey(async () => expect(await runApplication(file, action), action).toBe("acquired"));
-      expect(await runApplication(file, contender), action).toBe("blocked");
-      applicationLocks.push({ ...lock, key, contender });
-    }
-    const { libraries, close } = await openLockLibraries([url]);
-    onTestFinished(close);
-    const nodeLocks = [];
-    for (const [index, library] of libraries.entries()) {
-      const acquire = () => library.acquire(`orders:${index}`);
-      nodeLocks.push({ acquire, key: await findNewKey(acquire) });
-    }
+  const applicationLocks = [];
+  for (const lock of APPLICATION_LOCKS) {
+    const { file, action, contender = action } = lock;
+    const key = await findNewKey(async () => expect(await runApplication(file, action), action).toBe("acquired"));
+    expect(await runApplication(file, contender), action).toBe("blocked");
+    applicationLocks.push({ ...lock, key, contender });
+  }
+  const { libraries, close } = await openLockLibraries([url]);
+  onTestFinished(close);
+  const nodeLocks = [];
+  for (const [index, library] of libraries.entries()) {
+    const acquire = () => library.acquire(`orders:${index}`);
+    nodeLocks.push({ acquire, key: await findNewKey(acquire) });
+  }
 
-    const lockKeys = [jobLock, ...[...applicationLocks, ...nodeLocks].map(({ key }) => key)];
-    const listKeys = async (filter = "") => (await list(`?limit=200${filter}`)).locks.map(({ resource }) => resource);
-    await expect.poll(() => listKeys(), { timeout: 30_000 }).toEqual(expect.arrayContaining(lockKeys));
-    expect((await listKeys("&certainty=confirmed")).filter((key) => !lockKeys.includes(key))).toEqual([]);
+  const lockKeys = [jobLock, ...[...applicationLocks, ...nodeLocks].map(({ key }) => key)];
+  const listKeys = async (filter = "") => (await list(`?limit=200${filter}`)).locks.map(({ resource }) => resource);
+  await expect.poll(() => listKeys(), { timeout: 30_000 }).toEqual(expect.arrayContaining(lockKeys));
+  expect((await listKeys("&certainty=confirmed")).filter((key) => !lockKeys.includes(key))).toEqual([]);
 
-    for (const { key, acquire } of nodeLocks) {
-      const token = await client.get(key);
-      await Promise.all([acquire(), forceExpire(key)]);
-      expect([token, null], key).not.toContain(await client.get(key));
-    }
-    for (const { key, file, contender, layout, certainty } of applicationLocks) {
-      expect.soft(await detail(key), key).toMatchObject({ verdict: "held", certainty, layout: { id: layout } });
-      await forceExpire(key);
-      expect(await runApplication(file, contender), key).toBe("acquired");
-    }
-    expect(await client.exists(dataKeys)).toBe(dataKeys.length);
-  },
-);
+  for (const { key, acquire } of nodeLocks) {
+    const token = await client.get(key);
+    await Promise.all([acquire(), forceExpire(key)]);
+    expect([token, null], key).not.toContain(await client.get(key));
+  }
+  for (const { key, file, contender, layout, certainty } of applicationLocks) {
+    expect.soft(await detail(key), key).toMatchObject({ verdict: "held", certainty, layout: { id: layout } });
+    await forceExpire(key);
+    expect(await runApplication(file, contender), key).toBe("acquired");
+  }
+  expect(await client.exists(dataKeys)).toBe(dataKeys.length);
+});

@@ -1,7 +1,7 @@
 // The packed engine in programs of other people: each supported version of Node, unbundled and bundled.
 
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { homedir, tmpdir } from "node:os";
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import ioredis from "ioredis/package.json";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -9,11 +9,12 @@ import { runProgram } from "@/lib/setup/children.mjs";
 import { npmEnvironment } from "@/lib/setup/dependencies.mjs";
 import { bundleEngine } from "@/lib/setup/package/engine.mjs";
 import { engineManifest } from "@/lib/setup/package/manifest.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import project from "@/package.json";
 import { startRedisServers, type TestServers } from "../support/servers/redis-server";
 
 /** Versions on conda-forge, from the oldest that the package allows. */
-const NODES = ["20.19", "22", "24", "26"];
+const NODES = ["20.19", "22", "24", "26"] as const;
 /** The oldest that the package allows, and the newest. */
 const IOREDIS = ["5.4.0", ioredis.version];
 const BUNDLERS = ["esbuild@0.28.2", "webpack@5.114.1", "webpack-cli@7.3.3"];
@@ -36,7 +37,7 @@ const folder = mkdtempSync(join(tmpdir(), "redlock-console-runtimes-"));
 const engine = mkdtempSync(join(process.cwd(), "node_modules/.engine-"));
 let servers: TestServers;
 
-const nodeOf = (version: string) => join(homedir(), ".cache/redlock-console", `node-${version}/bin/node`);
+const nodeOf = (version: (typeof NODES)[number]) => requireProgram(`node-${version}`);
 
 async function run(cwd: string, limitMs: number, command: string, ...args: string[]): Promise<string> {
   const env = { ...npmEnvironment(process.env), NODE_ENV: "test" as const };
@@ -54,10 +55,6 @@ beforeAll(async () => {
   const packed = await run(folder, RUN_MS_MAX, "npm", "pack", engine, "--loglevel=error");
   const tarball = join(folder, String(packed.trim().split("\n").at(-1)));
   await run(folder, INSTALL_MS_MAX, "npm", "install", tarball, ...BUNDLERS);
-  for (const version of NODES.filter((each) => !existsSync(nodeOf(each)))) {
-    const target = ["-p", join(nodeOf(version), "../.."), "-c", "conda-forge", `nodejs=${version}`];
-    await run(folder, INSTALL_MS_MAX, "micromamba", "create", "-y", ...target);
-  }
   for (const version of IOREDIS) {
     const own = join(folder, version);
     mkdirSync(own);

@@ -4,18 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 
 const RULES = "lib/server/deploy/prometheus-rules.yml";
 const CASES = "test/support/console/prometheus-cases.yml";
 
-test.skipIf(!findProgram("promtool") && !process.env.CI)(
-  "Prometheus accepts the rules, and they fire as expected",
-  () => {
-    expect(execFileSync("promtool", ["check", "rules", RULES], { encoding: "utf8" })).toContain("SUCCESS");
-    expect(execFileSync("promtool", ["test", "rules", CASES], { encoding: "utf8" })).toContain("SUCCESS");
-  },
-);
+test("Prometheus accepts the rules, and they fire as expected", () => {
+  expect(execFileSync("promtool", ["check", "rules", RULES], { encoding: "utf8" })).toContain("SUCCESS");
+  expect(execFileSync("promtool", ["test", "rules", CASES], { encoding: "utf8" })).toContain("SUCCESS");
+});
 
 test("every rule has a case in which it fires and one in which it does not", () => {
   const rules: { alert: string }[] = parse(readFileSync(RULES, "utf8")).groups[0].rules;
@@ -29,7 +25,7 @@ test("every rule has a case in which it fires and one in which it does not", () 
   }
 });
 
-test.skipIf(!findProgram("alertmanager") && !process.env.CI).each([
+test.each([
   ["alertname=RedlockNoQuorum severity=critical", "pagerduty"],
   ["alertname=RedlockStuckLock severity=warning", "opsgenie"],
   ["alertname=RedlockTest severity=info", "email"],

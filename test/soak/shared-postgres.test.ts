@@ -10,15 +10,13 @@ import { countRows } from "@/lib/database/copy";
 import type { StoreDatabase } from "@/lib/database/database";
 import { createPool } from "@/lib/database/postgres-pool";
 import { ActionRecord, Measurements } from "@/lib/history";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { writeMeasurement } from "../support/fakes/made-history";
 import { entry, filePlace, measurement, NOW, OWNER } from "../support/servers/both-stores";
 import { Authority } from "../support/servers/certificates";
 import { startPgBouncer } from "../support/servers/pgbouncer";
-import { isUp, postgresPrograms, query, startPostgres, type TestPostgres } from "../support/servers/postgres";
+import { findPsql, isUp, query, startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { until } from "../support/until";
 
-const programs = postgresPrograms() ?? "";
 const PASSWORD = "not-for-the-log";
 const at = (url: string) => ({ kind: "postgres", url }) as const;
 const asRole = (url: string, role: string): string => url.replace("test@", `${role}:${PASSWORD}@`);
@@ -50,10 +48,10 @@ async function throughPgBouncer(url: string): Promise<string> {
   return bouncer.url;
 }
 
-describe.skipIf(programs === "" || findProgram("pgbouncer") === null)("a company's PostgreSQL", () => {
+describe("a company's PostgreSQL", () => {
   let postgres: TestPostgres;
   beforeAll(async () => {
-    postgres = await startPostgres(programs);
+    postgres = await startPostgres();
   });
   afterAll(() => postgres.stop());
 
@@ -118,7 +116,7 @@ describe.skipIf(programs === "" || findProgram("pgbouncer") === null)("a company
     async (commit) => {
       const direct = await postgres.newDatabase();
       const input = gunzipSync(readFileSync(`test/released/data/${commit}-postgres.sql.gz`));
-      execFileSync(join(programs, "psql"), ["-Xq", direct], { input });
+      execFileSync(findPsql(), ["-Xq", direct], { input });
       const { length } = await query(direct, "SELECT 1 FROM actions");
       const [old, fresh] = [await throughPgBouncer(direct), await postgres.newDatabase()];
       const [there, back] = [filePlace().path, filePlace().path];
@@ -135,7 +133,7 @@ describe.skipIf(programs === "" || findProgram("pgbouncer") === null)("a company
   test("a stored sample with prefixed tables opens whole", async () => {
     const url = await postgres.newDatabase();
     const input = gunzipSync(readFileSync("test/released/data/prefixed-postgres.sql.gz"));
-    execFileSync(join(programs, "psql"), ["-Xq", url], { input });
+    execFileSync(findPsql(), ["-Xq", url], { input });
     const { length } = await query(url, "SELECT 1 FROM redlock_actions");
     expect(length).toBeGreaterThan(2);
     expect(await record(url, "after the upgrade")).toBe(length + 1);

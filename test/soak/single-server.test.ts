@@ -1,7 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { assessAvailability } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { type CommandLine, makeCommandLine } from "../support/console/command-line";
 import { MasterWorld } from "../support/engine/test-master";
 import { Endpoint } from "../support/parity/endpoint";
@@ -129,7 +128,7 @@ test("all connections follow an address to the new primary", async ({ onTestFini
   expect(await promoted.client.get("lock:a")).toBe("next");
 });
 
-test.skipIf(findProgram("twemproxy") === null).for(["off", "full"])(
+test.for(["off", "full"])(
   "a proxy is named as the likely cause with the guard %s",
   async (guard, { onTestFinished }) => {
     const port = await startTwemproxy([await startPrimary()], onTestFinished);

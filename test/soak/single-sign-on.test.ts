@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startConsole } from "../support/console/console";
 import { manualConfiguration, startNginx } from "../support/servers/nginx";
 import { answerProvider, CLIENT, startProvider } from "../support/servers/oidc-provider";
-import { postgresPrograms, query, startPostgres } from "../support/servers/postgres";
+import { query, startPostgres } from "../support/servers/postgres";
 import { freePort, startRedisServers } from "../support/servers/redis-server";
 import { startTinyproxy } from "../support/servers/tinyproxy";
 
@@ -26,7 +26,7 @@ function readCookies(response: Response): { cookie: string } {
 }
 
 test("a large ID token passes nginx, stays private, and serves the logout on another console", async () => {
-  const postgres = await use(startPostgres(postgresPrograms() ?? expect.fail("PostgreSQL is not installed.")));
+  const postgres = await use(startPostgres());
   const database = await postgres.newDatabase();
   const redis = await use(startRedisServers(1));
   const proxy = await use(startTinyproxy());

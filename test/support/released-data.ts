@@ -23,7 +23,7 @@ import { identifyDatabase } from "@/lib/history";
 import { callApi } from "./console/api";
 import { startConsoleForFile } from "./console/api-console";
 import { type Release, readRecording } from "./released";
-import { postgresPrograms, startPostgres, type TestPostgres } from "./servers/postgres";
+import { findPsql, startPostgres, type TestPostgres } from "./servers/postgres";
 import { startRedisServers, type TestServers } from "./servers/redis-server";
 import { startWebhookReceiver, type WebhookReceiver } from "./servers/webhook-receiver";
 import { until } from "./until";
@@ -67,11 +67,10 @@ export function testReleasedData(release: Release, kind: "sqlite" | "postgres"):
     await redis.servers[0]?.client.mset(old.keys);
     let place: StorePlace = { kind: "file", path: join(dataDir, "console.db") };
     if (kind === "postgres") {
-      const programs = postgresPrograms() ?? "";
-      postgres = await startPostgres(programs);
+      postgres = await startPostgres();
       place = { kind, url: await postgres.newDatabase() };
       const input = gunzipSync(readFileSync(`test/released/${release}/postgres.sql.gz`));
-      execFileSync(join(programs, "psql"), ["-q", "-v", "ON_ERROR_STOP=1", place.url], { input });
+      execFileSync(findPsql(), ["-q", "-v", "ON_ERROR_STOP=1", place.url], { input });
       env.REDLOCK_DATABASE_URL = place.url;
     }
     await unpack(old, dataDir, place, receiver.url);

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { findServer } from "@/lib/embedded/find-server";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { programAt, versionOf } from "./server-program";
 import { STEPS, tryProgram } from "./try-program";
 
@@ -29,7 +29,7 @@ export async function runVersions(argv: readonly string[]): Promise<number> {
   // The console's messages at its start are of no use here.
   process.env.REDLOCK_LOG_LEVEL ??= "error";
   const calledIn = process.env.INIT_CWD ?? process.cwd();
-  const programs = paths.length === 0 ? [await findServer()] : paths.map((path) => programAt(path, calledIn));
+  const programs = paths.length === 0 ? [requireProgram("redis")] : paths.map((path) => programAt(path, calledIn));
   const rows: Row[] = [];
   for (const program of programs) rows.push(await rowOf(program));
   say(`\n${tableOf(rows)}`);

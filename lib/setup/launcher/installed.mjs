@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { PLACEHOLDER } from "../build-path.mjs";
-import { requireRedis } from "../redis.mjs";
+import { endWithSignals } from "../children.mjs";
+import { ensureEmbeddedServer } from "../programs/ensure.mjs";
 import { printError, surviveClosedOutput } from "../sentences.mjs";
 
 /** The packed console: `lib`, `.next` and the packages that Next loads. */
@@ -46,8 +47,9 @@ function endWithNpm() {
 
 /** @param {{ nodes: unknown, clusters: unknown, basePath: string }} settings */
 async function prepare(settings) {
-  if (settings.nodes === null && settings.clusters === null)
-    requireRedis("npx redlock-console --nodes redis://host1:6379,redis://host2:6379,redis://host3:6379");
+  const leaveSignals = endWithSignals();
+  await ensureEmbeddedServer(settings, "npx redlock-console");
+  leaveSignals();
   // Otherwise Next would need next.config.js, and the tools that read it.
   const files = readFileSync(join(ROOT, ".next/required-server-files.json"), "utf8");
   const { config } = JSON.parse(files.replaceAll(PLACEHOLDER, settings.basePath));

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import type { StorePlace } from "@/lib/database";
 import { bundle } from "@/lib/setup/bundle.mjs";
 import { makeBundleFolder } from "../../support/run-bundled.mjs";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
 import { startWebhookReceiver, type WebhookReceiver } from "../../support/servers/webhook-receiver";
 import { until } from "../../support/until";
 
@@ -16,14 +16,13 @@ import { until } from "../../support/until";
 const folder = mkdtempSync(join(tmpdir(), "redlock-alerts-"));
 const state = join(folder, "voting");
 const program = makeBundleFolder();
-const programs = postgresPrograms();
 const running = new Set<ChildProcess>();
 let postgres: TestPostgres | null = null;
 let receiver: WebhookReceiver;
 
 beforeAll(async () => {
   await bundle(process.cwd(), { watcher: "test/support/console/alert-watcher.ts" }, program);
-  if (programs !== null) postgres = await startPostgres(programs);
+  postgres = await startPostgres();
   receiver = await startWebhookReceiver();
 });
 afterEach(() => Promise.all([...running].map(kill)));
@@ -70,7 +69,7 @@ async function tellOnce(place: StorePlace): Promise<void> {
 test("a cause is told once, and so is its end, whichever console is killed", () =>
   tellOnce({ kind: "file", path: join(folder, "console.db") }));
 
-test.skipIf(programs === null)("the same in PostgreSQL", async () => {
+test("the same in PostgreSQL", async () => {
   const url = await postgres?.newDatabase();
   await tellOnce({ kind: "postgres", url: url ?? "" });
 });

@@ -141,6 +141,7 @@ test("a process that has got the id of an ended server is left alone", async () 
   console.kill("SIGKILL");
   await until(() => keeperOf(root) === undefined && console.signalCode !== null, "console and keeper to be gone");
   const bystander = spawn("redis-server", ["--port", "0", "--unixsocket", join(folder, "s"), "--save", ""], {
+    env: { ...process.env, LC_ALL: "C" },
     stdio: "ignore",
   });
   try {

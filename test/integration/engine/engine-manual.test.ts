@@ -7,7 +7,7 @@ import { Pool } from "pg";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { LockTransfer, Redlock } from "@/lib/engine/package";
 import { compileManual, type ManualPrograms } from "../../support/engine/manual-programs";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -187,14 +187,12 @@ test("the first start under the guard", async () => {
   expect(results).toEqual(Array(3).fill({ node: expect.any(String), kind: "done" }));
 });
 
-const postgres = postgresPrograms();
-
-describe.skipIf(postgres === null)("fencing a database row (needs PostgreSQL)", () => {
+describe("fencing a database row", () => {
   type Program = { deliver(db: Pool, id: number, decide: (state: string) => Promise<string>): Promise<void> };
   let server: TestPostgres;
   let pool: Pool;
   beforeAll(async () => {
-    server = await startPostgres(postgres ?? "");
+    server = await startPostgres();
     pool = new Pool({ connectionString: await server.newDatabase() });
     await pool.query("CREATE TABLE orders (id int PRIMARY KEY, state text NOT NULL)");
     await pool.query("INSERT INTO orders VALUES (42, 'paid')");

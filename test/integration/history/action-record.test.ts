@@ -85,9 +85,8 @@ test("clusters that share a store have a record each, also after the file was mo
   await Promise.all(records.map((record) => record.close()));
 });
 
-test("a record says so while PostgreSQL is away, and goes on when it is back", async ({ skip }) => {
+test("a record says so while PostgreSQL is away, and goes on when it is back", async () => {
   const postgres = testPostgres();
-  if (postgres === null) return skip("PostgreSQL is not installed");
   const record = await recordAt({ kind: "postgres", url: await postgres.newDatabase() });
   await record.append(entry("1"));
   await postgres.crash();

@@ -30,7 +30,7 @@ import {
 import { maskIds } from "@/lib/locks";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
-import { postgresPrograms } from "../../support/servers/postgres";
+import { findPsql } from "../../support/servers/postgres";
 
 /** The names in the released samples. Only SQLite accepted the last one. */
 const RELEASED = ["orders:42", "a\\x00%_☎", "looks\x01\x10\x10\x10\x10escaped", "lock:nul\0x"];
@@ -55,7 +55,7 @@ function unpack(name: string, path: string): void {
 function loadSample(place: StorePlace, commit: string): void {
   const input = readSample(place.kind === "file" ? "console.db" : "postgres.sql", commit);
   if (place.kind === "file") writeFileSync(place.path, input);
-  else execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input });
+  else execFileSync(findPsql(), ["-Xq", place.url], { input });
 }
 
 async function withStore<Result>(
@@ -157,8 +157,7 @@ describeStores("stored data", (newPlace) => {
   test("a released database is backed up without being migrated, and opens whole", async () => {
     const place = await newPlace();
     if (place.kind === "file") unpack("console.db", place.path);
-    else
-      execFileSync(join(postgresPrograms() ?? "", "psql"), ["-Xq", place.url], { input: readSample("postgres.sql") });
+    else execFileSync(findPsql(), ["-Xq", place.url], { input: readSample("postgres.sql") });
     const [backup, target] = [filePlace(), filePlace()];
     await createBackup(place, backup.path);
     for (const each of [place, backup])

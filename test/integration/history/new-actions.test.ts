@@ -5,17 +5,16 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
 import { ActionRecord, followActions } from "@/lib/history";
-import { postgresPrograms, startPostgres, type TestPostgres } from "../../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
 import { until } from "../../support/until";
 
 // What a console learns of the actions of others, on a file of SQLite and on a PostgreSQL server.
 
-const programs = postgresPrograms();
 const folder = mkdtempSync(join(tmpdir(), "redlock-new-actions-"));
 let postgres: TestPostgres | null = null;
 
 beforeAll(async () => {
-  if (programs !== null) postgres = await startPostgres(programs);
+  postgres = await startPostgres();
 });
 afterAll(async () => {
   await postgres?.stop();
@@ -35,10 +34,8 @@ const recordOf = async (place: StorePlace, console: string, cluster = "main") =>
 describe.each([
   ["a file", async (): Promise<StorePlace> => ({ kind: "file", path: join(folder, "console.db") })],
   ["PostgreSQL", async (): Promise<StorePlace> => ({ kind: "postgres", url: (await postgres?.newDatabase()) ?? "" })],
-])("a console that shares %s", (name, newPlace) => {
-  const isThere = name === "a file" || programs !== null;
-
-  test.skipIf(!isThere)("is told each outcome of the others once, with its cluster, and none of its own", async () => {
+])("a console that shares %s", (_, newPlace) => {
+  test("is told each outcome of the others once, with its cluster, and none of its own", async () => {
     const place = await newPlace();
     const [here, there, staging] = [
       await recordOf(place, "a:1"),
@@ -66,7 +63,7 @@ describe.each([
   });
 });
 
-test.skipIf(programs === null)("an outcome that was numbered first and committed last is not missed", async () => {
+test("an outcome that was numbered first and committed last is not missed", async () => {
   const place: StorePlace = { kind: "postgres", url: (await postgres?.newDatabase()) ?? "" };
   const [here, slow, fast] = [await recordOf(place, "a:1"), await recordOf(place, "b:1"), await recordOf(place, "c:1")];
   const ended = new AbortController();

@@ -1,7 +1,7 @@
 // `npm run versions` in short: the installed server only.
 
 import { afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { findServer } from "@/lib/embedded/find-server";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { userOnPage } from "../../versions/operators-page";
 import { tryRights } from "../../versions/rights";
 import { runVersions } from "../../versions/run";
@@ -11,7 +11,7 @@ import { STEPS, tryProgram } from "../../versions/try-program";
 process.env.REDLOCK_LOG_LEVEL = "error";
 let program: string;
 beforeAll(async () => {
-  program = await findServer();
+  program = requireProgram("redis");
 });
 afterEach(() => vi.restoreAllMocks());
 

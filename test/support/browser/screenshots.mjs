@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { chromium } from "@playwright/test";
+import { requireProgram } from "../../../lib/setup/programs/find.mjs";
 
 const PORT = process.env.PORT ?? "3987";
 const URL = `http://127.0.0.1:${PORT}`;
@@ -89,7 +90,7 @@ try {
   await send("POST", "/api/v1/demonstration", { running: true });
   const stuck = await findStuckLock();
   const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium",
+    executablePath: requireProgram("chromium"),
     args: ARGS,
   });
   const tab = await browser.newPage({

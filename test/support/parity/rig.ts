@@ -14,7 +14,6 @@ export interface Setup {
   readonly name: string;
   /** Also part of `npm test`. */
   readonly isCheap?: boolean;
-  readonly skip?: boolean;
   /** Changes globals of the test process, so nothing may run beside it. */
   readonly runsAlone?: boolean;
   run(rig: Rig): Promise<void>;
@@ -30,8 +29,8 @@ export function testSetups(setups: readonly Setup[], bundle: (root: string, targ
     await bundle(process.cwd(), join(folder, "engine"));
   }, 180_000);
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
-  for (const { name, skip = false, runsAlone = false, run } of setups) {
-    describe(name, { skip, concurrent: !runsAlone }, () => {
+  for (const { name, runsAlone = false, run } of setups) {
+    describe(name, { concurrent: !runsAlone }, () => {
       test.for([
         ["node-redlock", NODE_REDLOCK, engine],
         ["engine", engine, NODE_REDLOCK],

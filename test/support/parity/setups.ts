@@ -5,7 +5,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis-5";
 import { expect, vi } from "vitest";
 import type { Redlock } from "@/lib/engine/redis";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { until } from "../until";
 import type { Application, ClientSetup } from "./application";
 import type { Rig, Setup } from "./rig";
@@ -158,7 +157,6 @@ export const SETUPS: readonly Setup[] = [
   },
   {
     name: "twemproxy",
-    skip: findProgram("twemproxy") === null,
     async run(rig) {
       const server = await rig.server();
       const options = { enableReadyCheck: false, disableClientInfo: true };

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { until } from "../until";
 import { freePort } from "./redis-server";
 
@@ -25,8 +25,7 @@ export interface RunningAlertmanager {
 
 /** @param forwardTo URL of a webhook that receives its notifications */
 export async function startAlertmanager(forwardTo?: string): Promise<RunningAlertmanager> {
-  const program = findProgram("alertmanager");
-  if (program === null) throw new Error("Alertmanager is not installed.");
+  const program = requireProgram("alertmanager");
   const folder = mkdtempSync(join(tmpdir(), "redlock-alertmanager-"));
   const address = `127.0.0.1:${await freePort()}`;
   const config = {

@@ -5,22 +5,21 @@ import { afterAll, beforeAll, describe } from "vitest";
 import type { AuditEntry, IssuePeriod } from "@/lib/contract";
 import type { StorePlace } from "@/lib/database";
 import type { Measurement } from "@/lib/history";
-import { postgresPrograms, startPostgres, type TestPostgres } from "./postgres";
+import { startPostgres, type TestPostgres } from "./postgres";
 
 // For tests of the store on a file of SQLite and on a PostgreSQL server.
 
 export const OWNER = { cluster: "main", console: "test:1" };
 export const DAY_MS = 24 * 60 * 60 * 1000;
 export const NOW = 1_800_000_000_000;
-const programs = postgresPrograms();
 const folder = mkdtempSync(join(tmpdir(), "redlock-store-"));
-let postgres: TestPostgres | null = null;
+let postgres: TestPostgres;
 let files = 0;
 
 process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
 
-/** That of `describeStores`; null where it is not installed. */
-export const testPostgres = (): TestPostgres | null => postgres;
+/** That of `describeStores`. */
+export const testPostgres = (): TestPostgres => postgres;
 
 export const filePlace = (): Extract<StorePlace, { kind: "file" }> => {
   files += 1;
@@ -54,14 +53,14 @@ export const entry = (id: string): AuditEntry => ({
   ...{ reason: null, outcome: "acquired", details: { resources: ["a", "b"], long: "x".repeat(2000) } },
 });
 
-/** Runs the tests for each kind of store that can be used here. To be called once in a file: several files share this module. */
+/** Runs the tests for each kind of store. To be called once in a file: several files share this module. */
 export function describeStores(title: string, tests: (newPlace: () => Promise<StorePlace>) => void): void {
   beforeAll(async () => {
-    if (programs !== null) postgres = await startPostgres(programs);
+    postgres = await startPostgres();
   });
   afterAll(() => postgres?.stop());
   describe(`${title} in a file`, () => tests(async () => filePlace()));
-  describe.skipIf(programs === null)(`${title} in PostgreSQL`, () => {
-    tests(async () => ({ kind: "postgres", url: (await postgres?.newDatabase()) ?? "" }));
+  describe(`${title} in PostgreSQL`, () => {
+    tests(async () => ({ kind: "postgres", url: await postgres.newDatabase() }));
   });
 }

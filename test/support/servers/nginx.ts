@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findNginx } from "@/lib/setup/nginx.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { until } from "../until";
 import { freePort } from "./redis-server";
 
@@ -22,8 +22,7 @@ export interface RunningNginx {
 
 /** @param server what stands in the block `server` */
 export async function startNginx(server: string, upstreams = ""): Promise<RunningNginx> {
-  const program = findNginx();
-  if (program === null) throw new Error("nginx is not installed.");
+  const program = requireProgram("nginx");
   const folder = mkdtempSync(join(tmpdir(), "redlock-nginx-"));
   const port = await freePort();
   const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);

@@ -2,10 +2,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
 import { until } from "../until";
-import { createServerFolder, isUp } from "./postgres";
+import { isUp } from "./postgres";
 import { freePort } from "./redis-server";
+import { prepareUnprivileged } from "./unprivileged";
 
 export interface TestPgBouncer {
   /** The same database through PgBouncer. */
@@ -18,7 +18,7 @@ export async function startPgBouncer(
   databaseUrl: string,
   settings: Readonly<Record<string, string | number>> = {},
 ): Promise<TestPgBouncer> {
-  const options = createServerFolder("pgbouncer");
+  const { bin, options } = prepareUnprivileged("pgbouncer");
   const url = new URL(databaseUrl);
   const port = await freePort();
   const values = {
@@ -34,7 +34,7 @@ export async function startPgBouncer(
   const config = `[databases]\n* = host=${url.hostname} port=${url.port}\n[pgbouncer]\n${lines.join("")}`;
   writeFileSync(join(options.cwd, "pgbouncer.ini"), config);
   writeFileSync(join(options.cwd, "users.txt"), `"${url.username}" ""\n`);
-  const child = spawn(findProgram("pgbouncer") ?? "pgbouncer", ["pgbouncer.ini"], options);
+  const child = spawn(join(bin, "pgbouncer"), ["pgbouncer.ini"], options);
   await once(child, "spawn");
   url.port = String(port);
   await until(() => isUp(url.href), "PgBouncer to answer");

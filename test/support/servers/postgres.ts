@@ -1,12 +1,14 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir, userInfo } from "node:os";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { until } from "../until";
 import { freePort } from "./redis-server";
+import { prepareUnprivileged } from "./unprivileged";
 
-export { postgresPrograms } from "@/lib/setup/postgres.mjs";
+/** The client that belongs to the server. */
+export const findPsql = (): string => join(requireProgram("postgres"), "../psql");
 
 /** A real PostgreSQL server for a test. */
 export interface TestPostgres {
@@ -23,16 +25,15 @@ export interface TestPostgres {
   stop(): Promise<void>;
 }
 
-/** @param programs as `postgresPrograms` found them */
-export async function startPostgres(programs: string): Promise<TestPostgres> {
-  const options = createServerFolder("postgres");
+export async function startPostgres(): Promise<TestPostgres> {
+  const { bin, options } = prepareUnprivileged("postgres");
   const folder = options.cwd;
   const data = join(folder, "data");
-  execFileSync(join(programs, "initdb"), ["-D", data, "-A", "trust", "-U", "test", "--no-sync"], options);
+  execFileSync(join(bin, "initdb"), ["-D", data, "-A", "trust", "-U", "test", "-E", "UTF8", "--no-sync"], options);
   const port = await freePort();
   const url = (name: string) => `postgres://test@127.0.0.1:${port}/${name}`;
   const start = async (): Promise<ChildProcess> => {
-    const child = spawn(join(programs, "postgres"), ["-D", data, "-p", String(port), "-k", folder], options);
+    const child = spawn(join(bin, "postgres"), ["-D", data, "-p", String(port), "-k", folder], options);
     await until(() => isUp(url("postgres")), "PostgreSQL to answer");
     return child;
   };
@@ -72,15 +73,6 @@ export async function startPostgres(programs: string): Promise<TestPostgres> {
   };
 }
 
-/** @returns spawn options with a new private folder. PostgreSQL and PgBouncer refuse to run as root. */
-export function createServerFolder(name: string): { cwd: string; stdio: "ignore"; uid?: number; gid?: number } {
-  const cwd = mkdtempSync(join(tmpdir(), `redlock-${name}-`));
-  const isRoot = userInfo().uid === 0;
-  if (isRoot) execFileSync("chown", ["postgres", cwd]);
-  chmodSync(cwd, 0o700);
-  return { ...(isRoot ? { uid: idOf("-u"), gid: idOf("-g") } : {}), cwd, stdio: "ignore" };
-}
-
 function listChildren(pid: number): number[] {
   const file = `/proc/${pid}/task/${pid}/children`;
   const list = existsSync(file) ? readFileSync(file) : execFileSync("pgrep", ["-P", String(pid)]);
@@ -93,10 +85,6 @@ function signal(pid: number, name: NodeJS.Signals): void {
   } catch {
     // The backend has exited.
   }
-}
-
-function idOf(option: "-u" | "-g"): number {
-  return Number(execFileSync("id", [option, "postgres"], { encoding: "utf8" }));
 }
 
 export function isUp(url: string): Promise<boolean> {

@@ -158,7 +158,7 @@ function launch({
   const fixed = ["--port", String(port), "--bind", "127.0.0.1", "--dir", folder, "--save", "", "--appendonly", "no"];
   return spawn(program, [...fixed, ...args], {
     stdio: ["ignore", "pipe", "ignore"],
-    env: { ...process.env, ...env },
+    env: { ...process.env, LC_ALL: "C", ...env },
   });
 }
 

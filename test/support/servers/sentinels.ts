@@ -53,7 +53,10 @@ export class TestSentinels {
       ...settings,
     ];
     writeFileSync(file, lines.join("\n"));
-    const child = spawn("redis-server", [file, "--sentinel"], { stdio: "ignore" });
+    const child = spawn("redis-server", [file, "--sentinel"], {
+      stdio: "ignore",
+      env: { ...process.env, LC_ALL: "C" },
+    });
     const client = new Redis({
       port,
       host: "127.0.0.1",

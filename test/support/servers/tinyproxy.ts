@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { until } from "../until";
 import { freePort } from "./redis-server";
 
@@ -16,8 +16,7 @@ export interface RunningProxy {
 
 /** @param settings further lines of tinyproxy.conf */
 export async function startTinyproxy(settings = ""): Promise<RunningProxy> {
-  const program = findProgram("tinyproxy");
-  if (program === null) throw new Error("tinyproxy is not installed.");
+  const program = requireProgram("tinyproxy");
   const folder = mkdtempSync(join(tmpdir(), "redlock-tinyproxy-"));
   const port = await freePort();
   const file = join(folder, "tinyproxy.conf");

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findProgram } from "@/lib/setup/soak-programs.mjs";
+import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { until } from "../until";
 import { freePort, type TestServer } from "./redis-server";
 
@@ -18,7 +18,7 @@ export async function startTwemproxy(
   const servers = shards.map((shard, index) => `   - 127.0.0.1:${shard.port}:1 shard${index}\n`).join("");
   writeFileSync(file, `pool:\n  listen: 127.0.0.1:${port}\n  redis: true\n  servers:\n${servers}`);
   const args = ["-c", file, "-a", "127.0.0.1", "-s", String(await freePort())];
-  const child = spawn(findProgram("twemproxy") ?? "nutcracker", args, { stdio: "ignore" });
+  const child = spawn(requireProgram("twemproxy"), args, { stdio: "ignore" });
   defer(() => {
     child.kill("SIGKILL");
     rmSync(folder, { recursive: true, force: true });

@@ -34,15 +34,15 @@ test("refuses a misspelled option and names the nearest", () => {
   expect(launch("--prot", "4000")).toMatchObject({ status: 1, stderr: expect.stringMatching(/Did you mean --port/) });
 });
 
-test("says how to get a redis-server, and installs none", () => {
+test("says how to get a redis-server where none can be downloaded", () => {
   const { status, stdout, stderr } = launch();
   expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
-  expect(stderr).toMatch(/^Neither redis-server nor valkey-server is on the PATH/);
+  expect(stderr).toMatch(/^Redis is missing.*\n.*brew install redis/);
   expect(stderr).toMatch(/npx redlock-console --nodes \S+$/);
 });
 
 test("reads `.env` of the current folder, but options take precedence", () => {
   writeFileSync(join(folder, ".env"), "REDLOCK_GUARD=sometimes\nPORT=another program's\n");
   expect(launch().stderr).toBe('REDLOCK_GUARD is "sometimes": it must be one of full, connection, off.');
-  expect(launch("--guard", "off").stderr).toMatch(/^Neither redis-server/);
+  expect(launch("--guard", "off").stderr).toMatch(/^Redis is missing/);
 });

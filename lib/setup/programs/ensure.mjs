@@ -1,0 +1,147 @@
+// @ts-check
+// Downloads missing programs into the user's cache folder. It needs no root and does not change the system.
+
+import { randomUUID } from "node:crypto";
+import { accessSync, constants, mkdirSync, renameSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { createInterface } from "node:readline/promises";
+import { findOnPath, runProgram, undoAtEnd } from "../children.mjs";
+import { withLock } from "../lock.mjs";
+import { lastLines, SetupError, withProgress } from "../sentences.mjs";
+import { cacheFolder, checkProgram, filesIn, findProgram } from "./find.mjs";
+import { sourceOf } from "./sources.mjs";
+import { PROGRAMS } from "./table.mjs";
+import { writeWrappers } from "./wrappers.mjs";
+
+/** @import { Program, ProgramName } from "./table.mjs" */
+
+const ANSWER_TIMEOUT_MS = 120_000;
+const BREW_TIMEOUT_MS = 15 * 60_000;
+
+/**
+ * Gets Redis if the console is going to start embedded nodes.
+ *
+ * @param {{ nodes: unknown, clusters: unknown }} settings
+ * @param {string} command that starts the console
+ */
+export async function ensureEmbeddedServer({ nodes, clusters }, command) {
+  if (nodes !== null || clusters !== null) return;
+  await ensurePrograms(["redis"]).catch((error) => {
+    if (!(error instanceof SetupError)) throw error;
+    throw new SetupError(`${error.message}\nOr connect to your own nodes: ${command} --nodes redis://host:6379`);
+  });
+}
+
+/**
+ * @param {readonly ProgramName[]} names
+ * @returns {Promise<void>} once `requireProgram` finds them all
+ * @throws {SetupError} with the cure
+ */
+export async function ensurePrograms(names) {
+  const missing = names.filter((name) => findProgram(name) === null);
+  if (missing.length === 0) return;
+  const cache = cacheFolder();
+  try {
+    mkdirSync(cache, { recursive: true });
+    accessSync(cache, constants.W_OK);
+    await withLock(cache, () => getAll(missing, cache), { folder: cache });
+  } catch (error) {
+    if (!(error instanceof Error && "syscall" in error)) throw error;
+    const labels = missing.map((name) => PROGRAMS[name].label).join(", ");
+    throw new SetupError(
+      `Cannot download ${labels}: ${error.message}\nSet XDG_CACHE_HOME to a writable folder with free space.`,
+    );
+  }
+}
+
+/** @param {readonly ProgramName[]} names @param {string} cache */
+async function getAll(names, cache) {
+  // The package manager of a killed start may still be writing, so each start uses new paths.
+  const id = randomUUID().slice(0, 8);
+  const scratch = join(cache, "partial", id);
+  remove(dirname(scratch));
+  let isInterrupted = true;
+  const finish = undoAtEnd(() => {
+    if (isInterrupted) console.error("The download is incomplete. Run the command again to repeat it.");
+    remove(dirname(scratch));
+  });
+  try {
+    for (const name of names) {
+      // Another start, or an earlier package, may have brought it.
+      if (findProgram(name) === null) await get(name, join(cache, name, `files-${id}`), scratch);
+    }
+  } finally {
+    isInterrupted = false;
+    finish();
+  }
+}
+
+/** @param {ProgramName} name @param {string} root @param {string} scratch */
+async function get(name, root, scratch) {
+  const program = PROGRAMS[name];
+  const source = sourceOf(program);
+  if (source === null) {
+    await offerHomebrew(program);
+    if (findProgram(name) !== null) return;
+    const tools = [program.apt && "apt", program.conda && "conda or micromamba"].filter(Boolean).join(", ");
+    throw new SetupError(`${program.label} is missing, and downloading it needs ${tools}.\n${otherWays(program)}`);
+  }
+  const folder = dirname(root);
+  remove(folder);
+  mkdirSync(folder);
+  try {
+    await withProgress(`Downloading ${program.label} from ${source.name} to ${folder}`, async () => {
+      await source.unpack(root, scratch).catch((error) => {
+        if (!(error instanceof SetupError)) throw error;
+        const cure = `Check the network, the free disk space and the settings for ${source.name}, then run the command again.`;
+        throw new SetupError(`Downloading ${program.label} failed:\n${error.message}\n${cure}\n${otherWays(program)}`);
+      });
+      publish(program, root);
+    });
+  } catch (error) {
+    remove(folder);
+    throw error;
+  }
+}
+
+/** Makes a download visible in one step, since readers take no lock. @param {Program} program @param {string} root */
+function publish(program, root) {
+  const draft = join(root, "../draft");
+  writeWrappers(program, root, draft);
+  const [file] = filesIn([draft], program.commands);
+  const problem = file === undefined ? "Its packages do not contain it." : checkProgram(program, file);
+  if (problem !== null) {
+    const cure = "If programs may not run in that folder, set XDG_CACHE_HOME to another.";
+    throw new SetupError(
+      `The downloaded ${program.label} does not run:\n${lastLines(problem, 4)}\n${cure}\n${otherWays(program)}`,
+    );
+  }
+  renameSync(draft, join(root, "../bin"));
+}
+
+/** @param {Program} program */
+function otherWays({ commands, brew, hint }) {
+  const example = brew === undefined ? "" : ` (with Homebrew: brew install ${brew})`;
+  return [`You can also install it yourself, so that ${commands[0]} is on the PATH${example}.`, hint].join(" ").trim();
+}
+
+/** Homebrew installs outside the cache folder, so it needs the user's consent. @param {Program} program */
+async function offerHomebrew({ label, brew }) {
+  if (brew === undefined || !process.stdin.isTTY || !process.stderr.isTTY || findOnPath(["brew"]) === null) return;
+  const terminal = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
+  const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+  const answer = await new Promise((resolve) => {
+    terminal.once("close", () => resolve(""));
+    terminal
+      .question(`${label} is missing. Run \`brew install ${brew}\`? [y/N] `, { signal })
+      .then(resolve, () => resolve(""));
+  });
+  terminal.close();
+  if (/^y(es)?$/i.test(answer.trim()))
+    await runProgram("brew", ["install", ...brew.split(" ")], { output: "show", limitMs: BREW_TIMEOUT_MS });
+}
+
+/** @param {string} folder */
+function remove(folder) {
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+}

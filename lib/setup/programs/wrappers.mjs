@@ -1,0 +1,40 @@
+// @ts-check
+
+import { mkdirSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { expandFolder, filesIn } from "./find.mjs";
+
+/**
+ * Writes a script for each command of an unpacked program, which runs it with its own libraries and under the script's process id.
+ *
+ * @param {import("./table.mjs").Program} program
+ * @param {string} root the unpacked files
+ * @param {string} bin created beside `root`; the two can be moved together
+ */
+export function writeWrappers({ commands, companions = [], folders = [], prelude = "", files = {} }, root, bin) {
+  /** @param {string} path */
+  const portable = (path) => (path.startsWith(root) ? `$root${path.slice(root.length)}` : path);
+  // apt leaves out what the system has, such as the interpreter of a library.
+  const places = [root, ""].flatMap((base) =>
+    [...folders, "/usr/bin", "/bin"].flatMap((each) => expandFolder(base, each)),
+  );
+  const libraries = ["/usr/lib", "/usr/lib/*", "/lib/*", "/usr/lib/*/pulseaudio"]
+    .flatMap((pattern) => expandFolder(root, pattern))
+    .map(portable)
+    .filter((folder) => /\/lib$|-linux-/.test(folder));
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text);
+  mkdirSync(bin);
+  for (const names of [commands, ...companions.map((name) => [name])]) {
+    const [file] = filesIn(places, names);
+    if (file === undefined) continue;
+    const lines = [
+      "#!/bin/sh",
+      'self=$0; [ -L "$0" ] && self=$(command -p readlink -f "$0")',
+      `root="\${self%/*}/../${basename(root)}"`,
+      libraries.length > 0 && `export LD_LIBRARY_PATH="${libraries.join(":")}\${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"`,
+      prelude,
+      `exec "${portable(file)}" "$@"\n`,
+    ];
+    writeFileSync(join(bin, basename(file)), lines.filter(Boolean).join("\n"), { mode: 0o755 });
+  }
+}
