@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { ALERT_CAUSES, type AlertCause, type AlertList, AppError } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { repeat } from "@/lib/engine/core";
 import { measureStep, readClockOffset, SilenceTimers, shiftAlert } from "./clock";
 import type { Facts } from "./facts";
 import { Leadership } from "./leadership";
@@ -17,7 +18,7 @@ import { StateRow } from "./state-row";
 import { type Webhook, webhooksById } from "./webhook";
 
 /** Between two looks at the problems, milliseconds. */
-const EVERY_MS = 5000;
+export const EVERY_MS = 5000;
 /** Another console takes over when the one that looks has missed so many looks. */
 const MISSED_MAX = 3;
 /** Tries to change the stored state while other consoles do. */
@@ -47,14 +48,12 @@ export interface AlertsOptions extends OutboxOptions {
   readonly onFailure: (error: unknown) => void;
   /** File for a local copy of the state. */
   readonly copy?: StateFileOptions;
-  readonly everyMs?: number;
 }
 
 /** Tells people of the problems of one cluster, once for each, also when several consoles share a store. */
 export class Alerts {
   readonly #options: AlertsOptions;
   readonly #row: StateRow;
-  readonly #everyMs: number;
   readonly #leadership: Leadership;
   readonly #webhooks: ReadonlyMap<string, Webhook>;
   readonly #outbox: Outbox;
@@ -64,15 +63,14 @@ export class Alerts {
   readonly #silenceTimers = new SilenceTimers();
   /** Until this monotonic time, other consoles may not have stored what they sent during a database outage. */
   #aloneUntil = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #stopTimer: (() => void) | undefined;
   #evaluation: Promise<void> | null = null;
   /** Ends when everything that was begun is stored. */
   #turn: Promise<void> = Promise.resolve();
 
   constructor(options: AlertsOptions) {
     this.#options = options;
-    this.#everyMs = options.everyMs ?? EVERY_MS;
-    this.#leadership = new Leadership(randomUUID(), MISSED_MAX * this.#everyMs);
+    this.#leadership = new Leadership(options.clock, randomUUID(), MISSED_MAX * EVERY_MS);
     this.#row = new StateRow(options.store, options.onFailure, options.copy);
     this.#webhooks = webhooksById(options.webhooks);
     this.#outbox = new Outbox(this.#webhooks, options, () => {
@@ -84,18 +82,19 @@ export class Alerts {
   start(): void {
     // Loads the silences, in case the database fails before the first evaluation.
     this.#change(() => null).catch(this.#options.onFailure);
-    this.#timer = setInterval(() => {
+    const evaluate = (): void => {
       this.#evaluation ??= this.#look()
         .catch(this.#options.onFailure)
         .finally(() => {
           this.#evaluation = null;
         });
-    }, this.#everyMs);
+    };
+    this.#stopTimer = repeat(this.#options.clock, EVERY_MS, evaluate, true);
   }
 
   async stop(): Promise<void> {
-    if (this.#timer === undefined) return;
-    clearInterval(this.#timer);
+    if (this.#stopTimer === undefined) return;
+    this.#stopTimer();
     await this.#outbox.stop();
     await this.#evaluation;
     await this.#change((state) => this.#leadership.leave(state));
@@ -166,14 +165,14 @@ export class Alerts {
     await this.#change((state, isStored) => {
       const led = this.#leadership.lead(state, isStored);
       const known = this.#leadership.isOf(state) ? memory : { ...memory, previous: undefined };
-      return led === null ? null : this.#advance(led, { ...facts, now: Date.now() }, known, isStored);
+      return led === null ? null : this.#advance(led, { ...facts, now: this.#options.wallClock() }, known, isStored);
     });
   }
 
   #advance(state: AlertState, facts: Facts, memory: Memory, isStored: boolean): AlertState {
     const { now, cluster } = facts;
     const { previous } = memory;
-    const stepMs = previous === undefined ? 0 : measureStep(previous.clockOffsetMs);
+    const stepMs = previous === undefined ? 0 : measureStep(this.#options, previous.clockOffsetMs);
     const before = state.alerts.map((alert) => shiftAlert(alert, stepMs, now));
     // After a step back, locks look younger than they are, which is no sign that they have recovered.
     const seenHere = stepMs < 0 ? new Set<string>() : memory.seenHere;
@@ -202,7 +201,7 @@ export class Alerts {
       seenHere: new Set(alerts.map(({ id }) => id).filter((id) => observed.has(id) || seenHere.has(id))),
       createdHere: new Set(messages.filter(isOwn).map(({ id }) => id)),
       previous: {
-        clockOffsetMs: readClockOffset(),
+        clockOffsetMs: readClockOffset(this.#options),
         overflowing: new Set(sight.problems.flatMap(({ overflow }) => overflow?.issues ?? [])),
       },
     };
@@ -219,7 +218,7 @@ export class Alerts {
    * alert, until the nodes confirm the issue or the consoles have merged their states.
    */
   #selectSendable({ alerts, messages }: AlertState): Message[] {
-    if (performance.now() >= this.#aloneUntil) return messages;
+    if (this.#options.clock.now() >= this.#aloneUntil) return messages;
     const isConfirmed = ({ webhook, alertId = "" }: Message): boolean =>
       listNotices(alerts, webhook)
         .get(alertId)
@@ -255,10 +254,11 @@ export class Alerts {
       const before = snapshot.state;
       const isStored = snapshot.failure === null;
       this.#latest = before;
-      const messages = withResults(before.messages, results, Date.now());
-      const state = change({ ...before, messages, mutes: this.#silenceTimers.selectRunning(before.mutes) }, isStored);
+      const messages = withResults(before.messages, results, this.#options.wallClock());
+      const mutes = this.#silenceTimers.selectRunning(before.mutes, this.#options);
+      const state = change({ ...before, messages, mutes }, isStored);
       if (!(await this.#row.save(snapshot, state))) continue;
-      if (!isStored) this.#aloneUntil = performance.now() + MISSED_MAX * this.#everyMs;
+      if (!isStored) this.#aloneUntil = this.#options.clock.now() + MISSED_MAX * EVERY_MS;
       if (state === null) return;
       this.#latest = state;
       this.#outbox.forget(results);

@@ -1,16 +1,17 @@
+import type { Clocks } from "@/lib/engine/core";
 import type { Mute, StoredAlert } from "./state";
 
 /** A smaller difference between two clocks is drift, skew or rounding. */
 export const STEP_MS_MIN = 2000;
 
-/** Changes only when the wall clock is set, or the machine was suspended. */
-export function readClockOffset(): number {
-  return Date.now() - performance.now();
+/** Changes only when the wall clock is set. Time for which the machine sleeps passes on both clocks. */
+export function readClockOffset({ clock, wallClock }: Clocks): number {
+  return wallClock() - clock.now();
 }
 
 /** How far the wall clock has stepped since it had this offset. */
-export function measureStep(offsetMs: number): number {
-  const stepMs = Math.round(readClockOffset() - offsetMs);
+export function measureStep(clocks: Clocks, offsetMs: number): number {
+  const stepMs = Math.round(readClockOffset(clocks) - offsetMs);
   return Math.abs(stepMs) < STEP_MS_MIN ? 0 : stepMs;
 }
 
@@ -30,10 +31,10 @@ export class SilenceTimers {
   #endsAt: ReadonlyMap<string, number> = new Map();
 
   /** Starts the timers of new silences. @returns those whose time has not run out */
-  selectRunning(silences: readonly Mute[]): Mute[] {
-    const now = performance.now();
+  selectRunning(silences: readonly Mute[], { clock, wallClock }: Clocks): Mute[] {
+    const now = clock.now();
     this.#endsAt = new Map(
-      silences.map(({ id, at, until }) => [id, this.#endsAt.get(id) ?? now + until - Math.max(at, Date.now())]),
+      silences.map(({ id, at, until }) => [id, this.#endsAt.get(id) ?? now + until - Math.max(at, wallClock())]),
     );
     return silences.filter(({ id }) => (this.#endsAt.get(id) ?? 0) > now);
   }

@@ -1,3 +1,4 @@
+import type { Clock } from "@/lib/engine/core";
 import type { AlertState } from "./state";
 
 /**
@@ -5,13 +6,15 @@ import type { AlertState } from "./state";
  * So the clocks of the machines need not agree.
  */
 export class Leadership {
+  readonly #clock: Clock;
   readonly #id: string;
   readonly #lostMs: number;
   /** The last number of another leader, and when it was seen first, monotonic milliseconds. */
   #other = { beat: -1, at: 0 };
 
   /** @param lostMs a leader that has not counted for this time has ended, milliseconds */
-  constructor(id: string, lostMs: number) {
+  constructor(clock: Clock, id: string, lostMs: number) {
+    this.#clock = clock;
     this.#id = id;
     this.#lostMs = lostMs;
   }
@@ -22,7 +25,7 @@ export class Leadership {
    */
   lead(state: AlertState, isStored: boolean): AlertState | null {
     const { leader, beat } = state;
-    const now = performance.now();
+    const now = this.#clock.now();
     if (isStored && leader !== null && leader !== this.#id) {
       if (this.#other.beat !== beat) this.#other = { beat, at: now };
       if (now - this.#other.at < this.#lostMs) return null;

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { STEP_MS_MIN } from "./clock";
 import { FORMS, type Frame, type Receiver } from "./forms";
 import { listNotices } from "./notices";
-import { type Failure, type Fetch, post, type Reply } from "./post";
+import { type Failure, type PostOptions, post, type Reply } from "./post";
 import type { News } from "./progress";
 import type { AlertState, Message, StoredAlert } from "./state";
 import type { Webhook } from "./webhook";
@@ -23,9 +23,8 @@ const DONE_MAX = 20;
 /** By message ID; null = delivered. */
 type Results = ReadonlyMap<string, Failure | null>;
 
-export interface OutboxOptions {
+export interface OutboxOptions extends PostOptions {
   readonly frame: Frame;
-  readonly fetch?: Fetch;
   /** Re-sends to Alertmanager are not stored as messages, so their failures are reported here. */
   readonly onResendFailure?: (webhook: string, reason: string) => void;
 }
@@ -82,11 +81,12 @@ export class Outbox {
     const pending = messages.filter(({ nextAt }) => nextAt !== null);
     for (const message of pending) {
       const { id, webhook } = message;
-      if (!isDue(message, Date.now()) || this.#sending.has(id) || this.#results.has(id)) continue;
+      if (!isDue(message, this.#options.wallClock()) || this.#sending.has(id) || this.#results.has(id)) continue;
       if (!this.#isReady(webhook) || pending.find((other) => isSameSequence(other, message)) !== message) continue;
       this.#start(id, webhook, async () => {
         const failure = await this.#postMessage(message);
-        if (failure !== null && scheduleRetry(message, failure, Date.now()) === null) this.#failures += 1;
+        if (failure !== null && scheduleRetry(message, failure, this.#options.wallClock()) === null)
+          this.#failures += 1;
         this.#results.set(id, failure);
       });
     }
@@ -107,12 +107,12 @@ export class Outbox {
   }
 
   #resend(id: string, webhook: Webhook, alerts: readonly StoredAlert[]): void {
-    if (performance.now() < (this.#resendAt.get(id) ?? 0) || !this.#isReady(id)) return;
-    this.#resendAt.set(id, performance.now() + RESEND_MS);
+    if (this.#options.clock.now() < (this.#resendAt.get(id) ?? 0) || !this.#isReady(id)) return;
+    this.#resendAt.set(id, this.#options.clock.now() + RESEND_MS);
     // An issue that is gone is not re-sent while its resolved message waits: another console may have sent one already.
     const firing = [...listNotices(alerts, id).values()]
       .filter(({ members }) => members.some(({ goneAt }) => goneAt === null))
-      .map((alert) => createMessage({ channel: id, event: "began", alert, order: 0 }, Date.now()));
+      .map((alert) => createMessage({ channel: id, event: "began", alert, order: 0 }, this.#options.wallClock()));
     if (firing.length === 0) return;
     this.#start(id, id, async () => {
       const failure = await this.#post(id, webhook, (receiver) =>
@@ -126,9 +126,9 @@ export class Outbox {
 
   #isReady(id: string): boolean {
     // A re-send that arrived after a resolved message would fire the alert again.
-    if (this.#sending.has(id) || performance.now() < (this.#pausedUntil.get(id) ?? 0)) return false;
+    if (this.#sending.has(id) || this.#options.clock.now() < (this.#pausedUntil.get(id) ?? 0)) return false;
     return [...this.#sending.values()].every(
-      ({ webhook, startedAt }) => webhook !== id || performance.now() - startedAt >= SLOW_MS,
+      ({ webhook, startedAt }) => webhook !== id || this.#options.clock.now() - startedAt >= SLOW_MS,
     );
   }
 
@@ -137,7 +137,7 @@ export class Outbox {
       this.#sending.delete(key);
       this.#onSent();
     });
-    this.#sending.set(key, { webhook, startedAt: performance.now(), done });
+    this.#sending.set(key, { webhook, startedAt: this.#options.clock.now(), done });
   }
 
   async #postMessage(message: Message): Promise<Failure | null> {
@@ -149,26 +149,25 @@ export class Outbox {
   }
 
   async #post(id: string, webhook: Webhook, render: (receiver: Receiver) => object): Promise<Failure | null> {
-    const send = (now: number): Promise<Reply> =>
-      post(webhook, render({ labels: webhook.labels, now }), this.#options.fetch);
+    const send = (now: number): Promise<Reply> => post(webhook, render({ labels: webhook.labels, now }), this.#options);
     const assumedAt = this.#estimateTime(id);
-    const startedAt = performance.now();
+    const startedAt = this.#options.clock.now();
     let reply = await send(assumedAt);
     if (webhook.form === "alertmanager" && !Number.isNaN(reply.receivedAt)) {
-      this.#clockOffsets.set(id, reply.receivedAt - performance.now());
-      const isWrong = Math.abs(reply.receivedAt - assumedAt) >= STEP_MS_MIN + (performance.now() - startedAt);
+      this.#clockOffsets.set(id, reply.receivedAt - this.#options.clock.now());
+      const isWrong = Math.abs(reply.receivedAt - assumedAt) >= STEP_MS_MIN + (this.#options.clock.now() - startedAt);
       // Alertmanager takes a repeat as an update of the same alert.
       if (isWrong && reply.failure?.kind !== "throttled") reply = await send(this.#estimateTime(id));
     }
     const { failure } = reply;
-    if (failure?.kind === "throttled") this.#pausedUntil.set(id, performance.now() + failure.waitMs);
+    if (failure?.kind === "throttled") this.#pausedUntil.set(id, this.#options.clock.now() + failure.waitMs);
     return failure;
   }
 
   /** The time on a webhook's clock. A Date header has whole seconds, so ours is used unless it is clearly different. */
   #estimateTime(id: string): number {
-    const theirs = Math.round(performance.now() + (this.#clockOffsets.get(id) ?? Number.NaN));
-    return Math.abs(theirs - Date.now()) >= STEP_MS_MIN ? theirs : Date.now();
+    const theirs = Math.round(this.#options.clock.now() + (this.#clockOffsets.get(id) ?? Number.NaN));
+    return Math.abs(theirs - this.#options.wallClock()) >= STEP_MS_MIN ? theirs : this.#options.wallClock();
   }
 }
 

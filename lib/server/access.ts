@@ -8,7 +8,7 @@ import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
 
 /** The login of a console. Its settings are read again while it runs. */
-export function accessOf(config: Config, [record]: readonly OpenRecord[]): Access {
+export function accessOf(config: Config, [record]: readonly OpenRecord[], wallClock: () => number): Access {
   if (record === undefined) throw new RangeError("The configuration has no cluster.");
   let settings: AccessSettings = config;
   let reported = "";
@@ -28,7 +28,7 @@ export function accessOf(config: Config, [record]: readonly OpenRecord[]): Acces
     readSettings: reread,
     fetch: createOutboundFetch(config),
     sessions: new Sessions(record.store),
-    now: Date.now,
+    now: wallClock,
     onStoreFailure: (error) =>
       log("warn", "The database is unavailable. Logins apply to this console only; logouts are retried.", {}, error),
     logoutFolder: {

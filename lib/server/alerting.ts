@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { Alerts, type Facts, listAlertingIssues, measureStep, readClockOffset } from "@/lib/alerts";
 import type { ClusterSummary, DoubleHolder, LockState } from "@/lib/contract";
+import type { Clocks } from "@/lib/engine/core";
 import { identifyDatabase } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import type { ClusterConfig } from "./env";
@@ -11,7 +12,7 @@ import { log } from "./telemetry/log";
 /** Time for the inventory to apply rules that were loaded after the start. */
 const RULES_SETTLE_MS = 30_000;
 
-interface AlertingParts extends Pick<ClusterRuntime, "store" | "rules" | "inventory" | "incidents"> {
+interface AlertingParts extends Clocks, Pick<ClusterRuntime, "store" | "rules" | "inventory" | "incidents"> {
   readonly cluster: ClusterRuntime["status"];
   readonly clusters: () => readonly ClusterSummary[];
 }
@@ -19,6 +20,7 @@ interface AlertingParts extends Pick<ClusterRuntime, "store" | "rules" | "invent
 /** Tells people of the problems of one cluster. */
 export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
   const { id, label, alerts, publicUrl, dataDir } = config;
+  const { clock, wallClock } = parts;
   const linkTo = (page: string): string => {
     const url = new URL(publicUrl + page);
     if (parts.clusters().length > 1) url.searchParams.set("cluster", id);
@@ -26,12 +28,16 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
   };
   let rulesApplyAt = 0;
   const clockOffsets = new WeakMap<DoubleHolder, number>();
-  parts.incidents.onIncident((incident) => clockOffsets.set(incident, readClockOffset()));
+  parts.incidents.onIncident((incident) => clockOffsets.set(incident, readClockOffset(parts)));
   const listIncidents = (): DoubleHolder[] =>
     parts.incidents
       .list()
-      .map((incident) => shiftIncident(incident, measureStep(clockOffsets.get(incident) ?? readClockOffset())));
+      .map((incident) =>
+        shiftIncident(incident, measureStep(parts, clockOffsets.get(incident) ?? readClockOffset(parts))),
+      );
   return new Alerts({
+    clock,
+    wallClock,
     store: parts.store,
     // A SQLite database is in the same folder, so a copy would fail with it.
     copy: parts.store.isFile
@@ -43,8 +49,8 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
     onResendFailure: (webhook, reason) =>
       log("warn", "Cannot re-send firing alerts to Alertmanager.", { cluster: id, webhook, reason }),
     async facts(stored) {
-      if (!parts.rules.isLoaded) rulesApplyAt = performance.now() + RULES_SETTLE_MS;
-      const areRulesMissing = performance.now() < rulesApplyAt;
+      if (!parts.rules.isLoaded) rulesApplyAt = clock.now() + RULES_SETTLE_MS;
+      const areRulesMissing = clock.now() < rulesApplyAt;
       const facts = await factsOf(parts);
       const current = new Set(listAlertingIssues(facts).map(({ id }) => id));
       const ending = stored.filter(({ id, goneAt }) => goneAt === null && !current.has(id));
@@ -75,8 +81,8 @@ function shiftIncident(incident: DoubleHolder, stepMs: number): DoubleHolder {
   };
 }
 
-async function factsOf({ cluster, inventory, rules }: AlertingParts): Promise<Omit<Facts, "incidents">> {
-  const now = Date.now();
+async function factsOf({ cluster, inventory, rules, wallClock }: AlertingParts): Promise<Omit<Facts, "incidents">> {
+  const now = wallClock();
   const clusterNow = cluster();
   const issues = (await inventory.causes(clusterNow, false)).all();
   return {

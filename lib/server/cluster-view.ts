@@ -14,13 +14,16 @@ interface ClusterParts extends Pick<ClusterRuntime, "config" | "masters" | "embe
 }
 
 /** Nodes and quorum health, without a request to any node. */
-export function clusterOf({ config, guard, masters, embedded, demonstration, scan }: ClusterParts): Cluster {
+export function clusterOf(
+  { config, guard, masters, embedded, demonstration, scan }: ClusterParts,
+  readAt: number,
+): Cluster {
   const topology = readTopology(masters);
   const statuses = [...topology.statuses.values()];
   const quorum = quorumOf(masters.length);
   const voting = statuses.filter(canGrant).length;
   return {
-    readAt: Date.now(),
+    readAt,
     n: masters.length,
     quorum,
     up: statuses.filter(({ state }) => state === "up" || state === "slow").length,

@@ -5,8 +5,8 @@ import { type ClusterServices, type ConsoleServices, Holdings } from "@/lib/api/
 import { type Cluster, messageOf } from "@/lib/contract";
 import { Notes } from "@/lib/database";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
-import { type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
-import { EngineIdentity, type Guard, systemClock, systemRandom } from "@/lib/engine/redis";
+import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
+import { EngineIdentity, type Guard, systemRandom } from "@/lib/engine/redis";
 import { HoldRecorder } from "@/lib/history";
 import { Demonstration } from "@/lib/lab";
 import { entriesByLock, waitAtMost } from "@/lib/locks";
@@ -27,6 +27,7 @@ import type { Tracing } from "./telemetry/tracing";
 
 /** Everything long-lived of one cluster. */
 export interface ClusterRuntime extends ClusterServices {
+  readonly clock: Clock;
   readonly config: ClusterConfig;
   readonly alerts: Alerts;
   readonly events: EventHub;
@@ -48,27 +49,29 @@ export interface ClusterOptions {
 
 /** Connects to the masters of a cluster. Unreachable masters are not an error: the pages show them. @throws BootError */
 export function openCluster(
-  console: ConsoleServices & { readonly tracing: Tracing },
+  console: ConsoleServices & { readonly tracing: Tracing; readonly clocks: Clocks },
   { config, store, audit, rules, storedRules }: OpenRecord,
   embedded: EmbeddedCluster | null,
   { readsAll = true, measures = true, clientName = "redlock-console" }: ClusterOptions,
 ): ClusterRuntime {
+  const { clocks } = console;
+  const { clock, wallClock } = clocks;
   const urls = embedded === null ? (config.nodes ?? []) : embedded.nodes.map(({ url }) => url);
   const { masters, guard } = connect(urls, config, embedded);
   announceAddresses(masters);
   const maxTtlMs = config.refusesLongerTtl ? config.maxTtlMs : TTL_MS_MAX;
-  const [incidents, recorder] = [incidentsOf(masters), new HoldRecorder(store)];
+  const [incidents, recorder] = [incidentsOf(masters, wallClock()), new HoldRecorder(store, wallClock)];
   const tally = new Tally(incidents);
   const identity = new EngineIdentity(clientName);
   const engine = console.tracing.engineOf(masters, {
-    ...engineOptions(config, maxTtlMs, tally),
+    ...engineOptions(config, clocks, maxTtlMs, tally),
     identity,
   });
   const holdings = new Holdings();
   const layouts = layoutsWith(config.layouts);
   const nodeTimeoutMs = fixedTimeoutMs(config);
   const demonstration = embedded === null ? null : new Demonstration({ embedded, masters, guard, nodeTimeoutMs });
-  const inventory = inventoryOf(config, {
+  const inventory = inventoryOf(config, clocks, {
     masters,
     embedded,
     holdings,
@@ -78,22 +81,39 @@ export function openCluster(
     waitsForStatus: !measures,
   });
   const cluster = (): Cluster => ({
-    ...clusterOf({ config, guard, masters, embedded, demonstration, scan: inventory.scan() }),
+    ...clusterOf({ config, guard, masters, embedded, demonstration, scan: inventory.scan() }, wallClock()),
     ...(store.failure && { databaseOutage: { message: store.failure.message, rulesLoaded: rules.isLoaded } }),
   });
   const onClusterChange = (listener: () => void) => onAnyChange([...masters, embedded, demonstration, store], listener);
-  const events = new EventHub({ inventory, cluster, incidents, onClusterChange });
-  const alerts = alertsOf(config, { store, rules, cluster, inventory, incidents, clusters: console.summaries });
+  const events = new EventHub({ ...clocks, inventory, cluster, incidents, onClusterChange });
+  const alerts = alertsOf(config, {
+    ...clocks,
+    store,
+    rules,
+    cluster,
+    inventory,
+    incidents,
+    clusters: console.summaries,
+  });
   storedRules.follow(console.stopping);
   let stopMeasuring = async (): Promise<void> => undefined;
   const begin = async (): Promise<void> => {
-    await Promise.all([connected(masters), loadStoredPast({ store, audit }, inventory)]);
+    await Promise.all([connected(masters, clock), loadStoredPast({ store, audit }, inventory, clocks)]);
     announceGuard(guard, config);
-    if (embedded !== null && guard.mode !== "off") await admitOwnCluster(masters);
+    if (embedded !== null && guard.mode !== "off") await admitOwnCluster(masters, clock);
     if (readsAll) await inventory.start();
     if (!measures || console.stopping.aborted) return;
     alerts.start();
-    stopMeasuring = startMeasuring({ store, inventory, incidents, recorder, cluster, onClusterChange, config });
+    stopMeasuring = startMeasuring({
+      ...clocks,
+      store,
+      inventory,
+      incidents,
+      recorder,
+      cluster,
+      onClusterChange,
+      config,
+    });
   };
   return {
     config,
@@ -113,7 +133,7 @@ export function openCluster(
     maxTtlMs,
     alerts,
     status: cluster,
-    wallClock: Date.now,
+    ...clocks,
     newId: randomUUID,
     newToken: () => systemRandom.token(),
     ready: begin(),
@@ -121,7 +141,7 @@ export function openCluster(
     storedRules,
     patternsRead: patternsRead(config),
     notes: new Notes(store),
-    discovery: discoveryOf(config, masters, layouts, rules),
+    discovery: discoveryOf(config, clocks, masters, layouts, rules),
     isGuarded: guard.mode !== "off",
     onAction: (entry) => {
       for (const each of [inventory, events]) each.noteAction(entry);
@@ -132,10 +152,9 @@ export function openCluster(
   };
 }
 
-function engineOptions({ clockErrorMs }: Config, maxTtlMs: number, tally: Tally): EngineOptions {
+function engineOptions({ clockErrorMs }: Config, clocks: Clocks, maxTtlMs: number, tally: Tally): EngineOptions {
   const settings = { clockErrorMs, maxTtlMs };
-  const ports = { clock: systemClock, random: systemRandom, wallClock: Date.now };
-  return { ...ports, settings, onEvent: (event) => tally.noteEngine(event) };
+  return { ...clocks, random: systemRandom, settings, onEvent: (event) => tally.noteEngine(event) };
 }
 
 export async function startEmbedded({ dataDir }: Config): Promise<EmbeddedCluster> {
@@ -182,12 +201,12 @@ function onAnyChange(
 const CONNECT_MS_MAX = 1500;
 
 /** Waits until every master is known, for `CONNECT_MS_MAX` at most. */
-async function connected(masters: readonly Master[]): Promise<void> {
+async function connected(masters: readonly Master[], clock: Clock): Promise<void> {
   let unsubscribe = (): void => undefined;
   const known = new Promise<void>((resolve) => {
     unsubscribe = onAnyChange(masters, () => masters.every(isKnown) && resolve());
   });
-  if (!masters.every(isKnown)) await waitAtMost(systemClock, CONNECT_MS_MAX, known);
+  if (!masters.every(isKnown)) await waitAtMost(clock, CONNECT_MS_MAX, known);
   unsubscribe();
 }
 

@@ -6,6 +6,7 @@ import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
 import { getCliProgram, getInvocation } from "@/lib/config";
 import type { ClusterSummary } from "@/lib/contract";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
+import type { Clock, Clocks } from "@/lib/engine/core";
 import { systemClock } from "@/lib/engine/redis";
 import { Lab } from "@/lib/lab";
 import { waitAtMost } from "@/lib/locks";
@@ -17,8 +18,11 @@ import { Requests } from "./requests";
 import { configureLog, log } from "./telemetry/log";
 import { type Tracing, tracingOf } from "./telemetry/tracing";
 
+export const SYSTEM_CLOCKS: Clocks = { clock: systemClock, wallClock: () => Date.now() };
+
 /** What exists once per console, however many clusters it has. */
 export interface ConsoleRuntime extends ConsoleServices {
+  readonly clocks: Clocks;
   readonly config: Config;
   readonly clusters: readonly ClusterRuntime[];
   readonly access: Access;
@@ -35,6 +39,7 @@ export interface Runtime extends ActionContext {
 }
 
 interface ConsoleOptions extends ClusterOptions {
+  readonly clocks?: Clocks;
   /** Id of the only cluster that is used; all when left out. */
   readonly only?: string;
   /** For commands that only read, and `--emergency`: even a misconfigured database is no error. */
@@ -48,22 +53,25 @@ interface ConsoleOptions extends ClusterOptions {
  */
 export async function openConsole(config: Config, options: ConsoleOptions = {}): Promise<ConsoleRuntime> {
   configureLog(config);
+  const { clocks = SYSTEM_CLOCKS } = options;
   const clusters: ClusterRuntime[] = [];
   const requests = new Requests();
   const tracing = await tracingOf();
   const isCommand = options.measures === false;
-  const records = await openRecords(config, isCommand ? "command" : String(config.port), options.isDatabaseOptional);
+  const name = isCommand ? "command" : String(config.port);
+  const records = await openRecords(config, clocks, name, options.isDatabaseOptional);
   if (!isCommand && records[0] !== undefined) logAvailability(records[0].store);
   let shuttingDown: Promise<void> | undefined;
   const console: ConsoleRuntime = {
     config,
+    clocks,
     clusters,
     requests,
     tracing,
     cliProgram: getCliProgram(),
     invocation: getInvocation(),
     lab: createLab(config),
-    access: accessOf(config, records),
+    access: accessOf(config, records, clocks.wallClock),
     stopping: requests.stopping,
     summaries: () => clusters.map(summarize),
     shutdown: () => (shuttingDown ??= shutDown(console)),
@@ -73,7 +81,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     embedded = config.clusters === null && config.nodes === null ? await startEmbedded(config) : null;
     const used = records.filter(({ config: { id } }) => (options.only ?? id) === id);
     for (const record of used) clusters.push(openCluster(console, record, embedded, options));
-    if (!isCommand) followOthers(records, clusters, requests.ended);
+    if (!isCommand) followOthers(records, clusters, clocks.clock, requests.ended);
     return console;
   } catch (error) {
     await Promise.allSettled([embedded?.stop(), ...records.map(({ audit }) => audit.close())]);
@@ -125,7 +133,8 @@ const DATABASE_CLOSE_MS_MAX = 2000;
  */
 async function shutDown(console: ConsoleRuntime): Promise<void> {
   const { requests, lab, clusters, tracing } = console;
-  await within(REQUESTS_MS_MAX, [requests.stop()]);
+  const { clock } = console.clocks;
+  await within(clock, REQUESTS_MS_MAX, [requests.stop()]);
   requests.end();
   for (const { inventory } of clusters) inventory.stop();
   const caller = createCaller(ANONYMOUS, "console");
@@ -134,7 +143,7 @@ async function shutDown(console: ConsoleRuntime): Promise<void> {
       .takeKeptAlive()
       .map((lock) => releaseOwnLock({ console, cluster, caller }, lock, "Console shutdown")),
   );
-  await within(RELEASE_MS_MAX, [
+  await within(clock, RELEASE_MS_MAX, [
     lab.close(),
     ...releases,
     ...clusters.flatMap(({ alerts, stopMeasuring, demonstration }) => [
@@ -144,16 +153,16 @@ async function shutDown(console: ConsoleRuntime): Promise<void> {
     ]),
   ]);
   // A slow release still has to write its outcome, so the database closes last.
-  await within(CLOSE_MS_MAX, [
+  await within(clock, CLOSE_MS_MAX, [
     ...releases,
     ...clusters.flatMap(({ masters }) => masters.map((master) => master.close())),
   ]);
-  await within(DATABASE_CLOSE_MS_MAX, [tracing.stop(), ...clusters.map(({ audit }) => audit.close())]);
+  await within(clock, DATABASE_CLOSE_MS_MAX, [tracing.stop(), ...clusters.map(({ audit }) => audit.close())]);
   for (const { embedded } of clusters) await embedded?.stop();
 }
 
 /** Waits for all steps, `limitMs` at most. A failure is logged. */
-function within(limitMs: number, steps: readonly (Promise<unknown> | undefined)[]): Promise<void> {
+function within(clock: Clock, limitMs: number, steps: readonly (Promise<unknown> | undefined)[]): Promise<void> {
   const logFailure = (error: unknown): void => log("warn", "A component did not shut down cleanly.", {}, error);
-  return waitAtMost(systemClock, limitMs, Promise.all(steps.map((step) => step?.catch(logFailure))));
+  return waitAtMost(clock, limitMs, Promise.all(steps.map((step) => step?.catch(logFailure))));
 }

@@ -1,5 +1,6 @@
 import { formatDuration } from "@/lib/contract";
 import type { EmbeddedCluster } from "@/lib/embedded";
+import type { Clock } from "@/lib/engine/core";
 import { Guard, membersOf } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
 import type { Config } from "./env";
@@ -26,21 +27,21 @@ export function guardOf(config: Config, embedded: EmbeddedCluster | null, urls: 
 }
 
 /** Lets the embedded servers vote at once. The console has just started them empty, so no lock can be held. */
-export async function admitOwnCluster(masters: readonly Master[]): Promise<void> {
+export async function admitOwnCluster(masters: readonly Master[], clock: Clock): Promise<void> {
   await Promise.all(
     masters.map(async (master) => {
-      if (await isAdmitted(master)) return;
+      if (await isAdmitted(master, clock)) return;
       log("warn", `Node ${master.id} could not be admitted and waits for its quarantine to end.`);
     }),
   );
 }
 
 /** Retries for a while: on a busy machine a first reply may come too late, and the node would then be in quarantine for a minute. */
-async function isAdmitted(master: Master): Promise<boolean> {
-  const until = performance.now() + ADMIT_MS_MAX;
+async function isAdmitted(master: Master, clock: Clock): Promise<boolean> {
+  const until = clock.now() + ADMIT_MS_MAX;
   while ((await master.bootstrap()).kind !== "done") {
-    if (performance.now() > until) return false;
-    await new Promise((resolve) => setTimeout(resolve, ADMIT_PAUSE_MS));
+    if (clock.now() > until) return false;
+    await new Promise<void>((resolve) => clock.schedule(ADMIT_PAUSE_MS, resolve, true));
   }
   return true;
 }

@@ -1,4 +1,5 @@
 import { assessAvailability } from "@/lib/contract";
+import { type Clocks, repeat } from "@/lib/engine/core";
 import { BUCKET_MS, HistorySpool, Measurements, RetentionClock, trimHistory, trimStore } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import { storePlaceOf } from "./record";
@@ -16,7 +17,9 @@ const COLLECTIONS_PER_WRITE = 5;
 const TRIM_EVERY_MS = 60 * 60 * 1000;
 const MEGABYTE = 1024 * 1024;
 
-interface MeasuringParts extends Pick<ClusterRuntime, "store" | "inventory" | "incidents" | "recorder" | "config"> {
+interface MeasuringParts
+  extends Clocks,
+    Pick<ClusterRuntime, "store" | "inventory" | "incidents" | "recorder" | "config"> {
   readonly cluster: ClusterRuntime["status"];
   /** @returns unsubscribes */
   readonly onClusterChange: (listener: () => void) => () => void;
@@ -30,6 +33,7 @@ interface MeasuringParts extends Pick<ClusterRuntime, "store" | "inventory" | "i
  * @returns ends it; resolves when the last write has ended
  */
 export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
+  const { clock, wallClock } = parts;
   const measurements = new Measurements(parts.store);
   const spool = new HistorySpool(parts.store, parts.config.id, {
     dataDir: parts.config.dataDir,
@@ -39,18 +43,18 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   const savePending = (): Promise<void> => spool.save(measurements.pending);
   /** Saves the pending rows to the data folder if a write fails or hangs. */
   const saveUnlessWritten = async (write: Promise<void>): Promise<void> => {
-    const slow = setTimeout(savePending, SLOW_WRITE_MS);
+    const cancelSave = clock.schedule(SLOW_WRITE_MS, savePending, true);
     const hasFailed = await write.then(
       () => isFailing,
       () => true,
     );
-    clearTimeout(slow);
+    cancelSave();
     if (hasFailed) await savePending();
   };
-  const clock = new RetentionClock();
+  const retention = new RetentionClock(parts);
   let isPauseNoted = false;
   const notePause = async (): Promise<void> => {
-    if (!isPauseNoted) await clock.notePause(parts.store);
+    if (!isPauseNoted) await retention.notePause(parts.store);
     isPauseNoted = true;
   };
   let [writing, isFailing] = [Promise.resolve(), false];
@@ -89,57 +93,57 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     }
     write();
   };
-  const trim = () => attempt(() => notePause().then(() => trimmed(parts, clock.measureLead())));
+  const trim = () => attempt(() => notePause().then(() => trimmed(parts, retention.measureLead())));
 
-  let settling: NodeJS.Timeout | undefined;
+  let cancelSettling: (() => void) | undefined;
   const measureSoon = (): void => {
-    settling ??= setTimeout(() => {
-      settling = undefined;
+    cancelSettling ??= clock.schedule(SETTLE_MS, () => {
+      cancelSettling = undefined;
       measure();
-    }, SETTLE_MS);
+    });
   };
   const unsubscribes = [
     parts.onClusterChange(measureSoon),
     parts.incidents.onIncident(measureSoon),
     parts.store.onAvailable(flush),
   ];
-  let [collections, collectedAt] = [0, performance.now()];
+  let [collections, collectedAt] = [0, clock.now()];
   const collectHolds = (isLast = false): void => {
     const changes = parts.inventory.takeHolds(isLast);
     for (const { hold, isNotable } of changes.stored) if (isNotable) measurements.addHold(hold);
     // Nothing was observed while the machine slept.
-    const observedMs = Math.round(Math.min(BUCKET_MS, performance.now() - collectedAt));
-    collectedAt = performance.now();
+    const observedMs = Math.round(Math.min(BUCKET_MS, clock.now() - collectedAt));
+    collectedAt = clock.now();
     const isPolled = parts.inventory.scan().nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
-    parts.recorder.add(changes, Date.now(), { observedMs, polledMs: isPolled ? observedMs : 0 });
+    parts.recorder.add(changes, wallClock(), { observedMs, polledMs: isPolled ? observedMs : 0 });
     collections += 1;
     if (collections % COLLECTIONS_PER_WRITE === 0 && !isLast) write();
   };
-  const timers = [
-    setInterval(measure, BUCKET_MS),
-    setInterval(() => collectHolds(), COLLECT_EVERY_MS),
-    setInterval(trim, TRIM_EVERY_MS),
+  const stopTimers = [
+    repeat(clock, BUCKET_MS, measure),
+    repeat(clock, COLLECT_EVERY_MS, collectHolds),
+    repeat(clock, TRIM_EVERY_MS, trim),
   ];
   trim();
   measure();
   return async () => {
     for (const unsubscribe of unsubscribes) unsubscribe();
-    clearTimeout(settling);
-    for (const timer of timers) clearInterval(timer);
+    cancelSettling?.();
+    for (const stop of stopTimers) stop();
     collectHolds(true);
-    await saveUnlessWritten(measurements.end(Date.now()));
+    await saveUnlessWritten(measurements.end(wallClock()));
     attempt(() => parts.recorder.flush(true));
     await writing;
   };
 }
 
-function measurementOf({ inventory, cluster, incidents }: MeasuringParts) {
+function measurementOf({ inventory, cluster, incidents, wallClock }: MeasuringParts) {
   const status = cluster();
   const { available: voting, n } = assessAvailability(status);
   const { locks, page } = inventory.follow(PROBLEMS).first();
   const none = { held: 0, at_risk: 0, possibly_held: 0, split: 0, leftover: 0, free: 0 };
   return {
-    at: Date.now(),
+    at: wallClock(),
     nodes: status.nodes.map(({ id, condition }) => ({ node: id, state: condition })),
     ...{ voting, n, counts: page?.confirmedCounts ?? none, problems: page?.problems ?? 0 },
     periods: inventory.takeIssuePeriods(locks.map(({ resource }) => resource)),
@@ -147,12 +151,12 @@ function measurementOf({ inventory, cluster, incidents }: MeasuringParts) {
   };
 }
 
-async function trimmed({ store, config }: MeasuringParts, clockLeadMs: number): Promise<void> {
+async function trimmed({ store, config, wallClock }: MeasuringParts, clockLeadMs: number): Promise<void> {
   const { storeMaxMb } = config;
   const retentionMs = config.retentionMs + clockLeadMs;
   const maxBytes = storeMaxMb === null ? null : storeMaxMb * MEGABYTE;
-  await trimHistory(store, Date.now() - retentionMs);
-  const deleted = await trimStore(store, Date.now(), { retentionMs, maxBytes });
+  await trimHistory(store, wallClock() - retentionMs);
+  const deleted = await trimStore(store, wallClock(), { retentionMs, maxBytes });
   if (deleted > 0)
     log("warn", `The database exceeded REDLOCK_STORE_MAX_MB, so the oldest ${deleted} audit log entries were deleted.`);
 }

@@ -1,6 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import { isPossibleOverlap } from "@/lib/contract";
-import { systemClock } from "@/lib/engine/redis";
+import type { Clocks } from "@/lib/engine/core";
 import { Discovery, IncidentWatch, Inventory, type LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
@@ -19,13 +19,12 @@ const LOCKS_SHARE = 0.6;
 const LOCKS_BYTES_MIN = 8 * 2 ** 20;
 
 /** The list of locks on the masters. */
-export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
+export function inventoryOf(config: Config, clocks: Clocks, parts: InventoryParts): Inventory {
   const locksBytes = Math.max(LOCKS_BYTES_MIN, LOCKS_SHARE * (getHeapStatistics().heap_size_limit - BASE_BYTES));
   return new Inventory({
     memoryBytes: locksBytes / (config.clusters?.length ?? 1),
     masters: parts.masters,
-    clock: systemClock,
-    wallClock: Date.now,
+    ...clocks,
     patterns: patternsRead(config),
     isShared: parts.embedded === null,
     layouts: parts.layouts,
@@ -44,9 +43,9 @@ export function inventoryOf(config: Config, parts: InventoryParts): Inventory {
 }
 
 /** Finds second holders, and logs them. */
-export function incidentsOf(masters: readonly Master[]): IncidentWatch {
+export function incidentsOf(masters: readonly Master[], since: number): IncidentWatch {
   const nodes = () => masters.map((master) => ({ ...master.status(), node: master.id }));
-  const incidents = new IncidentWatch({ nodes, since: Date.now() });
+  const incidents = new IncidentWatch({ nodes, since });
   incidents.onIncident((incident) => {
     const fields = { resource: incident.lock.resource, cause: incident.cause.text, overlapMs: incident.overlapMs };
     if (isPossibleOverlap(incident)) log("info", "Possible overlap after an operator removed a lock.", fields);
@@ -56,9 +55,15 @@ export function incidentsOf(masters: readonly Master[]): IncidentWatch {
 }
 
 /** Samples all keys on request. */
-export function discoveryOf(config: Config, masters: readonly Master[], layouts: Layouts, rules: LockRules): Discovery {
+export function discoveryOf(
+  config: Config,
+  clocks: Clocks,
+  masters: readonly Master[],
+  layouts: Layouts,
+  rules: LockRules,
+): Discovery {
   const patterns = { patternsSet: config.keyPatterns, patternsRead: patternsRead(config) };
-  return new Discovery({ masters, clock: systemClock, wallClock: Date.now, layouts, rules, ...patterns });
+  return new Discovery({ masters, ...clocks, layouts, rules, ...patterns });
 }
 
 export function patternsRead({ keyPatterns, layouts }: Config): readonly string[] {

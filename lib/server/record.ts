@@ -1,6 +1,5 @@
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type AuditEntry, setBounded } from "@/lib/contract";
 import {
   addRows,
@@ -12,8 +11,9 @@ import {
   type StorePlace,
   storedClusterName,
 } from "@/lib/database";
+import type { Clock, Clocks } from "@/lib/engine/core";
 import { ActionRecord, AuditSpool, followActions, takeOverFile } from "@/lib/history";
-import { LockRules } from "@/lib/locks";
+import { LockRules, waitAtMost } from "@/lib/locks";
 import type { ClusterRuntime } from "./cluster";
 import { BootError, type ClusterConfig, type Config, clusterConfigsOf, ONLY_CLUSTER } from "./env";
 import { log } from "./telemetry/log";
@@ -51,7 +51,12 @@ export interface OpenRecord {
  * @param isOptional continue even if the database is misconfigured
  * @throws BootError for a failure that waiting does not fix
  */
-export async function openRecords(config: Config, name: string, isOptional = false): Promise<readonly OpenRecord[]> {
+export async function openRecords(
+  config: Config,
+  clocks: Clocks,
+  name: string,
+  isOptional = false,
+): Promise<readonly OpenRecord[]> {
   const store = Store.create(storePlaceOf(config), { cluster: ONLY_CLUSTER, console: `${hostname()}:${name}` });
   const oldRecord = join(config.dataDir, "audit.jsonl");
   const configs = clusterConfigsOf(config);
@@ -69,7 +74,7 @@ export async function openRecords(config: Config, name: string, isOptional = fal
     await takeOverFile(opening, oldRecord);
   });
   const waitMs = isOptional ? OPTIONAL_OPEN_WAIT_MS : OPEN_WAIT_MS;
-  await (store.isFile ? firstAttempt : Promise.race([firstAttempt, sleep(waitMs, undefined, { ref: false })]));
+  await (store.isFile ? firstAttempt : waitAtMost(clocks.clock, waitMs, firstAttempt));
   const { failure } = store;
   if (failure !== null && !isTransient(failure) && !isOptional && !(config.readOnly && store.isFile)) {
     await store.close();
@@ -77,6 +82,7 @@ export async function openRecords(config: Config, name: string, isOptional = fal
     throw new BootError(`The audit log cannot be written. ${reason}`, { cause: failure });
   }
   const spool = new AuditSpool(store, {
+    ...clocks,
     dataDir: config.dataDir,
     place: storePlaceOf(config),
     warn: (message) => log("error", message),
@@ -87,6 +93,7 @@ export async function openRecords(config: Config, name: string, isOptional = fal
       ...each,
       spool,
       audit: await ActionRecord.open(each.store, each.config.id === continued ? oldRecord : null, {
+        clock: clocks.clock,
         spool,
         cluster: config.clusters === null ? null : { id: each.config.id, first: continued },
       }),
@@ -108,6 +115,7 @@ export function logAvailability(store: Store): void {
 export function followOthers(
   records: readonly OpenRecord[],
   runtimes: readonly ClusterRuntime[],
+  clock: Clock,
   ended: AbortSignal,
 ): void {
   const [record] = records;
@@ -121,7 +129,7 @@ export function followOthers(
     runtime?.inventory.noteAction(entry);
     runtime?.events.noteAction(entry);
   };
-  followActions(record.store, note, ended);
+  followActions(record.store, clock, note, ended);
   record.spool.follow((entry, cluster) => {
     // Without the database, the writer can only guess which cluster is the first, so its ID takes precedence.
     const named = records.find(({ config }) => config.id === cluster?.id);

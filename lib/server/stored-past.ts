@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import type { Clocks } from "@/lib/engine/core";
 import { readRecentHolds } from "@/lib/history";
-import type { Inventory } from "@/lib/locks";
+import { type Inventory, waitAtMost } from "@/lib/locks";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
 
@@ -13,12 +13,13 @@ const WAIT_MS_MAX = 1500;
 export async function loadStoredPast(
   { store, audit }: Pick<OpenRecord, "store" | "audit">,
   inventory: Inventory,
+  { clock, wallClock }: Clocks,
 ): Promise<void> {
   const load = async (): Promise<void> => {
     if (!store.isAvailable) return;
     try {
       for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
-        const entries = await audit.list({ action, from: Date.now() - PERIOD_MS, limit: ENTRIES_MAX });
+        const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
         for (const entry of entries.toReversed()) inventory.noteEarlierAction(entry);
       }
       inventory.restoreHolds(await readRecentHolds(store));
@@ -28,5 +29,5 @@ export async function loadStoredPast(
     }
   };
   const unsubscribe = store.onChange(() => void load());
-  await Promise.race([load(), sleep(WAIT_MS_MAX, undefined, { ref: false })]);
+  await waitAtMost(clock, WAIT_MS_MAX, load());
 }

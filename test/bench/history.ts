@@ -60,7 +60,7 @@ async function rowsOf(
   await writeHistory(store, { from, to, outages, actionsPerHour });
   const rows: Row[] = [];
   for (const each of [1, 8, 7 * 24, hours]) {
-    const readMs = await medianMs(() => readHistory(store, { from: to - each * HOUR_MS, to, tz: "UTC" }));
+    const readMs = await medianMs(() => readHistory(store, { from: to - each * HOUR_MS, to, tz: "UTC" }, Date.now()));
     const smallest = rows[0]?.readMs ?? readMs;
     rows.push({
       store: name,

@@ -6,6 +6,7 @@ import { ENDPOINTS } from "@/lib/api/actions";
 import { readEnvironment } from "@/lib/config";
 import { resourceIdOf } from "@/lib/contract";
 import { getCluster, getConsole, metrics, readiness } from "@/lib/server";
+import { SYSTEM_CLOCKS } from "@/lib/server/console";
 import { type OpenRecord, openRecords } from "@/lib/server/record";
 import { callApi } from "../support/console/api";
 import { makeCommandLine } from "../support/console/command-line";
@@ -37,7 +38,11 @@ const waitForDatabase = (isUp: boolean): Promise<void> =>
   until(async () => (await getCluster()).store.isAvailable === isUp, "the database's state to be noticed");
 
 async function open(env: Record<string, string>): Promise<readonly OpenRecord[]> {
-  const records = await openRecords(readEnvironment({ REDLOCK_DATA_DIR: dataDir, ...env }).config, "test");
+  const records = await openRecords(
+    readEnvironment({ REDLOCK_DATA_DIR: dataDir, ...env }).config,
+    SYSTEM_CLOCKS,
+    "test",
+  );
   onTestFinished(() => records[0]?.audit.close());
   return records;
 }

@@ -58,7 +58,7 @@ test(
           periods,
           doubleHolders: [],
         });
-        await readHistory(store, { from: Date.now() - 60 * MINUTE_MS, to: Date.now(), tz: "UTC" });
+        await readHistory(store, { from: Date.now() - 60 * MINUTE_MS, to: Date.now(), tz: "UTC" }, Date.now());
       });
       return { heap: heapBytes() / MB, process: process.memoryUsage().rss / MB };
     };

@@ -211,8 +211,14 @@ export const listHistory = endpoint("GET /history", {
   answer: historySchema,
   async run({ query }, context: ActionContext) {
     const { store, wallClock } = context.cluster;
-    const to = query.to ?? Math.round(wallClock());
-    return readHistory(store, { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to }, keyFilterOf(context));
+    const now = Math.round(wallClock());
+    const to = query.to ?? now;
+    return readHistory(
+      store,
+      { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to },
+      now,
+      keyFilterOf(context),
+    );
   },
 });
 
@@ -221,7 +227,7 @@ export const readHistoryMoment = endpoint("GET /history/moment", {
   query: momentQuerySchema,
   answer: historyMomentSchema,
   async run({ query }, context: ActionContext) {
-    const moment = await readMoment(context.cluster.store, query.at);
+    const moment = await readMoment(context.cluster.store, query.at, Math.round(context.cluster.wallClock()));
     const maySee = keyFilterOf(context);
     return {
       ...moment,

@@ -11,6 +11,7 @@ export {
   validityMs,
 } from "./arithmetic";
 export { type BootstrapResult, type NodeGroup, type NodeStatus, type NodeWarning, RedlockClient } from "./client";
+export { type Clocks, repeat } from "./clocks";
 export type { RedlockDiagnostics } from "./diagnostics";
 export { formatCountdown, formatDuration } from "./duration";
 export type { EngineEvent, EngineOptions } from "./engine";

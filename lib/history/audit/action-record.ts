@@ -1,7 +1,8 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { randomUUID } from "node:crypto";
 import type { Transaction } from "kysely";
 import { type AuditEntry, messageOf } from "@/lib/contract";
 import { addEntries, entryOf, isCausedByRow, type Store, type Tables, writeValue } from "@/lib/database";
+import type { Clock } from "@/lib/engine/core";
 import type { AuditSpool, SpoolCluster } from "../pending/audit-spool";
 import { fitting } from "./action-filter";
 import type { AuditFilter, AuditLog, Spooling } from "./audit-log";
@@ -12,6 +13,7 @@ import { takeOverFile, unreadableIn } from "./old-record";
 const SLOW_WRITE_MS = 1000;
 
 interface Fallback {
+  readonly clock: Clock;
   readonly spool: AuditSpool;
   readonly cluster: SpoolCluster;
 }
@@ -54,11 +56,12 @@ export class ActionRecord implements AuditLog {
 
   async append(entry: AuditEntry, spooling: Spooling = entry.phase === "intent" ? "never" : "fallback"): Promise<void> {
     if (this.#fallback === undefined) return this.#insert(entry);
-    const { spool, cluster } = this.#fallback;
+    const { clock, spool, cluster } = this.#fallback;
     if (spooling === "always") return spool.add(cluster, [entry]);
     const inserting = this.#insert(entry);
     if (spooling === "fallback") {
-      if (!(await succeedsWithin(inserting, SLOW_WRITE_MS))) await spool.add(cluster, [entry]).catch(() => inserting);
+      if (!(await succeedsWithin(clock, inserting, SLOW_WRITE_MS)))
+        await spool.add(cluster, [entry]).catch(() => inserting);
       return;
     }
     try {
@@ -85,7 +88,8 @@ export class ActionRecord implements AuditLog {
   }
 
   async list(filter: AuditFilter): Promise<readonly AuditEntry[]> {
-    if (this.#fallback !== undefined) await succeedsWithin(this.#fallback.spool.flush(), SLOW_WRITE_MS);
+    if (this.#fallback !== undefined)
+      await succeedsWithin(this.#fallback.clock, this.#fallback.spool.flush(), SLOW_WRITE_MS);
     const { cursor, limit, ...chosen } = filter;
     const { database, owner } = this.#store;
     let query = database
@@ -159,11 +163,19 @@ export class ActionRecord implements AuditLog {
   }
 }
 
-function succeedsWithin(work: Promise<void>, timeoutMs: number): Promise<boolean> {
-  return Promise.race([work.then(() => true), sleep(timeoutMs, false, { ref: false })]).catch(() => false);
+function succeedsWithin(clock: Clock, work: Promise<void>, timeoutMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const cancel = clock.schedule(timeoutMs, () => resolve(false));
+    void work
+      .then(
+        () => resolve(true),
+        () => resolve(false),
+      )
+      .finally(cancel);
+  });
 }
 
 /** Only a write shows whether the next one can succeed. */
 function tryWriting(transaction: Transaction<Tables>): Promise<void> {
-  return writeValue(transaction, { name: "last check", value: String(Date.now()) });
+  return writeValue(transaction, { name: "last check", value: randomUUID() });
 }

@@ -1,6 +1,7 @@
 import type { AuditEntry } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { entryOf } from "@/lib/database";
+import type { Clock } from "@/lib/engine/core";
 
 /** Pause between two readings, milliseconds. */
 const PAUSE_MS = 1000;
@@ -19,15 +20,16 @@ const ENTRIES_MAX = 1000;
  */
 export function followActions(
   store: Store,
+  clock: Clock,
   onAction: (entry: AuditEntry, cluster: string) => void,
   ended: AbortSignal,
 ): void {
   const reader = new NewActions(store);
   const readOn = async (): Promise<void> => {
-    for (const { entry, cluster } of await reader.read(performance.now())) onAction(entry, cluster);
+    for (const { entry, cluster } of await reader.read(clock.now())) onAction(entry, cluster);
   };
   const next = (): void => {
-    if (!ended.aborted) setTimeout(begin, PAUSE_MS).unref();
+    if (!ended.aborted) clock.schedule(PAUSE_MS, begin);
   };
   // A database that fails is reported by the next action and by `/readyz`. Afterwards, the reading goes on where it was.
   const begin = (): void => void readOn().then(next, next);

@@ -30,7 +30,7 @@ export async function readHolds(store: Store, asked: Asked, now: number): Promis
     const list = select(await readHoldsOf(store, resource, { from, to, limit: limit + 1 }));
     const oldestAt = list.holds.at(-1)?.startedAt ?? to;
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
-    return { ...list, gaps: await findGaps(store, range), ...(await readCoverage(store, range, pattern)) };
+    return { ...list, gaps: await findGaps(store, range, now), ...(await readCoverage(store, range, pattern)) };
   } catch (error) {
     if (!isDatabaseFailure(error)) throw error;
     const notes = ["The database cannot be read, so only the latest holds that this console has observed are listed."];
@@ -38,11 +38,11 @@ export async function readHolds(store: Store, asked: Asked, now: number): Promis
   }
 }
 
-async function findGaps(store: Store, range: Range): Promise<HoldList["gaps"]> {
+async function findGaps(store: Store, range: Range, now: number): Promise<HoldList["gaps"]> {
   const gaps: HoldList["gaps"] = [];
   let { from } = range;
-  const start = (await findRecordStart(store)) ?? Date.now() - FIRST_WRITE_MS;
-  const runs = (await runsIn(store, range))
+  const start = (await findRecordStart(store)) ?? now - FIRST_WRITE_MS;
+  const runs = (await runsIn(store, range, now))
     .flatMap(({ since, until }) => (until < start ? [] : { since: Math.max(since, start), until }))
     .sort((a, b) => a.since - b.since);
   for (const { since, until } of [...runs, { since: range.to, until: range.to }]) {

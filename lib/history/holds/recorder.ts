@@ -40,6 +40,7 @@ export class HoldRecorder {
   /** What this process has observed, by pattern. A pattern never leaves, and later ones count as `OTHER_PATTERNS`. */
   readonly totals = new Map<string, Figures>();
   readonly #store: Store;
+  readonly #wallClock: () => number;
   readonly #id = randomUUID();
   #pending: Batch[] = [];
   #added = 0;
@@ -47,8 +48,9 @@ export class HoldRecorder {
   #sent = 0;
   #flushing: Promise<unknown> = Promise.resolve();
 
-  constructor(store: Store) {
+  constructor(store: Store, wallClock: () => number) {
     this.#store = store;
+    this.#wallClock = wallClock;
   }
 
   /** @param coverage since the last call, which was at most a few seconds ago */
@@ -102,7 +104,7 @@ export class HoldRecorder {
     const written = this.#store.write(async (transaction) => {
       const { cluster } = this.#store.owner;
       const writer: Writer | null = JSON.parse(await lockHolds(transaction, cluster));
-      const ageMs = Date.now() - (writer?.until ?? 0);
+      const ageMs = this.#wallClock() - (writer?.until ?? 0);
       // A time in the future was written before the clock stepped back.
       const isWritten = (batch: Batch): boolean =>
         writer?.id === this.#id

@@ -1,7 +1,7 @@
 import { type DoubleHolder, type History, type HistoryEvent, isPossibleOverlap } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { actionEvents } from "./actions";
-import { gapsIn, nodeFailuresIn, type Outage } from "./outages";
+import { type gapsIn, nodeFailuresIn, type Outage } from "./outages";
 import type { HistoryAsked } from "./read-history";
 import type { Stuck } from "./stuck";
 
@@ -19,6 +19,7 @@ interface Known {
   readonly lanes: Omit<History, "events" | "summary">;
   readonly stuck: readonly Stuck[];
   readonly outages: readonly Outage[];
+  readonly gaps: ReturnType<typeof gapsIn>;
   readonly doubleHolders: readonly DoubleHolder[];
 }
 
@@ -40,14 +41,14 @@ export async function eventsIn(store: Store, asked: HistoryAsked, known: Known):
 }
 
 function otherEvents(known: Known): readonly Found[] {
-  const { lanes, stuck, outages, doubleHolders } = known;
+  const { lanes, stuck, outages, gaps, doubleHolders } = known;
   return [
     ...outages.map((outage) => ({
       event: outage,
       resources: [],
       words: `outage no quorum ${outage.nodes.map((node) => `node ${node}`).join(" ")}`,
     })),
-    ...gapsIn(lanes).map((gap) => ({ event: gap, resources: [], words: "no console gap no data" })),
+    ...gaps.map((gap) => ({ event: gap, resources: [], words: "no console gap no data" })),
     ...nodeFailuresIn(lanes).map((failure) => ({
       event: failure,
       resources: [],

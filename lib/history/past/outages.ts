@@ -29,8 +29,7 @@ export function outagesIn({ quorum, nodes }: Pick<History, "quorum" | "nodes">):
 }
 
 /** Periods without measurements. The part of a range that is still to come is not one. */
-export function gapsIn({ quorum }: Pick<History, "quorum">) {
-  const now = Date.now();
+export function gapsIn({ quorum }: Pick<History, "quorum">, now: number) {
   const hasBegun = (quorum[0]?.at ?? 0) <= now;
   return periodsOf(quorum, ({ voting }) => voting === null)
     .filter(({ at }) => at <= now || !hasBegun)

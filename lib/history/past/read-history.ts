@@ -23,20 +23,26 @@ export interface HistoryAsked extends Omit<ActionFilter, keyof Range>, Range {
 }
 
 /** What the store has measured, and what people did, between two times. */
-export async function readHistory(store: Store, asked: HistoryAsked, maySee: KeyFilter = EVERY_KEY): Promise<History> {
+export async function readHistory(
+  store: Store,
+  asked: HistoryAsked,
+  now: number,
+  maySee: KeyFilter = EVERY_KEY,
+): Promise<History> {
   const { from, to, tz } = asked;
   const stepMs = Math.max(1, Math.ceil((to - from) / STEPS_MAX / BUCKET_MS)) * BUCKET_MS;
-  const { runs, quorum, nodes } = await lanesIn(store, asked);
+  const { runs, quorum, nodes } = await lanesIn(store, asked, now);
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
   const outages = outagesIn(lanes);
+  const gaps = gapsIn(lanes, now);
   const doubleHolders = (await doubleHoldersIn(store, asked)).filter(({ lock }) => maySee(lock.resource));
   const stuck = await stuckIn(store, runs, asked, outages, maySee);
-  const events = await eventsIn(store, asked, { lanes, stuck, outages, doubleHolders });
+  const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders });
   const freed = await freedIn(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });
   const nodeFailures = nodeFailuresIn(lanes);
-  const defaultFrom = await findDefaultStart(store, Date.now());
-  const happened = { outages, gaps: gapsIn(lanes), doubleHolders, freed, stuck, releaseRequests, nodeFailures };
+  const defaultFrom = await findDefaultStart(store, now);
+  const happened = { outages, gaps, doubleHolders, freed, stuck, releaseRequests, nodeFailures };
   return {
     ...lanes,
     defaultFrom,

@@ -24,7 +24,7 @@ export async function readIncidents(store: Store, found: FoundHere, now: number)
     .where("cluster", "=", owner.cluster)
     .executeTakeFirst();
   const range = { from: first?.at ?? found.since, to: now };
-  const outages = outagesIn(await lanesIn(store, range))
+  const outages = outagesIn(await lanesIn(store, range, now))
     .slice(-INCIDENTS_MAX)
     .map((outage) => ({ ...outage, id: `outage-${outage.at}` }));
   const doubleHolders = eachOnce([

@@ -10,10 +10,10 @@ const BEFORE_MS = 24 * 60 * 60 * 1000;
 const LOCKS_MAX = 500;
 
 /** Nodes and problem locks as they were at one time. The store does not know locks without a problem, only their number. */
-export async function readMoment(store: Store, at: number): Promise<HistoryMoment> {
+export async function readMoment(store: Store, at: number, now: number): Promise<HistoryMoment> {
   const { database, owner } = store;
   const range = { from: Math.max(0, at - BEFORE_MS), to: at + 1 };
-  const { quorum, nodes } = await lanesIn(store, range);
+  const { quorum, nodes } = await lanesIn(store, range, now);
   const locks = await database
     .selectFrom("problem_holds")
     .select(["resource", "fingerprint", "verdict", "evidence", "status", "severity", "client", "since", "until"])

@@ -23,8 +23,8 @@ const WORST_STATE = "unreachable";
 export async function runsIn(
   { database, owner }: Store,
   { from, to }: Range,
+  now: number,
 ): Promise<readonly (Run & { readonly lastAt: number })[]> {
-  const now = Date.now();
   const runs = await database
     .selectFrom("runs")
     .select(["console", "since", "until"])
@@ -49,8 +49,8 @@ export async function runsIn(
 }
 
 /** The quorum and the states of the nodes in a range, as the consoles saw them that were running. */
-export async function lanesIn(store: Store, range: Range) {
-  const runs = await runsIn(store, range);
+export async function lanesIn(store: Store, range: Range, now: number) {
+  const runs = await runsIn(store, range, now);
   return { runs, quorum: await quorumIn(store, runs, range), nodes: await nodesIn(store, runs, range) };
 }
 

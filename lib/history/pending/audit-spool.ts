@@ -12,6 +12,7 @@ import {
   type Store,
   storedClusterName,
 } from "@/lib/database";
+import { type Clocks, repeat } from "@/lib/engine/core";
 import { describeReadError, identifyDatabase, listFiles, type PendingOptions, writeDurably } from "./files";
 
 export const AUDIT_SPOOL_FOLDER = "pending-audit";
@@ -36,19 +37,20 @@ export type SpoolCluster = SpoolFile["cluster"];
  */
 export class AuditSpool {
   readonly #store: Store;
-  readonly #options: PendingOptions;
+  readonly #options: PendingOptions & Clocks;
   readonly #folder: string;
-  readonly #timer = setInterval(() => void this.flush(), RETRY_MS).unref();
+  readonly #stopRetrying: () => void;
   readonly #warnings = new Set<string>();
   /** Imported files that could not be deleted. */
   readonly #imported = new Set<string>();
   #flushing: Promise<void> | null = null;
   #closed: Promise<void> | null = null;
 
-  constructor(store: Store, options: PendingOptions) {
+  constructor(store: Store, options: PendingOptions & Clocks) {
     this.#store = store;
     this.#options = options;
     this.#folder = join(options.dataDir, AUDIT_SPOOL_FOLDER);
+    this.#stopRetrying = repeat(options.clock, RETRY_MS, () => void this.flush());
   }
 
   /** Resolves when the entries are on disk. @throws Error with a message for the operator */
@@ -82,7 +84,7 @@ export class AuditSpool {
    * seconds counts as released.
    */
   follow(onAction: (entry: AuditEntry, cluster: SpoolCluster) => void, ended: AbortSignal): void {
-    const since = Date.now();
+    const since = this.#options.wallClock();
     const database = identifyDatabase(this.#options.place);
     let known: ReadonlySet<string> = new Set();
     const readNewFiles = async (): Promise<void> => {
@@ -98,13 +100,13 @@ export class AuditSpool {
       }
     };
     const schedule = (): void => {
-      if (!ended.aborted) setTimeout(() => void readNewFiles().then(schedule, schedule), FOLLOW_MS).unref();
+      if (!ended.aborted) this.#options.clock.schedule(FOLLOW_MS, () => void readNewFiles().then(schedule, schedule));
     };
     schedule();
   }
 
   close(): Promise<void> {
-    clearInterval(this.#timer);
+    this.#stopRetrying();
     this.#closed ??= Promise.resolve(this.#flushing).then(() => this.flush());
     return this.#closed;
   }

@@ -1,15 +1,22 @@
 import type { Store } from "@/lib/database";
+import type { Clocks } from "@/lib/engine/core";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
+/** Retention runs every hour, so a longer time between two readings means that the machine slept. */
+const AWAKE_MS_MAX = 2 * 60 * 60 * 1000;
 
 /** Deleting cannot be undone, so retention ignores a step of the clock until it has lasted for a day. */
 export class RetentionClock {
-  /** The wall clock minus the monotonic one, as read within the last day. */
+  readonly #clocks: Clocks;
+  #readAt: number;
+  #awakeMs = 0;
+  /** The wall clock minus the time awake, as read within the last day. */
   #readings: { readonly at: number; readonly offsetMs: number }[];
 
-  constructor() {
-    const at = performance.now();
-    this.#readings = [{ at, offsetMs: Date.now() - at }];
+  constructor(clocks: Clocks) {
+    this.#clocks = clocks;
+    this.#readAt = clocks.clock.now();
+    this.#readings = [{ at: 0, offsetMs: clocks.wallClock() }];
   }
 
   /** A long pause before the start looks the same as a clock that is ahead. Call it before this process has recorded anything. */
@@ -19,15 +26,23 @@ export class RetentionClock {
       .select(({ fn }) => fn.max("until").as("until"))
       .where("cluster", "=", owner.cluster)
       .executeTakeFirstOrThrow();
-    const at = performance.now();
-    if (until !== null && Date.now() - until > DAY_MS) this.#readings.push({ at, offsetMs: until - at });
+    const at = this.#measureAwake();
+    if (until !== null && this.#clocks.wallClock() - until > DAY_MS) this.#readings.push({ at, offsetMs: until - at });
   }
 
   /** How far the wall clock may be ahead. */
   measureLead(): number {
-    const at = performance.now();
-    const offsetMs = Date.now() - at;
+    const at = this.#measureAwake();
+    const offsetMs = this.#clocks.wallClock() - at;
     this.#readings = [...this.#readings.filter((reading) => at - reading.at < DAY_MS), { at, offsetMs }];
     return Math.round(offsetMs - Math.min(...this.#readings.map((reading) => reading.offsetMs)));
+  }
+
+  /** A sleep counts as a step: its length comes from the hardware clock, which may be wrong too. */
+  #measureAwake(): number {
+    const now = this.#clocks.clock.now();
+    this.#awakeMs += Math.min(now - this.#readAt, AWAKE_MS_MAX);
+    this.#readAt = now;
+    return this.#awakeMs;
   }
 }

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AuditEntry, NamedEvent, StreamEvents } from "@/lib/contract";
-import { systemClock } from "@/lib/engine/redis";
 import type { ClusterRuntime } from "../cluster";
 
 /** How often figures such as round trips are sent while a client listens, milliseconds. */
@@ -19,7 +18,7 @@ type Message = NamedEvent<StreamEvents>;
 /** One event of the stream. */
 export type StreamEvent = Message & { readonly id: number };
 
-interface EventHubOptions extends Pick<ClusterRuntime, "inventory" | "incidents"> {
+interface EventHubOptions extends Pick<ClusterRuntime, "clock" | "wallClock" | "inventory" | "incidents"> {
   readonly cluster: ClusterRuntime["status"];
   /** Calls back after each change of a node, a process or the demonstration. @returns unsubscribes */
   readonly onClusterChange: (listener: () => void) => () => void;
@@ -44,7 +43,7 @@ export class EventHub {
 
   /** Based on the time, so that it is higher than every id before, also those of an earlier process. */
   newId(): number {
-    this.#lastId = Math.max(this.#lastId + 1, Date.now());
+    this.#lastId = Math.max(this.#lastId + 1, this.#options.wallClock());
     return this.#lastId;
   }
 
@@ -90,11 +89,11 @@ export class EventHub {
   }
 
   #watch(): () => void {
-    const { inventory, onClusterChange } = this.#options;
+    const { clock, inventory, onClusterChange } = this.#options;
     let cancel = (): void => undefined;
     const sendIn = (delayMs: number): void => {
       cancel();
-      cancel = systemClock.schedule(delayMs, () => {
+      cancel = clock.schedule(delayMs, () => {
         this.#emit({ name: "cluster", data: this.#options.cluster() });
         sendIn(FIGURES_MS);
       });

@@ -1,4 +1,5 @@
 import { dependsOnTime, type EventsQuery, endpoint, eventsQuerySchema, labViewerQuerySchema } from "@/lib/contract";
+import { type Clock, repeat } from "@/lib/engine/core";
 import { clientOf } from "../http/client";
 import type { HttpContext } from "../http/session";
 import type { StreamEvent } from "./hub";
@@ -28,7 +29,7 @@ const events = endpoint("GET /events", {
   query: eventsQuerySchema,
   answer: null,
   async run({ query, headers }, context: HttpContext) {
-    const { events, inventory } = context.cluster;
+    const { clock, events, inventory } = context.cluster;
     return streamFor(context, async (writer) => {
       const limit = query.limit ?? (isFiltered(query) ? FILTERED_MAX : undefined);
       const reader = context.caller.person;
@@ -60,7 +61,7 @@ const events = endpoint("GET /events", {
       }
       writer.schedule(() => {
         const page = inventory.follow({ ...query, limit, reader });
-        writer.onEnd(inventory.subscribe(throttled(writer, () => page.next(), dependsOnTime(query.q))));
+        writer.onEnd(inventory.subscribe(throttled(clock, writer, () => page.next(), dependsOnTime(query.q))));
         sendSnapshot({
           id: events.newId(),
           name: "snapshot",
@@ -103,12 +104,13 @@ export const STREAMS = [events, labEvents];
 
 /** A stream that ends with the connection, the console, or the login of its request. */
 function streamFor(
-  { console: { access, requests }, cluster: { events }, caller: { person }, request }: HttpContext,
+  { console: { access, clocks, requests }, cluster: { events }, caller: { person }, request }: HttpContext,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
   const client =
     person.name === null ? clientOf(request).address : `${person.isToken ? "token" : "user"} ${person.name}`;
   const source = {
+    ...clocks,
     slot: quota.acquire(client),
     leaving: [request.signal, requests.ended],
     newId: () => events.newId(),
@@ -137,12 +139,12 @@ type Locks = Extract<StreamEvent, { readonly name: "locks" }>["data"];
  *
  * @returns call it after each change
  */
-function throttled(writer: EventWriter, next: () => Locks | null, isTimed: boolean): () => void {
-  let timer: ReturnType<typeof setTimeout> | null = null;
+function throttled(clock: Clock, writer: EventWriter, next: () => Locks | null, isTimed: boolean): () => void {
+  let cancel: (() => void) | null = null;
   let lastAt = Number.NEGATIVE_INFINITY;
   const sendNext = (): void => {
-    timer = null;
-    lastAt = performance.now();
+    cancel = null;
+    lastAt = clock.now();
     if (writer.isBehind) {
       later();
       return;
@@ -151,12 +153,9 @@ function throttled(writer: EventWriter, next: () => Locks | null, isTimed: boole
     if (data !== null) writer.send({ name: "locks", data });
   };
   const later = (): void => {
-    timer ??= setTimeout(() => writer.schedule(sendNext), Math.max(0, lastAt + PAGE_MS - performance.now()));
+    cancel ??= clock.schedule(Math.max(0, lastAt + PAGE_MS - clock.now()), () => writer.schedule(sendNext));
   };
-  const ticks = isTimed ? setInterval(later, PAGE_TIMED_MS) : undefined;
-  writer.onEnd(() => {
-    if (timer !== null) clearTimeout(timer);
-    clearInterval(ticks);
-  });
+  if (isTimed) writer.onEnd(repeat(clock, PAGE_TIMED_MS, later));
+  writer.onEnd(() => cancel?.());
   return later;
 }

@@ -1,4 +1,5 @@
 import { STREAM_PING_MS } from "@/lib/contract";
+import { type Clocks, repeat } from "@/lib/engine/core";
 import { log } from "../telemetry/log";
 import type { StreamSlot } from "./quota";
 
@@ -17,7 +18,7 @@ const HEADERS = {
 };
 
 /** What a stream needs of the console. */
-interface StreamSource {
+interface StreamSource extends Clocks {
   readonly slot: StreamSlot;
   /** Each aborts when the client disconnects or the console ends. */
   readonly leaving: readonly AbortSignal[];
@@ -54,7 +55,7 @@ const PING = encoder.encode(": ping\n");
  * @param begin starts writing; what it throws ends the stream
  */
 export function serverSentEvents(
-  { slot, leaving, newId }: StreamSource,
+  { slot, leaving, newId, clock, wallClock }: StreamSource,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
   const gone = AbortSignal.any([...leaving]);
@@ -109,11 +110,11 @@ export function serverSentEvents(
         if (gone.aborted) return close();
         gone.addEventListener("abort", close);
         send(() => encoder.encode(`retry: ${RETRY_MS}\n\n`));
-        const pings = setInterval(() => {
+        const stopPings = repeat(clock, STREAM_PING_MS, () => {
           send(() => PING);
-          writer.send({ name: "ping", data: { readAt: Date.now() } });
-        }, STREAM_PING_MS);
-        writer.onEnd(() => clearInterval(pings));
+          writer.send({ name: "ping", data: { readAt: wallClock() } });
+        });
+        writer.onEnd(stopPings);
         begin(writer).catch(fail);
       },
       pull() {

@@ -136,6 +136,7 @@ class TracedNode extends SendingNode {
   readonly limits: LockNode["limits"];
   /** Where the console's own client is announced. */
   readonly presences: unknown;
+  readonly #clock: Clock;
   readonly #sender: Sender;
   readonly #tracer: Tracer;
   readonly #keptAlive: KeptAlive;
@@ -146,6 +147,7 @@ class TracedNode extends SendingNode {
     this.handOver = node.handOver;
     this.limits = node.limits;
     this.presences = node.presences;
+    this.#clock = clock;
     this.#sender = toSender(node, clock);
     this.#tracer = tracer;
     this.#keptAlive = keptAlive;
@@ -171,14 +173,14 @@ class TracedNode extends SendingNode {
     const attributes = { "redlock.node": this.id, "redlock.request": verb };
     const span = this.#tracer.startSpan("redlock.vote", { kind: SpanKind.CLIENT, attributes }, parentContext(own));
     const end = (vote: string): void => {
-      clearTimeout(timer);
+      cancel();
       if (!span.isRecording()) return;
       span.setAttribute("redlock.vote", vote);
       span.end();
       if (own !== undefined) this.#keptAlive.answered(request);
     };
     // A node that hangs would keep its span from being sent.
-    const timer = setTimeout(end, this.limits?.voteMs, "timeout").unref();
+    const cancel = this.#clock.schedule(this.limits?.voteMs ?? 0, () => end("timeout"));
     return {
       vote(nodeIndex, vote, tookMs) {
         end(vote.kind);

@@ -84,7 +84,7 @@ describe("recorded holds", () => {
       { cluster: "main", console: "test" },
     );
     onTestFinished(() => store.close());
-    const recorder = new HoldRecorder(store);
+    const recorder = new HoldRecorder(store, Date.now);
     const changes = {
       ended: ended.map((hold) => ({ hold, isStored: true, areWaitersKnown: false })),
       stored: [...ended, current].map((hold) => ({ hold, isNotable: false })),
@@ -118,7 +118,7 @@ describe("recorded holds", () => {
       { cluster: "main", console: "test" },
     );
     onTestFinished(() => store.close());
-    const recorder = new HoldRecorder(store);
+    const recorder = new HoldRecorder(store, Date.now);
     const stored = { ...hold, seenAt: Date.now(), expiresAt, ttlMs, renewedAt, renewals: 5 };
     const changes = { ended: [], stored: [{ hold: stored, isNotable: false }], waitedMs: new Map() };
     recorder.add(changes, Date.now(), { observedMs: 0, polledMs: 0 });

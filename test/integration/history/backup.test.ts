@@ -67,7 +67,7 @@ async function withStore<Result>(
 }
 
 async function fill(store: Store, audit: ActionRecord): Promise<void> {
-  const recorder = new HoldRecorder(store);
+  const recorder = new HoldRecorder(store, Date.now);
   for (const [index, name] of NAMES.entries()) {
     const id = String(index);
     await audit.append({
@@ -204,7 +204,7 @@ describeStores("stored data", (newPlace) => {
     expect(await withConnection(place, "raw", readSchemaVersion)).toBe("0005_problem_status");
     await withStore(place, async (store, audit) => {
       expect(await audit.list({ limit: 9 })).toMatchObject([{ id: "1", outcome: "acquired" }]);
-      expect((await readMoment(store, NOW + 5000)).locks).toMatchObject([
+      expect((await readMoment(store, NOW + 5000, Date.now())).locks).toMatchObject([
         { resource: "job", status: "blocking", severity: "warning", evidence: ["queue_stalled"] },
       ]);
       expect(await readHoldTrend(store, "orders:*", "orders:*", NOW)).toEqual({

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { readEnvironment } from "@/lib/config";
+import { SYSTEM_CLOCKS } from "@/lib/server/console";
 import { openRecords } from "@/lib/server/record";
 
 let dataDir: string;
@@ -19,7 +20,7 @@ afterEach(() => rmSync(dataDir, { recursive: true }));
 async function recordedBy(ids: readonly string[], target: string): Promise<Record<string, readonly string[]>> {
   const list = JSON.stringify(ids.map((id) => ({ id, nodes: ["redis://127.0.0.1:1"] })));
   const env = { REDLOCK_DATA_DIR: dataDir, ...(ids.length > 0 && { REDLOCK_CLUSTERS: list }) };
-  const records = await openRecords(readEnvironment(env).config, "test");
+  const records = await openRecords(readEnvironment(env).config, SYSTEM_CLOCKS, "test");
   const found = records.map(async ({ config, audit }, index) => {
     const entry = { id: `${target} ${index}`, correlationId: target, at: Date.now(), phase: "outcome" } as const;
     const what = { actor: "ann", action: "lock.released", target, reason: null, outcome: "released", details: {} };

@@ -37,7 +37,7 @@ function addRun(sinceAgoMs: number, untilAgoMs: number): Promise<unknown> {
   });
 }
 
-const read = (from = 0, to = 0): Promise<History> => readHistory(store, { from, to, tz: "UTC" });
+const read = (from = 0, to = 0): Promise<History> => readHistory(store, { from, to, tz: "UTC" }, Date.now());
 
 test("the default range starts with the data, and reaches across a long pause just after a start", async () => {
   expect((await read()).defaultFrom).toBeNull();

@@ -14,7 +14,7 @@ describeStores("the past", (newPlace) => {
       await record.append({ ...entry(`f${id}`), target: id, action: "lock.force_expired", outcome: "expired" });
       await record.append({ ...entry(`r${id}`), target: id, action: "lock.revoked", outcome: "revoked" });
     }
-    const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" });
+    const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" }, Date.now());
     expect(summary).toContain("2 locks force-expired by ann");
     expect(summary).toContain("2 locks revoked by ann");
     await record.close();
@@ -31,7 +31,7 @@ describeStores("the past", (newPlace) => {
     await record.append({ ...forced("1"), outcome: "partial", details: { resources: ["a", "b", "c"], items } });
     await record.append({ ...forced("2"), outcome: "partial" });
     await record.append({ ...forced("3"), at: NOW + 1, outcome: "expired" });
-    const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" });
+    const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC" }, Date.now());
     expect(summary).toContain("2 locks force-expired by ann (a, b). Last action only partially applied: b.");
     await record.close();
   });
@@ -52,7 +52,7 @@ describeStores("the past", (newPlace) => {
     await at(120, 180, 3);
     // No console for ten minutes.
     await at(780, 800, 3);
-    const history = await readHistory(store, { from: NOW, to: NOW + 800_000, tz: "UTC" });
+    const history = await readHistory(store, { from: NOW, to: NOW + 800_000, tz: "UTC" }, Date.now());
     expect(history.quorum.map((each) => [(each.at - NOW) / 1000, each.voting])).toEqual([
       [0, 3],
       [60, 1],
@@ -82,7 +82,7 @@ describeStores("the past", (newPlace) => {
     const store = await Store.open(await newPlace(), OWNER);
     await writeMeasurement(new Measurements(store), measurement(NOW, { voting: 1 }));
     await writeMeasurement(new Measurements(store), measurement(NOW + 4000));
-    const { events } = await readHistory(store, { from: NOW, to: NOW + 10_000, tz: "UTC" });
+    const { events } = await readHistory(store, { from: NOW, to: NOW + 10_000, tz: "UTC" }, Date.now());
     expect(events).toMatchObject([
       { kind: "gap", at: NOW + 1, until: NOW + 4000 },
       // Measured once, just before the crash.
@@ -101,7 +101,11 @@ describeStores("the past", (newPlace) => {
     for (let second = 0; second <= 60; second += 10)
       await writeMeasurement(new Measurements(store), measurement(NOW + 1000 * second, run));
     const find = async (filter: object) => {
-      const { events } = await readHistory(store, { from: NOW - 1, to: NOW + 60_000, tz: "UTC", ...filter });
+      const { events } = await readHistory(
+        store,
+        { from: NOW - 1, to: NOW + 60_000, tz: "UTC", ...filter },
+        Date.now(),
+      );
       return events.map((event) => (event.kind === "action" ? event.target : event.kind));
     };
     expect(await find({ kind: "action" })).toEqual(["50%_off", "a"]);
@@ -125,13 +129,13 @@ describeStores("the past", (newPlace) => {
       measurement(NOW + 10_000, { nodes, voting: 2, problems: 1, periods: [stuck] }),
     );
     await writeMeasurement(measurements, measurement(NOW + 20_000, { nodes, voting: 2 }));
-    const { voting, nodes: states, problems, locks } = await readMoment(store, NOW + 10_000);
+    const { voting, nodes: states, problems, locks } = await readMoment(store, NOW + 10_000, Date.now());
     expect([voting, problems, locks.map(({ resource }) => resource)]).toEqual([2, 1, ["job"]]);
     expect(states.map(({ node, state }) => `${node} ${state}`)).toEqual(["a unreachable", "b admitted", "c admitted"]);
-    expect((await readMoment(store, NOW + 15_000)).locks).toEqual([]);
-    const { events } = await readHistory(store, { from: NOW, to: NOW + 22_000, tz: "UTC", kind: "ttl" });
+    expect((await readMoment(store, NOW + 15_000, Date.now())).locks).toEqual([]);
+    const { events } = await readHistory(store, { from: NOW, to: NOW + 22_000, tz: "UTC", kind: "ttl" }, Date.now());
     expect(events).toMatchObject([{ at: NOW, until: NOW + 10_000, name: "job", evidence: ["no_expiry"] }]);
-    expect((await readMoment(store, NOW - 60_000)).voting).toBeNull();
+    expect((await readMoment(store, NOW - 60_000, Date.now())).voting).toBeNull();
     await store.close();
   });
 });

@@ -57,7 +57,10 @@ describeStores("the store", (newPlace) => {
       { ...second, from: NOW + 10_000 },
     ];
     await writeMeasurement(measurements, measurement(NOW + 15_000, { problems: 1, periods }));
-    const moments = [await readMoment(store, NOW + 9000), await readMoment(store, NOW + 10_000)];
+    const moments = [
+      await readMoment(store, NOW + 9000, Date.now()),
+      await readMoment(store, NOW + 10_000, Date.now()),
+    ];
     expect(moments.map(({ locks }) => locks)).toMatchObject(ratings.map((rating) => [rating]));
     await store.close();
   });

@@ -49,7 +49,7 @@ async function countHolds(store: Store): Promise<number[]> {
 describeStores("holds", (newPlace) => {
   test("the figures are the same in every step length, and unknown waiting is not zero", async () => {
     const store = await open(await newPlace());
-    const [recorder, now] = [new HoldRecorder(store), Date.now()];
+    const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];
     const client = { id: "1", name: "billing", host: "web-1", pid: 7 };
     const holds = Array.from({ length: 99 }, (_, index) => ended(`orders:${index}`, now - 60_000, 1000, { client }));
     add(recorder, now, [...holds, ended("orders:slow", now - 60_000, 30_000, { end: "expired" })]);
@@ -79,7 +79,7 @@ describeStores("holds", (newPlace) => {
 
   test("a range has at most 200 patterns, and one for the rest", async () => {
     const store = await open(await newPlace());
-    const [recorder, now] = [new HoldRecorder(store), Date.now()];
+    const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];
     add(
       recorder,
       now,
@@ -94,7 +94,7 @@ describeStores("holds", (newPlace) => {
   test.each(["stops", "crashes"])("two consoles count once, also when the one that counts %s", async (fate) => {
     const place = await newPlace();
     const [store, other] = [await open(place), await open(place)];
-    const [first, second] = [new HoldRecorder(store), new HoldRecorder(other)];
+    const [first, second] = [new HoldRecorder(store, () => Date.now()), new HoldRecorder(other, () => Date.now())];
     const start = Date.now() - 10_000;
     // The same value for every hold, and slightly different times.
     const observe = (recorder: HoldRecorder, index: number, lateMs: number) =>
@@ -116,7 +116,7 @@ describeStores("holds", (newPlace) => {
 
   test("a write that failed, or only seemed to, is counted once", async () => {
     const store = await open(await newPlace());
-    const [recorder, now, write] = [new HoldRecorder(store), Date.now(), store.write.bind(store)];
+    const [recorder, now, write] = [new HoldRecorder(store, () => Date.now()), Date.now(), store.write.bind(store)];
     const lost = new Error("connection lost");
     vi.spyOn(store, "write")
       .mockRejectedValueOnce(lost)
@@ -133,7 +133,7 @@ describeStores("holds", (newPlace) => {
     const [place, dataDir] = [await newPlace(), mkdtempSync(join(tmpdir(), "redlock-holds-"))];
     onTestFinished(() => rmSync(dataDir, { recursive: true }));
     const store = await open(place);
-    const [recorder, now] = [new HoldRecorder(store), Date.now()];
+    const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];
     add(recorder, now, [ended("orders:1", now - 9000, 3000, { end: null, endedAt: null })]);
     await recorder.flush();
     const asked = { resource: "orders:1", pattern: "orders:*", holds: [], limit: 9 };
@@ -152,7 +152,7 @@ describeStores("holds", (newPlace) => {
 
   test("a range includes the hold that began before it", async () => {
     const store = await open(await newPlace());
-    const [recorder, now] = [new HoldRecorder(store), Date.now()];
+    const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];
     add(
       recorder,
       now,
@@ -173,7 +173,7 @@ describeStores("holds", (newPlace) => {
 
   test("the time of a version that recorded no holds is a gap", async () => {
     const store = await open(await newPlace());
-    const [recorder, measurements] = [new HoldRecorder(store), new Measurements(store)];
+    const [recorder, measurements] = [new HoldRecorder(store, () => Date.now()), new Measurements(store)];
     const now = Math.floor(Date.now() / 60_000) * 60_000;
     for (let at = now - 180_000; at <= now; at += 10_000) measurements.observe(measurement(at));
     await measurements.flush();
@@ -185,7 +185,7 @@ describeStores("holds", (newPlace) => {
 
   test("old holds go after the retention, and all of them before an audit entry", async () => {
     const store = await open(await newPlace());
-    const [recorder, now] = [new HoldRecorder(store), Date.now()];
+    const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];
     const audit = await ActionRecord.open(store, null);
     await audit.append(entry("1"));
     const label = (index: number) => Array.from({ length: 150 }, (_, each) => Math.sin(index + each)).join();

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
+import { systemClock } from "@/lib/engine/redis";
 import { ActionRecord, followActions } from "@/lib/history";
 import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
 import { until } from "../../support/until";
@@ -45,7 +46,7 @@ describe.each([
     await there.record.append(entry("from before"));
     const ended = new AbortController();
     const seen: unknown[] = [];
-    followActions(here.store, (each, cluster) => seen.push([each, cluster]), ended.signal);
+    followActions(here.store, systemClock, (each, cluster) => seen.push([each, cluster]), ended.signal);
     // The first reading only finds out where the record ends.
     await here.record.list({ limit: 1 });
     await here.record.append(entry("own"));
@@ -68,7 +69,7 @@ test("an outcome that was numbered first and committed last is not missed", asyn
   const [here, slow, fast] = [await recordOf(place, "a:1"), await recordOf(place, "b:1"), await recordOf(place, "c:1")];
   const ended = new AbortController();
   const seen: string[] = [];
-  followActions(here.store, ({ id }) => seen.push(id), ended.signal);
+  followActions(here.store, systemClock, ({ id }) => seen.push(id), ended.signal);
   await here.record.list({ limit: 1 });
   await slow.store.write(async (transaction) => {
     const row = { ...{ id: "slow", correlation_id: "c", at: 1, phase: "outcome", cluster: "main", person: "ann" } };

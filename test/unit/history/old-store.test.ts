@@ -27,7 +27,7 @@ test("a store of commit 4265af9 opens whole", async () => {
     { resource: "orders:42", text: "Leave it until the import has ended." },
   ]);
   expect(await store.database.selectFrom("problem_holds").select("resource").execute()).toEqual([{ resource: "job" }]);
-  const { quorum, nodes, locks } = await readHistory(store, { from: AT, to: AT + 20_000, tz: "UTC" });
+  const { quorum, nodes, locks } = await readHistory(store, { from: AT, to: AT + 20_000, tz: "UTC" }, Date.now());
   expect(quorum.map(({ voting }) => voting)).toEqual([3, 1]);
   expect(nodes.map(({ node, states }) => [node, states.map(({ state }) => state)])).toEqual([
     ["a", ["admitted"]],
@@ -35,7 +35,9 @@ test("a store of commit 4265af9 opens whole", async () => {
   ]);
   // When consoles were running follows from the measurements.
   expect(quorum.at(-1)).toMatchObject({ voting: 1 });
-  expect((await readHistory(store, { from: AT, to: AT + 3_600_000, tz: "UTC" })).quorum.at(-1)?.voting).toBeNull();
+  expect(
+    (await readHistory(store, { from: AT, to: AT + 3_600_000, tz: "UTC" }, Date.now())).quorum.at(-1)?.voting,
+  ).toBeNull();
   expect(locks).toMatchObject([{ held: 5, leftover: 1 }, { held: 5 }]);
   await record.close();
 });

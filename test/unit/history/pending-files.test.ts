@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Store } from "@/lib/database";
+import { systemClock } from "@/lib/engine/redis";
 import { AuditSpool, HistorySpool, Measurements } from "@/lib/history";
 import { measurement, NOW, OWNER } from "../../support/servers/both-stores";
 
@@ -34,7 +35,7 @@ test("an audit file is imported once; torn files and those of another database a
   put("pending-audit/1.json", AUDIT_V1.slice(0, 150));
   put("pending-audit/2.json", AUDIT_V1.replace("console.db", "db:5432/locks").replace("e1", "e2"));
   for (const name of [3, 4]) put(`pending-audit/${name}.json`, AUDIT_V1);
-  await new AuditSpool(store, options).close();
+  await new AuditSpool(store, { ...options, clock: systemClock, wallClock: Date.now }).close();
   expect(await store.database.selectFrom("actions").selectAll().execute()).toMatchObject([
     { id: "e1", at: NOW, cluster: "us", console: "laptop:command", person: "ann", outcome: "expired" },
   ]);

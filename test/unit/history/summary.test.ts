@@ -103,7 +103,7 @@ test("summarizes stuck locks and release requests, whatever the event filter", a
     evidence: ["stopped_renewing" as const],
   };
   await writeMeasurement(new Measurements(store), measurement(NOW, { problems: 1, periods: [lock] }));
-  const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "gap" });
+  const { summary } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "gap" }, Date.now());
   expect(summary).toContain(
     `1 stuck lock: ${stuck.resource}. Still stuck at the last sample: ${stuck.resource}. 2 release requests by ann (1 confirmed released).`,
   );
@@ -158,7 +158,7 @@ test("a node that was started without its data is told apart from one that kept 
   const record = await ActionRecord.open(store, "");
   for (const data of ["keep", "empty"])
     await record.append({ ...entry(data), at: NOW, action: "node.healed", target: "b", details: { data } });
-  const { events } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "action" });
+  const { events } = await readHistory(store, { from: NOW, to: NOW + 1000, tz: "UTC", kind: "action" }, Date.now());
   expect(events.map((event) => event.kind === "action" && event.subject)).toEqual(["b (empty start)", undefined]);
   await record.close();
 });
