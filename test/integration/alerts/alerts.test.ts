@@ -1,40 +1,55 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { alertListSchema } from "@/lib/contract";
-import { callApi, dataOf } from "../../support/console/api";
-import { apiConsole } from "../../support/console/api-console";
-import { startWebhookReceiver, WEBHOOK_SECRET, type WebhookReceiver } from "../../support/servers/webhook-receiver";
+import { randomUUID } from "node:crypto";
+import { expect, test } from "vitest";
+import { AlertWorld } from "../../support/console/alert-world";
+import { WEBHOOK_SECRET } from "../../support/servers/webhook-receiver";
 import { until } from "../../support/until";
 
-let receiver: WebhookReceiver;
-beforeAll(async () => {
-  receiver = await startWebhookReceiver();
-  process.env.REDLOCK_ALERTS = JSON.stringify([{ url: receiver.url, causes: ["no_quorum", "no_expiry"], afterMs: 0 }]);
-});
-afterAll(() => receiver.close());
-const { server } = apiConsole(3);
+const EVENTUALLY = { timeout: 30_000, interval: 100 };
 
-const told = () => receiver.received.map(({ event, cause }) => `${cause} ${event}`);
+const listEvents = ({ messages }: AlertWorld): string[] => messages.map(({ event, cause }) => `${cause} ${event}`);
 
 test("each problem is one message, and its end another one, but not because a node stopped answering", async () => {
-  await server("a").client.set("lock:endless", "0123456789abcdef0123456789abcdef");
-  await until(() => told().length > 0, "the message about the lock");
-  await Promise.all([server("a").kill(), server("b").kill()]);
+  const world = await AlertWorld.start(3, ["no_quorum", "no_expiry"]);
+  const { call } = await world.startConsole();
+  const majority = world.servers.slice(0, 2);
+  await world.redis.set("lock:endless", randomUUID());
+  await world.untilMessages(1);
+  await Promise.all(majority.map((server) => server.kill()));
   // By then the console has looked at the lock again.
-  await until(() => told().length > 1, "the message about the quorum");
-  expect(told()).toEqual(["no_expiry began", "no_quorum began"]);
-  expect(receiver.received[1]).toMatchObject({ cluster: "main", link: expect.stringMatching(/^http.*\/nodes$/) });
+  await world.untilMessages(2);
+  expect(listEvents(world)).toEqual(["no_expiry began", "no_quorum began"]);
+  expect(world.messages[1]).toMatchObject({ cluster: "main", link: expect.stringMatching(/^http.*\/nodes$/) });
 
   // They come back without their data.
-  await Promise.all([server("a").restart(), server("b").restart()]);
-  await until(() => told().length > 3, "the messages about both ends");
-  expect(told().slice(2).sort()).toEqual(["no_expiry ended", "no_quorum ended"]);
+  await Promise.all(majority.map((server) => server.restart()));
+  await world.untilMessages(4);
+  expect(listEvents(world).slice(2).sort()).toEqual(["no_expiry ended", "no_quorum ended"]);
+  await expect
+    .poll(() => call("GET /alerts", {}), EVENTUALLY)
+    .toMatchObject({ deliveries: Array(4).fill({ state: "delivered", tries: 1 }) });
+  expect(JSON.stringify(await call("GET /alerts", {}))).not.toContain(WEBHOOK_SECRET);
+});
 
-  const tries = async () => {
-    const { deliveries } = await dataOf(callApi("alerts"), alertListSchema);
-    return deliveries.map((each) => `${each.state} ${each.tries}`).join();
-  };
-  // The receiver has the last message a moment before its answer is noted.
-  const expected = Array(4).fill("delivered 1").join();
-  await until(async () => (await tries()) === expected, "four messages that were delivered at once");
-  expect(await (await callApi("alerts")).text()).not.toContain(WEBHOOK_SECRET);
+test("a silence covers only its own locks in a large group, and never hides an outage", async () => {
+  const world = await AlertWorld.start(1, ["no_quorum", "no_expiry"]);
+  const { call } = await world.startConsole();
+  const list = () => call("GET /alerts", {});
+  const silence = (scope: object) => call("POST /alerts/mutes", { body: { ...scope, until: Date.now() + 600_000 } });
+  await silence({ pattern: "lock:order:1??" });
+  await silence({ resource: "lock:order:*" });
+  const token = randomUUID();
+  await world.redis.mset(new Map(Array.from({ length: 30 }, (_, index) => [`lock:order:${100 + index}`, token])));
+  await until(async () => (await list()).alerts.some(({ title }) => title.startsWith("30 ")), "the grouped alert");
+  expect(await list()).toMatchObject({ alerts: [{ isSilenced: true }], deliveries: [] });
+
+  await world.redis.set("lock:order:999", token);
+  await world.untilMessages(1);
+  expect((await list()).alerts).toMatchObject([{ isSilenced: false }]);
+  await silence({ resource: "lock:order:999" });
+  await until(async () => (await list()).alerts[0]?.isSilenced === true, "the whole group to be silenced");
+
+  await silence({ pattern: "*" });
+  await world.servers[0]?.kill();
+  await world.untilMessages(2);
+  expect(listEvents(world)).toEqual(["no_expiry began", "no_quorum began"]);
 });

@@ -49,5 +49,5 @@ export function readCluster({ masters }: Simulation, inventory: Inventory) {
   type Parts = Parameters<typeof clusterOf>[0];
   const config = { readOnly: false, environment: null } as Parts["config"];
   const guard = { mode: "off", quarantineMs: 0 } as Parts["guard"];
-  return clusterOf({ config, guard, masters, embedded: null, demonstration: null, scan: inventory.scan() });
+  return clusterOf({ config, guard, masters, embedded: null, demonstration: null, scan: inventory.scan() }, Date.now());
 }

@@ -1,20 +1,44 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { AlertWorld } from "../support/console/alert-world";
+import { VirtualAlerts } from "../support/console/virtual-alerts";
 import { startAlertmanager } from "../support/servers/alertmanager";
-import { startPostgres } from "../support/servers/postgres";
+import { startPostgres, type TestPostgres } from "../support/servers/postgres";
 import { startWebhookReceiver } from "../support/servers/webhook-receiver";
 import { until } from "../support/until";
 
+let postgres: TestPostgres;
+beforeAll(async () => {
+  postgres = await startPostgres();
+});
+afterAll(() => postgres.stop());
+
+test("each console fires while PostgreSQL is frozen, and one resolves afterwards, also after a takeover", async () => {
+  const world = await VirtualAlerts.open({ kind: "postgres", url: await postgres.newDatabase() });
+  const both = [world.start("a"), world.start("b")];
+  await world.advance();
+  world.mayFail = true;
+  postgres.freeze();
+  world.voting = 2;
+  await world.advance();
+  postgres.thaw();
+  expect(world.events).toEqual(["began", "began"]);
+  await until(() => world.store.isAvailable, "the database");
+  await world.advance(25_000);
+  for (const { kill } of both) kill();
+  for (const name of ["c", "d"]) world.start(name);
+  world.voting = 5;
+  await world.advance(25_000);
+  expect(world.events).toEqual(["began", "began", "ended"]);
+});
+
 test("a console that starts from its local copy does not fire what another one has resolved", async () => {
-  const postgres = await startPostgres();
-  onTestFinished(() => postgres.stop());
   const pager = await startWebhookReceiver();
   const manager = await startAlertmanager(pager.url);
   onTestFinished(async () => void (await Promise.all([manager.stop(), pager.close()])));
-  const world = await AlertWorld.start();
+  const world = await AlertWorld.start(1, ["no_expiry"]);
   // With a delay, the alert is still unresolved at the first evaluation after the start.
   world.webhooks.push({ url: manager.url, form: "alertmanager", afterMs: 1000 });
   const settings = { REDLOCK_DATABASE_URL: await postgres.newDatabase() };

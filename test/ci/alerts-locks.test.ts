@@ -1,0 +1,95 @@
+import { randomUUID } from "node:crypto";
+import { expect, test } from "vitest";
+import type { LocalCall } from "@/lib/api/run-endpoint";
+import { formatAdvice, resourceIdOf } from "@/lib/contract";
+import { AlertWorld } from "../support/console/alert-world";
+import { until } from "../support/until";
+
+// From the keys on real nodes to the alert.
+
+const [TOKEN, OTHER] = ["0123456789abcdef".repeat(2), "f".repeat(32)];
+const EVENTUALLY = { timeout: 30_000, interval: 100 };
+/** What is known of a node may be this old: a fault must come later than that after an acquire. */
+const KNOWN_WELL_MS = 2500;
+
+const read = (call: LocalCall, name: string) => call("GET /locks/{id}", { params: { id: resourceIdOf(name) } });
+const untilListed = (call: LocalCall, count: number, q = ""): Promise<void> =>
+  until(async () => (await call("GET /locks", { query: { q } })).total === count, `${count} listed locks`);
+
+/** The locks of unresolved alerts. */
+async function listFiring(call: LocalCall): Promise<string[]> {
+  return (await call("GET /alerts", {})).alerts
+    .flatMap(({ endedAt, resources }) => (endedAt === null && resources) || [])
+    .sort();
+}
+
+test("a stuck lock sends its advice and a message when it ends; a long TTL sends nothing", async () => {
+  const world = await AlertWorld.start(3, ["stuck"]);
+  const { call } = await world.startConsole();
+  const names = Array.from({ length: 30 }, (_, index) => `order:${index}`);
+  // Holds that the first scan finds do not count for the baseline.
+  await until(async () => {
+    await world.everywhere((client) => Promise.all(names.map((name) => client.set(name, TOKEN, "PX", 60_000))));
+    await untilListed(call, names.length);
+    await world.everywhere((client) => client.del(names));
+    await untilListed(call, 0);
+    return ((await read(call, "order:stuck")).usual.pattern?.holds ?? 0) >= names.length;
+  }, "a baseline");
+  await world.everywhere((client) => client.set("order:long", TOKEN, "PX", 7_200_000));
+  await world.everywhere((client) => client.set("order:stuck", OTHER, "PX", 60_000));
+  await world.untilMessages(1);
+  expect(world.messages).toMatchObject([{ nextStep: formatAdvice((await read(call, "order:stuck")).advice) }]);
+  await world.everywhere((client) => client.del("order:stuck"));
+  await world.untilMessages(2);
+  expect(world.messages).toMatchObject([
+    { event: "began", title: "Stuck lock: order:stuck", link: expect.stringMatching(/\/locks\/order%3Astuck$/) },
+    { event: "ended" },
+  ]);
+});
+
+test("a second holder is a message that names the lock", async () => {
+  const world = await AlertWorld.start(3, ["two_holders"]);
+  const { call } = await world.startConsole();
+  await world.everywhere((client) => client.set("door", TOKEN, "PX", 60_000));
+  await until(async () => (await read(call, "door")).votes === 3, "the first holder");
+  const seenAt = performance.now();
+  await until(() => performance.now() - seenAt > KNOWN_WELL_MS, "the first holder to be known for a while");
+  await Promise.all(world.servers.slice(1).map(({ client }) => client.flushall()));
+  await world.everywhere((client) => client.set("door", OTHER, "PX", 60_000, "NX"));
+  await world.untilMessages(1);
+  expect(world.messages).toMatchObject([{ event: "began", title: expect.stringContaining("door") }]);
+});
+
+test("a lock alert resolves when its key is read as free, whatever the list lacks", async () => {
+  const world = await AlertWorld.start();
+  const { redis } = world;
+  await redis.call("ACL", "SETUSER", "ops", "on", ">secret", "~*lock*", "&*", "+@all");
+  await redis.mset("sync:lock", randomUUID(), "mail:lock", randomUUID(), "lock-note", "some text", "private", "1");
+  let stop = async (): Promise<void> => {};
+  async function restart(problem: string | undefined, patterns = ""): Promise<LocalCall> {
+    await stop();
+    const started = await world.startConsole("a", {
+      REDLOCK_NODES: `redis://ops:secret@127.0.0.1:${world.servers[0]?.port}`,
+      REDLOCK_KEY_PATTERNS: patterns,
+    });
+    stop = started.stop;
+    await expect.poll(() => started.cluster.inventory.scan().nodes[0]?.problem, EVENTUALLY).toBe(problem);
+    return started.call;
+  }
+
+  let call = await restart("forbidden");
+  await expect.poll(() => listFiring(call), EVENTUALLY).toEqual(["mail:lock", "sync:lock"]);
+  await redis.del("mail:lock");
+  await expect.poll(() => listFiring(call), EVENTUALLY).toEqual(["sync:lock"]);
+
+  expect(await listFiring(await restart(undefined, "lock-*"))).toContain("sync:lock");
+
+  await redis.call("ACL", "SETUSER", "ops", "resetkeys", "~lock-*");
+  expect(await listFiring(await restart("forbidden"))).toContain("sync:lock");
+
+  await redis.call("ACL", "SETUSER", "ops", "allkeys");
+  call = await restart("pattern", "typo:*");
+  expect(await listFiring(call)).toContain("sync:lock");
+  await redis.del("sync:lock");
+  await expect.poll(() => listFiring(call), EVENTUALLY).not.toContain("sync:lock");
+});
