@@ -5,7 +5,7 @@ import "server-only";
 export { getCliProgram } from "@/lib/config";
 export { openSingleCluster, type Runtime } from "./console";
 export { BootError, type Config } from "./env";
-export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler } from "./http/api";
+export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler, routeOf } from "./http/api";
 export { firstList } from "./http/first-list";
 export { behindLogin, liveness, metrics, readiness } from "./http/health";
 export { clustersOfPages, loginPage, type PageProps, pageApi, titled } from "./http/page";

@@ -1,4 +1,4 @@
-import { ENDPOINTS } from "@/lib/api/actions";
+import { type Calls, ENDPOINTS } from "@/lib/api/actions";
 import { checkPermission, createCaller, runEndpoint } from "@/lib/api/run-endpoint";
 import { AppError, type Endpoint, mayUse, openApiDocument, type Person, refusedField } from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
@@ -15,6 +15,8 @@ import { type HttpContext, SESSION_ENDPOINTS, type SessionContext } from "./sess
 
 /** A route handler for Next. */
 export type RouteHandler = (request: Request) => Promise<Response>;
+
+type Method = "GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 /**
  * Requests that one endpoint handles for one cluster at the same time. Clients need far fewer; without a limit, requests that wait for a lock could
@@ -162,6 +164,12 @@ const ALL = [...ENDPOINTS, ...STREAMS, ...SESSION_ENDPOINTS];
 
 /** Handles every request below `/api/v1`. */
 export const api = apiOf(ALL);
+
+/** The handlers of a route file for these endpoints. Other methods get an error body, which Next alone would not send. */
+export function routeOf(...names: readonly (keyof Calls)[]): Record<Method, RouteHandler> {
+  const handler = apiOf(ENDPOINTS.filter(({ name }) => names.includes(name)));
+  return { GET: handler, HEAD: handler, POST: handler, PUT: handler, PATCH: handler, DELETE: handler };
+}
 
 /** The OpenAPI document of all of it. */
 export const openApi = () => openApiDocument(ALL);
