@@ -7,21 +7,12 @@ isolateFromSettings();
 // Workers inherit it, and so do not search again.
 process.env.CHROMIUM_PATH ||= requireProgram("chromium");
 
-/** Of what these show, `npm test` has tests without a browser. */
-const LONG_FILES =
-  /(bulk|clients|clusters|content-policy|lab|login|many-locks|overview|palette|proxy|shared-record|single-server|single-sign-on)\.spec/;
-
-/** Waits for three minutes, so it starts first, in an additional worker. */
-const WAITING_FILE = "proxy.spec.ts";
-
-const SOAK_TESTS = [LONG_FILES, /@long/];
-
-/** One more than a build server has cores, since some tests mostly wait. Each has a browser, and a console with five redis-servers. */
-const WORKERS = 3;
-
 export default defineConfig({
-  testDir: "test/e2e",
-  workers: WORKERS + 1,
+  testMatch: "*.spec.ts",
+  outputDir: "test-results/browser",
+  forbidOnly: Boolean(process.env.CI),
+  // One more than a build server has cores, since some tests mostly wait. Each has a browser, and a console with five redis-servers.
+  workers: 3,
   fullyParallel: false,
   timeout: 330_000,
   // A limit for a busy machine, not a measure of speed.
@@ -33,9 +24,5 @@ export default defineConfig({
     actionTimeout: 60_000,
     screenshot: "only-on-failure",
   },
-  projects: [
-    { name: "browser", grepInvert: SOAK_TESTS, workers: WORKERS },
-    { name: "soak-waiting", grep: SOAK_TESTS, testMatch: WAITING_FILE, workers: 1 },
-    { name: "soak", grep: SOAK_TESTS, testIgnore: WAITING_FILE, workers: WORKERS },
-  ],
+  projects: ["e2e", "ci", "soak"].map((name) => ({ name, testDir: `test/${name}` })),
 });

@@ -1,183 +1,154 @@
-// `npm run check`, `npm test` and `npm run soak`: run the test runners, then print one line with the sum of their results.
+// @ts-check
+// Runs the test runners. Prints their failures, a summary, and one line with the sum of their results.
 
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { randomInt } from "node:crypto";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { runProgram, undoAtEnd } from "./children.mjs";
+import { runProgram } from "./children.mjs";
 import { resultOfExit, resultOfPlaywright, resultOfVitest, summaryOf } from "./reports.mjs";
-import { printError, SetupError } from "./sentences.mjs";
+import { lastLines, printError, withProgress } from "./sentences.mjs";
+
+/** Has the whole output and the report of each step. */
+const RESULTS = "test-results";
+const SHOWN_LINES_MAX = 80;
+const STEP_MS_MAX = 60 * 60_000;
 
 /**
- * Format and lint, types, unused code, and the unit tests. Component tests take longer and only run in `npm test`.
+ * @typedef {import("./reports.mjs").Result} Result
+ * @typedef {(script: string, args: readonly string[], env?: Record<string, string>) => Promise<number>} RunTool runs a script in node_modules
+ * @typedef {{ name: string, run: (tool: RunTool, report: string, root: string) => Promise<Result> }} Step
+ * @typedef {() => Promise<string>} PrepareBrowser builds the pages, and finds a browser
+ */
+
+/** @type {readonly Step[]} */
+const SOURCE_CHECKS = [
+  { name: "lint", run: async (tool) => resultOfExit(await tool("@biomejs/biome/bin/biome", ["check", "."])) },
+  {
+    name: "types",
+    async run(tool) {
+      // Typegen writes the types of the routes, which a fresh checkout does not have.
+      const typegen = await tool("next/dist/bin/next", ["typegen"]);
+      // Not incremental: after a change in the JavaScript of lib/setup, tsc 7.0 repeats errors that were fixed.
+      return resultOfExit(typegen || (await tool("typescript/bin/tsc", ["--noEmit", "--incremental", "false"])));
+    },
+  },
+  { name: "unused code", run: async (tool) => resultOfExit(await tool("knip/bin/knip.js", ["--no-progress"])) },
+];
+
+/**
+ * `npm run check`.
  *
  * @param {string} root the project's folder, its packages installed
  * @returns {Promise<number>} exit code
  */
 export function runCheck(root) {
-  return runSteps(root, process.env, (tools) => [vitest(tools, "unit", ["unit"]), ...startSourceChecks(tools)]);
+  return runLanes(root, {}, [[vitest("unit")], SOURCE_CHECKS]);
 }
 
-/**
- * The check, component tests, integration tests on real redis-server processes, and browser tests on the built console.
- *
- * @param {string} root the project's folder, its packages installed
- * @param {PrepareBrowser} prepareBrowser
- * @returns {Promise<number>} exit code
- */
-export function runTests(root, prepareBrowser) {
-  return runWithBrowser(root, prepareBrowser, (tools, problem) => [
-    vitest(tools, "unit, component", ["unit", "component"]),
-    ...startSourceChecks(tools),
-    vitest(tools, "integration", ["integration", "isolated"]),
-    browserTests(tools, "browser", problem),
+/** `npm test`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
+export async function runTests(root, prepareBrowser) {
+  const browser = await playwright("e2e", prepareBrowser);
+  // The second lane computes while the first waits for its servers.
+  return runLanes(root, {}, [
+    [vitest("integration", "isolated"), browser],
+    [vitest("unit", "component"), ...SOURCE_CHECKS],
   ]);
 }
 
+/** `npm run test:ci`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
+export async function runCiTests(root, prepareBrowser) {
+  return runLanes(root, {}, [[vitest("ci"), await playwright("ci", prepareBrowser)]]);
+}
+
+/** `npm run soak`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
+export async function runSoak(root, prepareBrowser) {
+  const TEST_SEED = process.env.TEST_SEED ?? String(randomInt(2 ** 31));
+  console.log(`To repeat the random inputs, set TEST_SEED=${TEST_SEED}.`);
+  return runLanes(root, { TEST_SEED }, [[vitest("soak"), vitest("load"), await playwright("soak", prepareBrowser)]]);
+}
+
 /**
- * The long tests: many random schedules and faults, every scenario, and minutes in the browser.
- *
- * @param {string} root the project's folder, its packages installed
- * @param {PrepareBrowser} prepareBrowser
+ * @param {string} root
+ * @param {Record<string, string>} env
+ * @param {readonly (readonly Step[])[]} lanes run side by side, each step after step
  * @returns {Promise<number>} exit code
  */
-export function runSoak(root, prepareBrowser) {
-  const steps = (tools, problem) => [
-    vitest(tools, "soak", ["soak", "soak-load", "soak-heavy"]),
-    browserTests(tools, "soak", problem),
-  ];
-  return runWithBrowser(root, prepareBrowser, steps, { SOAK: "1" });
-}
-
-/**
- * Finds a browser and builds the pages. When that fails, only the browser tests fail: the others still run.
- *
- * @typedef {() => Promise<string>} PrepareBrowser
- */
-
-/** @param {string} root @param {PrepareBrowser} prepareBrowser @param {(tools: Tools, problem: string | null) => Step[]} stepsOf */
-async function runWithBrowser(root, prepareBrowser, stepsOf, more = {}) {
-  let problem = null;
-  const env = { ...process.env, ...more };
-  try {
-    env.CHROMIUM_PATH = await prepareBrowser();
-  } catch (error) {
-    printError(error);
-    problem = error instanceof SetupError ? error.message : String(error);
-  }
-  return runSteps(root, env, (tools) => stepsOf(tools, problem));
-}
-
-/** With `kept`, `node` adds the output to it instead of showing it. @typedef {{ node: (script: string, args: string[], env?: NodeJS.ProcessEnv, kept?: string[]) => Promise<number>, report: (name: string) => string, root: string }} Tools */
-/** @typedef {{ name: string, run: () => Promise<import("./reports.mjs").Result>, note?: string }} Step */
-
-async function runSteps(root, env, stepsOf) {
-  const folder = mkdtempSync(join(tmpdir(), "redlock-console-reports-"));
-  const removeFolder = undoAtEnd(() => rmSync(folder, { recursive: true, force: true }));
-  // Each tool sets its own mode.
-  const { NODE_ENV: _, ...clean } = env;
-  /** @type {Tools} */
-  const tools = {
-    root,
-    report: (name) => join(folder, `${name}.json`),
-    node: async (script, args, more = {}, kept) => {
-      const options = {
-        cwd: root,
-        env: { ...clean, NEXT_TELEMETRY_DISABLED: "1", ...more },
-        output: kept ? "keep" : "show",
-      };
-      const { code, output } = await runProgram(
-        process.execPath,
-        [join(root, "node_modules", script), ...args],
-        options,
-      );
-      kept?.push(output);
-      return code;
-    },
-  };
-  const done = [];
-  for (const { name, run, note } of stepsOf(tools)) {
-    console.log(`\n── ${name}`);
-    const startedAt = performance.now();
-    const result = await run();
-    done.push({ name, result, note, seconds: (performance.now() - startedAt) / 1000 });
-  }
-  removeFolder();
-  const { text, failed } = summaryOf(done);
+async function runLanes(root, env, lanes) {
+  mkdirSync(join(root, RESULTS), { recursive: true });
+  const done = await Promise.all(
+    lanes.map(async (steps) => {
+      const rows = [];
+      for (const step of steps) rows.push(await withProgress(step.name, () => runStep(root, env, step)));
+      return rows;
+    }),
+  );
+  const { text, failed } = summaryOf(done.flat());
   console.log(`\n${text}`);
   return failed === 0 ? 0 : 1;
 }
 
-/**
- * Starts lint, types and unused code, one after the other, to use the processor time that the unit tests leave.
- *
- * @param {Tools} tools
- * @returns {Step[]} each waits for its check and shows the output
- */
-function startSourceChecks(tools) {
-  let previous = Promise.resolve();
-  return [lint, types, unusedCode].map((createStep) => {
-    const kept = [];
-    const { name, run } = createStep({ ...tools, node: (script, args) => tools.node(script, args, {}, kept) });
-    const result = previous.then(run);
-    previous = result;
-    return { name, run: () => result.finally(() => process.stdout.write(kept.join(""))) };
-  });
-}
-
-/** @param {Tools} tools @returns {Step} */
-function lint({ node }) {
-  const run = async () => resultOfExit(await node("@biomejs/biome/bin/biome", ["check", "."]));
-  return { name: "format and lint", run };
-}
-
-/** @param {Tools} tools @returns {Step} */
-function unusedCode({ node }) {
-  const run = async () => resultOfExit(await node("knip/bin/knip.js", ["--no-progress"]));
-  return { name: "unused code", run };
-}
-
-/** @param {Tools} tools @returns {Step} */
-function types({ node }) {
-  const run = async () => {
-    // Typegen writes the types of the routes, which a fresh checkout does not have.
-    const typegen = await node("next/dist/bin/next", ["typegen"]);
-    // Not incremental: after a change in the JavaScript of lib/setup, tsc 7.0 repeats errors that were fixed.
-    const code = typegen === 0 ? await node("typescript/bin/tsc", ["--noEmit", "--incremental", "false"]) : typegen;
-    return resultOfExit(code);
+/** @param {string} root @param {Record<string, string>} shared @param {Step} step */
+async function runStep(root, shared, { name, run }) {
+  const file = join(RESULTS, name.replace(/\W+/g, "-"));
+  const report = join(root, `${file}.json`);
+  rmSync(report, { force: true });
+  let log = "";
+  /** @type {RunTool} */
+  const tool = async (script, args, own) => {
+    const env = { ...process.env, NEXT_TELEMETRY_DISABLED: "1", ...shared, ...own };
+    // Each tool sets its own mode.
+    Reflect.deleteProperty(env, "NODE_ENV");
+    const words = [join(root, "node_modules", script), ...args];
+    const { code, output } = await runProgram(process.execPath, words, { cwd: root, env, limitMs: STEP_MS_MAX });
+    log += output;
+    return code;
   };
-  return { name: "types", run };
-}
-
-/** @param {Tools} tools @param {string} name @param {string[]} projects of vitest.config.ts @returns {Step} */
-function vitest({ node, report, root }, name, projects) {
-  const run = async () => {
-    const file = report(projects.join("-"));
-    const args = ["run", ...projects.flatMap((project) => ["--project", project])];
-    args.push("--reporter=default", "--reporter=json", `--outputFile.json=${file}`);
-    const code = await node("vitest/vitest.mjs", args);
-    return resultOfVitest(readReport(file), code, root);
-  };
-  return { name, run };
-}
-
-/** @param {Tools} tools @param {"browser" | "soak"} project of Playwright @param {string | null} problem why they cannot run @returns {Step} */
-function browserTests({ node, report }, project, problem) {
-  const name = project === "soak" ? "soak in the browser" : project;
-  if (problem !== null) {
-    const run = async () => {
-      console.log(problem);
-      return resultOfExit(1);
-    };
-    return { name, run, note: problem.split("\n")[0] };
+  const startedAt = performance.now();
+  const result = await run(tool, report, root);
+  writeFileSync(join(root, `${file}.log`), log);
+  if (result.failed > 0) {
+    // Vitest lists its failures after the servers' logs.
+    const from = log.search(/^.*(Failed (Suites|Tests)|Unhandled Errors)/m);
+    const shown = from < 0 ? lastLines(log, SHOWN_LINES_MAX) : log.slice(from);
+    console.log(`\n── ${name} failed. The whole output is in ${file}.log.\n${shown}\n`);
   }
-  const run = async () => {
-    const args = ["test", `--project=${project}*`, "--reporter=list,json"];
-    const code = await node("@playwright/test/cli.js", args, { PLAYWRIGHT_JSON_OUTPUT_FILE: report("browser") });
-    return resultOfPlaywright(readReport(report("browser")), code);
-  };
-  return { name, run };
+  return { name, result, seconds: (performance.now() - startedAt) / 1000 };
 }
 
+/** @param {string[]} projects of vitest.config.ts @returns {Step} */
+function vitest(...projects) {
+  return {
+    name: projects.join(", "),
+    async run(tool, report, root) {
+      const args = ["run", ...projects.map((project) => `--project=${project}`)];
+      args.push("--reporter=default", "--reporter=json", `--outputFile.json=${report}`);
+      const code = await tool("vitest/vitest.mjs", args);
+      return resultOfVitest(readReport(report), code, root);
+    },
+  };
+}
+
+/**
+ * Without a browser or built pages only this step fails: the others still run.
+ *
+ * @param {string} project of playwright.config.ts
+ * @param {PrepareBrowser} prepareBrowser
+ * @returns {Promise<Step>}
+ */
+async function playwright(project, prepareBrowser) {
+  const browser = await prepareBrowser().catch(printError);
+  return {
+    name: `${project} in the browser`,
+    async run(tool, report) {
+      if (typeof browser !== "string") return resultOfExit(1);
+      const env = { CHROMIUM_PATH: browser, PLAYWRIGHT_JSON_OUTPUT_FILE: report };
+      const code = await tool("@playwright/test/cli.js", ["test", `--project=${project}`, "--reporter=list,json"], env);
+      return resultOfPlaywright(readReport(report), code);
+    },
+  };
+}
+
+/** @param {string} path */
 function readReport(path) {
   try {
     return JSON.parse(readFileSync(path, "utf8"));

@@ -1,3 +1,4 @@
+// @ts-check
 // Converts the reports of the test runners to results, and adds them up.
 
 import { relative } from "node:path";
@@ -7,12 +8,14 @@ import { stripVTControlCharacters } from "node:util";
  * @typedef {object} Result
  * @property {number} passed
  * @property {number} failed
- * @property {number} skipped
+ * @property {readonly string[]} skips the tests that this machine cannot run, with the reasons; any other skip is a failure
  * @property {readonly string[]} failures the failed tests by name, one line each
  */
 
+const SKIPPED = "skipped unexpectedly";
+
 /** Of a runner that left no report, so that the number of its tests is not known. @type {Result} */
-const CRASHED = { passed: 0, failed: 1, skipped: 0, failures: [] };
+const CRASHED = { passed: 0, failed: 1, skips: [], failures: [] };
 
 /**
  * A runner without a report counts as one test.
@@ -25,8 +28,9 @@ export function resultOfExit(code) {
 }
 
 /**
- * @param {{ numPassedTests: number, numPendingTests: number, numTodoTests: number, testResults: readonly { name: string, status: string,
- *   message?: string, assertionResults: readonly { status: string, fullName: string, failureMessages?: readonly string[] | null }[] }[] } | null} report
+ * @param {{ numPassedTests: number, testResults: readonly { name: string, status: string,
+ *   message?: string, assertionResults: readonly { status: string, fullName: string, meta?: { lacks?: string },
+ *   failureMessages?: readonly string[] | null }[] }[] } | null} report
  *   of vitest's JSON reporter; null when there is none
  * @param {number} code exit code of vitest
  * @param {string} root the project's folder
@@ -34,14 +38,21 @@ export function resultOfExit(code) {
  */
 export function resultOfVitest(report, code, root) {
   if (report === null) return CRASHED;
-  const failures = report.testResults.flatMap((file) => {
+  const [skips, failures] = /** @type {[string[], string[]]} */ ([[], []]);
+  for (const file of report.testResults) {
     const path = relative(root, file.name);
-    const failed = file.assertionResults.filter((test) => test.status === "failed");
-    // A file that cannot be loaded has no tests, so it counts as one that failed.
-    if (failed.length === 0 && file.status === "failed") return [failure(path, "", file.message)];
-    return failed.map((test) => failure(path, test.fullName, test.failureMessages?.[0]));
-  });
-  return withCode(code, report.numPassedTests, report.numPendingTests + report.numTodoTests, failures);
+    const others = file.assertionResults.filter(({ status }) => status !== "passed");
+    // A file that cannot be loaded or set up counts as one test that failed.
+    if (file.status === "failed" && others.every(({ status }) => status !== "failed")) {
+      failures.push(failure(path, "", file.message));
+      continue;
+    }
+    for (const { status, fullName, meta, failureMessages } of others) {
+      if (status !== "failed" && meta?.lacks) skips.push(failure(path, fullName, meta.lacks));
+      else failures.push(failure(path, fullName, failureMessages?.[0] ?? SKIPPED));
+    }
+  }
+  return withCode(code, report.numPassedTests, skips, failures);
 }
 
 /**
@@ -51,7 +62,7 @@ export function resultOfVitest(report, code, root) {
  */
 
 /**
- * @param {{ stats: { expected: number, skipped: number }, suites: readonly Suite[] } | null} report
+ * @param {{ stats: { expected: number }, suites: readonly Suite[] } | null} report
  *   of Playwright's JSON reporter; null when there is none
  * @param {number} code exit code of Playwright
  * @returns {Result} a test that only passed at the second attempt counts as failed
@@ -61,14 +72,14 @@ export function resultOfPlaywright(report, code) {
   /** @param {Suite} suite @returns {string[]} */
   const failuresIn = (suite) => [
     ...suite.specs
-      .filter(({ tests }) => tests.some(({ status }) => status === "unexpected" || status === "flaky"))
+      .filter(({ tests }) => tests.some(({ status }) => status !== "expected"))
       .map(({ file, line, title, tests }) => {
         const error = tests.flatMap(({ results }) => results).find((result) => result.error !== undefined)?.error;
-        return failure(`${file}:${line}`, title, error?.message);
+        return failure(`${file}:${line}`, title, error?.message ?? SKIPPED);
       }),
     ...(suite.suites ?? []).flatMap(failuresIn),
   ];
-  return withCode(code, report.stats.expected, report.stats.skipped, report.suites.flatMap(failuresIn));
+  return withCode(code, report.stats.expected, [], report.suites.flatMap(failuresIn));
 }
 
 /** @param {string} place @param {string} name @param {string | undefined} message only its first line is used */
@@ -77,30 +88,36 @@ function failure(place, name, message) {
   return [place, name, reason].filter((part) => part !== "").join(" › ");
 }
 
-/** A runner may fail although every test passed: because of an error outside the tests, or without any test. */
-function withCode(code, passed, skipped, failures) {
-  return { passed, failed: failures.length || (code === 0 ? 0 : 1), skipped, failures };
+/**
+ * A runner may fail although every test passed: because of an error outside the tests, or without any test.
+ *
+ * @param {number} code @param {number} passed @param {string[]} skips @param {string[]} failures @returns {Result}
+ */
+function withCode(code, passed, skips, failures) {
+  return { passed, failed: failures.length || (code === 0 ? 0 : 1), skips, failures };
 }
 
 /**
- * @param {readonly { name: string, result: Result, seconds: number, note?: string }[]} steps
+ * @param {readonly { name: string, result: Result, seconds: number }[]} steps
  * @returns {{ text: string, failed: number }} `text`: a table with a row for each step, the failed tests, and as the last line `N passed, N failed`, and
  *   `, N skipped` if any were
  */
 export function summaryOf(steps) {
   const width = Math.max(...steps.map((step) => step.name.length));
-  const row = (name, cells, note = "") =>
-    `${name.padEnd(width)}${cells.map((cell) => String(cell).padStart(9)).join("")}${note && `  ${note}`}`;
+  /** @param {string} name @param {(string | number)[]} cells */
+  const row = (name, cells) => `${name.padEnd(width)}${cells.map((cell) => String(cell).padStart(9)).join("")}`;
+  /** @param {"passed" | "failed"} key */
   const sum = (key) => steps.reduce((sofar, { result }) => sofar + result[key], 0);
-  const [failed, skipped] = [sum("failed"), sum("skipped")];
+  const [failed, skips] = [sum("failed"), steps.flatMap(({ result }) => result.skips)];
   const lines = [
     row("", ["passed", "failed", "skipped", "seconds"]),
-    ...steps.map(({ name, result, seconds, note }) =>
-      row(name, [result.passed, result.failed, result.skipped, seconds.toFixed(1)], note),
+    ...steps.map(({ name, result, seconds }) =>
+      row(name, [result.passed, result.failed, result.skips.length, seconds.toFixed(1)]),
     ),
     "",
+    ...skips.map((line) => `skipped: ${line}`),
     ...steps.flatMap(({ result }) => result.failures.map((line) => `failed: ${line}`)),
-    `${sum("passed")} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`,
+    `${sum("passed")} passed, ${failed} failed${skips.length > 0 ? `, ${skips.length} skipped` : ""}`,
   ];
   return { text: lines.join("\n"), failed };
 }

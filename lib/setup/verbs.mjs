@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { ensureBuild } from "./build.mjs";
 import { bundleDemonstrationClient, bundleLabClient } from "./bundle.mjs";
-import { runCheck, runSoak, runTests } from "./check.mjs";
+import { runCheck, runCiTests, runSoak, runTests } from "./check.mjs";
 import { endWithSignals, runProgram } from "./children.mjs";
 import { ensureCliBundle } from "./cli-bundle.mjs";
 import { ensureDependencies } from "./dependencies.mjs";
@@ -29,6 +29,7 @@ const VERBS = {
   start: () => runCli([]),
   dev: () => runCli([], { dev: true }),
   test: () => testWith(runTests, TEST_PROGRAMS),
+  "test:ci": () => testWith(runCiTests, ALL_PROGRAMS),
   soak: () => testWith(runSoak, ALL_PROGRAMS),
   check,
   config: () => runCli(["config"]),
@@ -62,7 +63,7 @@ export async function run(verb) {
   } catch (error) {
     printError(error);
     // The last line of a test run always has the result.
-    if (["test", "soak", "check"].includes(verb ?? "")) console.log("0 passed, 1 failed");
+    if (["test", "test:ci", "soak", "check"].includes(verb ?? "")) console.log("0 passed, 1 failed");
     process.exitCode = 1;
   }
 }

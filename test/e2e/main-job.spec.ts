@@ -129,6 +129,7 @@ test("a lock set by hand on all nodes is force-expired with a reason, is gone ev
   expect(await onNodes("SET", "by:hand", "set-by-hand-7f3a", "NX", "PX", "600000")).toEqual(Array(5).fill("OK"));
   await openPage(page, `${running.url}/locks`);
   await expect(row("by:hand")).toContainText("held");
+  await expectNoViolations(page);
   await row("by:hand").getByRole("link", { name: "by:hand" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toContainText("by:hand");
   const fingerprint = (await running.lock("by%3Ahand")).holder?.fingerprint;
@@ -138,6 +139,7 @@ test("a lock set by hand on all nodes is force-expired with a reason, is gone ev
   // The dry run tells before the click and deletes nothing.
   await expect(dialog.getByRole("row").filter({ hasText: /delete/i })).toHaveCount(5);
   expect(await onNodes("EXISTS", "by:hand")).toEqual(Array(5).fill("1"));
+  await expectNoViolations(page);
   await dialog.getByLabel("Reason").fill("stuck since the deployment");
   await dialog.getByRole("button", { name: /^Force-expire$/ }).click();
   await expect(dialog.getByRole("status")).toContainText(/Force-expired/);

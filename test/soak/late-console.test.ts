@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { lateConsole } from "../support/console/late-console";
+import { skipOnThisMachine } from "../support/skip";
 
 // A console that reads its answers late finds a second holder all the same, and why. A flush is tried in every run of the tests.
 
@@ -12,7 +13,8 @@ test("nodes that restarted empty", async () => {
   expect((await untilFound("restarted", restart)).cause.kind).toBe("restarted");
 });
 
-test.skipIf(stepClocks === null)("clocks that were put forward", async () => {
+test("clocks that were put forward", async (context) => {
+  if (stepClocks === null) skipOnThisMachine(context, "setting a server's clock needs Linux and a C compiler");
   const incident = untilFound("clock", async (attempt) => stepClocks?.(attempt * 2_000_000));
   expect((await incident.finally(() => stepClocks?.(0))).cause.kind).toBe("clock");
 });

@@ -1,7 +1,4 @@
-/** `npm run soak` gives random and long tests much more to do than `npm test`. */
-const isSoak = process.env.SOAK === "1";
-
-/** How much of a test to run, e.g. how many random schedules: `short` in `npm test`, `long` in `npm run soak`. */
+/** How much of a test to run, such as how many random schedules: `short` in `npm test`, `long` when a file in test/ci or test/soak imports it. */
 export function runs(short: number, long: number): number {
-  return isSoak ? long : short;
+  return process.env.LONG_TESTS === "1" ? long : short;
 }

@@ -11,7 +11,7 @@ import { NodeWatch } from "./watch";
 /** A turn of the loop waits this long for a slow node. Its changes then belong to a later turn. */
 const COLLECT_MS_MAX = 150;
 /** How long a request waits for a fresher reading. */
-const FRESHEN_MS_MAX = 250;
+export const FRESHEN_MS_MAX = 250;
 /** A request waits for a new scan of a polled node when the last one is older. */
 const FRESH_MS = 300;
 /** When the first scan takes longer, locks are shown as they are found. */

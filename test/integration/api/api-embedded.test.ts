@@ -102,6 +102,14 @@ test("nodes that answer and would refuse a lock do not count as voting", async (
 
 test("shutting down ends open streams and gives back what is kept alive", async () => {
   await callApi("locks", { method: "POST", body: { resources: ["kept"], ttlMs: 60_000, keepAlive: true } });
+  // The nodes end with the console, so the keys are watched instead of read afterward.
+  const deletedOn = new Set<string>();
+  for (const { id, address } of (await cluster()).nodes) {
+    const client = new Redis(`redis://${address}`, { retryStrategy: () => null }).on("error", () => {});
+    await client.config("SET", "notify-keyspace-events", "Kg");
+    await client.subscribe("__keyspace@0__:kept");
+    client.on("message", (_, event) => event === "del" && deletedOn.add(id));
+  }
   const response = await callApi("events");
   const reader = response.body?.getReader();
   const ended = (async () => {
@@ -109,4 +117,5 @@ test("shutting down ends open streams and gives back what is kept alive", async 
   })();
   await (await getConsole()).shutdown();
   await ended;
+  await until(() => deletedOn.size >= 3, "the key to be deleted on a quorum");
 });

@@ -1,4 +1,3 @@
-import { fakeMasters } from "../../support/fakes/fake-master";
 import type { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type ActionContext, forceExpire } from "@/lib/api/actions";
@@ -6,6 +5,7 @@ import { getCluster } from "@/lib/server";
 import { callApi, errorOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
 import { inputOf } from "../../support/fakes/action-input";
+import { fakeMasters } from "../../support/fakes/fake-master";
 import { inventoryOver } from "../../support/locks/inventory-over";
 import { contextOver } from "../../unit/api/actions/context-over";
 

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, type TestContext, test } from "vitest";
 import { buildServerShim, type ServerShim, type ShimBuild } from "@/lib/embedded";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
+import { skipWithoutShim } from "../../support/skip";
 import { until } from "../../support/until";
 
 let folder: string;
@@ -19,8 +20,8 @@ afterAll(async () => {
 });
 
 /** A server under the shim, or the test is skipped with the reason why there is none. */
-async function shimmed(skip: (note: string) => never, name: string, args: readonly string[] = []) {
-  if (build.kind === "unavailable") return skip(build.reason);
+async function shimmed(context: TestContext, name: string, args: readonly string[] = []) {
+  if (build.kind === "unavailable") return skipWithoutShim(context, build.reason);
   const shim = build.forServer(name);
   const servers = await startRedisServers(1, args, shim.env);
   started.push(servers);
@@ -36,8 +37,8 @@ async function shimmed(skip: (note: string) => never, name: string, args: readon
 /** Between the step and its reading a busy machine may take its time, but never seconds. */
 const NEAR_MS = 2000;
 
-test("the clock of a server is put ten seconds forward and right again, and keys end by it", async ({ skip }) => {
-  const { shim, server, aheadMs } = await shimmed(skip, "clock");
+test("the clock of a server is put ten seconds forward and right again, and keys end by it", async (context) => {
+  const { shim, server, aheadMs } = await shimmed(context, "clock");
   await server.client.set("key", "", "PX", 9000);
   shim.stepClock(10_000);
   // Valkey 9 looks at the wall clock a few times a second, and reckons in between.
@@ -47,10 +48,8 @@ test("the clock of a server is put ten seconds forward and right again, and keys
   await until(async () => Math.abs(await aheadMs()) < NEAR_MS, "the clock to be right again");
 });
 
-test("an hour and some milliseconds back, which no unsigned number survives, and so it stays through a restart", async ({
-  skip,
-}) => {
-  const { shim, server, aheadMs } = await shimmed(skip, "back");
+test("an hour and some milliseconds back, which no unsigned number survives, and so it stays through a restart", async (context) => {
+  const { shim, server, aheadMs } = await shimmed(context, "back");
   await server.client.set("key", "", "PX", 4000);
   shim.stepClock(-3_600_999);
   await until(async () => Math.abs((await aheadMs()) + 3_600_999) < NEAR_MS, "the server to go by its clock");
@@ -61,8 +60,8 @@ test("an hour and some milliseconds back, which no unsigned number survives, and
   expect(Math.abs((await aheadMs()) + 3_600_999)).toBeLessThan(NEAR_MS);
 });
 
-test("a disk takes as long as told, and is as quick as before once it is well", async ({ skip }) => {
-  const { shim, server } = await shimmed(skip, "disk", ["--appendonly", "yes", "--appendfsync", "always"]);
+test("a disk takes as long as told, and is as quick as before once it is well", async (context) => {
+  const { shim, server } = await shimmed(context, "disk", ["--appendonly", "yes", "--appendfsync", "always"]);
   const tookMs = async (): Promise<number> => {
     const from = performance.now();
     await server.client.set("key", "");
@@ -76,8 +75,8 @@ test("a disk takes as long as told, and is as quick as before once it is well", 
   expect(await slow).toBeLessThan(20_000);
 });
 
-test("a server says that it has loaded the shim, and nobody else does", async ({ skip }) => {
-  const { shim, server } = await shimmed(skip, "loaded");
+test("a server says that it has loaded the shim, and nobody else does", async (context) => {
+  const { shim, server } = await shimmed(context, "loaded");
   expect(await server.client.info("server")).toContain(`process_id:${shim.loadedBy}`);
   const other = build.kind === "built" ? build.forServer("unused") : null;
   expect(other?.loadedBy).toBeNull();
@@ -99,8 +98,8 @@ test("without a compiler, with a broken one, and elsewhere than on Linux it says
   });
 });
 
-test("orders that are no times are refused", async ({ skip }) => {
-  if (build.kind === "unavailable") return skip(build.reason);
+test("orders that are no times are refused", async (context) => {
+  if (build.kind === "unavailable") return skipWithoutShim(context, build.reason);
   const shim: ServerShim = build.forServer("orders");
   expect(() => shim.stepClock(0.5)).toThrow("ms must be an integer, got 0.5");
   expect(() => shim.delayFsync(-1)).toThrow("ms must not be negative, got -1");

@@ -4,12 +4,11 @@ import { nodeId } from "@/lib/engine/core";
 import { SimulatedServer, VirtualClock } from "@/lib/engine/testing";
 import { createMasters, type MasterNode } from "@/lib/masters";
 import { fingerprint, tokenOf } from "../../support/engine/lock-node-harness";
+import { SEED } from "../../support/seed";
 import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
 import { runs } from "../../support/soak";
 import { until } from "../../support/until";
 
-/** Repeat a failure by putting the seed that it prints here. */
-const SEED = 20_261_201;
 const RUNS = runs(60, 1000);
 const TURNS_MAX = 30;
 

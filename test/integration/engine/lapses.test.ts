@@ -1,12 +1,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, type TestContext, test } from "vitest";
 import { buildServerShim, type ServerShim } from "@/lib/embedded";
 import { asToken, RedlockEngine } from "@/lib/engine/core";
 import { Guard, membersOf, systemClock, systemRandom } from "@/lib/engine/redis";
 import { createMasters, type MasterNode } from "@/lib/masters";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
+import { skipWithoutShim } from "../../support/skip";
 import { until } from "../../support/until";
 
 // What the marker of a node does not show, since the server is the same one and the marker is there: whoever notices it begins a quarantine.
@@ -25,11 +26,11 @@ async function servers(count: number, environment?: Readonly<Record<string, stri
 }
 
 /** One clock for all servers that are started with its environment. Skips the test without a C compiler. */
-async function buildShim(skip: (note: string) => never): Promise<ServerShim> {
+async function buildShim(context: TestContext): Promise<ServerShim> {
   const folder = mkdtempSync(join(tmpdir(), "redlock-lapses-"));
   closers.push(() => rmSync(folder, { recursive: true, force: true }));
   const build = await buildServerShim(folder);
-  return build.kind === "unavailable" ? skip(build.reason) : build.forServer("clock");
+  return build.kind === "unavailable" ? skipWithoutShim(context, build.reason) : build.forServer("clock");
 }
 
 /** A client of these servers as its whole membership. */
@@ -89,10 +90,8 @@ test("a master that was a replica for a while, and has another's keys, is kept o
   expect(masters[0]?.status().quarantineReason).toContain("replica");
 });
 
-test("a quarantine begins anew when the clock it ends by is put forward, though nobody can say whose was wrong", async ({
-  skip,
-}) => {
-  const shim = await buildShim(skip);
+test("a quarantine begins anew when the clock it ends by is put forward, though nobody can say whose was wrong", async (context) => {
+  const shim = await buildShim(context);
   shim.stepClock(-3_600_000);
   const { masters, redlock } = clientOf(await servers(1, shim.env));
   await until(() => (masters[0]?.status().quarantinedForMs ?? 0) > 0, "the quarantine of a first use");
@@ -102,8 +101,8 @@ test("a quarantine begins anew when the clock it ends by is put forward, though 
   expect((await redlock.tryAcquire(["r"], 1000)).kind).toBe("not_acquired");
 });
 
-test("a machine that slept, or all clocks put right together, costs no node its vote", async ({ skip }) => {
-  const shim = await buildShim(skip);
+test("a machine that slept, or all clocks put right together, costs no node its vote", async (context) => {
+  const shim = await buildShim(context);
   const all = await servers(5, shim.env);
   const first = clientOf(all).masters;
   await voting(first);
@@ -124,8 +123,8 @@ test("a machine that slept, or all clocks put right together, costs no node its 
   expect([...seen]).not.toContain("quarantined");
 });
 
-test("a lock is acquired again although a node whose clock went back an hour keeps its key", async ({ skip }) => {
-  const shim = await buildShim(skip);
+test("a lock is acquired again although a node whose clock went back an hour keeps its key", async (context) => {
+  const shim = await buildShim(context);
   const all = [...(await servers(4)), ...(await servers(1, shim.env))];
   const [late, ttlMs] = [all[4], 1500];
   const { masters, redlock } = clientOf(all, ttlMs);

@@ -39,50 +39,54 @@ const CASES: readonly Case[] = [
 ];
 
 for (const { database, mode, way } of CASES.slice(runs(0, 3), runs(3, CASES.length))) {
-  lockNodeContract(`MasterNode in database ${database}, guard ${mode}, requests ${way},`, async () => {
-    const [server] = servers.servers;
-    if (server === undefined) throw new Error("no server");
-    const { client } = server;
-    await client.flushall();
-    await client.select(database);
-    // Wide, so that a busy machine is not mistaken for a hung server.
-    const guard = new Guard({ mode, maxTtlMs: LONG_MS, members: ["a"] });
-    const coalesce = way !== "uncoalesced";
-    const [node] = createMasters([`${server.url}/${database}#a`], { nodeTimeoutMs: 5000, guard, coalesce });
-    if (node === undefined) throw new Error("no node");
-    await until(() => node.status().state === "up", "the node to be up");
-    if (mode !== "off") await node.bootstrap();
-    return {
-      node: way === "crowded" ? crowded(node) : node,
-      async set(resource, value, ttlMs) {
-        if (ttlMs === null) await client.set(keyOf(resource), value);
-        else await client.set(keyOf(resource), value, "PX", ttlMs);
-      },
-      async setForeign(resource) {
-        await client.hset(keyOf(resource), "field", "value");
-      },
-      async get(resource) {
-        const type = await client.type(keyOf(resource) as string);
-        if (type === "none") return null;
-        const remaining = await client.pttl(keyOf(resource));
-        const value = type === "string" ? await client.get(keyOf(resource)) : null;
-        return { value, remainingMs: remaining < 0 ? null : remaining };
-      },
-      async untilGone(resource) {
-        await until(async () => (await client.exists(keyOf(resource))) === 0, `${resource} to expire`);
-      },
-      async forgetScripts() {
-        await client.script("FLUSH");
-      },
-      forgetVotes:
-        mode === "off"
-          ? null
-          : async () => {
-              await client.flushall();
-            },
-      async dispose() {
-        await node.close();
-      },
-    };
-  });
+  lockNodeContract(
+    `MasterNode in database ${database}, guard ${mode}, requests ${way},`,
+    async () => {
+      const [server] = servers.servers;
+      if (server === undefined) throw new Error("no server");
+      const { client } = server;
+      await client.flushall();
+      await client.select(database);
+      // Wide, so that a busy machine is not mistaken for a hung server.
+      const guard = new Guard({ mode, maxTtlMs: LONG_MS, members: ["a"] });
+      const coalesce = way !== "uncoalesced";
+      const [node] = createMasters([`${server.url}/${database}#a`], { nodeTimeoutMs: 5000, guard, coalesce });
+      if (node === undefined) throw new Error("no node");
+      await until(() => node.status().state === "up", "the node to be up");
+      if (mode !== "off") await node.bootstrap();
+      return {
+        node: way === "crowded" ? crowded(node) : node,
+        async set(resource, value, ttlMs) {
+          if (ttlMs === null) await client.set(keyOf(resource), value);
+          else await client.set(keyOf(resource), value, "PX", ttlMs);
+        },
+        async setForeign(resource) {
+          await client.hset(keyOf(resource), "field", "value");
+        },
+        async get(resource) {
+          const type = await client.type(keyOf(resource) as string);
+          if (type === "none") return null;
+          const remaining = await client.pttl(keyOf(resource));
+          const value = type === "string" ? await client.get(keyOf(resource)) : null;
+          return { value, remainingMs: remaining < 0 ? null : remaining };
+        },
+        async untilGone(resource) {
+          await until(async () => (await client.exists(keyOf(resource))) === 0, `${resource} to expire`);
+        },
+        async forgetScripts() {
+          await client.script("FLUSH");
+        },
+        forgetVotes:
+          mode === "off"
+            ? null
+            : async () => {
+                await client.flushall();
+              },
+        async dispose() {
+          await node.close();
+        },
+      };
+    },
+    mode !== "off",
+  );
 }

@@ -14,7 +14,6 @@ describe("with three of five nodes up, two killed", () => {
   afterEach(() => Promise.all(world.servers.slice(0, 3).map((server) => server.client.flushall())));
 
   test("acquires, extends and releases; the dead nodes are named, and cost nothing", async () => {
-    const startedAt = performance.now();
     const outcome = await world.redlock.tryAcquire(["r"], 10_000);
     if (outcome.kind !== "acquired") throw new Error(outcome.refusal);
     for (const id of ["d", "e"]) {
@@ -22,9 +21,10 @@ describe("with three of five nodes up, two killed", () => {
       expect(ballot?.vote).toMatchObject({ kind: "unreachable", reason: expect.stringMatching(/connection|refused/) });
     }
     await outcome.lock.extend(20_000);
-    expect((await outcome.lock.release()).kind).toBe("released");
-    // Each of the three operations would take the whole time limit if it waited for the dead.
-    expect(performance.now() - startedAt).toBeLessThan(NODE_TIMEOUT_MS);
+    const released = await outcome.lock.release();
+    expect(released.kind).toBe("released");
+    // They would be timeouts if the call had waited for them.
+    expect(released.ballots.slice(3).map(({ vote }) => vote.kind)).toEqual(["unreachable", "unreachable"]);
     await world.untilFree("r");
   });
 

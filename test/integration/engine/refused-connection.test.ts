@@ -4,6 +4,7 @@ import { networkInterfaces } from "node:os";
 import { afterEach, expect, test } from "vitest";
 import type { MasterNode } from "@/lib/masters";
 import { MasterWorld } from "../../support/engine/test-master";
+import { skipOnThisMachine } from "../../support/skip";
 import { until } from "../../support/until";
 
 // A server that takes no connection says why, and closes it.
@@ -26,7 +27,8 @@ async function reasonsOf(node: MasterNode, words: RegExp): Promise<readonly stri
   return [...reasons];
 }
 
-test.skipIf(ownAddress === undefined)("a server in protected mode is shown with its own sentence", async () => {
+test("a server in protected mode is shown with its own sentence", async (context) => {
+  if (ownAddress === undefined) skipOnThisMachine(context, "it has no address other than loopback");
   const { port } = await world.server("--bind", "0.0.0.0", "--protected-mode", "yes");
   const node = world.master(`redis://${ownAddress}:${port}`);
   const reasons = await reasonsOf(node, /protected mode is enabled and no password is set/);

@@ -1,11 +1,12 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { Store } from "@/lib/database";
 import { readiness } from "@/lib/server";
 import { callApi, errorOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
 import { smallDisk } from "../../support/servers/small-disk";
+import { skipOnThisMachine } from "../../support/skip";
 
 const disk = smallDisk();
 if (disk !== null) {
@@ -37,7 +38,11 @@ async function expectRefusal(because: RegExp, mend: () => void): Promise<void> {
 }
 
 // Only a user who may mount a file system can fill one without harm to others.
-describe.skipIf(disk === null)("a console that cannot record what it does", () => {
+beforeEach((context) => {
+  if (disk === null) skipOnThisMachine(context, "only root can mount a file system");
+});
+
+describe("a console that cannot record what it does", () => {
   test("since the disk is full does nothing, says so, and goes on when there is room", async () => {
     disk?.fill();
     await expectRefusal(/is full\. Free disk space/, () => disk?.free());
@@ -50,7 +55,7 @@ describe.skipIf(disk === null)("a console that cannot record what it does", () =
   });
 });
 
-test.skipIf(disk === null)("a console does not start on a read-only disk, and says why", async () => {
+test("a console does not start on a read-only disk, and says why", async () => {
   const other = smallDisk();
   other?.setReadOnly(true);
   const place = { kind: "file", path: join(other?.path ?? "", "console.db") } as const;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll } from "vitest";
 import type { DoubleHolder } from "@/lib/contract";
 import { buildServerShim } from "@/lib/embedded";
+import { SeededRandom } from "@/lib/engine/testing";
 import { getCluster } from "@/lib/server";
 import { until } from "../until";
 import { type ApiConsole, apiConsole, FINGERPRINT, TOKEN } from "./api-console";
@@ -59,7 +60,8 @@ export async function lateConsole(): Promise<LateConsole> {
 }
 
 async function lateUntil(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const turns = setInterval(() => beLate(200 + 800 * Math.random()), 400);
+  const random = new SeededRandom(1);
+  const turns = setInterval(() => beLate(200 + 800 * random.fraction()), 400);
   await until(condition, what, PATIENCE_MS).finally(() => clearInterval(turns));
 }
 

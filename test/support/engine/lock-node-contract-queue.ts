@@ -66,14 +66,6 @@ function placeContract({ harness, node }: World): void {
     await expectHeld(harness(), "r", OTHERS, LONG_MS);
     expect(await node().acquire(turn(2, 2))).toMatchObject({ kind: "refused", ahead: 0 });
   });
-
-  test("under a guard gives no place while the node has no vote", async ({ skip }) => {
-    const { forgetVotes } = harness();
-    if (forgetVotes === null) return skip("no guard is in use");
-    await forgetVotes();
-    expect(await node().acquire(turn(1))).toMatchObject({ kind: "quarantined" });
-    expect(await harness().get("r")).toBeNull();
-  });
 }
 
 function handOverContract({ harness, node }: World): void {

@@ -26,7 +26,7 @@ export type { LockNodeHarness } from "./lock-node-harness";
  *
  * @param makeHarness a fresh harness per test
  */
-export function lockNodeContract(name: string, makeHarness: () => Promise<LockNodeHarness>): void {
+export function lockNodeContract(name: string, makeHarness: () => Promise<LockNodeHarness>, hasGuard = true): void {
   describe(`${name} keeps the promises of LockNode`, () => {
     let harness: LockNodeHarness;
     const world: World = { harness: () => harness, node: () => harness.node };
@@ -43,7 +43,7 @@ export function lockNodeContract(name: string, makeHarness: () => Promise<LockNo
     queueContracts(world);
     handOverContracts(world);
     orderContract(world);
-    guardContract(world);
+    if (hasGuard) guardContract(world);
   });
 }
 

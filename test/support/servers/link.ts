@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import { Flow } from "@/lib/embedded/flow";
 import { type Direction, Link as EmbeddedLink, type Pair } from "@/lib/embedded/link";
+import { SeededRandom } from "@/lib/engine/testing";
 
 /** The link of embedded nodes, with the faults that only tests inject. */
 export class Link extends EmbeddedLink {
@@ -11,6 +12,7 @@ export class Link extends EmbeddedLink {
   /** Held on one connection only. */
   #heldOn = { requests: new WeakSet<Pair>(), replies: new WeakSet<Pair>() };
   readonly #withLostBytes = new WeakSet<Pair>();
+  readonly #random = new SeededRandom(1);
   #holdsAfterReply = false;
   #delay = { ms: 0, jitterMs: 0 };
   #pendingReset: { readonly direction: Direction; bytesLeft: number } | null = null;
@@ -110,7 +112,7 @@ export class Link extends EmbeddedLink {
     const valve = this.createValve(direction);
     const flow = new Flow(from, to, {
       isHeld: () => valve.isHeld() || this.#held.has(direction) || this.#heldOn[direction].has(pair),
-      delayMs: () => valve.delayMs() + this.#delay.ms + (2 * Math.random() - 1) * this.#delay.jitterMs,
+      delayMs: () => valve.delayMs() + this.#delay.ms + (2 * this.#random.fraction() - 1) * this.#delay.jitterMs,
       drops: () => {
         if (this.#lost.has(direction)) this.#withLostBytes.add(pair);
         return this.#lost.has(direction);

@@ -7,6 +7,7 @@ import { parse } from "yaml";
 import { readEnvironment } from "@/lib/config";
 import { runProgram } from "@/lib/setup/children.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
+import { skipOnThisMachine } from "../../support/skip";
 
 const FOLDER = "lib/server/deploy";
 const read = (name: string) => readFileSync(join(FOLDER, name), "utf8");
@@ -76,9 +77,9 @@ describe("the compose file", () => {
     expect(started.ports).toEqual([`127.0.0.1:${config.port}:${config.port}`]);
   });
 
-  test("is valid for Docker, where that is installed", async ({ skip }) => {
+  test("is valid for Docker, where that is installed", async (context) => {
     const { code } = await runProgram("docker", ["compose", "version"]);
-    skip(code !== 0, "docker compose is not installed");
+    if (code !== 0) skipOnThisMachine(context, "docker compose is not installed");
     const { output, code: result } = await runProgram("docker", [
       "compose",
       "-f",

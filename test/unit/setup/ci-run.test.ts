@@ -22,12 +22,17 @@ it.each([
   ["both pass", 'echo "10 passed, 0 failed"', 0, "20 passed, 0 failed"],
   [
     "one test fails",
-    '[ $2 = soak ] && echo "1 passed, 0 failed" || { echo "9 passed, 1 failed"; exit 1; }',
+    '[ $2 = test:ci ] && echo "1 passed, 0 failed" || { echo "9 passed, 1 failed"; exit 1; }',
     1,
     "10 passed, 1 failed",
   ],
   ["tests were skipped", 'echo "10 passed, 0 failed, 2 skipped"', 0, "20 passed, 0 failed"],
-  ["one ends without its last line", '[ $2 = soak ] && exit 1; echo "10 passed, 0 failed"', 1, "10 passed, 1 failed"],
+  [
+    "one ends without its last line",
+    '[ $2 = test:ci ] && exit 1; echo "10 passed, 0 failed"',
+    1,
+    "10 passed, 1 failed",
+  ],
   ["one fails after every test passed", 'echo "10 passed, 0 failed"; [ $2 = test ]', 1, "20 passed, 1 failed"],
 ])("a build server reads one sum of both test runs when %s", (_, npm, status, lastLine) => {
   expect(runWith(npm)).toEqual({ status, lastLine });

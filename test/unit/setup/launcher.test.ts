@@ -1,4 +1,4 @@
-// The installed command, started as a program. test/soak/package.test.ts starts a whole console.
+// The installed command, started as a program. test/ci/package/package.test.ts starts a whole console.
 
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";

@@ -6,14 +6,13 @@ function reportOf(files: readonly (readonly string[])[]) {
   const all = files.flat();
   return {
     numPassedTests: all.filter((status) => status === "passed").length,
-    numPendingTests: all.filter((status) => status === "skipped").length,
-    numTodoTests: all.filter((status) => status === "todo").length,
     testResults: files.map((statuses, index) => ({
       name: `/p/${index}.test.ts`,
       status: statuses.length === 0 || statuses.includes("failed") ? "failed" : "passed",
       message: "cannot be loaded",
       assertionResults: statuses.map((status) => ({
         ...{ status, fullName: "subtracts" },
+        ...(status === "impossible" && { status: "skipped", meta: { lacks: "no C compiler" } }),
         failureMessages: ["\u001b[31mexpected 1\u001b[39m\n  at a.test.ts:3"],
       })),
     })),
@@ -31,9 +30,9 @@ test.each([
   ["a step without tests", resultOfExit(0), [1, 0, 0]],
   ["a step without tests that failed", resultOfExit(2), [0, 1, 0]],
   [
-    "every test",
-    resultOfVitest(reportOf([["passed", "skipped", "todo"], ["failed"]]), 1, "/p"),
-    [1, 1, 2],
+    "every test, and an unexpected skip as failed",
+    resultOfVitest(reportOf([["passed", "skipped", "todo", "impossible"], ["failed"]]), 1, "/p"),
+    [1, 3, 1],
     "1.test.ts › subtracts › expected 1",
   ],
   [
@@ -45,35 +44,33 @@ test.each([
   ["an error outside of the tests", resultOfVitest(reportOf([["passed"]]), 1, "/p"), [1, 1, 0]],
   ["a runner that left no report", resultOfVitest(null, 0, "/p"), [0, 1, 0]],
   [
-    "a browser test that passed at the second attempt as failed",
-    resultOfPlaywright({ stats: { expected: 1, skipped: 1 }, suites }, 0),
-    [1, 1, 1],
+    "a browser test that was skipped or passed at the second attempt as failed",
+    resultOfPlaywright({ stats: { expected: 1 }, suites }, 0),
+    [1, 2, 0],
     "lab.spec.ts:7 › plays › timed out",
   ],
-  [
-    "browser tests that could not begin",
-    resultOfPlaywright({ stats: { expected: 0, skipped: 0 }, suites: [] }, 1),
-    [0, 1, 0],
-  ],
+  ["browser tests that could not begin", resultOfPlaywright({ stats: { expected: 0 }, suites: [] }, 1), [0, 1, 0]],
   ["browser tests without a report", resultOfPlaywright(null, 0), [0, 1, 0]],
-])("counts %s", (_, { passed, failed, skipped, failures }, counts, named = "") => {
-  expect([passed, failed, skipped]).toEqual(counts);
+])("counts %s", (_, { passed, failed, skips, failures }, counts, named = "") => {
+  expect([passed, failed, skips.length]).toEqual(counts);
   expect(failures.join("\n")).toContain(named);
 });
 
 test("the summary has a row for each step, the failed tests, and the sum in the last line", () => {
-  const failing = { passed: 40, failed: 1, skipped: 2, failures: ["a.test.ts › adds"] };
+  const failing = { passed: 40, failed: 1, skips: ["b", "c"], failures: ["a.test.ts › adds"] };
   const steps = [
     { name: "types", result: resultOfExit(0), seconds: 4.21 },
-    { name: "browser", result: failing, seconds: 0, note: "no Chromium" },
+    { name: "browser", result: failing, seconds: 0 },
   ];
   const { text, failed } = summaryOf(steps);
   expect(failed).toBe(1);
   expect(text.split("\n").map((row) => row.trim().split(/\s{2,}/))).toEqual([
     ["passed", "failed", "skipped", "seconds"],
     ["types", "1", "0", "0", "4.2"],
-    ["browser", "40", "1", "2", "0.0", "no Chromium"],
+    ["browser", "40", "1", "2", "0.0"],
     [""],
+    ["skipped: b"],
+    ["skipped: c"],
     ["failed: a.test.ts › adds"],
     ["41 passed, 1 failed, 2 skipped"],
   ]);

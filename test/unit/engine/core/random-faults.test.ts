@@ -11,10 +11,10 @@ import {
   shortFaultPlans,
   stepPlans,
 } from "../../../support/engine/world-plans";
+import { SEED } from "../../../support/seed";
 import { runs } from "../../../support/soak";
 
 /** Seed of this run; with it a failing one can be repeated. */
-const SEED = 20_260_131;
 vi.setConfig({ testTimeout: runs(60_000, 1_200_000) });
 
 describe(`random faults on virtual time (seed ${SEED})`, () => {

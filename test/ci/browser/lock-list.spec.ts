@@ -1,0 +1,120 @@
+import { randomBytes } from "node:crypto";
+import { expect, type Locator } from "@playwright/test";
+import { test } from "../../support/browser/one-page";
+import { openPage } from "../../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../../support/console/console";
+
+const LONG_NAME = "lock:billing:invoice-export:eu-west:2026-0042";
+const HUGE_NAME = "lock:".padEnd(2000, "W");
+
+let running: RunningConsole;
+let addresses: string[];
+
+/** Writes a lock without a TTL, which is an issue at once. */
+async function writeLock(resource: string): Promise<void> {
+  const token = randomBytes(20).toString("hex");
+  await Promise.all(addresses.map((address) => redisCli(address, "SET", resource, token)));
+}
+
+/** Whether the text extends beyond the element's box. */
+function isCut(link: Locator): Promise<boolean> {
+  return link.evaluate((element) => {
+    const range = document.createRange();
+    range.selectNodeContents(element);
+    const [text, box] = [range.getBoundingClientRect(), element.getBoundingClientRect()];
+    return text.right > box.right + 1 || text.bottom > box.bottom + 1;
+  });
+}
+
+test.beforeAll(async () => {
+  running = await startConsole({ REDLOCK_MAX_TTL_MS: "10m" });
+  addresses = (await running.cluster()).nodes.map(({ address }) => address);
+  for (const name of [LONG_NAME, HUGE_NAME, "orders:1", "orders:2"]) await writeLock(name);
+});
+
+test.afterAll(async () => {
+  await running?.stop();
+});
+
+test("a lock is force-expired from the list in three clicks plus the reason", async ({ page }) => {
+  await openPage(page, `${running.url}/locks`);
+  await expect(page.getByRole("columnheader", { name: "Validity left" })).toBeVisible();
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Force-expire orders:1" }).click();
+  await dialog.getByRole("textbox", { name: "Reason" }).fill("worker was terminated");
+  await dialog.getByRole("button", { name: "Force-expire", exact: true }).click();
+  await expect(page.locator("[data-row]", { hasText: "orders:1" })).toHaveCount(0);
+  await expect(dialog).toContainText("Force-expired");
+  await dialog.getByRole("button", { name: "Done" }).click();
+  expect((await running.lock("orders%3A1")).verdict).toBe("free");
+  expect((await running.lock("orders%3A2")).verdict).toBe("held");
+});
+
+test("a row's menu works by keyboard and gets the focus back", async ({ page }) => {
+  await openPage(page, `${running.url}/locks`);
+  const more = page.getByRole("button", { name: "More actions for orders:2" });
+  await more.press("Enter");
+  await expect(page.getByRole("menuitem", { name: "Revoke" })).toBeFocused();
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("dialog", { name: /Revoke.*orders:2/ })).toBeVisible();
+  await page.keyboard.press("Escape");
+  await expect(more).toBeFocused();
+});
+
+for (const width of [390, 1280]) {
+  test(`at ${width} px a 45-character name is whole and a 2,000-byte name breaks no layout`, async ({ page }) => {
+    await page.setViewportSize({ width, height: 720 });
+    for (const path of ["/", "/locks"]) {
+      await openPage(page, running.url + path);
+      const long = page.locator("[data-row]", { hasText: LONG_NAME });
+      const huge = page.locator("[data-row]", { hasText: HUGE_NAME });
+      await expect(long.getByRole("button", { name: "no TTL" })).toBeVisible();
+      expect(await isCut(long.getByRole("link"))).toBe(false);
+      if (width === 1280 && path === "/locks")
+        expect((await long.getByRole("link").boundingBox())?.height, "one line").toBeLessThan(30);
+      expect(await isCut(huge.getByRole("link"))).toBe(true);
+      // Beside an issue, the Overview shows a narrower table.
+      expect((await huge.boundingBox())?.height).toBeLessThan(width === 1280 && path === "/locks" ? 44 : 200);
+      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(width);
+    }
+    await page.getByRole("button", { name: "Force-expire lock:WWW" }).click();
+    const dialog = page.getByRole("dialog");
+    await dialog.getByRole("textbox", { name: "Reason" }).click();
+    expect(await dialog.evaluate((element) => element.scrollWidth - element.clientWidth)).toBe(0);
+  });
+}
+
+test("the palette finds force-expire by its common names from another page", async ({ page }) => {
+  await openPage(page, `${running.url}/nodes`);
+  await page.keyboard.press("Control+k");
+  const input = page.getByRole("combobox", { name: "Page, lock, node or action" });
+  for (const name of ["Alerts", "Discovery", "Present"]) {
+    await input.fill(name);
+    await expect(page.getByRole("option").first()).toHaveText(name);
+  }
+  const option = page.getByRole("option", { name: "Force-expire orders:2 no TTL" });
+  for (const word of ["force", "expire", "unlock", "release"]) {
+    await input.fill(word);
+    await expect(option).toBeVisible();
+    await input.fill(`${word} orders:2`);
+    await expect(option).toHaveAttribute("aria-selected", "true");
+  }
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("dialog", { name: /Force-expire.*orders:2/ })).toBeVisible();
+  expect((await running.lock("orders%3A2")).verdict).toBe("held");
+});
+
+test("long status details fit a phone, and long library names a laptop", async ({ page }) => {
+  const token = "q7GhT2kLm9XwZp4Rb8NcYd";
+  await Promise.all(
+    addresses
+      .slice(0, 3)
+      .map((address, days) => redisCli(address, "SET", "lock:catalog", token, "EX", String(86_400 * (days + 1)))),
+  );
+  const row = page.locator("[data-row]", { hasText: "lock:catalog" });
+  await page.setViewportSize({ width: 390, height: 720 });
+  await openPage(page, `${running.url}/locks`);
+  expect(await isCut(row.getByText(/uneven TTLs, TTL above maximum/))).toBe(false);
+  await page.setViewportSize({ width: 1280, height: 720 });
+  expect(await isCut(row.getByText(/^redlock-py/))).toBe(false);
+});

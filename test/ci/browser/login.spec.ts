@@ -1,0 +1,88 @@
+import { expect, type Page } from "@playwright/test";
+import { expectNoViolationsInBothThemes } from "../../support/browser/axe";
+import { test } from "../../support/browser/one-page";
+import { type RunningConsole, startConsole } from "../../support/console/console";
+import { quickHash } from "../../support/fakes/quick-hash";
+
+const PASSWORD = "correct horse";
+const LOCK = "/locks/orders%3A42";
+
+let running: RunningConsole;
+
+test.beforeAll(async () => {
+  const password = quickHash(PASSWORD);
+  const users = ["viewer", "operator", "admin"].map((role) => ({ name: `the ${role}`, role, password }));
+  running = await startConsole({ REDLOCK_USERS: JSON.stringify(users) });
+});
+
+test.afterAll(async () => {
+  await running.stop();
+});
+
+async function logIn(page: Page, name: string, password = PASSWORD) {
+  await page.getByLabel("Name").fill(name);
+  await page.getByLabel("Password").fill(password);
+  await page.getByRole("button", { name: "Log in" }).click();
+}
+
+/** Opens a page, logs in where it leads, and waits until the page is there and its scripts run. */
+async function enter(page: Page, path: string, name: string) {
+  await page.goto(running.url + path);
+  await logIn(page, name);
+  await expect(page.locator("[data-connection=live]").filter({ visible: true })).toBeVisible();
+}
+
+/** Status of a request that the page's own buttons would send. */
+function statusOf(page: Page, path: string, body: object): Promise<number> {
+  return page.evaluate(async ([url, text]) => (await fetch(url, { method: "POST", body: text })).status, [
+    `/api/v1${path}`,
+    JSON.stringify(body),
+  ] as const);
+}
+
+test("a page without a login leads to the login page, which says what is wrong and leads back", async ({ page }) => {
+  await page.goto(`${running.url}/locks?q=orders`);
+  await expect(page).toHaveURL(/\/login\?next=/);
+  await expectNoViolationsInBothThemes(page);
+  await logIn(page, "the viewer", "wrong");
+  await expect(page.getByRole("alert").filter({ hasText: "Invalid name or password." })).toBeVisible();
+  await logIn(page, "the viewer");
+  await expect(page).toHaveURL(`${running.url}/locks?q=orders`);
+  await expect(page.getByRole("banner")).toContainText("the viewer");
+});
+
+for (const { role, lock, nodes } of [
+  { role: "viewer", lock: false, nodes: false },
+  { role: "operator", lock: true, nodes: false },
+  { role: "admin", lock: true, nodes: true },
+]) {
+  test(`the ${role} sees the reason at what is not allowed, the server refuses it, and the logout ends all`, {
+    tag,
+  }, async ({ page }) => {
+    await enter(page, LOCK, `the ${role}`);
+    const acquire = page.getByRole("button", { name: /^Acquire…/ });
+    await expect(acquire).toHaveAccessibleName(lock ? "Acquire…" : /requires the operator role; yours is viewer/);
+    const wanted = { resources: ["orders:42"], ttlMs: 100 };
+    expect(await statusOf(page, "/locks", wanted)).toBe(lock ? 200 : 403);
+    // An allowed request is refused for its fault, which does not exist.
+    expect(await statusOf(page, "/cluster/nodes/a/faults", { fault: "none" })).toBe(nodes ? 400 : 403);
+    await page.getByRole("button", { name: "Log out" }).click();
+    await expect(page).toHaveURL(/\/login\?next=/);
+    expect(await statusOf(page, "/locks", wanted)).toBe(401);
+  });
+}
+
+test("when the session ends, a dialog keeps what was typed, and works again after the login", async ({ page }) => {
+  await enter(page, "/locks", "the operator");
+  await page.getByRole("button", { name: "Acquire a lock" }).first().click();
+  const form = page.getByRole("dialog", { name: /Acquire/ });
+  await form.getByLabel("Resources").fill("typed:before");
+  await page.evaluate(() => fetch("/api/v1/session", { method: "DELETE" }));
+  const again = page.getByRole("dialog", { name: "Session expired" });
+  await expect(again).toBeVisible();
+  await logIn(page, "the operator");
+  await expect(again).toHaveCount(0);
+  await expect(form.getByLabel("Resources")).toHaveValue("typed:before");
+  await form.getByRole("button", { name: "Acquire", exact: true }).click();
+  await expect(form).toContainText(/Acquired|held/i);
+});

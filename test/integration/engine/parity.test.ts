@@ -1,8 +1,0 @@
-import { bundleCode } from "@/lib/setup/package/engine.mjs";
-import { testSetups } from "../../support/parity/rig";
-import { SETUPS } from "../../support/parity/setups";
-
-testSetups(
-  SETUPS.filter(({ isCheap }) => isCheap),
-  bundleCode,
-);

@@ -1,0 +1,154 @@
+import { readFile } from "node:fs/promises";
+import { expect, type Locator, type Page } from "@playwright/test";
+import type { Cluster } from "@/lib/contract";
+import { expectNoViolations } from "../../support/browser/axe";
+import { test } from "../../support/browser/one-page";
+import { openPage } from "../../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../../support/console/console";
+
+// Acting on many locks at once, and saving the list, in one browser against the built product; every result checked with redis-cli.
+test.describe.configure({ mode: "serial" });
+
+let running: RunningConsole;
+let nodes: Cluster["nodes"];
+let page: Page;
+
+test.beforeAll(async () => {
+  running = await startConsole();
+  nodes = (await running.cluster()).nodes;
+});
+
+test.afterAll(async () => {
+  await running.stop();
+});
+
+test.beforeEach(({ page: shared }) => {
+  page = shared;
+});
+
+/** What one redis-cli command answers on every node, in node order. */
+function onNodes(...args: string[]): Promise<string[]> {
+  return Promise.all(nodes.map((node) => redisCli(node.address, ...args)));
+}
+
+function tokenOf(name: string): string {
+  return Buffer.from(name.padEnd(20, "-")).toString("hex");
+}
+
+async function setOnAllNodes(...resources: string[]) {
+  for (const resource of resources) await onNodes("SET", resource, tokenOf(resource), "PX", "600000");
+}
+
+function box(resource: string): Locator {
+  return page.getByRole("checkbox", { name: `Select ${resource}`, exact: true });
+}
+
+async function open(...resources: string[]): Promise<Locator> {
+  await openPage(page, `${running.url}/locks`);
+  for (const resource of resources) {
+    await box(resource).click();
+    await expect(box(resource)).toBeChecked();
+  }
+  await page.getByRole("button", { name: /^Force-expire…/ }).click();
+  const dialog = page.getByRole("dialog");
+  await expect(dialog.getByLabel("Reason")).toBeVisible();
+  return dialog;
+}
+
+test("two of three selected locks are gone on all nodes after count and reason, the third is untouched", async () => {
+  await setOnAllNodes("bulk:1", "bulk:2", "bulk:3");
+  const dialog = await open("bulk:1", "bulk:2");
+  await expect(dialog).toContainText(/2 will be force-expired/);
+  // The dry run deletes nothing.
+  expect(await onNodes("EXISTS", "bulk:1", "bulk:2", "bulk:3")).toEqual(Array(5).fill("3"));
+  await expectNoViolations(page);
+  await dialog.getByLabel("Reason").fill("stuck since the deployment");
+  await expect(dialog.getByRole("button", { name: /^Force-expire 2/ })).toHaveAttribute("aria-disabled", "true");
+  await dialog.getByLabel(/to confirm/).fill("2");
+  await dialog.getByRole("button", { name: /^Force-expire 2$/ }).click();
+  await expect(dialog.getByRole("status")).toContainText(/2 force-expired/);
+  expect(await onNodes("EXISTS", "bulk:1", "bulk:2")).toEqual(Array(5).fill("0"));
+  expect(await onNodes("GET", "bulk:3")).toEqual(Array(5).fill(tokenOf("bulk:3")));
+  await dialog.getByRole("button", { name: "Done" }).click();
+  await expect(page.getByRole("button", { name: /^Force-expire…/ })).toHaveCount(0);
+});
+
+test("a lock that changed hands after it was looked at is reported as changed and keeps its new token", async () => {
+  await setOnAllNodes("bulk:4", "bulk:5");
+  const dialog = await open("bulk:4", "bulk:5");
+  const successor = tokenOf("the next holder");
+  await onNodes("SET", "bulk:5", successor, "PX", "600000");
+  await dialog.getByLabel("Reason").fill("stuck since the deployment");
+  await dialog.getByLabel(/to confirm/).fill("2");
+  await dialog.getByRole("button", { name: /^Force-expire 2$/ }).click();
+  await expect(dialog.getByRole("status")).toContainText(/1 force-expired · 1 changed/);
+  await expect(dialog.getByRole("row", { name: /bulk:5/ })).toContainText("changed");
+  expect(await onNodes("EXISTS", "bulk:4")).toEqual(Array(5).fill("0"));
+  expect(await onNodes("GET", "bulk:5")).toEqual(Array(5).fill(successor));
+  await dialog.getByRole("button", { name: "Done" }).click();
+});
+
+test("a lock with several tokens cannot be selected together with others, and says why", async () => {
+  const [a, b] = [tokenOf("one"), tokenOf("other")];
+  await Promise.all(
+    nodes.slice(0, 4).map((node, at) => redisCli(node.address, "SET", "bulk:split", at < 2 ? a : b, "PX", "600000")),
+  );
+  await openPage(page, `${running.url}/locks`);
+  await expect(page.getByRole("checkbox", { name: /^Select bulk:split \(unavailable: several tokens/ })).toBeVisible();
+});
+
+test("the keyboard selects the focused row with x, and the narrow cards have the same boxes", async () => {
+  await openPage(page, `${running.url}/locks`);
+  const link = page.getByRole("link", { name: "bulk:3", exact: true });
+  await expect(link).toBeVisible();
+  await link.press("x");
+  await expect(box("bulk:3")).toBeChecked();
+  await page.setViewportSize({ width: 360, height: 844 });
+  await expect(page.getByRole("table")).toHaveCount(0);
+  // The time left stays whole: the name of the holder shrinks first.
+  const cutOff = (timers: Element[]) =>
+    timers.filter(({ parentElement: cell }) => cell !== null && cell.scrollWidth > cell.clientWidth).length;
+  expect(await page.locator("[data-row]").getByRole("timer").evaluateAll(cutOff)).toBe(0);
+  await expect(box("bulk:3")).toBeChecked();
+  await page.getByRole("button", { name: "Clear", exact: true }).click();
+  await expect(box("bulk:3")).not.toBeChecked();
+});
+
+test("the list is saved as CSV and JSON, as filtered, with fingerprints and never a token", async () => {
+  await setOnAllNodes("bulk:3", "bulk:5");
+  await openPage(page, `${running.url}/locks?q=bulk:3`);
+  await expect(box("bulk:3")).toBeVisible();
+  for (const format of ["CSV", "JSON"] as const) {
+    const download = page.waitForEvent("download");
+    await page.getByRole("button", { name: "Export", exact: true }).click();
+    await page.getByRole("menuitem", { name: format }).click();
+    const file = await download;
+    expect(file.suggestedFilename()).toMatch(
+      new RegExp(`^locks-\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ\\.${format.toLowerCase()}$`),
+    );
+    const text = await readFile(await file.path(), "utf8");
+    expect(text).toContain(String((await running.lock("bulk%3A3")).holder?.fingerprint));
+    expect(text).not.toContain(tokenOf("bulk:3"));
+    expect(text).not.toContain("bulk:5");
+  }
+});
+
+test("with one node down, the Overview keeps a force-expired lock on display and calls its issue resolved", async () => {
+  await onNodes("SET", "lock:no-ttl", tokenOf("no ttl"));
+  await running.send("POST", "/api/v1/cluster/nodes/e/faults", { fault: "stop" });
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await openPage(page, running.url);
+  await page.locator("[data-cause]").filter({ hasText: "lock:no-ttl" }).click();
+  const panel = page.getByRole("article", { name: "lock:no-ttl" });
+  await panel.getByRole("button", { name: "Force-expire…" }).click();
+  const dialog = page.getByRole("dialog");
+  await expect(dialog.getByLabel("Reason")).toBeFocused();
+  await expect(dialog.getByRole("button", { name: /^Force-expire/ })).toBeInViewport({ ratio: 1 });
+  await page.keyboard.type("holder exited\n");
+  await dialog.getByRole("button", { name: "Done" }).click();
+  await expect(page.getByRole("region", { name: "Outcome" })).toContainText(/^Resolved.*force-expired.*holder exited/);
+  await expect(panel).toBeVisible();
+
+  for (const node of ["c", "d"]) await running.send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
+  await expect(page.getByRole("region", { name: "Outcome" })).toContainText(/^Unknown/);
+});

@@ -1,0 +1,77 @@
+import { expect } from "@playwright/test";
+import { test } from "../../support/browser/one-page";
+import { openPage } from "../../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../../support/console/console";
+
+/** After so long without a ping from the console a page takes it for gone. Tests set the page's clock ahead instead of waiting. */
+const SILENCE_MS = 20_000;
+
+let running: RunningConsole;
+
+test.beforeAll(async () => {
+  running = await startConsole();
+  await running.send("POST", "/api/v1/locks", { resources: ["orders:42"], ttlMs: 600_000 });
+});
+
+test.afterAll(async () => {
+  await running.stop();
+});
+
+async function setOnAll(resource: string) {
+  const { nodes } = await running.cluster();
+  for (const node of nodes) {
+    await redisCli(node.address, "SET", resource, "0123456789abcdef0123456789abcdef", "PX", "600000");
+  }
+}
+
+test("a lock set on the nodes appears on an open page by itself", async ({ page }) => {
+  await openPage(page, `${running.url}/locks`);
+  await setOnAll("pushed:1");
+  await expect(page.getByRole("link", { name: "pushed:1" })).toBeVisible();
+});
+
+test("with the event stream blocked the page polls, says so, and still shows what is new", async ({ browser }) => {
+  const page = await browser.newPage();
+  await page.clock.install();
+  await page.route(/\/api\/v1\/events\b/, (route) => route.abort());
+  await page.goto(`${running.url}/locks`);
+  await page.clock.fastForward(SILENCE_MS);
+  await expect(page.locator("[data-connection=polling]")).toBeVisible();
+  await setOnAll("polled:1");
+  await expect(page.getByRole("link", { name: "polled:1" })).toBeVisible();
+  await page.close();
+});
+
+test("a console that hangs makes the page say so and puts the destructive buttons out of use, until it is back", async ({
+  browser,
+}) => {
+  // The clock of a page cannot be put back.
+  const page = await browser.newPage();
+  await page.clock.install();
+  await openPage(page, `${running.url}/locks/orders%3A42`);
+  const button = page.getByRole("button", { name: /^Force-expire…/ });
+  await expect(button).toBeEnabled();
+  running.process.kill("SIGSTOP");
+  try {
+    await page.clock.fastForward(SILENCE_MS);
+    await expect(page.getByText("Stale data:", { exact: true })).toBeVisible();
+    await expect(button).toBeDisabled();
+  } finally {
+    running.process.kill("SIGCONT");
+  }
+  await expect(page.getByText("Stale data:", { exact: true })).toBeHidden();
+  await expect(button).toBeEnabled();
+  await page.close();
+});
+
+test("a page that was open while the console was restarted shows the present again without a reload", async ({
+  page,
+}) => {
+  await openPage(page, `${running.url}/locks`);
+  await running.stop();
+  await expect(page.locator("[data-connection=live]")).toHaveCount(0);
+  running = await startConsole({ PORT: new URL(running.url).port });
+  await running.send("POST", "/api/v1/locks", { resources: ["while:away"], ttlMs: 600_000 });
+  await expect(page.getByRole("link", { name: "while:away" })).toBeVisible();
+  await expect(page.locator("[data-connection=live]")).toBeVisible();
+});

@@ -1,0 +1,154 @@
+import { expect, type Locator, type Page } from "@playwright/test";
+import type { AuditList, Cluster } from "@/lib/contract";
+import { expectNoViolationsInBothThemes } from "../../support/browser/axe";
+import { test } from "../../support/browser/one-page";
+import { openPage } from "../../support/browser/open-page";
+import { type RunningConsole, redisCli, startConsole } from "../../support/console/console";
+
+// A night on the Overview: 300 locks on five real nodes, of which one has an unusually long TTL; then others never expire; then nodes stop.
+test.describe.configure({ mode: "serial" });
+
+const PHONE = { width: 390, height: 844 };
+/** Sets 300 locks with random-looking tokens. The 137th has a far longer expiry than the others. */
+const FILL = `
+for i = 1, 300 do
+  redis.call('SET', 'order:' .. i, string.format('%040x', i * 7919), 'PX', i == 137 and 360000000 or 1800000)
+end`;
+
+let running: RunningConsole;
+let nodes: Cluster["nodes"];
+let page: Page;
+
+test.beforeAll(async () => {
+  running = await startConsole();
+  nodes = (await running.cluster()).nodes;
+  await onNodes("EVAL", FILL, "0");
+  await expect(async () => {
+    expect((await running.get<{ total: number }>("/api/v1/locks?limit=1")).total).toBe(300);
+  }).toPass();
+});
+
+test.afterAll(async () => {
+  await running?.stop();
+});
+
+test.beforeEach(({ page: shared }) => {
+  page = shared;
+});
+
+/** What one redis-cli command answers on every node that runs, in node order. */
+function onNodes(...args: string[]): Promise<string[]> {
+  return Promise.all(nodes.map(({ address }) => redisCli(address, ...args)));
+}
+
+const cards = () => page.locator("[data-cause]");
+const card = (text: string | RegExp) => cards().filter({ hasText: text });
+
+test("the unusual one of 300 locks is found and force-expired with four clicks, and it alone", async () => {
+  await page.setViewportSize({ width: 1280, height: 720 });
+  let clicks = 0;
+  const click = async (target: Locator) => {
+    clicks += 1;
+    await target.click();
+  };
+  await openPage(page, running.url);
+  await expect(cards()).toHaveCount(1);
+  await click(card("order:137"));
+  const panel = page.getByRole("article", { name: "order:137" });
+  await expect(panel.getByRole("region", { name: "Evidence" })).toContainText("Unusually long TTL");
+  await expect(panel.getByRole("region", { name: "Advice" })).toContainText("Investigate");
+  await expect(panel.getByRole("region", { name: "Per-node state" })).toContainText("4d 3h");
+  await expect(panel.getByRole("region", { name: "Advice" })).toBeInViewport({ ratio: 1 });
+  await expect(panel.getByRole("button", { name: "Force-expire…" })).toBeInViewport({ ratio: 1 });
+  await expect(page.getByRole("region", { name: "Current locks" }).getByRole("timer").first()).toBeInViewport();
+  await click(panel.getByRole("button", { name: "Force-expire…" }));
+  const dialog = page.getByRole("dialog");
+  await click(dialog.getByRole("button", { name: "holder crashed" }));
+  await click(dialog.getByRole("button", { name: "Force-expire", exact: true }));
+  await expect(dialog.getByRole("status")).toContainText("Force-expired");
+  expect(clicks).toBeLessThanOrEqual(4);
+  expect(await onNodes("EXISTS", "order:137")).toEqual(Array(5).fill("0"));
+  expect((await running.get<{ total: number }>("/api/v1/locks?limit=1")).total).toBe(299);
+});
+
+test("afterwards the Overview says whether another client has taken it", async () => {
+  await page.getByRole("dialog").getByRole("button", { name: "Done" }).click();
+  const followed = page.getByRole("status", { name: "Follow-up" });
+  await expect(followed).toContainText("No new holder observed");
+  await onNodes("SET", "order:137", "ab".repeat(20), "PX", "1800000");
+  await expect(followed).toContainText(/Acquired by another client after \d/);
+  await expect(page.getByRole("region", { name: "No issues" })).toContainText("300 locks, none flagged");
+  await page.getByRole("button", { name: "Dismiss" }).click();
+  await expect(page.getByRole("region", { name: "Current locks" }).getByRole("timer").first()).toBeInViewport();
+  await expect(page.getByRole("button", { name: "Acquire", exact: true })).toBeInViewport();
+});
+
+test("locks with one cause are freed together, with one entry in the record that names them all", async () => {
+  for (const id of ["1", "2", "3"]) await onNodes("SET", `job:${id}`, id.repeat(40));
+  await card("3 × job:*").click();
+  await page.getByRole("button", { name: "Force-expire all 3…" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Reason").fill("left over");
+  await dialog.getByLabel("Ticket").fill("INC-4711");
+  await dialog.getByLabel(/to confirm/).fill("3");
+  await dialog.getByRole("button", { name: "Force-expire 3" }).click();
+  await expect(dialog.getByRole("status")).toContainText("3 force-expired");
+  await dialog.getByRole("button", { name: "Done" }).click();
+  expect(await onNodes("EXISTS", "job:1", "job:2", "job:3")).toEqual(Array(5).fill("0"));
+  const { entries } = await running.get<AuditList>("/api/v1/audit?resource=job%3A2");
+  expect(entries.map(({ phase, outcome, reason }) => [phase, outcome, reason])).toEqual([
+    ["outcome", "expired", "left over, INC-4711"],
+    ["intent", null, "left over, INC-4711"],
+  ]);
+  expect(entries[0]?.details).toMatchObject({ resources: expect.arrayContaining(["job:1", "job:2", "job:3"]) });
+});
+
+test("a note on a lock is there for the next shift, on its card and its page, until it is done", async () => {
+  await onNodes("SET", "export:ledger", "cd".repeat(20));
+  await openPage(page, running.url);
+  await card("export:ledger").click();
+  await page.getByLabel("Handover note").fill("Mira asks the ledger team at nine");
+  await page.getByRole("button", { name: "Add note" }).click();
+  await expect(card("Mira asks the ledger team at nine")).toBeVisible();
+  expect(await onNodes("EXISTS", "export:ledger")).toEqual(Array(5).fill("1"));
+  await page.getByRole("link", { name: "Open lock" }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toContainText("export:ledger");
+  await page.getByRole("list", { name: "Notes" }).getByRole("button", { name: "Resolve" }).click();
+  await expect(page.getByRole("list", { name: "Notes" })).toHaveCount(0);
+});
+
+test("all locks that follow from three stopped nodes are one card", async () => {
+  for (const node of ["c", "d", "e"]) {
+    await running.send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
+  }
+  await openPage(page, running.url);
+  await expect(card("3 nodes are down")).toContainText("300 locks: unknown");
+  // The one that never expires is a problem of its own.
+  await expect(cards()).toHaveCount(2);
+});
+
+test("arrow keys choose a card, the URL names it, and Enter opens it", async () => {
+  await cards().first().focus();
+  await page.keyboard.press("ArrowDown");
+  await expect(cards().nth(1)).toBeFocused();
+  await expect(page).toHaveURL(/cause=no_expiry-/);
+  await page.reload();
+  await expect(page.getByRole("article", { name: "export:ledger" })).toBeVisible();
+  await cards().first().press("Enter");
+  await expect(page.getByRole("article", { name: "3 nodes are down" })).toBeVisible();
+});
+
+test("on a phone a card opens in place of the list; nothing is cut off, and axe finds nothing", async () => {
+  await expectNoViolationsInBothThemes(page);
+  await page.setViewportSize(PHONE);
+  const fits = async () => expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.width);
+  await openPage(page, running.url);
+  await fits();
+  await card("export:ledger").click();
+  await expect(page.getByRole("heading", { name: "export:ledger" })).toBeInViewport();
+  await expect(cards().first()).toBeHidden();
+  await fits();
+  await expectNoViolationsInBothThemes(page);
+  await page.goBack();
+  await expect(cards().first()).toBeVisible();
+});

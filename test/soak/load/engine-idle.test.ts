@@ -1,0 +1,45 @@
+// biome-ignore lint/style/noRestrictedImports: the test is about a period in which nothing happens
+import { setTimeout as sleep } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { Redis } from "ioredis";
+import { expect, onTestFinished, test } from "vitest";
+import { Redlock } from "@/lib/engine/redis";
+import { startRedisServers } from "../../support/servers/redis-server";
+
+test("an idle engine is silent, forgets dropped instances, and checks the server again before it votes", async () => {
+  const servers = await startRedisServers(2);
+  onTestFinished(() => servers.stop());
+  const [client, demoted] = servers.servers.map(({ port }) => new Redis({ port })) as [Redis, Redis];
+  const [redlock, other] = [new Redlock([client]), new Redlock([demoted])];
+  onTestFinished(async () => void (await Promise.all([redlock.quit(), other.quit()])));
+  const lock = await redlock.acquire(["held"], 120_000);
+  await other.using(["before"], 30_000, async () => {});
+  const dropped = await Promise.all(
+    Array.from({ length: 50 }, async (_, index) => {
+      const instance = new Redlock([client]);
+      await instance.using([`request:${index}`], 30_000, async () => {});
+      return new WeakRef(instance);
+    }),
+  );
+  await sleep(30_000);
+
+  await client.config("RESETSTAT");
+  await client.call("CLIENT", "KILL", "TYPE", "normal");
+  await sleep(2500);
+  expect(await client.info("commandstats")).not.toMatch(/cmdstat_(time|eval|ping|script|dbsize)/);
+  expect(redlock.status()).toMatchObject([{ isVoting: true }]);
+  await lock.extend(120_000);
+
+  await demoted.config("SET", "replica-read-only", "no");
+  await demoted.replicaof("127.0.0.1", client.options.port ?? 0);
+  expect((await other.tryAcquire(["after"], 30_000)).kind).toBe("not_acquired");
+  await demoted.replicaof("NO", "ONE");
+  await other.acquire(["after"], 30_000, { waitMs: 10_000, retryCount: -1 });
+
+  setFlagsFromString("--expose-gc");
+  // The text of the last batch is cached, with its requests.
+  await Promise.all(["a", "b", "c"].map((name) => redlock.using([name], 30_000, async () => {})));
+  runInNewContext("gc")();
+  expect(dropped.filter((instance) => instance.deref() !== undefined).length).toBe(0);
+}, 90_000);

@@ -1,2 +1,0 @@
-// The same, with many more schedules.
-import "../unit/engine/core/random-faults.test";
