@@ -1,5 +1,6 @@
 import { expect, type Locator, type Page } from "@playwright/test";
 import type { AuditList, Cluster } from "@/lib/contract";
+import { expectNoViolations } from "../support/browser/axe";
 import { asNew, test } from "../support/browser/one-page";
 import { openPage } from "../support/browser/open-page";
 import { type RunningConsole, redisCli, startConsole } from "../support/console/console";

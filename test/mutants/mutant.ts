@@ -13,6 +13,6 @@ export interface Mutant {
   readonly edits: readonly Edit[];
   /** The unit test that must fail, by its name without the values of a table. */
   readonly caughtBy: string;
-  /** Random faults from a fixed seed that must show it too. They take longer, so only `npm run soak` tries them. */
+  /** Random faults from a fixed seed that must show it too. */
   readonly isSeenBy?: typeof RANDOM_FAULTS | typeof RANDOM_STEPS;
 }

@@ -12,18 +12,15 @@ interface Call {
   flags?: string[];
 }
 
-/** Replays the first `count` recorded calls in order. `$TOKEN` is the last lock token printed, `$HOLDER` the last holder. */
-export async function replayCommands(release: Release, count?: number): Promise<void> {
+/** Replays the recorded calls in order. `$TOKEN` is the last lock token printed, `$HOLDER` the last holder. */
+export async function replayCommands(release: Release): Promise<void> {
   const commands = await makeCommandLine();
   let token = "";
   let holder = "";
   const fill = (text: string) =>
     text.replace("$TOKEN", token).replace("$HOLDER", holder).replace("$NODES", commands.nodes.join(","));
   try {
-    for (const { line, env, code, input, fields, flags = [] } of readRecording<Call[]>(release, "commands").slice(
-      0,
-      count,
-    )) {
+    for (const { line, env, code, input, fields, flags = [] } of readRecording<Call[]>(release, "commands")) {
       const words = line.split(" ").map(fill);
       const started = input === undefined ? undefined : commands.start(words, env);
       started?.child.stdin.end(fill(input ?? ""));

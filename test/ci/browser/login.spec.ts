@@ -56,9 +56,9 @@ for (const { role, lock, nodes } of [
   { role: "operator", lock: true, nodes: false },
   { role: "admin", lock: true, nodes: true },
 ]) {
-  test(`the ${role} sees the reason at what is not allowed, the server refuses it, and the logout ends all`, {
-    tag,
-  }, async ({ page }) => {
+  test(`the ${role} sees the reason at what is not allowed, the server refuses it, and the logout ends all`, async ({
+    page,
+  }) => {
     await enter(page, LOCK, `the ${role}`);
     const acquire = page.getByRole("button", { name: /^Acquire…/ });
     await expect(acquire).toHaveAccessibleName(lock ? "Acquire…" : /requires the operator role; yours is viewer/);

@@ -30,7 +30,6 @@ interface Fault {
 
 const first = () => world.server(0);
 
-/** `npm test` has the first four, and `npm run soak` the rest. */
 const FAULTS: readonly Fault[] = [
   { name: "paused", begin: () => first().pause(), heal: () => first().resume(), isDown: true },
   { name: "killed, and restarted empty", begin: () => first().kill(), heal: () => first().restart(), isDown: true },

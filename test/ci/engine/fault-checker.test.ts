@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { runFaultChecker } from "../../fault/run";
 import { runFault } from "../../support/engine/run-fault";
 
-// The fault checker in short. `test/soak` has all scenarios, and random faults for a minute.
+// The fault checker in short. fault-scenarios.test.ts has all scenarios, and `test/soak` random faults for a minute.
 
 test("over the same fault this engine stays green, and a library that fails goes red", async () => {
   const { output, lastLine } = await runFault("--scenario", "late third vote");

@@ -12,8 +12,6 @@ const NODE_REDLOCK = "redlock-5";
 
 export interface Setup {
   readonly name: string;
-  /** Also part of `npm test`. */
-  readonly isCheap?: boolean;
   /** Changes globals of the test process, so nothing may run beside it. */
   readonly runsAlone?: boolean;
   run(rig: Rig): Promise<void>;

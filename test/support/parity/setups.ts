@@ -74,7 +74,6 @@ export const SETUPS: readonly Setup[] = [
   },
   {
     name: "the eviction policy volatile-lru",
-    isCheap: true,
     async run(rig) {
       const { port } = await rig.server("--maxmemory", "1gb", "--maxmemory-policy", "volatile-lru");
       const application = await expectWorks(rig, { port });
@@ -173,7 +172,6 @@ export const SETUPS: readonly Setup[] = [
   },
   {
     name: "an ioredis 6 client beside ioredis 5",
-    isCheap: true,
     async run(rig) {
       const { port } = await rig.server();
       await expectWorks(rig, { port, ioredis: "ioredis" }, { port });
