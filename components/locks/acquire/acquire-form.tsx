@@ -83,7 +83,7 @@ export function AcquireForm({ resource, isFixed, isWaiting, error, onSubmit }: P
       )}
       <div className="grid gap-4 sm:grid-cols-2">
         <TextField label="TTL" hint="For example 500ms, 30s or 5m." {...fieldOf(ttl)} />
-        <TextField label="Wait timeout" hint="Retries while the lock is held. 0s tries once." {...fieldOf(wait)} />
+        <TextField label="Wait timeout" hint="Retries while the lock is held. 0s does not wait." {...fieldOf(wait)} />
       </div>
       <Choice
         label="Keep alive"

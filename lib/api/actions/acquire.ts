@@ -17,7 +17,7 @@ const KEEP_ALIVE_MS_MAX = 7 * 24 * 60 * 60 * 1000;
 const bodySchema = z.strictObject({
   resources: resourcesSchema.min(1, "at least one resource is required"),
   ttlMs: ttlMsSchema,
-  /** How long to keep trying; 0 tries once. */
+  /** How long to keep trying; 0 does not wait for a holder. */
   waitMs: z.number().int().min(0).max(WAIT_MS_MAX).default(0),
   /** The console extends the lock by itself until it is released. */
   keepAlive: z.boolean().default(false),

@@ -18,7 +18,7 @@ export const acquire: Command = {
   summary: "Acquire a lock on one or more resources and print its token. The lock expires after its TTL.",
   options: {
     ttl: ttlOption,
-    wait: { type: "string", takes: "TIME", help: "how long to retry (default: try once)" },
+    wait: { type: "string", takes: "TIME", help: "how long to wait for a holder (default: 0)" },
     fencing: { type: "boolean", help: "also request a fencing token" },
     note: { type: "string", takes: "TEXT", help: "purpose, for the audit log" },
   },

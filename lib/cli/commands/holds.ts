@@ -40,7 +40,7 @@ function printHolds({ holds, hasMore, gaps, readAt }: HoldList, output: Output):
     listEvents(hold).join("; "),
   ]);
   printTable(["STARTED", "HELD", "END", "HOLDER", "PROCESS", "RENEWALS", "EVENTS"], rows, output);
-  if (holds.length === 0) output.note("No holds were recorded for this name in this range.");
+  if (holds.length === 0) output.note("No holds to show for this name in this range.");
   if (hasMore) output.note("There are older holds: raise --limit, or set --to.");
   for (const { from, until } of gaps)
     output.note(`No console was observing from ${formatMoment(from)} to ${formatMoment(until)}.`);

@@ -17,7 +17,7 @@ export const run: Command = {
   options: {
     lock: { type: "string", takes: "NAME", help: "name of the lock" },
     ttl: { type: "string", takes: "TIME", help: "TTL; extended while the program runs (default: 30s)" },
-    wait: { type: "string", takes: "TIME", help: "how long to retry (default: try once)" },
+    wait: { type: "string", takes: "TIME", help: "how long to wait for a holder (default: 0)" },
     grace: { type: "string", takes: "TIME", help: "time between a stop signal and SIGKILL (default: 10s)" },
     intent: { type: "string", takes: "leader", help: "a long hold with waiters is expected, not stuck" },
     label: { type: "string", takes: "TEXT", help: "shown with the holder (default: the program's name)" },

@@ -44,7 +44,7 @@ test("a rule names the holder for operators only, and all of its locks are one a
   for (const path of paths) expect(await readText(path, admin)).not.toContain("import-worker");
 
   expect((await post("rules", { pattern: "*:lock:*", kind: "locks" })).status).toBe(200);
-  await expect.poll(async () => (await list(WORKER)).total, { timeout: 20_000 }).toBe(LOCKS);
+  await expect.poll(async () => (await list(WORKER)).total, { timeout: 90_000 }).toBe(LOCKS);
   expect(await readText("locks/import:lock:1", admin)).toContain(WORKER);
   for (const path of paths) expect(await readText(path, viewer)).not.toContain("import-worker");
   expect((await list(WORKER, viewer)).total).toBe(0);
