@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { existsSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";
@@ -8,7 +8,7 @@ import { freePort } from "./redis-server";
 import { prepareUnprivileged } from "./unprivileged";
 
 /** The client that belongs to the server. */
-export const findPsql = (): string => join(requireProgram("postgres"), "../psql");
+export const findPsql = (): string => join(realpathSync(requireProgram("postgres")), "../psql");
 
 /** A real PostgreSQL server for a test. */
 export interface TestPostgres {

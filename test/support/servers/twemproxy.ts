@@ -17,7 +17,18 @@ export async function startTwemproxy(
   const port = await freePort();
   const servers = shards.map((shard, index) => `   - 127.0.0.1:${shard.port}:1 shard${index}\n`).join("");
   writeFileSync(file, `pool:\n  listen: 127.0.0.1:${port}\n  redis: true\n  servers:\n${servers}`);
-  const args = ["-c", file, "-a", "127.0.0.1", "-s", String(await freePort())];
+  const args = [
+    "-c",
+    file,
+    "-a",
+    "127.0.0.1",
+    "-s",
+    String(await freePort()),
+    "-o",
+    join(folder, "log"),
+    "-p",
+    join(folder, "pid"),
+  ];
   const child = spawn(requireProgram("twemproxy"), args, { stdio: "ignore" });
   defer(() => {
     child.kill("SIGKILL");

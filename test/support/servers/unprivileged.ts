@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { chownSync, mkdtempSync } from "node:fs";
+import { chownSync, mkdtempSync, realpathSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { cacheFolder, requireProgram } from "@/lib/setup/programs/find.mjs";
@@ -12,13 +12,14 @@ const NOBODY = 65_534;
  * @returns the folder of its commands, and spawn options with a new private folder
  */
 export function prepareUnprivileged(name: "postgres" | "pgbouncer") {
-  const bin = dirname(requireProgram(name));
+  const program = requireProgram(name);
+  const bin = dirname(realpathSync(program));
   const cwd = mkdtempSync(join(tmpdir(), `redlock-${name}-`));
   const options = { cwd, stdio: "ignore", env: { ...process.env, LC_ALL: "C" } } as const;
   if (process.getuid?.() !== 0) return { bin, options };
   chownSync(cwd, NOBODY, NOBODY);
   return {
-    bin: bin.startsWith(cacheFolder()) ? copyDownload(bin, cwd) : bin,
+    bin: program.startsWith(cacheFolder()) ? copyDownload(bin, cwd) : bin,
     options: { ...options, uid: NOBODY, gid: NOBODY },
   };
 }
