@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { findOnPath } from "@/lib/setup/children.mjs";
+import { skipOnThisMachine } from "../../support/skip";
 import { until } from "../../support/until";
 
 const GET_REDIS = ["lib/setup/main.mjs", "programs", "redis"];
@@ -70,7 +71,7 @@ test("outside a terminal, Homebrew's command is named but not run", async () => 
   expect(await start().done).toEqual({ code: 1, stdout: "", stderr: expect.stringContaining("brew install redis") });
 });
 
-describe.runIf(findOnPath(["apt-get"]))("on a system with apt", () => {
+describe("on a system with apt", () => {
   const files = new Map<string, Buffer | string>();
   let state: "up" | "down" | "stalled";
   let downloads: string[];
@@ -81,7 +82,8 @@ describe.runIf(findOnPath(["apt-get"]))("on a system with apt", () => {
     if (state === "down" || !files.has(name)) response.statusCode = 404;
     response.end(files.get(name));
   });
-  const control = (name: string) => `Package: ${name}\nVersion: 1\nArchitecture: all\nMaintainer: test\nDescription: test\n`;
+  const control = (name: string) =>
+    `Package: ${name}\nVersion: 1\nArchitecture: all\nMaintainer: test\nDescription: test\n`;
 
   function publish(name: string, depends = ""): string {
     write(`${name}/DEBIAN/control`, control(name) + depends);
@@ -98,7 +100,8 @@ describe.runIf(findOnPath(["apt-get"]))("on a system with apt", () => {
   });
   afterAll(() => void repository.close());
   afterEach(() => repository.closeAllConnections());
-  beforeEach(() => {
+  beforeEach((context) => {
+    if (findOnPath(["apt-get"]) === null) skipOnThisMachine(context, "apt is not installed");
     state = "up";
     downloads = [];
     allow("apt-get", "dpkg-deb", "tar");
