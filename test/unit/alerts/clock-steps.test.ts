@@ -49,6 +49,7 @@ test.each([0, -STEP_MS])("an alert fires again when its silence has run out, aft
   world.issues = createIssues(["ledger"]);
   await world.advance();
   await silence(30_000, "pattern:ledger");
+  await world.advance();
   world.wallLeadMs = stepMs;
   await world.advance(40_000);
   expect(world.requests).toMatchObject([5000, 35_000].map((at) => ({ at, body: { event: "began" } })));
