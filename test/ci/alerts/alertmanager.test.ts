@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
-import { AlertWorld, FIRING_AND_RESOLVED } from "../support/console/alert-world";
-import { MINUTE_MS, VirtualAlerts } from "../support/console/virtual-alerts";
-import { type RunningAlertmanager, startAlertmanager } from "../support/servers/alertmanager";
-import { startWebhookReceiver } from "../support/servers/webhook-receiver";
-import { until } from "../support/until";
+import { AlertWorld, FIRING_AND_RESOLVED } from "../../support/console/alert-world";
+import { MINUTE_MS, VirtualAlerts } from "../../support/console/virtual-alerts";
+import { type RunningAlertmanager, startAlertmanager } from "../../support/servers/alertmanager";
+import { startWebhookReceiver } from "../../support/servers/webhook-receiver";
+import { until } from "../../support/until";
 
 const STEP_MS = 10 * MINUTE_MS;
 const YEAR_MS = 365 * 24 * 60 * MINUTE_MS;

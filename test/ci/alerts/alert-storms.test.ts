@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createIssues, createNames, MINUTE_MS, VirtualAlerts } from "../support/console/virtual-alerts";
+import { createIssues, createNames, MINUTE_MS, VirtualAlerts } from "../../support/console/virtual-alerts";
 
 /** @returns the messages of one evaluation with these locks */
 async function evaluate(world: VirtualAlerts, names: readonly string[]): Promise<string[]> {

@@ -2,12 +2,12 @@ import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { AlertWorld } from "../support/console/alert-world";
-import { VirtualAlerts } from "../support/console/virtual-alerts";
-import { startAlertmanager } from "../support/servers/alertmanager";
-import { startPostgres, type TestPostgres } from "../support/servers/postgres";
-import { startWebhookReceiver } from "../support/servers/webhook-receiver";
-import { until } from "../support/until";
+import { AlertWorld } from "../../support/console/alert-world";
+import { VirtualAlerts } from "../../support/console/virtual-alerts";
+import { startAlertmanager } from "../../support/servers/alertmanager";
+import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
+import { startWebhookReceiver } from "../../support/servers/webhook-receiver";
+import { until } from "../../support/until";
 
 let postgres: TestPostgres;
 beforeAll(async () => {

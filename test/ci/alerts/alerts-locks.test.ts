@@ -2,8 +2,8 @@ import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import type { LocalCall } from "@/lib/api/run-endpoint";
 import { formatAdvice, resourceIdOf } from "@/lib/contract";
-import { AlertWorld } from "../support/console/alert-world";
-import { until } from "../support/until";
+import { AlertWorld } from "../../support/console/alert-world";
+import { until } from "../../support/until";
 
 // From the keys on real nodes to the alert.
 

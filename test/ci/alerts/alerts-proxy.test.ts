@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { readEnvironment } from "@/lib/config";
 import { createOutboundFetch } from "@/lib/server/outbound-fetch";
-import { VirtualAlerts } from "../support/console/virtual-alerts";
-import { startTinyproxy } from "../support/servers/tinyproxy";
-import { startWebhookReceiver } from "../support/servers/webhook-receiver";
+import { VirtualAlerts } from "../../support/console/virtual-alerts";
+import { startTinyproxy } from "../../support/servers/tinyproxy";
+import { startWebhookReceiver } from "../../support/servers/webhook-receiver";
 
 test("webhooks use the proxy except for NO_PROXY, and report its refusals", async () => {
   const receiver = await startWebhookReceiver();
