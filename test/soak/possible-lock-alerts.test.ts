@@ -2,9 +2,9 @@ import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { alertListSchema, incidentListSchema } from "@/lib/contract";
 import { readiness } from "@/lib/server";
-import { callApi, dataOf } from "../../support/console/api";
-import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
-import { until } from "../../support/until";
+import { callApi, dataOf } from "../support/console/api";
+import { apiConsole, PATIENT_MS } from "../support/console/api-console";
+import { until } from "../support/until";
 
 const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 
@@ -17,7 +17,7 @@ test("a new value after a force-expire is an incident only for a confirmed lock"
     await server("a").client.set(name, randomUUID(), "EX", 600);
   }
   await expect
-    .poll(async () => (await dataOf(callApi("incidents"), incidentListSchema)).incidents, { timeout: 60_000 })
+    .poll(async () => (await dataOf(callApi("incidents"), incidentListSchema)).incidents, { timeout: 15_000 })
     .toMatchObject([{ lock: { resource: "orders:lock" } }]);
 });
 
@@ -34,8 +34,8 @@ test("with too many sessions to list, the console is ready, and only a confirmed
   const listAlerts = async (): Promise<object[]> =>
     (await dataOf(callApi("alerts"), alertListSchema)).alerts.filter(({ cause }) => cause === "no_expiry");
   await client.set("sync:lock", randomUUID());
-  await expect.poll(listAlerts, { timeout: 60_000 }).toMatchObject([{ resources: ["sync:lock"], endedAt: null }]);
+  await expect.poll(listAlerts, { timeout: 15_000 }).toMatchObject([{ resources: ["sync:lock"], endedAt: null }]);
   await client.del("sync:lock");
-  await expect.poll(listAlerts, { timeout: 60_000 }).not.toContainEqual(expect.objectContaining({ endedAt: null }));
+  await expect.poll(listAlerts, { timeout: 15_000 }).not.toContainEqual(expect.objectContaining({ endedAt: null }));
   expect(await isLimited()).toBe(true);
 });
