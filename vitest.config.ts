@@ -16,7 +16,7 @@ const alias = {
 
 /** Files share modules and globals, which halves the time. So each test must undo what it changes, and `vi.mock` needs `test/isolated`. */
 const SHARED = { isolate: false, setupFiles: ["test/support/seed.ts", "test/support/one-process.ts"] };
-const LONG = { testTimeout: 600_000, env: { LONG_TESTS: "1", TEST_RUN: randomUUID() } };
+const long = (TEST_FOLDER: string) => ({ testTimeout: 600_000, env: { TEST_FOLDER, TEST_RUN: randomUUID() } });
 
 /** Tests with servers mostly wait, so they get more workers than there are cores. */
 const WITH_SERVERS = { maxWorkers: 6 };
@@ -32,9 +32,10 @@ const PROJECTS: Record<string, TestUserConfig> = {
   },
   isolated: { include: ["test/isolated/**/*.test.ts"] },
   integration: { ...SHARED, ...WITH_SERVERS, include: ["test/integration/**/*.test.ts"] },
-  ci: { ...SHARED, ...LONG, ...WITH_SERVERS, include: ["test/ci/**/*.test.ts"] },
-  soak: { ...LONG, ...WITH_SERVERS, include: ["test/soak/*.test.ts"] },
-  load: { ...LONG, maxWorkers: 1, include: ["test/soak/load/*.test.ts"] },
+  ci: { ...SHARED, ...long("ci"), ...WITH_SERVERS, include: ["test/ci/!(simulation)/*.test.ts"] },
+  simulation: { ...SHARED, ...long("ci"), include: ["test/ci/simulation/*.test.ts"] },
+  soak: { ...long("soak"), ...WITH_SERVERS, include: ["test/soak/*.test.ts"] },
+  load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/load/*.test.ts"] },
 };
 
 export default defineConfig({

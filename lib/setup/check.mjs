@@ -57,7 +57,7 @@ export async function runTests(root, prepareBrowser) {
 
 /** `npm run test:ci`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
 export async function runCiTests(root, prepareBrowser) {
-  return runLanes(root, {}, [[vitest("ci"), await playwright("ci", prepareBrowser)]]);
+  return runLanes(root, {}, [[vitest("simulation"), vitest("ci"), await playwright("ci", prepareBrowser)]]);
 }
 
 /** `npm run soak`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */

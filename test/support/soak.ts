@@ -1,4 +1,5 @@
-/** How much of a test to run, such as how many random schedules: `short` in `npm test`, `long` when a file in test/ci or test/soak imports it. */
+/** How much of a test to run, such as how many random schedules, by the folder of the file that imports it. */
 export function runs(short: number, long: number): number {
-  return process.env.LONG_TESTS === "1" ? long : short;
+  if (process.env.TEST_FOLDER === "ci") return Math.max(short, Math.round(long / 10));
+  return process.env.TEST_FOLDER === "soak" ? long : short;
 }

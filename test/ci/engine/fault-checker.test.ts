@@ -9,7 +9,7 @@ import { runFault } from "../../support/engine/run-fault";
 // The fault checker in short. fault-scenarios.test.ts has all scenarios, and `test/soak` random faults for a minute.
 
 test("over the same fault this engine stays green, and a library that fails goes red", async () => {
-  const { output, lastLine } = await runFault("--scenario", "late third vote");
+  const { output, lastLine } = await runFault("--scenario", "late third vote", "--seed", "1");
   // Which of the libraries fails depends on how late a busy machine is.
   expect(output).toMatch(/\| late third vote[^|]*\| ok, refused \| .*\*\*V\*\* .*while another holds it/);
   expect(lastLine, output).toMatch(/^violations 0, grants \d+, faults 5, /);

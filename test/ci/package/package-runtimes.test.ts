@@ -35,8 +35,6 @@ const NAMES = "{ ExecutionError, Redlock, ResourceLockedError }";
 const folder = mkdtempSync(join(tmpdir(), "redlock-console-runtimes-"));
 let servers: TestServers;
 
-const nodeOf = (version: (typeof NODES)[number]) => requireProgram(`node-${version}`);
-
 async function run(cwd: string, limitMs: number, command: string, ...args: string[]): Promise<string> {
   const env = { ...npmEnvironment(process.env), NODE_ENV: "test" as const };
   const { code, output } = await runProgram(command, args, { cwd, env, limitMs });
@@ -83,6 +81,8 @@ afterAll(async () => {
 });
 
 describe.each(NODES)("in Node %s", (version) => {
+  const node = requireProgram(`node-${version}`);
+
   test.each([
     ["an ES module", "module.mjs"],
     ["a CommonJS module", "common.cjs"],
@@ -91,14 +91,14 @@ describe.each(NODES)("in Node %s", (version) => {
     ["a program bundled by webpack", "webpack.cjs"],
   ])("%s takes and releases a lock on three masters", async (_, program) => {
     const urls = servers.servers.map(({ url }) => url);
-    expect(await run(folder, RUN_MS_MAX, nodeOf(version), program, ...urls)).toBe("true\n");
+    expect(await run(folder, RUN_MS_MAX, node, program, ...urls)).toBe("true\n");
   });
 
   test.each(IOREDIS.flatMap((each) => ["traced", "untraced"].map((mode) => [each, mode])))(
     "with ioredis %s, %s, every kind of lock is in the client's keyspace",
     async (ioredisVersion, mode) => {
       const words = ["traced.cjs", mode, ...servers.servers.map(({ url }) => url)];
-      const output = await run(join(folder, ioredisVersion), RUN_MS_MAX, nodeOf(version), ...words);
+      const output = await run(join(folder, ioredisVersion), RUN_MS_MAX, node, ...words);
       const names = ["app:fair", "app:fenced", "app:größe", "app:plain"];
       // ioredis 5.4 has no tracing channel.
       const spans = mode === "traced" && ioredisVersion !== "5.4.0" ? names : [];

@@ -31,8 +31,8 @@ startConsoleForFile((env) => {
   writeFileSync(
     file,
     JSON.stringify([
-      { id: "hung", nodes: nodes(hung), environment: "production" },
-      { id: "good", label: "Good", nodes: nodes(good), maxTtlMs: 40_000 },
+      { id: "hung", nodes: nodes(hung), environment: "production", nodeTimeoutMs: 2000 },
+      { id: "good", label: "Good", nodes: nodes(good), maxTtlMs: 40_000, nodeTimeoutMs: 5000 },
     ]),
   );
   env.REDLOCK_CLUSTERS = file;

@@ -3,10 +3,10 @@ import type { AcquireAnswer } from "@/lib/api/actions";
 import type { ErrorBody } from "@/lib/contract";
 import { getConsole } from "@/lib/server";
 import { callApi } from "../../support/console/api";
-import { apiConsole } from "../../support/console/api-console";
+import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { until } from "../../support/until";
 
-const console = apiConsole(3);
+const console = apiConsole(3, {}, PATIENT_MS);
 const CLIENTS = 12;
 
 interface Answered {

@@ -14,8 +14,7 @@ import {
 import { SEED } from "../../../support/seed";
 import { runs } from "../../../support/soak";
 
-/** Seed of this run; with it a failing one can be repeated. */
-vi.setConfig({ testTimeout: runs(60_000, 1_200_000) });
+vi.setConfig({ testTimeout: 1_200_000 });
 
 describe(`random faults on virtual time (seed ${SEED})`, () => {
   test.each([

@@ -2,9 +2,9 @@ import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { alertListSchema, incidentListSchema } from "@/lib/contract";
 import { readiness } from "@/lib/server";
-import { callApi, dataOf } from "../support/console/api";
-import { apiConsole, PATIENT_MS } from "../support/console/api-console";
-import { until } from "../support/until";
+import { callApi, dataOf } from "../../support/console/api";
+import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
+import { until } from "../../support/until";
 
 const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 

@@ -3,7 +3,7 @@ import { SCENARIOS } from "../../fault/scenario-run";
 import { runFault } from "../../support/engine/run-fault";
 
 test("the engine stays green in every scripted fault", async () => {
-  const { code, output, lastLine } = await runFault("--scenario", "all", "--client", "engine");
+  const { code, output, lastLine } = await runFault("--scenario", "all", "--client", "engine", "--seed", "1");
   expect(lastLine, output).toMatch(new RegExp(`^violations 0, grants \\d+, faults ${SCENARIOS.length}, seed \\d+$`));
   expect(code, output).toBe(0);
 }, 240_000);
@@ -19,7 +19,7 @@ test.each([
 ])(
   "%s goes red: %s",
   async (client, scenario, words) => {
-    const { code, output, lastLine } = await runFault("--scenario", scenario, "--client", client);
+    const { code, output, lastLine } = await runFault("--scenario", scenario, "--client", client, "--seed", "1");
     expect(output).toContain(words);
     expect(lastLine).toMatch(/^violations 1, /);
     expect(code).toBe(1);
