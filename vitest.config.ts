@@ -19,7 +19,7 @@ const SHARED = { isolate: false, setupFiles: ["test/support/seed.ts", "test/supp
 const long = (TEST_FOLDER: string) => ({ testTimeout: 600_000, env: { TEST_FOLDER, TEST_RUN: randomUUID() } });
 
 /** Tests with servers mostly wait, so they get more workers than there are cores. */
-const WITH_SERVERS = { maxWorkers: 6 };
+const WITH_SERVERS = { maxWorkers: 4 };
 
 /** The projects run in this order. docs/development.md says which command runs which folder. */
 const PROJECTS: Record<string, TestUserConfig> = {
@@ -52,6 +52,9 @@ export default defineConfig({
         hookTimeout: 60_000,
         expect: { poll: { timeout: 30_000 } },
         maxWorkers: 2,
+        // Fewer garbage collections, and no second compilation of a module for the next project or run.
+        execArgv: ["--max-semi-space-size=64"],
+        experimental: { fsModuleCache: true },
         sequence: { groupOrder },
         ...own,
       },

@@ -48,11 +48,8 @@ export function runCheck(root) {
 /** `npm test`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
 export async function runTests(root, prepareBrowser) {
   const browser = await playwright("e2e", prepareBrowser);
-  // The second lane computes while the first waits for its servers.
-  return runLanes(root, {}, [
-    [vitest("integration", "isolated"), browser],
-    [vitest("unit", "component"), ...SOURCE_CHECKS],
-  ]);
+  // The source checks use the time that the tests leave. More at once takes longer, since waiting tests keep polling.
+  return runLanes(root, {}, [[browser, vitest("unit", "component"), vitest("integration", "isolated")], SOURCE_CHECKS]);
 }
 
 /** `npm run test:ci`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
@@ -95,7 +92,7 @@ async function runStep(root, shared, { name, run }) {
   let log = "";
   /** @type {RunTool} */
   const tool = async (script, args, own) => {
-    const env = { ...process.env, NEXT_TELEMETRY_DISABLED: "1", ...shared, ...own };
+    const env = { ...process.env, NEXT_TELEMETRY_DISABLED: "1", NO_COLOR: "1", ...shared, ...own };
     // Each tool sets its own mode.
     Reflect.deleteProperty(env, "NODE_ENV");
     const words = [join(root, "node_modules", script), ...args];

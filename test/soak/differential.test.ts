@@ -1,2 +1,2 @@
 // The same comparison, with many more random steps.
-import "../integration/engine/differential.test";
+import "../ci/engine/differential.test";

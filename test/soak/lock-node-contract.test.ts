@@ -1,2 +1,2 @@
 // The same contract, with the other combinations of mode and way.
-import "../integration/engine/lock-node-contract.test";
+import "../ci/engine/lock-node-contract.test";

@@ -3,7 +3,7 @@ import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 
-// test/ci/console/mixed-keyspace.test.ts does the same with the real libraries.
+// test/ci/masters/mixed-keyspace.test.ts does the same with the real libraries.
 
 const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
 const UUID = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";

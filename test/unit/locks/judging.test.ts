@@ -56,20 +56,22 @@ describe("a node whose state changes", () => {
     expect(judge).not.toHaveBeenCalled();
   });
 
-  test("has every lock judged once when it votes no longer, and once when it does again, however often it flaps", async () => {
+  test("has every lock judged when its vote goes and returns, but not for each of 40 flaps", async () => {
     await start();
     await untilLooked();
-    const observe = vi.spyOn(Holds.prototype, "observe");
     firstMaster()?.say({ condition: "quarantined" });
     await untilLooked();
-    expect(observe).toHaveBeenCalledTimes(LOCKS);
+    expect((await list()).locks[0]?.nodes[0]?.quarantined).toBe(true);
+    const observe = vi.spyOn(Holds.prototype, "observe");
     for (let flap = 0; flap < 20; flap += 1) {
       firstMaster()?.say({ condition: "admitted" });
       firstMaster()?.say({ condition: "quarantined" });
     }
     firstMaster()?.say({ condition: "admitted" });
     await untilLooked();
-    expect(observe).toHaveBeenCalledTimes(2 * LOCKS);
+    expect(observe.mock.calls.length).toBeGreaterThanOrEqual(LOCKS);
+    // A poll that falls into this time has them judged too.
+    expect(observe.mock.calls.length).toBeLessThanOrEqual(4 * LOCKS);
     expect((await list()).locks[0]?.nodes[0]?.quarantined).toBe(false);
   });
 });

@@ -27,7 +27,7 @@ interface Case {
   readonly way: "uncoalesced" | "as they come" | "crowded";
 }
 
-/** `npm test` has the first three, which have every database, mode and way. `npm run soak` has the rest. */
+/** CI has the first three, which have every database, mode and way. `npm run soak` has the rest. */
 const CASES: readonly Case[] = [
   { database: 3, mode: "full", way: "as they come" },
   { database: 0, mode: "off", way: "crowded" },

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { loadStage } from "../../mutants/load-mutant";
-import { MUTANTS } from "../../mutants/mutants";
-import type { WorldPlan } from "../../support/engine/redlock-world";
-import { faultPlans } from "../../support/engine/world-plans";
+import { loadStage } from "../mutants/load-mutant";
+import { MUTANTS } from "../mutants/mutants";
+import type { WorldPlan } from "../support/engine/redlock-world";
+import { faultPlans } from "../support/engine/world-plans";
 
 /** Seed of this run; another finds other schedules. */
 const SEED = 20_261;

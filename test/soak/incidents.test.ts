@@ -6,10 +6,10 @@ import { incidentListSchema } from "@/lib/contract";
 import { buildServerShim } from "@/lib/embedded";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { getCluster } from "@/lib/server";
-import { callApi, dataOf } from "../../support/console/api";
-import { apiConsole, FINGERPRINT } from "../../support/console/api-console";
-import { skipWithoutShim } from "../../support/skip";
-import { until } from "../../support/until";
+import { callApi, dataOf } from "../support/console/api";
+import { apiConsole, FINGERPRINT } from "../support/console/api-console";
+import { skipWithoutShim } from "../support/skip";
+import { until } from "../support/until";
 
 // Foreign clients, which know of no restart guard, on real servers: every fault lets a second one in while the first may still act.
 

@@ -1,12 +1,12 @@
 // Two built consoles on one PostgreSQL, behind the manual's nginx block, with a real provider behind a real proxy.
 
 import { expect, onTestFinished, test } from "vitest";
-import { startConsole } from "../../support/console/console";
-import { manualConfiguration, startNginx } from "../../support/servers/nginx";
-import { answerProvider, CLIENT, startProvider } from "../../support/servers/oidc-provider";
-import { query, startPostgres } from "../../support/servers/postgres";
-import { freePort, startRedisServers } from "../../support/servers/redis-server";
-import { startTinyproxy } from "../../support/servers/tinyproxy";
+import { startConsole } from "../support/console/console";
+import { manualConfiguration, startNginx } from "../support/servers/nginx";
+import { answerProvider, CLIENT, startProvider } from "../support/servers/oidc-provider";
+import { query, startPostgres } from "../support/servers/postgres";
+import { freePort, startRedisServers } from "../support/servers/redis-server";
+import { startTinyproxy } from "../support/servers/tinyproxy";
 
 const PATH = "/locks-console";
 

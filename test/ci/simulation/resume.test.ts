@@ -3,7 +3,7 @@ import type { Inventory } from "@/lib/locks";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import type { Library } from "@/test/support/scorecard/worker";
 import { LOCK } from "@/test/support/scorecard/world";
-import { RENEWING } from "./worlds";
+import { RENEWING } from "../../unit/scorecard/worlds";
 
 type Story = (simulation: Simulation) => void;
 

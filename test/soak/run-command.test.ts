@@ -4,9 +4,9 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startOf } from "@/lib/embedded/process-start.mjs";
-import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
-import { recordIn } from "../../support/console/record";
-import { until } from "../../support/until";
+import { type CommandLine, makeCommandLine } from "../support/console/command-line";
+import { recordIn } from "../support/console/record";
+import { until } from "../support/until";
 
 /** Four workers that ignore signals: a child, a daemon, a daemon without environment, and a grandchild. */
 const JOB = `

@@ -3,7 +3,7 @@ import { type DoubleHolder, isPossibleOverlap } from "@/lib/contract";
 import { readCluster } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
-import { outlastTtl } from "./series-worlds";
+import { outlastTtl } from "../../unit/scorecard/series-worlds";
 
 async function start(settings: Partial<ConstructorParameters<typeof Simulation>[0]> = {}) {
   const simulation = new Simulation({ nodeCount: 5, library: "engine", ...settings });

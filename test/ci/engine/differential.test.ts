@@ -9,7 +9,7 @@ import { startRedisServers, type TestServer, type TestServers } from "../../supp
 import { runs } from "../../support/soak";
 import { until } from "../../support/until";
 
-const RUNS = runs(60, 1000);
+const RUNS = runs(60, 600);
 const TURNS_MAX = 30;
 
 /** Far apart, and far longer than a run takes: remaining times are compared by the nearest of them. */

@@ -2,16 +2,16 @@ import { fileURLToPath } from "node:url";
 import { beforeAll, describe, expect, test } from "vitest";
 import { type LabRun, labRunSchema, labSchema } from "@/lib/contract";
 import { getConsole } from "@/lib/server";
-import { bundleLabClient } from "../../../lib/setup/bundle.mjs";
-import { callApi, dataOf, errorOf } from "../../support/console/api";
-import { apiConsole } from "../../support/console/api-console";
-import { clientPids, isAlive } from "../../support/lab/lab";
-import { until } from "../../support/until";
+import { bundleLabClient } from "../../lib/setup/bundle.mjs";
+import { callApi, dataOf, errorOf } from "../support/console/api";
+import { apiConsole } from "../support/console/api-console";
+import { clientPids, isAlive } from "../support/lab/lab";
+import { until } from "../support/until";
 
 const console = apiConsole(1);
 
 beforeAll(async () => {
-  await bundleLabClient(fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, ""));
+  await bundleLabClient(fileURLToPath(new URL("../..", import.meta.url)).replace(/\/$/, ""));
 });
 
 const start = (body: object) => callApi("lab/runs", { method: "POST", body });
