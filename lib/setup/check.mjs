@@ -32,8 +32,13 @@ const SOURCE_CHECKS = [
       return resultOfExit(typegen || (await tool("typescript/bin/tsc", ["--noEmit", "--incremental", "false"])));
     },
   },
-  { name: "unused code", run: async (tool) => resultOfExit(await tool("knip/bin/knip.js", ["--no-progress"])) },
 ];
+
+/** @type {Step} */
+const UNUSED_CODE = {
+  name: "unused code",
+  run: async (tool) => resultOfExit(await tool("knip/bin/knip.js", ["--no-progress"])),
+};
 
 /**
  * `npm run check`.
@@ -42,7 +47,7 @@ const SOURCE_CHECKS = [
  * @returns {Promise<number>} exit code
  */
 export function runCheck(root) {
-  return runLanes(root, {}, [[vitest("unit")], SOURCE_CHECKS]);
+  return runLanes(root, {}, [[vitest("unit"), UNUSED_CODE], SOURCE_CHECKS]);
 }
 
 /** `npm test`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
@@ -54,7 +59,10 @@ export async function runTests(root, prepareBrowser) {
 
 /** `npm run test:ci`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
 export async function runCiTests(root, prepareBrowser) {
-  return runLanes(root, {}, [[vitest("simulation"), vitest("ci"), await playwright("ci", prepareBrowser)]]);
+  return runLanes(root, {}, [
+    [await playwright("ci", prepareBrowser), vitest("ci"), vitest("simulation")],
+    [UNUSED_CODE],
+  ]);
 }
 
 /** `npm run soak`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
