@@ -24,13 +24,15 @@ const TEST_PROGRAMS = [...REDIS, "postgres", "nginx", "chromium"];
 /** @type {Record<string, Programs>} What a benchmark needs besides Redis. */
 const BENCH_PROGRAMS = { page: ["chromium"], clients: ["chromium"], history: ["postgres"], holds: ["postgres"] };
 
+const SOAK_PROGRAMS = ALL_PROGRAMS.filter((name) => !name.startsWith("node-"));
+
 /** What each npm script does. @type {Record<string, () => Promise<number | undefined>>} a number is the exit code */
 const VERBS = {
   start: () => runCli([]),
   dev: () => runCli([], { dev: true }),
   test: () => testWith(runTests, TEST_PROGRAMS),
   "test:ci": () => testWith(runCiTests, ALL_PROGRAMS),
-  soak: () => testWith(runSoak, ALL_PROGRAMS),
+  soak: () => testWith(runSoak, SOAK_PROGRAMS),
   check,
   config: () => runCli(["config"]),
   password: () => runCli(["password"]),
