@@ -105,10 +105,10 @@ function packaged(load: () => typeof Redlock, options?: RedlockSettings): Open {
 
 let released: typeof Redlock | undefined;
 
-/** The engine of release d922d57, from its recorded bundle. */
+/** The engine of release 0278cc02, from its recorded bundle. */
 function loadReleased(): typeof Redlock {
   if (released !== undefined) return released;
-  const sources = readRecording<Record<string, string>>("d922d57", "engine");
+  const sources = readRecording<Record<string, string>>("0278cc02", "engine");
   const load = (name: string): unknown => {
     const source = sources[name];
     if (source === undefined) return createRequire(import.meta.url)(name);
