@@ -176,7 +176,9 @@ function connect(
   try {
     const guard = guardOf(config, embedded, urls);
     const { clockErrorMs } = config;
-    return { guard, masters: createMasters(urls, { nodeTimeoutMs: fixedTimeoutMs(config), clockErrorMs, guard }) };
+    // A request that waits for its batch is dropped once the quorum is lost, and a healthy node would be shown without a vote.
+    const options = { nodeTimeoutMs: fixedTimeoutMs(config), clockErrorMs, guard, coalesce: false };
+    return { guard, masters: createMasters(urls, options) };
   } catch (cause) {
     throw new BootError(`REDLOCK_NODES: ${messageOf(cause)}`, { cause });
   }

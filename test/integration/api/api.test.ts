@@ -149,6 +149,8 @@ describe("with nodes missing", () => {
       "unreachable",
       "unreachable",
     ]);
+    for (const name of ["orders:44", "orders:45"])
+      expect((await acquire(name)).reason).toContain("2 of 5 nodes could vote");
     expect(await cluster()).toMatchObject({ canLose: -1 });
     await until(
       async () =>
