@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import { type History, type HistoryEvent, isPossibleOverlap } from "@/lib/contract";
+import { type History, type HistoryEvent, isExpectedOverlap } from "@/lib/contract";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { useIsNarrow } from "../ui/use-media";
 import { Bar, LANES_LOOK, Lane, OVER_ALL_LANES } from "./lane";
@@ -28,7 +28,7 @@ function nodeLook(state: string): string {
 
 /** A new holder after a force-expire is the purpose of that action, unless the old one was still active. */
 function isIncident(event: HistoryEvent): boolean {
-  return event.kind === "outage" || (event.kind === "double_holder" && !isPossibleOverlap(event.incident));
+  return event.kind === "outage" || (event.kind === "double_holder" && !isExpectedOverlap(event.incident));
 }
 
 type Props = {

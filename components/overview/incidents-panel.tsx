@@ -1,4 +1,4 @@
-import { type DoubleHolder, type IncidentList, isPossibleOverlap, type Outage } from "@/lib/contract";
+import { type DoubleHolder, type IncidentList, isExpectedOverlap, type Outage } from "@/lib/contract";
 import { useIncidents } from "@/lib/web";
 import { CAUSE_LOOKS, overlapWords } from "../history/cause-words";
 import { EVENT_LOOKS } from "../history/event-looks";
@@ -23,7 +23,7 @@ export function IncidentsPanel() {
 
 function Latest({ incidents: all, since, historyUnavailable }: IncidentList) {
   // Force-expiring the lock of a holder that never showed up again is an action, and is listed as one.
-  const incidents = all.filter((incident) => incident.kind === "outage" || !isPossibleOverlap(incident));
+  const incidents = all.filter((incident) => incident.kind === "outage" || !isExpectedOverlap(incident));
   if (incidents.length === 0 && historyUnavailable) return <p className="text-mute">Incident history unavailable</p>;
   if (incidents.length === 0) {
     return (

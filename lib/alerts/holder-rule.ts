@@ -1,4 +1,4 @@
-import { type DoubleHolder, groupedBy, isPossibleOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/contract";
+import { type DoubleHolder, groupedBy, isExpectedOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/contract";
 import type { Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import { describeScope } from "./silences";
@@ -13,7 +13,7 @@ const NAMED_MAX = 5;
 /** A second client held a lock before the time of the first one was over. Those with the same reason are one problem: one restart can cause hundreds. */
 export const twoHolders: Rule = {
   find({ incidents, now }, { mutes }) {
-    const current = incidents.filter((incident) => !isPossibleOverlap(incident) && endOf(incident) > now);
+    const current = incidents.filter((incident) => !isExpectedOverlap(incident) && endOf(incident) > now);
     const groups = groupedBy(current, ({ cause }) => cause.kind);
     return [...groups].map(([kind, group]) => problemOf(kind, group, mutes));
   },

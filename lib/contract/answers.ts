@@ -4,6 +4,7 @@ import { blockingSchema } from "./blocking";
 import { CERTAINTIES, certaintyCountFields, confirmationSchema } from "./certainty";
 import { holderClientSchema, holdingSchema, waitingClientSchema } from "./clients";
 import { nodeScanSchema } from "./cluster-answer";
+import { holdSchema } from "./holds";
 import { severitySchema, waitingSchema } from "./impact";
 import { VERDICTS } from "./inputs";
 import { LOCK_STATUSES } from "./lock-status";
@@ -85,6 +86,13 @@ export const lockSchema = z.strictObject({
   votes: z.number().int().nonnegative(),
   margin: z.number().int().nullable(),
   heldForAtLeastMs: remainingMs.nullable(),
+  /** The longest time for which a holder that has not released may still rely on the lock, whatever the nodes show. 0 if none; null if unknown or endless. */
+  holderValidityMs: remainingMs.nullable(),
+  /** A holder whose keys were lost or taken away, and who may still rely on the lock for `validityMs` (null = no end). */
+  formerHolder: holdSchema
+    .pick({ fingerprint: true, client: true, label: true, end: true, lostBy: true })
+    .extend({ validityMs: remainingMs.nullable() })
+    .optional(),
   freeFromMs: remainingMs.nullable(),
   noExpiry: z.boolean(),
   firstSeenAt: epochMs.nullable(),

@@ -13,6 +13,8 @@ import { EVIDENCE_KINDS } from "./past";
 export const CAUSE_KINDS = [
   /** So few nodes vote that no lock can be acquired. */
   "no_quorum",
+  /** The keys are gone, but their holders may still rely on the locks. It also lasts while a lock has no key, or a new holder. */
+  "lost",
   /** Several clients have a part of the nodes each. */
   "split",
   /** Stuck locks whose holders wait for each other: a possible deadlock. */

@@ -4,6 +4,7 @@ import type { VerdictKind } from "@/lib/engine/core";
 import type { Confirmation } from "./certainty";
 import type { ClientIdentity } from "./clients";
 import type { Hold } from "./holds";
+import type { DoubleHolder, IncidentCause } from "./incidents";
 
 /** A change of the verdict. `isOutage`: perhaps only the set of reachable nodes has changed. */
 export interface VerdictChange {
@@ -13,11 +14,21 @@ export interface VerdictChange {
   readonly isOutage: boolean;
 }
 
+/** How a holder's keys went without it. */
+export interface Loss {
+  readonly cause: IncidentCause;
+  /** The ID of the server event, if one is the cause. */
+  readonly event: string | null;
+  readonly nodes: DoubleHolder["nodes"];
+  /** How far the clock jumped or the TTL was shortened. */
+  readonly earlyMs: number | null;
+}
+
 /**
  * Everything that is recorded about one token of a lock. Times are monotonic milliseconds in lib/locks and Unix time outside. Lists are replaced,
  * never changed, since most holds share the empty ones. This is a stored format: see `encodeHold`.
  */
-export interface HoldRecord extends Hold {
+export interface HoldRecord extends Omit<Hold, "validUntil"> {
   resource: string;
   /** Only `hold` had a holder. `keys` never had a quorum, `marker` is what a revoke wrote, and `unseen` is only known from an action. */
   kind: "hold" | "keys" | "marker" | "unseen";
@@ -29,6 +40,8 @@ export interface HoldRecord extends Hold {
   seenAt: number;
   /** When its quorum expires; null = never. */
   expiresAt: number | null;
+  /** Set if it was lost, force-expired or revoked. */
+  loss: Loss | null;
   /** What confirmed its lock, if the keys alone do not show that. */
   observedBy: Confirmation | null;
   nodeCount: number;
@@ -70,6 +83,9 @@ export function createHold(resource: string, fingerprint: string | null, at: num
     expiresAt: null,
     endedAt: null,
     end: null,
+    lostBy: null,
+    mayBeLostBy: null,
+    loss: null,
     ttlMs: null,
     renewals: 0,
     renewedAt: NONE,
@@ -109,6 +125,7 @@ export function shiftHold(hold: HoldRecord, byMs: number): HoldRecord {
     endedAt: shiftAny(hold.endedAt),
     releasedAt: shiftAny(hold.releasedAt),
     holderLostAt: shiftAny(hold.holderLostAt),
+    loss: hold.loss && { ...hold.loss, nodes: hold.loss.nodes.map((each) => ({ ...each, at: shiftAny(each.at) })) },
     verdicts: hold.verdicts.map(shiftEvent),
     renewedAt: hold.renewedAt.map(shiftEvent),
     actions: hold.actions.map(shiftEvent),
@@ -122,6 +139,12 @@ export function closeAsUnknown(hold: HoldRecord): HoldRecord {
   if (hold.end !== null) return hold;
   const conditions = hold.conditions.map((each) => ({ ...each, until: each.until ?? hold.seenAt }));
   return { ...hold, conditions, end: "unknown", endedAt: hold.seenAt };
+}
+
+/** Until when its holder may rely on a hold; infinite without a TTL. A holder knows of its release and its expiry, and of no other end. */
+export function findValidUntil({ end, endedAt, expiresAt, releasedAt }: HoldRecord): number {
+  if (endedAt !== null && (end === "released" || end === "expired")) return endedAt;
+  return Math.min(expiresAt ?? Number.POSITIVE_INFINITY, releasedAt ?? Number.POSITIVE_INFINITY);
 }
 
 type Span = Pick<HoldRecord, "fingerprint" | "startedAt" | "seenAt">;
@@ -148,10 +171,12 @@ export function mergeHolds(stored: readonly HoldRecord[], recent: readonly HoldR
 /** The fields that the API returns. */
 export function toApiHold(hold: HoldRecord): Hold {
   const { fingerprint, client, label, startedAt, isStartExact, endedAt, end, ttlMs, renewals } = hold;
-  const { releasedAt, holderLostAt, waits, conditions, actions } = hold;
+  const { releasedAt, holderLostAt, waits, conditions, actions, lostBy, mayBeLostBy } = hold;
+  const validUntil = findValidUntil(hold);
   return {
     ...{ fingerprint, client, label, startedAt, isStartExact, endedAt, end, ttlMs, renewals },
-    ...{ releasedAt, holderLostAt, waits, conditions, actions },
+    ...{ releasedAt, holderLostAt, waits, conditions, actions, lostBy, mayBeLostBy },
+    validUntil: Number.isFinite(validUntil) ? validUntil : null,
   };
 }
 

@@ -8,8 +8,20 @@ import { EVIDENCE_KINDS } from "./past";
 
 // A hold is the time from one acquire to its end.
 
-/** `released` includes a key that was deleted by hand. `lost`: with a node's data. `unknown`: the readings cannot tell. */
+/** `released` includes a deletion that nothing tells from a release. `lost`: the keys went without their holder. `unknown`: the readings cannot tell. */
 const HOLD_ENDS = ["released", "expired", "force_expired", "revoked", "lost", "unknown"] as const;
+
+const lossCauseSchema = z.enum(["restart", "failover", "flush", "eviction", "deletion"]);
+
+export type LossCause = z.infer<typeof lossCauseSchema>;
+
+export const LOSS_LABELS: Readonly<Record<LossCause, string>> = {
+  restart: "lost in a restart",
+  failover: "lost in a failover",
+  flush: "lost in a flush",
+  eviction: "evicted",
+  deletion: "deleted by another client",
+};
 
 export const holdSchema = z.strictObject({
   fingerprint: z.string().nullable(),
@@ -23,10 +35,16 @@ export const holdSchema = z.strictObject({
   /** Both null for the current hold. With the end `unknown`, the time is when the hold was last seen. */
   endedAt: epochMs.nullable(),
   end: z.enum(HOLD_ENDS).nullable(),
+  /** Null unless the end is `lost`, and after a jump of a server's clock. */
+  lostBy: lossCauseSchema.nullable(),
+  /** With the end `released` or `unknown`: an event that would look the same, as in "released or evicted". */
+  mayBeLostBy: lossCauseSchema.nullable(),
+  /** Until when its holder may rely on it; null = no end. After a loss, a force-expire or a revoke, this is later than `endedAt`. */
+  validUntil: epochMs.nullable(),
   /** Null without a TTL. Of a lock that the console found, what was left of it. */
   ttlMs: count.nullable(),
   renewals: count,
-  /** When the holder says that it released, if that was after its validity. */
+  /** When the holder released, if that was after the end. */
   releasedAt: epochMs.nullable(),
   /** When the holder was found disconnected without having closed its connections. */
   holderLostAt: epochMs.nullable(),

@@ -1,10 +1,20 @@
 import * as z from "zod";
+import { clientIdentitySchema } from "./clients";
 import { epochMs } from "./numbers";
 
 // Two kinds of incidents: a second client held a lock before the time of the first holder was over, and a time without a quorum.
 
 /** What made a second holder possible, the likeliest cause first. */
-export const INCIDENT_CAUSES = ["forced", "restarted", "flushed", "clock", "shortened"] as const;
+export const INCIDENT_CAUSES = [
+  "forced",
+  "failover",
+  "restarted",
+  "flushed",
+  "clock",
+  "shortened",
+  "evicted",
+  "deleted",
+] as const;
 
 const claimSchema = z.strictObject({
   fingerprint: z.string(),
@@ -12,6 +22,11 @@ const claimSchema = z.strictObject({
   label: z.string().nullable(),
   /** First seen on a majority. */
   heldFrom: epochMs,
+  /** When its keys went; left out while it has them. */
+  heldUntil: epochMs.optional(),
+  /** When its holder released after that. */
+  releasedAt: epochMs.optional(),
+  client: clientIdentitySchema.optional(),
 });
 
 export const doubleHolderSchema = z.strictObject({
@@ -23,9 +38,11 @@ export const doubleHolderSchema = z.strictObject({
   /** `promisedUntil`: the latest end that its token had on a majority of nodes; null = no expiry. */
   first: claimSchema.extend({ promisedUntil: epochMs.nullable() }),
   second: claimSchema,
-  /** How long both may have relied on the lock, at most, milliseconds; null = no end. */
+  /** An incident changes until both holds are over. Of several reports, the latest is right. */
+  updatedAt: epochMs.optional(),
+  /** How long both may have relied on the lock: from `at` until either hold was over, milliseconds; null = no end. */
   overlapMs: z.number().int().nonnegative().nullable(),
-  /** When the first token was renewed, written again or released after another one had taken the lock. Absent if that was never seen. */
+  /** When the first holder renewed, reported or released its lock after another one had taken the lock. Absent if that was never seen. */
   oldHolderActiveAt: epochMs.optional(),
   cause: z.strictObject({
     /** `outlasted_ttl`: the first holder reported that it released after the second one had acquired. */
@@ -76,12 +93,17 @@ export type Outage = z.infer<typeof outageSchema>;
 export type IncidentCause = (typeof INCIDENT_CAUSES)[number];
 export type IncidentList = z.infer<typeof incidentListSchema>;
 
-/** An operator removed the lock and its holder has shown no activity since. That is the normal result for a dead holder, so it raises no alert. */
-export function isPossibleOverlap({ cause, oldHolderActiveAt }: DoubleHolder): boolean {
-  return cause.kind === "forced" && oldHolderActiveAt === undefined;
+/** The first holder is not known to have been active after the second one acquired. */
+export function isPossibleOverlap({ oldHolderActiveAt }: DoubleHolder): boolean {
+  return oldHolderActiveAt === undefined;
 }
 
-/** The first holder itself reported the time of its release, so `overlapMs` is measured. Otherwise it is what was left of its validity. */
-export function isReportedOverlap({ nodes }: DoubleHolder): boolean {
-  return nodes.length === 0;
+/** A possible overlap after an operator removed the lock. That is the normal result for a dead holder, so it raises no alert. */
+export function isExpectedOverlap(incident: DoubleHolder): boolean {
+  return incident.cause.kind === "forced" && isPossibleOverlap(incident);
+}
+
+/** The time of the first holder's release is known, so `overlapMs` is measured. Otherwise it is an upper bound. */
+export function isReportedOverlap({ first, nodes }: DoubleHolder): boolean {
+  return first.releasedAt !== undefined || (first.heldUntil === undefined && nodes.length === 0);
 }

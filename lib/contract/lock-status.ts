@@ -1,5 +1,6 @@
 /** Labels on pages and in the CLI. The API keeps its own names. */
 export const LOCK_STATUS_LABELS = {
+  lost: "lost",
   split: "split",
   stuck: "stuck",
   blocking: "blocking",

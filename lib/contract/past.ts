@@ -62,6 +62,8 @@ export const EVIDENCE_KINDS = [
   "crash_loop",
   /** Several recent holds expired without a release. */
   "expiring",
+  /** A holder's keys are gone, and it may still rely on the lock. */
+  "lost",
 ] as const;
 
 /** One sign, with its numbers by name; those in milliseconds end in `Ms`. */

@@ -51,6 +51,7 @@ export function toLockState(
     votes: verdict.votes,
     margin: verdict.margin,
     heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
+    holderValidityMs: rounded(verdict.heldForAtLeastMs),
     freeFromMs: rounded(verdict.freeFromMs),
     noExpiry: verdict.noExpiry,
     firstSeenAt: hold.firstSeenAt === null ? null : toEpoch(hold.firstSeenAt, context),

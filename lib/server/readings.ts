@@ -1,5 +1,5 @@
 import { getHeapStatistics } from "node:v8";
-import { isPossibleOverlap } from "@/lib/contract";
+import { isExpectedOverlap } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
 import { Discovery, IncidentWatch, Inventory, type LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
@@ -48,7 +48,7 @@ export function incidentsOf(masters: readonly Master[], since: number): Incident
   const incidents = new IncidentWatch({ nodes, since });
   incidents.onIncident((incident) => {
     const fields = { resource: incident.lock.resource, cause: incident.cause.text, overlapMs: incident.overlapMs };
-    if (isPossibleOverlap(incident)) log("info", "Possible overlap after an operator removed a lock.", fields);
+    if (isExpectedOverlap(incident)) log("info", "Possible overlap after an operator removed a lock.", fields);
     else log("warn", "Two tokens held a lock at the same time.", fields);
   });
   return incidents;

@@ -1,4 +1,4 @@
-import { type AuditEntry, doubleHolderSchema, isPossibleOverlap } from "@/lib/contract";
+import { type AuditEntry, doubleHolderSchema, isExpectedOverlap } from "@/lib/contract";
 import type { EngineEvent } from "@/lib/engine/core";
 import type { IncidentWatch } from "@/lib/locks";
 import type { Series } from "./exposition";
@@ -33,7 +33,7 @@ export class Tally {
     for (const outcome of ["extended", "lost", "unknown"]) this.extensions.add({ outcome }, 0);
     this.possibleOverlaps.add({}, 0);
     watch.onIncident((incident) => {
-      if (isPossibleOverlap(incident)) this.possibleOverlaps.add({});
+      if (isExpectedOverlap(incident)) this.possibleOverlaps.add({});
       else this.incidents.add({ cause: incident.cause.kind });
     });
   }
