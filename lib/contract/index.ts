@@ -44,6 +44,7 @@ export * from "./review";
 export * from "./rules";
 export * from "./search";
 export * from "./search-words";
+export * from "./server-events";
 export { describeShardOutage } from "./shard-outage";
 export { type CommandWord, formatCommand, lockWord } from "./shell-command";
 export * from "./trace";
