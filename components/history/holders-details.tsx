@@ -1,9 +1,9 @@
 import { type CSSProperties, Fragment } from "react";
-import { type DoubleHolder, isPossibleOverlap, isReportedOverlap } from "@/lib/contract";
+import { type DoubleHolder, explainIncident, isExpectedOverlap, isPossibleOverlap } from "@/lib/contract";
+import { OverlapFacts } from "../locks/holds/overlap-answers";
 import { tokenHues } from "../locks/token-hue";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
-import { CopyButton } from "../ui/copy-button";
 import { Link } from "../ui/link";
 import { CAUSE_LOOKS, FATE_WORDS, overlapWords } from "./cause-words";
 import { getIncidentLook } from "./event-looks";
@@ -11,13 +11,12 @@ import { getLockPathAt } from "./use-range";
 
 /** Two clients that held a lock at the same time: for how long, why, and what to do. */
 export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }) {
-  const { lock, cause, overlapMs } = incident;
-  const isFact = isReportedOverlap(incident);
+  const { lock, cause } = incident;
   const { icon: Icon, word } = CAUSE_LOOKS[cause.kind];
   return (
     <>
       <p className="flex flex-wrap items-center gap-x-3 gap-y-1">
-        <Badge tone={isPossibleOverlap(incident) ? "plain" : "bad"}>
+        <Badge tone={isExpectedOverlap(incident) ? "plain" : "bad"}>
           <Icon aria-hidden className="size-3.5" />
           {word}
         </Badge>
@@ -25,33 +24,10 @@ export function HoldersDetails({ incident }: { readonly incident: DoubleHolder }
           View lock
         </Link>
       </p>
-      <p>
-        <Token fingerprint={incident.second.fingerprint} label={incident.second.label} /> acquired the lock while{" "}
-        <Token fingerprint={incident.first.fingerprint} label={incident.first.label} />{" "}
-        {isFact ? "had not released it. Overlap" : "may still have been using it. Its remaining validity"}:{" "}
-        <b className="whitespace-nowrap">{overlapWords(overlapMs)}</b>.
-      </p>
-      {isPossibleOverlap(incident) && (
-        <p>No activity from the previous holder was observed. If it had already exited, there was no overlap.</p>
-      )}
+      <OverlapFacts answer={explainIncident(incident)} />
       <IncidentPicture incident={incident} />
-      <p>
-        <b>{isFact ? "Cause" : "Probable cause"}:</b> {cause.text}
-      </p>
-      <p>
-        <b>Next step:</b> {cause.nextStep}
-      </p>
       <WhatWasSeen incident={incident} />
     </>
-  );
-}
-function Token({ fingerprint, label }: { readonly fingerprint: string; readonly label: string | null }) {
-  return (
-    <span>
-      <code className="font-semibold">{fingerprint}</code>
-      <CopyButton text={fingerprint} what="fingerprint" />
-      {label !== null && ` (${label})`}
-    </span>
   );
 }
 
@@ -105,8 +81,8 @@ function IncidentPicture({ incident }: { readonly incident: DoubleHolder }) {
   const firstEnd = shareOf(second.heldFrom + (overlapMs ?? ENDLESS_MS));
   const firstEdge = first.heldFrom < start ? "border-l-4 border-dotted" : "rounded-l";
   const bars = [
-    { fingerprint: first.fingerprint, from: 0, to: firstEnd, edge: firstEdge },
-    { fingerprint: second.fingerprint, from: secondAt, to: 100, edge: "rounded-l" },
+    { key: "first", fingerprint: first.fingerprint, from: 0, to: firstEnd, edge: firstEdge },
+    { key: "second", fingerprint: second.fingerprint, from: secondAt, to: 100, edge: "rounded-l" },
   ];
   return (
     <div
@@ -114,8 +90,8 @@ function IncidentPicture({ incident }: { readonly incident: DoubleHolder }) {
       aria-label={`Overlap of ${first.fingerprint} and ${second.fingerprint}: ${overlapWords(overlapMs)}`}
       className="grid grid-cols-[auto_minmax(0,1fr)] items-center gap-x-3 gap-y-1.5"
     >
-      {bars.map(({ fingerprint, from, to, edge }) => (
-        <Fragment key={fingerprint}>
+      {bars.map(({ key, fingerprint, from, to, edge }) => (
+        <Fragment key={key}>
           <code>{fingerprint}</code>
           <span className="relative block h-5 overflow-hidden rounded bg-track">
             <span

@@ -41,11 +41,11 @@ export function verdictChanges(
   before: ReadonlyMap<string, LockState["verdict"]>,
   { known }: Pick<LockPage, "known">,
 ): string[] {
-  return [...known.values()].flatMap(({ id, verdict, resource, certainty }) => {
+  return [...known.values()].flatMap(({ id, verdict, status, resource, certainty }) => {
     const was = before.get(id);
     return was === undefined || was === verdict || (certainty === "possible" && verdict !== "free")
       ? []
-      : [`${readableKey(resource)} is now ${VERDICT_LOOKS[verdict].word}`];
+      : [`${readableKey(resource)} is now ${status === "lost" ? status : VERDICT_LOOKS[verdict].word}`];
   });
 }
 

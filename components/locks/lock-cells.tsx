@@ -1,5 +1,15 @@
 import { memo, type ReactNode } from "react";
-import { formatDuration, getSecondaryVerdict, type LockState, readableKey, seenForMs } from "@/lib/contract";
+import {
+  describeHoldEnd,
+  formatDuration,
+  formatValidityNote,
+  getSecondaryVerdict,
+  type LockState,
+  noteFormerHolder,
+  noteUnextendable,
+  readableKey,
+  seenForMs,
+} from "@/lib/contract";
 import { belowProxy, type Timed } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { usePath } from "../ui/link";
@@ -38,7 +48,9 @@ export const ResourceLink = memo(function ResourceLink({
 });
 
 function listExtraEvidence(lock: LockState): LockState["evidence"] {
-  return lock.evidence.filter(({ kind }) => kind !== "no_expiry" && kind !== "minority");
+  return lock.evidence.filter(
+    ({ kind }) => kind !== "no_expiry" && kind !== "minority" && !(kind === "lost" && lock.status === "lost"),
+  );
 }
 
 /** What the status leaves out, in one line. */
@@ -46,6 +58,7 @@ function formatStatusDetails(lock: LockState): string {
   return [
     isPossibleLock(lock) && lock.status !== "possible" ? "possible lock" : null,
     getSecondaryVerdict(lock),
+    lock.status === "lost" && lock.formerHolder?.lostBy ? describeHoldEnd(lock.formerHolder) : null,
     lock.noExpiry && lock.status !== "no_expiry" ? "no TTL" : null,
     lock.revoked && lock.status !== "revoked" ? "revoked" : null,
     // The number of waiters beside it already tells of a stalled queue.
@@ -133,6 +146,18 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false }:
 /** Validity left or, for a lock without a holder, the time until it is available. `hasLabel` replaces the bar with a label. */
 export function HeldFor({ lock, times, hasLabel = false }: TimedProps & { readonly hasLabel?: boolean }) {
   const { verdict, heldForAtLeastMs, freeFromMs, fullMs } = lock;
+  const unextendable = noteUnextendable(lock);
+  const note = unextendable ?? (heldForAtLeastMs === 0 ? noteFormerHolder(lock) : null);
+  if (note !== null)
+    return (
+      <span title={formatValidityNote(note)} className="block leading-[15px]">
+        {hasLabel && <span className="block text-[12px] text-mute">Validity left </span>}
+        <TimeLeft remainingMs={note.remainingMs} takenAt={lock.takenAt} over="elapsed" />{" "}
+        <span className="block whitespace-normal text-[11px] text-risk leading-3">
+          {unextendable ? "cannot be extended" : "holder may rely on it"}
+        </span>
+      </span>
+    );
   switch (verdict) {
     case "held":
     case "at_risk":

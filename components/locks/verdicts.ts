@@ -9,6 +9,7 @@ import {
   LockOpen,
   type LucideIcon,
   RotateCw,
+  ShieldOff,
   Split,
   TimerOff,
   TriangleAlert,
@@ -75,6 +76,7 @@ export const VERDICT_LOOKS: Readonly<Record<VerdictKind, VerdictLook>> = {
 
 export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = {
   ...VERDICT_LOOKS,
+  lost: defineLook("lost", ShieldOff, "warning", "Its keys were lost, but its holder may still rely on it."),
   stuck: defineLook(
     "stuck",
     Hourglass,
@@ -149,7 +151,7 @@ export function meaningOf(lock: LockState, isSingleNode: boolean): string {
   const { meaning } = LOCK_STATUS_LOOKS[status];
   if (status === "possible")
     return lock.resemblance === undefined ? meaning : `${RESEMBLANCES[lock.resemblance].reason} ${meaning}`;
-  return lock.verdict === "held" || status === "leftover"
+  return lock.verdict === "held" || status === "leftover" || status === "lost"
     ? meaning
     : `${meaning} ${explainVerdict(lock, isSingleNode)}`;
 }

@@ -84,9 +84,18 @@ export function getSeriesPattern(cause: Cause): string | null {
     : null;
 }
 
+const NAMED_MAX = 3;
+
 function nameLocks(cause: Cause): string {
   const { kind, names, locks } = cause;
   const name = readableKey(names ?? "");
+  // One event takes locks whose names have nothing in common.
+  if (kind === "lost" && locks > 1) {
+    const named = cause.items.slice(0, NAMED_MAX).map(({ resource }) => readableKey(resource));
+    return (
+      named.join(", ") + (locks > named.length ? ` and ${(locks - named.length).toLocaleString("en-US")} more` : "")
+    );
+  }
   return locks === 1 || kind === "deadlock" || kind === "client" || isAboutSeries(cause)
     ? name
     : `${locks.toLocaleString("en-US")} × ${name}`;
@@ -99,6 +108,10 @@ export function causeFacts(cause: Cause): string {
   if (trouble !== null) return describeAffected(cause);
   // The holder changes with every hold, and is not the one at fault.
   if (isAboutSeries(cause)) return NOTHING_MORE[kind];
+  if (kind === "lost") {
+    const where = cause.nodes.length === 0 ? "" : `keys gone from ${cause.nodes.join(", ")}; `;
+    return where + (locks === 1 ? "its holder may still rely on it" : NOTHING_MORE.lost);
+  }
   const count = countOf(locks, "lock");
   if (kind === "deadlock") return `${count} whose holders wait for each other`;
   if (kind === "client" && client !== undefined)
@@ -120,6 +133,7 @@ export function causeFacts(cause: Cause): string {
 
 const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   no_quorum: "affected locks unknown",
+  lost: "their holders may still rely on them",
   split: "no token has a quorum",
   deadlock: "",
   client: "",

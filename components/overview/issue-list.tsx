@@ -77,7 +77,7 @@ function useStableOrder(causes: readonly Cause[], isFrozen: boolean): readonly C
 /** Only where nobody renews the keys: the TTL of a hung holder's lock would suggest that it is about to clear. */
 function getClearingMs({ kind, service, advice, freeFromMs }: Cause): number | null {
   const isAbandoned = advice?.action === "wait" && (kind === "client" || kind === "leftover" || kind === "split");
-  return isAbandoned || service !== undefined ? freeFromMs : null;
+  return isAbandoned || kind === "lost" || service !== undefined ? freeFromMs : null;
 }
 
 type ClearsInProps = { readonly remainingMs: number; readonly takenAt: number | null };

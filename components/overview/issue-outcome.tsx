@@ -8,6 +8,7 @@ import { causeTitle } from "./cause-words";
 const OUTCOMES = {
   resolved: { title: "Resolved", icon: CircleCheck, color: "text-ok" },
   revoked: { title: "Revoked: waiting for expiry", icon: ShieldBan, color: "text-risk" },
+  lost: { title: "Lost: its holder may still rely on it", icon: TriangleAlert, color: "text-risk" },
   blocked: { title: "Not resolved: clients may still be blocked", icon: TriangleAlert, color: "text-risk" },
   changed: { title: "Not resolved: the issue has changed", icon: TriangleAlert, color: "text-risk" },
   unknown: { title: "Unknown: the lock cannot be read", icon: CircleQuestionMark, color: "text-unk" },
@@ -16,7 +17,7 @@ const OUTCOMES = {
 
 type Outcome = keyof typeof OUTCOMES;
 
-/** An issue also leaves the list when its locks become unreadable or move to another issue, so the locks decide. */
+/** An issue also leaves the list when its locks become unreadable or move to another issue, so the server's assessment of the lock decides. */
 export function assessLockIssue(
   state: Loadable<LockDetail>,
   items: Cause["items"],
@@ -25,21 +26,20 @@ export function assessLockIssue(
   if (state.kind === "loading") return "unlisted";
   if (state.kind === "failed" || state.staleBecause !== null || state.data.verdict === "possibly_held")
     return "unknown";
-  const { id: shownId, revoked, status } = state.data;
+  const { id: shownId, revoked, status, severity, formerHolder } = state.data;
+  if (formerHolder?.end === "lost") return "lost";
   const ids = new Set(items.map(({ id }) => id));
   const successors = causes.filter((cause) => cause.items.some(({ id }) => ids.has(id)));
   if (successors.some(({ trouble }) => trouble === null)) return "changed";
   const isBlocked = (item: Cause["items"][number]): boolean =>
     followed.some(({ resource, stillBlocked }) => resource === item.resource && stillBlocked !== undefined);
   if (status === "blocked" || items.some(isBlocked)) return "blocked";
+  const isOnlyNodeIssue = status === "at_risk";
   // Only the lock on display was read; the issue's other locks may be on a failed node.
   const mayHideOthers = (cause: Cause): boolean =>
     cause.counts.possibly_held > 0 &&
     (cause.locks > cause.items.length || cause.items.some(({ id }) => id !== shownId && ids.has(id)));
-  if (
-    ["stuck", "blocking", "suspect", "no_expiry", "expiring", "crash_loop"].includes(status) ||
-    (ids.size > 1 && causes.some(mayHideOthers))
-  )
+  if ((severity !== null && !revoked && !isOnlyNodeIssue) || (ids.size > 1 && causes.some(mayHideOthers)))
     return "unlisted";
   return revoked ? "revoked" : "resolved";
 }

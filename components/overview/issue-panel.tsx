@@ -11,6 +11,7 @@ import { ResourceName } from "../ui/resource-name";
 import { Problem } from "../ui/states";
 import { useAct } from "../ui/use-act";
 import { openBulkAction } from "./advised-action";
+import { AffectedLocks } from "./affected-locks";
 import { getAdvisedLock, getSeriesPattern } from "./cause-words";
 import { FollowedList } from "./followed-list";
 import { assessLockIssue, IssueOutcome } from "./issue-outcome";
@@ -33,7 +34,7 @@ export function IssuePanel({ selection, list, cluster }: Props): ReactNode {
   if (cause?.trouble === null && first !== undefined) {
     return <LockIssue key={cause.id} cause={cause} first={first} selection={selection} list={list} />;
   }
-  if (!isOver) return cause && <NodePanel cause={cause} cluster={cluster} />;
+  if (!isOver) return cause && <NodePanel cause={cause} cluster={cluster} issues={list.causes} />;
   const hasMoved = list.causes.some(({ nodes }) => nodes.some((node) => cause?.nodes.includes(node)));
   return (
     <IssueOutcome
@@ -60,6 +61,8 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
   const blocked = useBlockedReason(item.resource);
   const { isBusy, problem, act } = useAct();
   const items = cause.items.some(({ id }) => id === item.id) ? cause.items : [item, ...cause.items];
+  // Lost locks may have no key to list or remove, or that of an innocent new holder.
+  const isListed = !selection.isOver && cause.kind !== "lost";
   const followed = list.followed.filter(({ resource }) => selection.includes(resource));
   const events = state.data?.timeline.filter(({ at }) => at >= openedAt) ?? [];
   const ending =
@@ -101,13 +104,14 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
             >
               <Options of={items.map(({ id, resource }) => [id, readableKey(resource)])} />
             </select>
-            {!selection.isOver && (
+            {isListed && (
               <PanelLink href={`/locks?q=${encodeURIComponent(cause.search)}`}>
                 Show {cause.locks.toLocaleString("en-US")} in Locks
               </PanelLink>
             )}
+            {!selection.isOver && cause.kind === "lost" && <AffectedLocks cause={cause} />}
             {/* Releasing one lock ends a deadlock. */}
-            {!selection.isOver && cause.locks > 1 && cause.kind !== "deadlock" && (
+            {isListed && cause.locks > 1 && cause.kind !== "deadlock" && (
               <span className="flex flex-wrap gap-2">
                 {(["revoke", "force-expire"] as const).map((verb) => (
                   <Button

@@ -4,12 +4,16 @@ import type { Timed } from "@/lib/web";
 import { QuorumWords } from "../nodes/quorum-pips";
 import { PanelLink } from "../ui/panel";
 import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
+import { AffectedLocks } from "./affected-locks";
 import { causeFacts, causeTitle, getCauseLook } from "./cause-words";
 
+type Props = { readonly cause: Cause; readonly cluster: Timed<Cluster>; readonly issues: readonly Cause[] };
+
 /** An issue with nodes: its impact, the affected locks and each node's fault. */
-export function NodePanel({ cause, cluster }: { readonly cause: Cause; readonly cluster: Timed<Cluster> }): ReactNode {
+export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
   const { icon: Icon, color } = getCauseLook(cause);
   const nodes = cluster.nodes.filter(({ id }) => cause.nodes.includes(id));
+  const losses = issues.filter((issue) => issue.kind === "lost" && issue.nodes.some((id) => cause.nodes.includes(id)));
   return (
     <article
       aria-label={causeTitle(cause)}
@@ -25,6 +29,9 @@ export function NodePanel({ cause, cluster }: { readonly cause: Cause; readonly 
       </Row>
       <Row title="Affected locks">
         <p className="font-semibold first-letter:uppercase">{causeFacts(cause)}</p>
+        {losses.map((loss) => (
+          <AffectedLocks key={loss.id} cause={loss} />
+        ))}
         {cause.locks > 0 && (
           <>
             <p className="text-mute">

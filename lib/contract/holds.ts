@@ -4,6 +4,7 @@ import { severitySchema } from "./impact";
 import { momentSchema, VERDICTS } from "./inputs";
 import { LOCK_STATUSES } from "./lock-status";
 import { count, epochMs } from "./numbers";
+import { overlapAnswerSchema } from "./overlap-answer";
 import { EVIDENCE_KINDS } from "./past";
 
 // A hold is the time from one acquire to its end.
@@ -100,6 +101,8 @@ export const holdListSchema = z.strictObject({
   pattern: z.string(),
   /** Those that overlap the range, newest first. */
   holds: z.array(holdSchema),
+  /** Why a job may have run twice in the range: the latest incidents first. */
+  overlaps: z.array(overlapAnswerSchema).optional(),
   /** The range has older holds than `limit` allowed. */
   hasMore: z.boolean(),
   /** Times in which no console was running, since the start of the range or of the oldest listed hold. */

@@ -30,7 +30,7 @@ interface Shown {
 
 /** The verdict's label if the status does not imply it, as for a lock without TTL that is also split. */
 export function getSecondaryVerdict({ status, verdict }: Shown): string | null {
-  const isImplied = status === verdict || status === "possible" || status === "blocked" || verdict === "held";
+  const isImplied = status === verdict || ["possible", "blocked", "lost"].includes(status) || verdict === "held";
   return isImplied ? null : LOCK_STATUS_LABELS[verdict];
 }
 

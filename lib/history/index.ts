@@ -9,6 +9,7 @@ export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { readHolds } from "./holds/read-holds";
 export { readHoldTrend, readStats } from "./holds/read-stats";
 export { HoldRecorder } from "./holds/recorder";
+export { readIncidentsOf } from "./past/lock-incidents";
 export { readHistory } from "./past/read-history";
 export { readIncidents } from "./past/read-incidents";
 export { readMoment } from "./past/read-moment";

@@ -1,10 +1,8 @@
-import type { HoldList, Stats } from "@/lib/contract";
+import { type HoldList, LATEST_HOLDS, type Stats } from "@/lib/contract";
 import { keys } from "./keys";
 import { call } from "./request";
 import { type Loadable, useData } from "./use-data";
 
-/** As many as can be told apart in one picture. */
-const LATEST_HOLDS = 20;
 const HOLDS_REFRESH_MS = 2000;
 const STATS_REFRESH_MS = 10_000;
 

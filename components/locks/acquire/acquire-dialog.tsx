@@ -14,6 +14,7 @@ import { openOverlay } from "../../ui/overlay";
 import { useBlockedReason } from "../use-blocked-reason";
 import { AcquireForm } from "./acquire-form";
 import { AcquireResult } from "./acquire-result";
+import { type AcquireRisk, findAcquireRisks } from "./acquire-risks";
 
 type ButtonProps = {
   readonly children: ReactNode;
@@ -36,6 +37,7 @@ export function AcquireButton({ children, look = "plain", resource }: ButtonProp
 type Step =
   | { readonly kind: "asking" }
   | { readonly kind: "waiting" }
+  | { readonly kind: "warned"; readonly risks: readonly AcquireRisk[] }
   | { readonly kind: "failed"; readonly error: ApiError }
   | { readonly kind: "answered"; readonly answer: AcquireAnswer };
 
@@ -52,11 +54,17 @@ export function AcquireDialog({ resource, isFixed = false }: DialogProps) {
   const asked = useRef<AbortController | null>(null);
   // If the dialog closes first, the token of a lock acquired later would be lost.
   useEffect(() => () => asked.current?.abort(), []);
+  const warned = step.kind === "warned" ? step.risks : [];
   const submit = async (body: AcquireBody) => {
     setStep({ kind: "waiting" });
     asked.current = new AbortController();
+    const { signal } = asked.current;
+    const risks = await findAcquireRisks(body);
+    if (signal.aborted) return;
+    if (risks.some(({ resource }) => !warned.some((shown) => shown.resource === resource)))
+      return setStep({ kind: "warned", risks });
     try {
-      setStep({ kind: "answered", answer: await acquireLock(body, asked.current.signal) });
+      setStep({ kind: "answered", answer: await acquireLock(body, signal) });
     } catch (cause) {
       setStep({ kind: "failed", error: asApiError(cause) });
     }
@@ -75,6 +83,7 @@ export function AcquireDialog({ resource, isFixed = false }: DialogProps) {
           resource={resource}
           isFixed={isFixed}
           isWaiting={step.kind === "waiting"}
+          risks={warned}
           error={step.kind === "failed" ? step.error : null}
           onSubmit={(body) => void submit(body)}
         />

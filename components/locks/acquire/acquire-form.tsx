@@ -7,19 +7,21 @@ import { Choice } from "../../ui/choice";
 import { CommandLine, lockWord } from "../../ui/command-line";
 import { CloseButton, DialogActions } from "../../ui/dialog";
 import { Field, inputLook, TextField } from "../../ui/field";
+import { type AcquireRisk, AcquireRisks } from "./acquire-risks";
 
 type Props = {
   readonly resource: string;
   /** The resource cannot be changed. It is not split into lines then, since a name may contain line breaks. */
   readonly isFixed: boolean;
   readonly isWaiting: boolean;
+  readonly risks: readonly AcquireRisk[];
   readonly error: ApiError | null;
   readonly onSubmit: (body: AcquireBody) => void;
 };
 
 const WAIT_MS_MAX = 60_000;
 
-export function AcquireForm({ resource, isFixed, isWaiting, error, onSubmit }: Props) {
+export function AcquireForm({ resource, isFixed, isWaiting, risks, error, onSubmit }: Props) {
   const [resources, setResources] = useState(resource);
   const ttl = useDuration("30s", ttlProblem);
   const wait = useDuration("0s", waitProblem);
@@ -29,6 +31,7 @@ export function AcquireForm({ resource, isFixed, isWaiting, error, onSubmit }: P
   const [note, setNote] = useState("");
   const [isChecked, setIsChecked] = useState(false);
   const names = isFixed ? [resource] : namesIn(resources);
+  const shownRisks = risks.filter((risk) => names.includes(risk.resource));
   const submit = (event: FormEvent) => {
     event.preventDefault();
     setIsChecked(true);
@@ -111,10 +114,11 @@ export function AcquireForm({ resource, isFixed, isWaiting, error, onSubmit }: P
           <span className="font-semibold text-bad">{error.message}</span> {error.nextStep}
         </p>
       )}
+      {shownRisks.length > 0 && <AcquireRisks risks={shownRisks} />}
       <DialogActions>
         <CloseButton>Cancel</CloseButton>
         <Button look="primary" type="submit" disabledReason={isWaiting ? "in progress" : null}>
-          {isWaiting ? "Acquiring…" : "Acquire"}
+          {isWaiting ? "Acquiring…" : shownRisks.length > 0 ? "Acquire anyway" : "Acquire"}
         </Button>
       </DialogActions>
     </form>

@@ -1,8 +1,20 @@
-import { ageOf, extendLock, formatCountdown, type HeldLock, heldLocks, releaseLock, useOwnTicking } from "@/lib/web";
+import type { ReactNode } from "react";
+import { noteFormerHolder } from "@/lib/contract";
+import {
+  ageOf,
+  extendLock,
+  formatCountdown,
+  type HeldLock,
+  heldLocks,
+  releaseLock,
+  useLock,
+  useOwnTicking,
+} from "@/lib/web";
 import { Badge } from "../../ui/badge";
 import { Button } from "../../ui/button";
 import { useAct } from "../../ui/use-act";
 import { BarAt, barStep } from "../validity-bar";
+import { ValiditySentence } from "../validity-note";
 import { type HeldState, useHeldState } from "./use-held-state";
 
 type Props = {
@@ -39,6 +51,7 @@ export function HeldLockControls({ held, onEnd }: Props) {
       <div className="flex flex-wrap items-center gap-x-3 gap-y-2">
         <HeldClock held={held} state={state} />
         {held.keepAlive && state.kind === "held" && <Badge>kept alive by the console</Badge>}
+        {state.kind === "held" && state.lacksQuorum && <span className="text-risk">cannot be extended</span>}
         <span className="ml-auto flex gap-2">
           {state.kind === "ended" ? (
             <Button size="small" onClick={() => heldLocks.forget(held.token)}>
@@ -74,12 +87,30 @@ function HeldClock({ held, state }: { readonly held: HeldLock; readonly state: H
         </span>
       );
     case "ended":
-      return <span className="font-semibold text-bad">Ended: {state.why}</span>;
+      return <Ended held={held} why={state.why} />;
     case "held":
       return <HeldTime remainingMs={state.remainingMs} takenAt={state.takenAt} fullMs={held.ttlMs} />;
     default:
       return state satisfies never;
   }
+}
+
+/** A lock without keys is not in the list, so only its own answer tells that it was lost. */
+function Ended({ held, why }: { readonly held: HeldLock; readonly why: string }): ReactNode {
+  const lock = useLock(held.id).data;
+  const former = lock?.formerHolder;
+  const note = lock && former?.end === "lost" && former.fingerprint === held.fingerprint && noteFormerHolder(lock);
+  return (
+    <span className="font-semibold text-bad">
+      {note ? (
+        <>
+          <ValiditySentence note={note} takenAt={lock.takenAt} /> Stop the work that it protects.
+        </>
+      ) : (
+        `Ended: ${why}`
+      )}
+    </span>
+  );
 }
 
 type TimeProps = Omit<Extract<HeldState, { readonly kind: "held" }>, "kind"> & { readonly fullMs: number };

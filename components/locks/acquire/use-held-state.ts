@@ -1,3 +1,4 @@
+import { noteUnextendable } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import {
   ageOf,
@@ -11,7 +12,12 @@ import {
 } from "@/lib/web";
 
 export type HeldState =
-  | { readonly kind: "held"; readonly remainingMs: number | null; readonly takenAt: number | null }
+  | {
+      readonly kind: "held";
+      readonly remainingMs: number | null;
+      readonly takenAt: number | null;
+      readonly lacksQuorum?: true;
+    }
   | { readonly kind: "checking" }
   | { readonly kind: "unknown"; readonly why: string }
   | { readonly kind: "ended"; readonly why: string };
@@ -58,7 +64,13 @@ export function heldStateOf(held: HeldLock, { page, staleBecause }: Known, nowMs
         kind: "ended",
         why: nodes.length === 1 ? "the key is gone" : "quorum lost",
       };
-    if (votes < quorum) return ownStateOf(held, nowMs, `no response from ${silent.join(", ")}`);
+    if (votes < quorum) {
+      const validMs = seen.holder?.fingerprint === held.fingerprint ? noteUnextendable(seen)?.remainingMs : null;
+      if (validMs && ageOf(seen, nowMs) < validMs)
+        return { kind: "held", remainingMs: validMs, takenAt: seen.takenAt, lacksQuorum: true };
+      const own = ownStateOf(held, nowMs, `no response from ${silent.join(", ")}`);
+      return own.kind === "held" ? { ...own, lacksQuorum: true } : own;
+    }
     if (remainingMs === null || ageOf(seen, nowMs) < remainingMs) {
       return { kind: "held", remainingMs, takenAt: seen.takenAt };
     }

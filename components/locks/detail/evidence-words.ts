@@ -20,6 +20,7 @@ export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   renewed_long: "renewed for minutes",
   crash_loop: "crash loop",
   expiring: "holds expire",
+  lost: "earlier hold lost",
 };
 
 /** These kinds of evidence and of issue are about a series of holds, so they also apply while the lock is free. */

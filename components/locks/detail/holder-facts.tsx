@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import type { LockDetail } from "@/lib/contract";
+import { describeHolder, type LockDetail, noteFormerHolder } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { ClientIdentity, IdentityNote, INTENT_LABELS } from "../../clients/client-identity";
 import { STATUS_LOOKS, StatusBadge, StatusSince } from "../../clients/client-status";
@@ -8,13 +8,24 @@ import { CopyButton } from "../../ui/copy-button";
 import { Link } from "../../ui/link";
 import { TimeLeft, TimeSince } from "../../ui/time-left";
 import { ClientName, getHolderLabel } from "../lock-cells";
+import { ValiditySentence } from "../validity-note";
 import { Facts } from "./facts";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
-/** How long the holder of a revoked lock may consider it valid. Renders nothing for other locks. */
-export function OldHolderWarning({ lock: { oldHolderMayActForMs, takenAt } }: Props) {
-  if (oldHolderMayActForMs === undefined) return null;
+/** How long the holder of a lost, force-expired or revoked lock may consider it valid. Renders nothing for other locks. */
+export function OldHolderWarning({ lock }: Props): ReactNode {
+  const { oldHolderMayActForMs, takenAt } = lock;
+  const note = noteFormerHolder(lock);
+  // A revoke's marker tells its time even where the hold was not recorded.
+  if (oldHolderMayActForMs === undefined)
+    return (
+      note && (
+        <p className="font-semibold text-risk">
+          <ValiditySentence note={note} takenAt={takenAt} />
+        </p>
+      )
+    );
   return (
     <p className="font-semibold text-risk">
       The old holder may consider the lock valid{" "}
@@ -33,9 +44,11 @@ export function LockHolder({ lock }: Props): ReactNode {
   const traced = lock.trace?.clients?.filter(({ role }) => role === "holder").slice(0, 3) ?? [];
   const nobody = revoked
     ? "Revoked"
-    : verdict === "leftover" || verdict === "split"
-      ? "None: no token has a quorum"
-      : null;
+    : verdict === "free"
+      ? "None on the nodes"
+      : verdict === "leftover" || verdict === "split"
+        ? "None: no token has a quorum"
+        : null;
   const formatTime = (at: number | null | undefined): ReactNode =>
     at != null && (
       <>
@@ -55,7 +68,8 @@ export function LockHolder({ lock }: Props): ReactNode {
       )}
       <Facts
         facts={{
-          "Acquired by": nobody && (identity ?? name),
+          "Former holder": lock.formerHolder && describeHolder(lock.formerHolder),
+          "Acquired by": nobody && lock.formerHolder?.fingerprint !== holder?.fingerprint && (identity ?? name),
           Label: holding?.label,
           Note: ownedByConsole?.note,
           Acquired: formatTime(holding?.acquiredAt),

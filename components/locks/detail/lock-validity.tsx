@@ -1,9 +1,10 @@
 import type { ReactNode } from "react";
-import type { LockDetail } from "@/lib/contract";
+import { type LockDetail, noteFormerHolder, noteUnextendable } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
 import { ValidityBar } from "../validity-bar";
+import { ValiditySentence } from "../validity-note";
 import { getLockLook, silentNodes } from "../verdicts";
 
 /** The keys of one acquire may expire this far apart, since they are set one after the other. Milliseconds. */
@@ -11,11 +12,14 @@ const SPREAD_MS = 150;
 
 /** How long the lock is held at least, when others can acquire it, and the reason for a gap between the two. */
 export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
-  const { takenAt, heldForAtLeastMs: held } = lock;
+  const { takenAt, heldForAtLeastMs } = lock;
+  const note = noteUnextendable(lock) ?? (heldForAtLeastMs === 0 ? noteFormerHolder(lock) : null);
+  const held = note === null ? heldForAtLeastMs : note.remainingMs;
   const free = freeForOthersMs(lock);
   const fullMs = Math.max(lock.fullMs ?? 0, held ?? 0, free ?? 0, 1);
   const dead = deadZone(lock);
-  const mayBeRenewed = free !== null && free > 0 && !lock.revoked && (held !== 0 || lock.verdict === "possibly_held");
+  const mayBeRenewed =
+    free !== null && free > 0 && !lock.revoked && (heldForAtLeastMs !== 0 || lock.verdict === "possibly_held");
   const hasMargin = lock.nodes.length > 1 && lock.quorum > 1 && (lock.verdict === "held" || lock.verdict === "at_risk");
   return (
     <div className="grid gap-1.5">
@@ -42,7 +46,15 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
         label={free === 0 || (free === null && lock.noExpiry) ? "Available" : "Available in"}
         note={mayBeRenewed ? "if not renewed" : undefined}
         value={
-          free === 0 ? "now" : <TimeLeft remainingMs={free} takenAt={takenAt} never={neverWord(lock)} over="now" />
+          free === 0 ? (
+            note === null ? (
+              "now"
+            ) : (
+              "not safely"
+            )
+          ) : (
+            <TimeLeft remainingMs={free} takenAt={takenAt} never={neverWord(lock)} over="now" />
+          )
         }
       >
         <ValidityBar remainingMs={free} takenAt={takenAt} fullMs={fullMs} fill="bg-edge" />
@@ -65,11 +77,23 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
               `If ${lock.margin === 1 ? "1 node loses" : `${lock.margin} nodes lose`} the key, a second client could acquire the lock. `}
           </>
         )}
-        {(held === 0 || (held !== null && free === null)) && (
+        {(held === 0 || (note !== null && free !== 0) || (held !== null && free === null)) && (
           <TextWithDurations>{lock.nextChance.text}</TextWithDurations>
         )}
       </p>
     </div>
+  );
+}
+
+/** The validity of a hold whose quorum does not respond. Renders nothing for other locks. */
+export function UnextendableWarning({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
+  const note = noteUnextendable(lock);
+  return (
+    note && (
+      <p className="font-semibold text-risk">
+        <ValiditySentence note={note} takenAt={lock.takenAt} />
+      </p>
+    )
   );
 }
 
@@ -110,7 +134,7 @@ function deadZone(lock: LockDetail): string | null {
   if (held === null || verdict === "free") return null;
   const silent = silentNodes(lock);
   if (verdict === "possibly_held")
-    return `Holder unknown${silent.length === 0 ? "" : `: no response from ${silent.join(", ")}`}. Treat the lock as held.`;
+    return `${lock.holderValidityMs ? "Holder not confirmed" : "Holder unknown"}${silent.length === 0 ? "" : `: no response from ${silent.join(", ")}`}. Treat the lock as held.`;
   const free = freeForOthersMs(lock);
   const barred = lock.obstacles.filter(({ canAcquire }, index) => {
     return canAcquire === false && lock.nodes[index]?.reading === "free";

@@ -20,7 +20,7 @@ import { LockAdvice } from "./lock-advice";
 import { LockCertainty } from "./lock-certainty";
 import { HoldFacts, LockEvidence } from "./lock-evidence";
 import { LockNotes } from "./lock-notes";
-import { LockValidity } from "./lock-validity";
+import { LockValidity, UnextendableWarning } from "./lock-validity";
 import { LockWaiters } from "./lock-waiters";
 import { NodeMatrix } from "./node-matrix";
 import { Timeline } from "./timeline";
@@ -78,6 +78,7 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
                 <p>Revoked: cannot be extended, and blocks other clients until it expires.</p>
               )}
               <OldHolderWarning lock={lock} />
+              <UnextendableWarning lock={lock} />
               {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
               <LockEvidence lock={lock} />
               {getCycle(lock).length > 0 && <DeadlockCycle cycle={getCycle(lock)} />}
@@ -134,7 +135,7 @@ function Details({ lock, heading: Heading }: DetailsProps): ReactNode {
   return (
     <div className="flex flex-wrap">
       {renderSection("Validity", <LockValidity lock={lock} />, "basis-full @5xl:basis-1/4")}
-      {!isFree && renderSection("Holder", <LockHolder lock={lock} />, "basis-80")}
+      {(!isFree || lock.formerHolder) && renderSection("Holder", <LockHolder lock={lock} />, "basis-80")}
       {(!isFree || (waiters.count ?? 0) > 0) &&
         renderSection("Waiters", <LockWaiters waiters={waiters} takenAt={takenAt} />, "basis-80")}
       {lock.trace != null && renderSection("Last trace", <LastTrace trace={lock.trace} />)}

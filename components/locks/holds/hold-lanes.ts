@@ -1,9 +1,12 @@
-import type { ClientIdentity, Hold, HoldList } from "@/lib/contract";
+import { type ClientIdentity, describeHoldEnd, type Hold, type HoldList } from "@/lib/contract";
 import type { TimeRange } from "../../history/range";
 import type { Span } from "../../history/spans";
 
-/** `late`: from the end of the validity to the release. `overlap`: the part of that time in which another hold had begun. */
-export type MarkKind = "waiting" | "held" | "expired" | "late" | "overlap";
+/**
+ * `late`: from the end of a hold to its release. `valid`: from there to the end of its validity, if no release is known. `overlap` and
+ * `possible_overlap`: the parts of those times in which another hold lasted.
+ */
+export type MarkKind = "waiting" | "held" | "expired" | "late" | "valid" | "overlap" | "possible_overlap";
 /** Ends other than a release or an expiry, and the loss of the holder. */
 export type PinKind = Exclude<NonNullable<Hold["end"]>, "released" | "expired"> | "disconnected";
 
@@ -12,12 +15,30 @@ export interface HolderLane {
   readonly name: string;
   readonly client: ClientIdentity | null;
   readonly marks: Span<{ readonly kind: MarkKind }>[];
-  readonly pins: { readonly kind: PinKind; readonly at: number }[];
+  readonly pins: { readonly kind: PinKind; readonly at: number; readonly word?: string }[];
 }
 
 export const UNIDENTIFIED = "Unidentified";
 /** Shortest default range, milliseconds. */
 const SPAN_MS_MIN = 10_000;
+
+/** Its keys went without its holder. */
+export function isCutShort({ end }: Hold): boolean {
+  return end === "lost" || end === "force_expired" || end === "revoked";
+}
+
+/** Until when its holder could rely on a hold, or is known to have. */
+function findReliedUntil(hold: Hold, readAt: number): number {
+  const { endedAt, releasedAt, validUntil } = hold;
+  if (endedAt === null) return readAt;
+  return releasedAt ?? (isCutShort(hold) ? Math.max(endedAt, Math.min(readAt, validUntil ?? readAt)) : endedAt);
+}
+
+/** Null for an ordinary end. */
+export function findPinKind({ end, mayBeLostBy }: Hold): PinKind | null {
+  if (mayBeLostBy !== null) return "unknown";
+  return end === "released" || end === "expired" ? null : end;
+}
 
 /** One lane for each client, else for each label, and one for all other holders. Sorted by name, so that lanes keep their places. */
 export function buildLanes({ holds, readAt }: Pick<HoldList, "holds" | "readAt">): HolderLane[] {
@@ -33,12 +54,14 @@ export function buildLanes({ holds, readAt }: Pick<HoldList, "holds" | "readAt">
     const { marks, pins } = getLane(hold.client, hold.label);
     marks.push({ kind: end === "expired" ? "expired" : "held", from: startedAt, until: endedAt ?? readAt });
     if (holderLostAt !== null) pins.push({ kind: "disconnected", at: holderLostAt });
-    if (endedAt !== null && end !== null && end !== "released" && end !== "expired")
-      pins.push({ kind: end, at: endedAt });
-    if (endedAt !== null && releasedAt !== null) {
-      marks.push({ kind: "late", from: endedAt, until: releasedAt });
-      for (const next of holds.filter((other) => other.startedAt > startedAt && other.startedAt < releasedAt))
-        marks.push({ kind: "overlap", from: next.startedAt, until: Math.min(releasedAt, next.endedAt ?? readAt) });
+    const pin = findPinKind(hold);
+    if (endedAt !== null && pin !== null) pins.push({ kind: pin, at: endedAt, word: describeHoldEnd(hold) });
+    const until = findReliedUntil(hold, readAt);
+    if (endedAt !== null && until > endedAt) {
+      marks.push({ kind: releasedAt === null ? "valid" : "late", from: endedAt, until });
+      const kind = releasedAt === null ? "possible_overlap" : "overlap";
+      for (const next of holds.filter((other) => other.startedAt > startedAt && other.startedAt < until))
+        marks.push({ kind, from: next.startedAt, until: Math.min(until, findReliedUntil(next, readAt)) });
     }
     for (const { client, from, until } of hold.waits)
       getLane(client, client === null ? "Queue" : null).marks.push({ kind: "waiting", from, until });
@@ -79,16 +102,14 @@ export function getDrawnRange(
     const from = Math.max(requested.from, hasMore ? first : (unrecorded?.until ?? 0));
     return { from, to: Math.max(from + 1, from < readAt ? Math.min(requested.to, readAt) : requested.to) };
   }
-  const last = Math.max(first, ...holds.map(({ releasedAt, endedAt }) => releasedAt ?? endedAt ?? readAt));
+  const last = Math.max(first, ...holds.map((hold) => findReliedUntil(hold, readAt)));
   const spanMs = Math.max(SPAN_MS_MIN, last - first);
   // A long idle time would squeeze the holds into a sliver.
   const to = readAt - last <= spanMs ? readAt : Math.round(last + spanMs / 20);
   return { from: hasMore && first < to ? first : Math.min(Math.round(first - spanMs / 50), to - SPAN_MS_MIN), to };
 }
 
-/** The holds whose holder had the lock at a moment, or had not yet released it. */
+/** The holds whose holder had the lock at a moment, or could still rely on it. */
 export function findHoldsAt({ holds, readAt }: HoldList, at: number): Hold[] {
-  return holds.filter(
-    ({ startedAt, endedAt, releasedAt }) => startedAt <= at && at <= (releasedAt ?? endedAt ?? readAt),
-  );
+  return holds.filter((hold) => hold.startedAt <= at && at <= findReliedUntil(hold, readAt));
 }

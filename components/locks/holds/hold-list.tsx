@@ -1,10 +1,18 @@
 import type { ReactNode } from "react";
-import { countOf, describeClient, escapeInvisible, formatDuration, formatLockStatus, type Hold } from "@/lib/contract";
+import {
+  countOf,
+  describeClient,
+  describeHoldEnd,
+  escapeInvisible,
+  formatDuration,
+  formatLockStatus,
+  type Hold,
+} from "@/lib/contract";
 import { ClockTime } from "../../ui/clock-time";
 import { Duration } from "../../ui/time-left";
 import { EVIDENCE_WORDS } from "../detail/evidence-words";
 import { SEVERITY_COLORS } from "../verdicts";
-import { UNIDENTIFIED } from "./hold-lanes";
+import { findPinKind, isCutShort, UNIDENTIFIED } from "./hold-lanes";
 import { ACTION_LOOKS, PIN_LOOKS } from "./hold-looks";
 
 type Props = { readonly label: string; readonly holds: readonly Hold[]; readonly readAt: number };
@@ -22,6 +30,8 @@ export function HoldRows({ label, holds, readAt }: Props): ReactNode {
 
 function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: number }): ReactNode {
   const { client, label, fingerprint, startedAt, isStartExact, endedAt, end, ttlMs, renewals, releasedAt } = hold;
+  const pin = findPinKind(hold);
+  const color = pin !== null ? PIN_LOOKS[pin].color : end === "expired" ? "text-risk" : "";
   return (
     <li className="grid gap-x-4 py-1.5 md:grid-cols-[11rem_minmax(0,1fr)_minmax(0,1.5fr)]">
       <span className="text-mute">
@@ -36,12 +46,8 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
       </span>
       <div>
         <p>
-          {end === null || end === "released" || end === "expired" ? (
-            <b className={end === "expired" ? "font-semibold text-risk" : "font-semibold"}>{end ?? "still held"}</b>
-          ) : (
-            <b className={`font-semibold ${PIN_LOOKS[end].color}`}>{PIN_LOOKS[end].word}</b>
-          )}{" "}
-          after {(!isStartExact || end === "unknown") && "at least "}
+          <b className={`font-semibold ${color}`}>{describeHoldEnd(hold)}</b> after{" "}
+          {(!isStartExact || end === "unknown") && "at least "}
           <Duration ms={(endedAt ?? readAt) - startedAt} />
           <span className="text-mute">
             {" "}
@@ -52,6 +58,19 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
         {releasedAt !== null && endedAt !== null && (
           <p className="text-risk">
             Holder released <Duration ms={releasedAt - endedAt} /> later, at <ClockTime at={releasedAt} />
+          </p>
+        )}
+        {releasedAt === null && endedAt !== null && isCutShort(hold) && (
+          <p className="text-risk">
+            Valid for its holder{" "}
+            {hold.validUntil === null ? (
+              "with no end"
+            ) : (
+              <>
+                for another <Duration ms={Math.max(0, hold.validUntil - endedAt)} />, until{" "}
+                <ClockTime at={hold.validUntil} />
+              </>
+            )}
           </p>
         )}
         {hold.holderLostAt !== null && (

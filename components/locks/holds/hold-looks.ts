@@ -14,13 +14,18 @@ export const MARK_LOOKS: Readonly<Record<MarkKind, { readonly word: string; read
   waiting: { word: "waiting", look: "top-1/2 h-0.5 -translate-y-1/2 bg-edge" },
   expired: { word: "expired", look: "@container inset-y-[12%] rounded-[2px] border-panel border-r bg-risk" },
   late: { word: "not yet released", look: "inset-y-[24%] border border-risk border-l-0 border-dashed" },
+  valid: {
+    word: "holder may rely on it",
+    look: "inset-y-[24%] border border-risk border-l-0 border-dotted bg-risk-soft",
+  },
+  possible_overlap: { word: "both may rely on it", look: "inset-y-[24%] border border-risk hatch" },
   overlap: { word: "two holders", look: "inset-y-[24%] border border-bad hatch-bad" },
 };
 
 export const PIN_LOOKS: Readonly<Record<PinKind, PinLook>> = {
   force_expired: { word: "force-expired", icon: Gavel, color: "text-ink" },
   revoked: { word: "revoked", icon: ShieldBan, color: "text-ink" },
-  lost: { word: "lost with a node's data", icon: ServerCrash, color: "text-bad" },
+  lost: { word: "lost", icon: ServerCrash, color: "text-bad" },
   unknown: { word: "end unknown", icon: CircleQuestionMark, color: "text-unk" },
   disconnected: { word: "holder disconnected", icon: Unplug, color: "text-bad" },
 };

@@ -14,7 +14,7 @@ import { ACTION_LOOKS, MARK_LOOKS, PIN_LOOKS, type PinLook } from "./hold-looks"
 
 const LANES_MAX = 8;
 /** Bottom first. */
-const LAYERS: readonly MarkKind[] = ["waiting", "late", "held", "expired", "overlap"];
+const LAYERS: readonly MarkKind[] = ["waiting", "valid", "late", "held", "expired", "possible_overlap", "overlap"];
 /** Left out of a bar that is too short for it. */
 const CROSS = (
   <X
@@ -55,10 +55,9 @@ export function HoldsChart({ list, range }: Props): ReactNode {
     }),
     ...(gaps.length > 0 ? [["no console running", "hatch inset-y-0"] as const] : []),
   ]);
-  const pinLooks = new Set([
-    ...lanes.flatMap(({ pins }) => pins.map(({ kind }) => PIN_LOOKS[kind])),
-    ...actions.map(({ look }) => look),
-  ]);
+  const pinLooks = new Map(
+    [...lanes.flatMap(({ pins }) => pins.map(toPin)), ...actions].map(({ look }) => [look.word, look]),
+  );
   return (
     <>
       <div className="relative pt-5 pr-3 [--label:6.5rem] [--note:0rem] md:[--label:12rem]">
@@ -85,7 +84,7 @@ export function HoldsChart({ list, range }: Props): ReactNode {
                     {span.kind === "expired" && span.until <= range.to && CROSS}
                   </Bar>
                 ))}
-              <Pins scale={scale} pins={lane.pins.map(({ kind, at }) => ({ at, look: PIN_LOOKS[kind] }))} />
+              <Pins scale={scale} pins={lane.pins.map(toPin)} />
             </Lane>
           ))}
           {conditions.length > 0 && (
@@ -131,7 +130,7 @@ export function HoldsChart({ list, range }: Props): ReactNode {
             {word}
           </span>
         ))}
-        {[...pinLooks].map(({ word, icon: Icon, color }) => (
+        {[...pinLooks.values()].map(({ word, icon: Icon, color }) => (
           <span key={word} aria-hidden className="flex items-center gap-1">
             <Icon className={`size-3.5 ${color}`} />
             {word}
@@ -143,6 +142,10 @@ export function HoldsChart({ list, range }: Props): ReactNode {
       </div>
     </>
   );
+}
+
+function toPin({ kind, at, word = PIN_LOOKS[kind].word }: HolderLane["pins"][number]): Pin {
+  return { at, look: { ...PIN_LOOKS[kind], word } };
 }
 
 /** The name is cut before the PID, which tells the processes of one service apart. */

@@ -13,6 +13,7 @@ import { PanelLink, PanelWaiting } from "../../ui/panel";
 import { findHoldsAt, getDrawnRange } from "./hold-lanes";
 import { HoldRows } from "./hold-list";
 import { HoldsChart } from "./holds-chart";
+import { OverlapAnswers } from "./overlap-answers";
 
 const ZOOM_MS_MIN = 2000;
 
@@ -23,31 +24,34 @@ export function LockHolds({ id }: { readonly id: string }): ReactNode {
   const range = state.kind === "ready" ? getDrawnRange(state.data, state.data.range, name !== null) : null;
   const isEmpty = state.data?.range === null && state.data.holds.length === 0;
   return (
-    <section aria-label="Holds" className="grid grid-cols-1 gap-1.5 border-line border-t px-4 py-3">
-      <div className="relative flex flex-wrap items-center gap-x-2 gap-y-1.5">
-        <h2 className="font-semibold text-[13px] text-mute">Holds</h2>
-        <p className="mr-auto text-[13px] text-mute">
-          {range !== null && !isEmpty && (
-            <>
-              <ClockTime at={range.from} /> to <ClockTime at={range.to} since={range.from} />
-            </>
-          )}
-        </p>
-        {state.kind === "ready" && range !== null && !isEmpty && <Controls range={range} now={state.data.readAt} />}
-      </div>
-      {state.kind !== "ready" ? (
-        <PanelWaiting state={state} what="holds" />
-      ) : (
-        <>
-          {isEmpty || range === null ? (
-            <p className="text-mute">No holds recorded for this name.</p>
-          ) : (
-            <Holds list={state.data} range={range} isCut={state.data.range !== null && state.data.hasMore} />
-          )}
-          {state.data.notes.length > 0 && <p className="text-[12px] text-mute">{state.data.notes.join(" ")}</p>}
-        </>
-      )}
-    </section>
+    <>
+      <OverlapAnswers overlaps={state.data?.overlaps ?? []} />
+      <section aria-label="Holds" className="grid grid-cols-1 gap-1.5 border-line border-t px-4 py-3">
+        <div className="relative flex flex-wrap items-center gap-x-2 gap-y-1.5">
+          <h2 className="font-semibold text-[13px] text-mute">Holds</h2>
+          <p className="mr-auto text-[13px] text-mute">
+            {range !== null && !isEmpty && (
+              <>
+                <ClockTime at={range.from} /> to <ClockTime at={range.to} since={range.from} />
+              </>
+            )}
+          </p>
+          {state.kind === "ready" && range !== null && !isEmpty && <Controls range={range} now={state.data.readAt} />}
+        </div>
+        {state.kind !== "ready" ? (
+          <PanelWaiting state={state} what="holds" />
+        ) : (
+          <>
+            {isEmpty || range === null ? (
+              <p className="text-mute">No holds recorded for this name.</p>
+            ) : (
+              <Holds list={state.data} range={range} isCut={state.data.range !== null && state.data.hasMore} />
+            )}
+            {state.data.notes.length > 0 && <p className="text-[12px] text-mute">{state.data.notes.join(" ")}</p>}
+          </>
+        )}
+      </section>
+    </>
   );
 }
 
@@ -125,13 +129,16 @@ function Moment({ list, at }: { readonly list: HoldList; readonly at: number }):
   const found = findHoldsAt(list, at);
   const shown = found.length > 0 ? found : list.holds.filter(({ startedAt }) => startedAt <= at).slice(0, 1);
   const isGap = list.gaps.some(({ from, until }) => from <= at && at < until);
-  const presence = at > (found[0]?.endedAt ?? at) ? "ended, but not yet released" : "held";
+  const isInDoubt = found.some(({ endedAt, releasedAt }) => at > (endedAt ?? at) && releasedAt === null);
+  const afterEnd = isInDoubt ? "ended, but its holder could still rely on it" : "ended, but not yet released";
+  const presence = at > (found[0]?.endedAt ?? at) ? afterEnd : "held";
   const absence = isGap ? "unknown, because no console was running" : "no hold recorded";
   return (
     <section aria-label="Chosen time" className="rounded-lg bg-bg px-3 py-1.5 text-[13px]">
       <p>
         <b className="font-semibold">
-          At <ClockTime at={at} />: {[absence, presence][found.length] ?? `${found.length} holders`}.
+          At <ClockTime at={at} />:{" "}
+          {[absence, presence][found.length] ?? `${isInDoubt ? "up to " : ""}${found.length} holders`}.
         </b>
         {found.length === 0 && shown.length > 0 && " The previous hold:"}
       </p>

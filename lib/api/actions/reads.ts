@@ -10,6 +10,8 @@ import {
   clusterSchema,
   discoverySchema,
   endpoint,
+  explainOverlaps,
+  type Hold,
   historyMomentSchema,
   historyQuerySchema,
   historySchema,
@@ -35,6 +37,7 @@ import {
   readHoldsOf,
   readHoldTrend,
   readIncidents,
+  readIncidentsOf,
   readMoment,
   readStats,
 } from "@/lib/history";
@@ -88,7 +91,7 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
   query: holdsQuerySchema,
   answer: holdListSchema,
   async run({ params: { resource }, query }, context: ActionContext) {
-    const { inventory, store, wallClock } = context.cluster;
+    const { inventory, incidents, rules, store, wallClock } = context.cluster;
     const recent = await inventory.listHolds(resource);
     if (!keyFilterOf(context)(resource)) {
       const notes = ["You do not have permission to see the holds of this key."];
@@ -102,7 +105,15 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
         notes,
       };
     }
-    return readHolds(store, { ...query, ...recent, resource }, Math.round(wallClock()));
+    const now = Math.round(wallClock());
+    const [list, found] = await Promise.all([
+      readHolds(store, { ...query, ...recent, resource }, now),
+      readIncidentsOf(store, incidents.list(), resource, { from: query.from ?? 0, to: query.to ?? now }),
+    ]);
+    const isLeftToExpire = ({ client }: Hold): boolean =>
+      rules.match(resource)?.intent === "expire" ||
+      (client !== null && recent.holds.some((hold) => hold.isExcused && hold.client?.name === client.name));
+    return { ...list, overlaps: explainOverlaps(found, list.holds, isLeftToExpire) };
   },
 });
 

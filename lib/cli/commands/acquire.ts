@@ -1,8 +1,10 @@
 import { resourceIdOf } from "@/lib/contract";
+import { warnOfHolders } from "../acquire-warning";
 import { type Command, EXIT, type Output, type Values } from "../command";
 import { resourceOf } from "../resource";
 import { durationOf, plain, time } from "../text";
 import { tokenOf } from "../token";
+import { isConfirmed } from "./take-away";
 
 const TTL_MS = 30_000;
 
@@ -21,6 +23,7 @@ export const acquire: Command = {
     wait: { type: "string", takes: "TIME", help: "how long to wait for a holder (default: 0)" },
     fencing: { type: "boolean", help: "also request a fencing token" },
     note: { type: "string", takes: "TEXT", help: "purpose, for the audit log" },
+    yes: { type: "boolean", help: "do not ask if an earlier holder may still rely on the lock" },
   },
   async run({ words, values, output, signal }, session) {
     const body = {
@@ -30,6 +33,9 @@ export const acquire: Command = {
       fencing: values.fencing === true,
       ...(typeof values.note === "string" ? { note: values.note } : {}),
     };
+    const isRisky = await warnOfHolders(session, body.resources, body.waitMs, output);
+    const mayAsk = output.isTerminal && values.yes !== true && values.json !== true;
+    if (isRisky && mayAsk && !(await isConfirmed("Acquire anyway?", signal))) return EXIT.refused;
     const answer = await session.call("POST /locks", { body, signal });
     const { lock, reason, votes } = answer;
     output.answer(answer, () => {

@@ -1,4 +1,4 @@
-import { type Hold, type HoldList, resourceIdOf } from "@/lib/contract";
+import { describeHoldEnd, type Hold, type HoldList, resourceIdOf } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { resourceOf } from "../resource";
 import { plain, printTable, time } from "../text";
@@ -33,7 +33,7 @@ function printHolds({ holds, hasMore, gaps, readAt }: HoldList, output: Output):
   const rows = holds.map((hold) => [
     `${hold.isStartExact ? "" : "before "}${formatMoment(hold.startedAt)}`,
     formatLength(hold, readAt),
-    hold.end === null ? "still held" : hold.end === "force_expired" ? "force-expired" : hold.end,
+    describeHoldEnd(hold),
     hold.fingerprint ?? "-",
     hold.client === null ? (hold.label ?? "-") : `${hold.client.name} on ${hold.client.host}, PID ${hold.client.pid}`,
     `${hold.renewals}`,

@@ -1,4 +1,12 @@
-import { formatLockStatus, isAssumedHeld, type LockList, type LockState } from "@/lib/contract";
+import {
+  formatLockStatus,
+  formatValidityNote,
+  isAssumedHeld,
+  type LockList,
+  type LockState,
+  noteFormerHolder,
+  noteUnextendable,
+} from "@/lib/contract";
 import { formatClient } from "../client-text";
 import { type Command, EXIT, type Output, UsageError } from "../command";
 import { findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
@@ -142,7 +150,11 @@ function freeText({ noExpiry, freeFromMs }: LockState): string {
   return noExpiry ? "never" : time(freeFromMs);
 }
 
-function validityText({ heldForAtLeastMs }: LockState): string {
-  if (heldForAtLeastMs === null) return "no TTL";
-  return heldForAtLeastMs === 0 ? "-" : time(heldForAtLeastMs);
+export function validityText(lock: LockState): string {
+  const { heldForAtLeastMs: heldMs, verdict } = lock;
+  const notes = [noteUnextendable(lock), noteFormerHolder(lock)].flatMap((note) =>
+    note ? formatValidityNote(note) : [],
+  );
+  const held = heldMs === 0 ? [] : [heldMs === null ? "no TTL" : time(heldMs)];
+  return [...held, ...notes].join("; ") || (verdict === "possibly_held" ? "unknown" : "-");
 }

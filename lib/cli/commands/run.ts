@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Lock } from "@/lib/engine/core";
+import { warnOfHolders } from "../acquire-warning";
 import { type Command, EXIT, UsageError, type Values } from "../command";
 import { formatName, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -38,6 +39,7 @@ export const run: Command = {
     const label = String(values.label ?? program);
     // Loaded late, like the session, to keep the help fast.
     const { acquireForRun, releaseOwnLock } = await import("@/lib/api/actions");
+    await warnOfHolders(session, [resource], waitMs, output);
     const runner = new ProgramRunner(durationOf("grace", values.grace, GRACE_MS), output);
     const refuse = (reason: string, code: number = EXIT.notStarted): number => {
       output.note(`${plain(reason)} The program was not started.`);

@@ -2,8 +2,10 @@ import {
   CONFIRMATION_TEXTS,
   codedIdOf,
   countOf,
+  describeHolder,
   formatAdvice,
   formatLockStatus,
+  LATEST_HOLDS,
   type LockDetail,
   labelAdvice,
   readableKey,
@@ -12,11 +14,12 @@ import {
 import { describeClients } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
 import { READING_LIMITS, referToConsole } from "../observation";
+import { describeOverlaps } from "../overlap-text";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
 import { EXACT_OPTION, findSimilarKeys, offerTrace, type SimilarKeys } from "../similar-keys";
 import { plain, printTable, time } from "../text";
-import { holderText, nodesText, readingDone, reportGaps } from "./list";
+import { holderText, nodesText, readingDone, reportGaps, validityText } from "./list";
 
 const TIMELINE_HOLDS_MAX = 25;
 
@@ -44,15 +47,21 @@ export const show: Command = {
 export const why: Command = {
   isRead: true,
   takes: "NAME",
-  summary: "Explain whether a lock can be acquired now, and what blocks it.",
+  summary: "Explain whether a lock can be acquired now, what blocks it, and why a job under it ran twice.",
   options: EXACT_OPTION,
   async run({ words, values, output, signal }, session) {
     const lock = await readLock(session, { words, output, signal });
     const { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline } = lock;
-    const { holder, holding, waiters, blocking, identityNote } = lock;
+    const { id, rule, holder, holderValidityMs, formerHolder, holding, waiters, blocking, identityNote } = lock;
+    const { overlaps = [] } = await session.call("GET /locks/{id}/holds", {
+      params: { id },
+      query: { limit: LATEST_HOLDS },
+    });
+    const holders = { holder, holderValidityMs, formerHolder, holding, overlaps };
     const answer = { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
-    output.answer({ ...answer, rule: lock.rule, holder, holding, waiters, blocking, identityNote, similarKeys }, () => {
+    output.answer({ ...answer, rule, ...holders, waiters, blocking, identityNote, similarKeys }, () => {
+      if (lock.status === "lost") output.print(`${formatName(lock.resource)}: ${formatLockStatus(lock)}`);
       output.print(
         plain(scope === null ? nextChance.text : `For this exact name in ${scope.place}: ${nextChance.text}`),
       );
@@ -61,6 +70,7 @@ export const why: Command = {
         output.print(`  ${name}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}. ${plain(reason)}`);
       }
       printAssessment(lock, scope, output);
+      for (const line of describeOverlaps(overlaps)) output.print(line);
     });
     noteLimits(lock, { values, output });
     return exitOf(lock);
@@ -101,7 +111,9 @@ async function readLock(
 }
 
 function printAssessment(lock: LockDetail, scope: Scope | null, output: Output): void {
-  const { rule } = lock;
+  const { rule, formerHolder } = lock;
+  if (lock.holderValidityMs !== 0 && !lock.mayNotBeLock) output.print(`Validity: ${validityText(lock)}`);
+  if (formerHolder) output.print(`Former holder: ${plain(describeHolder(formerHolder))}`);
   if (rule)
     output.print(
       `Rule: ${readableKey(rule.pattern)} marks this key as ${rule.kind === "locks" ? "a lock" : "not a lock"}.`,
@@ -127,8 +139,8 @@ async function printSimilarKeys(
   given: Pick<Arguments, "values" | "output" | "signal">,
   session: Session,
 ): Promise<{ readonly scope: Scope | null; readonly similarKeys?: SimilarKeys }> {
-  // Clients that wait for the name show that it is the right one.
-  if (lock.verdict !== "free" || lock.waiters.count) return { scope: null };
+  // Clients that wait for the name, or rely on it, show that it is the right one.
+  if (lock.verdict !== "free" || lock.waiters.count || lock.formerHolder) return { scope: null };
   const write = given.values.json === true ? given.output.note : given.output.print;
   const { lines, similarKeys } = await findSimilarKeys(lock.resource, given, session);
   for (const line of lines) write(line);

@@ -124,7 +124,7 @@ test.describe("full, with a node stopped", () => {
     await page.setViewportSize(PHONE);
     await openPage(page, running.url);
     await page.getByRole("region", { name: "Incidents" }).getByRole("link", { name: "twice:held" }).press("Enter");
-    const card = page.getByRole("listitem").filter({ hasText: "Probable cause" });
+    const card = page.getByRole("listitem").filter({ hasText: "Second hold" });
     await expect(card).toContainText("Force-expired by");
     await expect(card.getByRole("img")).toBeVisible();
     await card.getByText("Evidence", { exact: true }).press("Enter");

@@ -13,6 +13,7 @@ export function holdOf(from: number, until: number, over: Partial<Hold> = {}): H
     ...{ fingerprint: `f${from}`, client: null, label: null, isStartExact: true, end: "released" },
     ...{ startedAt: NOW - from * 1000, endedAt: NOW - until * 1000, ttlMs: 3000, renewals: 0 },
     ...{ releasedAt: null, holderLostAt: null, waits: [], conditions: [], actions: [] },
+    ...{ lostBy: null, mayBeLostBy: null, validUntil: NOW - until * 1000 },
     ...over,
   };
 }

@@ -70,6 +70,7 @@ export function lockView(
     votes,
     margin: votes - 2,
     heldForAtLeastMs: 20_000,
+    holderValidityMs: verdict === "possibly_held" || noExpiry ? null : (over.heldForAtLeastMs ?? 20_000),
     freeFromMs: 20_200,
     noExpiry,
     firstSeenAt: READ_AT - 5000,

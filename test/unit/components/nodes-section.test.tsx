@@ -176,7 +176,7 @@ describe("a quarantine", () => {
   it("is told on the Overview with its reason and its countdown", () => {
     const cluster = withNode({ ...QUARANTINED, faults: [`${REASON}.`] });
     const cause = causeOf({ kind: "nodes", trouble: "quarantined", nodes: ["e"], locks: 0 });
-    show(<NodePanel cause={cause} cluster={{ ...cluster, takenAt: null }} />);
+    show(<NodePanel issues={[]} cause={cause} cluster={{ ...cluster, takenAt: null }} />);
     expect(screen.getByRole("heading", { name: "Node e is quarantined" })).toBeTruthy();
     expect(screen.getByRole("region", { name: "Faults" }).textContent).toMatch(/forgotten votes\..* 23(\.\d)?s$/);
   });

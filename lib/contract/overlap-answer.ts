@@ -1,0 +1,35 @@
+import * as z from "zod";
+import { count, epochMs } from "./numbers";
+
+const overlapHoldSchema = z.strictObject({
+  fingerprint: z.string().nullable(),
+  holder: z.string(),
+  from: epochMs,
+  /** When its keys went; null if that is not recorded. */
+  until: epochMs.nullable(),
+  /** When its holder released after that. */
+  releasedAt: epochMs.nullable(),
+});
+
+/** One answer to "Why did this run twice?". */
+export const overlapAnswerSchema = z.strictObject({
+  /** `possible`: the first holder's validity had not ended. `unobserved`: no incident, but the end of a hold leaves room for one. */
+  certainty: z.enum(["fact", "possible", "unobserved"]),
+  summary: z.string(),
+  first: overlapHoldSchema,
+  second: overlapHoldSchema,
+  /** Null if it is unobserved or has no end. */
+  overlapMs: count.nullable(),
+  cause: z.strictObject({ kind: z.string(), text: z.string(), nextStep: z.string() }),
+});
+
+export type OverlapAnswer = z.infer<typeof overlapAnswerSchema>;
+
+/** How many holds a lock's page and `why` look back: as many as can be told apart in one picture. */
+export const LATEST_HOLDS = 20;
+
+export const OVERLAP_TITLES: Readonly<Record<OverlapAnswer["certainty"], string>> = {
+  fact: "Why did this run twice?",
+  possible: "Why did this run twice?",
+  unobserved: "If a job ran twice: one possibility",
+};

@@ -1,0 +1,63 @@
+// How long a holder may rely on a lock where the nodes no longer show it, in the same words on pages and in the CLI.
+
+import { describeClient } from "./advice";
+import type { LockDetail, LockState } from "./answers";
+import { formatDuration } from "./duration";
+import { type Hold, LOSS_LABELS } from "./holds";
+import { escapeInvisible } from "./readable-key";
+
+/** A sentence around a time that counts down. */
+export interface ValidityNote {
+  readonly before: string;
+  /** Null = no end. */
+  readonly remainingMs: number | null;
+  readonly after: string;
+}
+
+export const UNLIMITED = "an unlimited time";
+
+export function formatValidityNote({ before, remainingMs, after }: ValidityNote): string {
+  return before + (remainingMs === null ? UNLIMITED : formatDuration(remainingMs)) + after;
+}
+
+type Ending = Pick<Hold, "end" | "lostBy"> & Partial<Pick<Hold, "mayBeLostBy">>;
+
+/** For example "expired", "lost in a flush" or "released or evicted". */
+export function describeHoldEnd({ end, lostBy, mayBeLostBy }: Ending): string {
+  if (end === null) return "still held";
+  if (lostBy) return LOSS_LABELS[lostBy];
+  if (mayBeLostBy) return `released or ${LOSS_LABELS[mayBeLostBy]}`;
+  return end === "unknown" ? "end unknown" : end.replace("_", "-");
+}
+
+/** The process if it is known, otherwise the holder ID. */
+export function describeHolder({ client, label, fingerprint }: Pick<Hold, "client" | "label" | "fingerprint">): string {
+  if (client !== null) return escapeInvisible(describeClient(client));
+  return escapeInvisible([fingerprint, label && `(${label})`].filter(Boolean).join(" ") || "unidentified");
+}
+
+/** A hold that was seen with a quorum, while too few nodes respond to show it. */
+export function noteUnextendable({ verdict, holderValidityMs, formerHolder }: LockState): ValidityNote | null {
+  if (verdict !== "possibly_held" || !holderValidityMs || holderValidityMs === formerHolder?.validityMs) return null;
+  return { before: "valid for ", remainingMs: holderValidityMs, after: ", cannot be extended" };
+}
+
+/** A holder whose keys were lost or taken away. */
+export function noteFormerHolder({ formerHolder: former, verdict, revoked }: LockState): ValidityNote | null {
+  if (former === undefined || former.validityMs === 0) return null;
+  const hasSuccessor = (verdict === "held" || verdict === "at_risk") && !revoked;
+  const end = `${hasSuccessor ? "an earlier hold was " : ""}${describeHoldEnd(former)}`;
+  return { before: `${end}, but its holder may rely on it for `, remainingMs: former.validityMs, after: "" };
+}
+
+/** Null unless the nodes would grant the lock within `waitMs`, while a holder may still rely on it. */
+export function noteAcquireRisk(lock: LockDetail, waitMs: number): ValidityNote | null {
+  const { inMs } = lock.nextChance;
+  if (inMs === null || inMs > waitMs) return null;
+  const former = noteFormerHolder(lock);
+  // A revoke keeps others out for the validity.
+  if (former !== null && !lock.revoked && (former.remainingMs ?? Number.POSITIVE_INFINITY) > inMs) return former;
+  if (inMs > 0 || !lock.holderValidityMs) return null;
+  const before = "the nodes would grant it, but its holder may rely on it for ";
+  return { before, remainingMs: lock.holderValidityMs, after: "" };
+}
