@@ -1,5 +1,12 @@
-import { type DoubleHolder, groupedBy, isExpectedOverlap, matchSilencedLocks, resourceIdOf } from "@/lib/contract";
-import type { Rule } from "./facts";
+import {
+  type DoubleHolder,
+  groupedBy,
+  isExpectedOverlap,
+  isPossibleOverlap,
+  matchSilencedLocks,
+  resourceIdOf,
+} from "@/lib/contract";
+import { type Facts, listAlertingIssues, type Rule } from "./facts";
 import { shownName } from "./lock-rules";
 import { describeScope } from "./silences";
 import type { Mute, Problem } from "./state";
@@ -12,27 +19,54 @@ const NAMED_MAX = 5;
 
 /** A second client held a lock before the time of the first one was over. Those with the same reason are one problem: one restart can cause hundreds. */
 export const twoHolders: Rule = {
-  find({ incidents, now }, { mutes }) {
+  find(facts, { mutes }) {
+    const { incidents, now } = facts;
     const current = incidents.filter((incident) => !isExpectedOverlap(incident) && endOf(incident) > now);
     const groups = groupedBy(current, ({ cause }) => cause.kind);
-    return [...groups].map(([kind, group]) => problemOf(kind, group, mutes));
+    return [...[...groups].map(([kind, group]) => problemOf(kind, group, mutes)), ...findRisk(facts, current, mutes)];
   },
   isOver: ({ until }, { now }) => until === null || until <= now,
 };
 
+/** The lost locks that their holders still report, unless a second holder has made them incidents. */
+function findRisk(facts: Facts, incidents: readonly DoubleHolder[], silences: readonly Mute[]): Problem[] {
+  const taken = new Set(incidents.map(({ lock }) => lock.resource));
+  const locks = listAlertingIssues(facts)
+    .filter(({ kind }) => kind === "lost")
+    .flatMap((issue) => issue.locks.map(({ resource }) => ({ issue, resource })));
+  const first = locks.find(({ resource }) => !taken.has(resource));
+  if (first === undefined) return [];
+  const names = locks.map(({ resource }) => resource).filter((name) => !taken.has(name));
+  const { issue, resource } = first;
+  return [
+    {
+      ...{ id: "two_holders-lost", cause: "two_holders", nodes: [], locks: [] },
+      title: `Risk of two holders: ${listNames(names)} ${names.length === 1 ? "was" : "were"} lost`,
+      text: issue.evidenceOf?.(resource).find(({ kind }) => kind === "lost")?.text ?? "",
+      nextStep: issue.describe(1).advice?.reason ?? "Open the issue in the console.",
+      page: names.length === 1 ? `/locks/${resourceIdOf(resource)}` : `/?cause=${issue.id}`,
+      scope: describeScope(names, matchSilencedLocks(silences)),
+      until: null,
+    },
+  ];
+}
+
+function listNames(names: readonly string[]): string {
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+  return `${names.slice(0, NAMED_MAX).map(shownName).join(", ")}${more}`;
+}
+
 /** Until when both may rely on the lock. */
 function endOf({ at, first, oldHolderActiveAt = at }: DoubleHolder): number {
-  return Math.max(oldHolderActiveAt + LASTS_MS, first.promisedUntil ?? at + ENDLESS_MS);
+  return Math.max(oldHolderActiveAt + LASTS_MS, first.releasedAt ?? first.promisedUntil ?? at + ENDLESS_MS);
 }
 
 function problemOf(kind: string, incidents: [DoubleHolder, ...DoubleHolder[]], silences: readonly Mute[]): Problem {
   const [first] = incidents;
   const names = [...new Set(incidents.map(({ lock }) => lock.resource))];
-  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
-  const shown = `${names.slice(0, NAMED_MAX).map(shownName).join(", ")}${more}`;
   return {
     ...{ id: `two_holders-${kind}`, cause: "two_holders", nodes: [], locks: [] },
-    title: `Two clients held ${names.length === 1 ? "a lock" : `each of ${names.length} locks`} at the same time: ${shown}`,
+    title: `Two clients ${incidents.every(isPossibleOverlap) ? "may have held" : "held"} ${names.length === 1 ? "a lock" : `each of ${names.length} locks`} at the same time: ${listNames(names)}`,
     text: incidents.every(({ cause }) => cause.text === first.cause.text) ? first.cause.text : listCauses(incidents),
     nextStep: first.cause.nextStep,
     page: names.length === 1 ? `/locks/${resourceIdOf(first.lock.resource)}` : "/history",

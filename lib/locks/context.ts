@@ -28,8 +28,6 @@ export interface ViewContext {
   readonly readUntil?: (node: string) => number;
   /** The last time in which this process did not run, as on an overloaded machine. Reports from then were received at its end. */
   readonly stall?: { readonly from: number; readonly until: number } | undefined;
-  /** Nodes that have just had a failover or restart: see `ServerChanges`. */
-  readonly serverChangedAt?: ReadonlyMap<string, number>;
   /** Names the client of a token that this process issued itself. */
   readonly ownerOf?: (fingerprint: string) => string | null;
   readonly clients?: ClientDirectory;

@@ -1,5 +1,6 @@
 // lib/locks: one loop (monitor.ts) reads the keys of every node (mirror/), counts their votes (verdict/), keeps each lock with its holds
-// (lock-store.ts, holds/), assesses it (assess/), lists it (list/) and groups it by its cause (issues/). incidents/ finds second holders.
+// (lock-store.ts, holds/), assesses it (assess/), lists it (list/) and groups it by its cause (issues/).
+// servers/ finds what can take keys away, and incidents/ publishes the overlaps of holds.
 // A changed key passes mirror/watch.ts, monitor.ts, mirror/mirror.ts, publisher.ts, lock-store.ts, verdict/, holds/ and assess/ on its way to list/row.ts.
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
 
@@ -8,8 +9,7 @@ export { explainFairQueue } from "./assess/phrases";
 export { Discovery } from "./discovery/discovery";
 export { entriesByLock } from "./holds/operator-actions";
 export { maskIds } from "./holds/patterns";
-export type { NodeFacts } from "./incidents/node-troubles";
-export { IncidentWatch } from "./incidents/watch";
+export { IncidentLog } from "./incidents/incident-log";
 export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./inventory-options";
 export { findDataKeys } from "./key-search/find-data-keys";

@@ -3,7 +3,7 @@ import type { Clock } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import type { ViewContext } from "./context";
-import type { IncidentWatch } from "./incidents/watch";
+import type { IncidentLog } from "./incidents/incident-log";
 import type { LockRules } from "./rules";
 
 /** What the locks of an inventory are judged by. */
@@ -16,8 +16,6 @@ export interface LockStoreOptions {
   readonly listsEverything: boolean;
   /** The operator's limit, milliseconds; null without one. */
   readonly maxTtlMs: number | null;
-  /** Gets every reading; null when incidents are not watched for. */
-  readonly incidents: IncidentWatch | null;
   /** What admins have declared about name patterns. */
   readonly rules?: LockRules;
 }
@@ -29,6 +27,10 @@ export interface InventoryOptions extends LockStoreOptions {
   /** Epoch milliseconds. */
   readonly wallClock: () => number;
   readonly patterns: readonly string[];
+  /** Gets the overlaps of holds; null when nobody reads them. */
+  readonly incidents: IncidentLog | null;
+  /** The client of a lost lock is asked to verify it. */
+  readonly notifiesHolders?: boolean;
   /** Whose locks there may be. */
   readonly layouts: Layouts;
   /** Between two scans for missed changes, milliseconds; 30 s by default. */

@@ -18,6 +18,7 @@ import {
   type Reader,
   type Review,
   type Scan,
+  type ServerEvent,
   SNAPSHOT_LOCKS_MAX,
   type StreamEvents,
   shiftHold,
@@ -34,8 +35,10 @@ import { detailOf } from "./detail/detail";
 import { describeForcedLeftovers } from "./detail/hints";
 import { addTracedWaiters, describeTrace, suggestTraceMs } from "./detail/trace";
 import { addWaitingClients } from "./detail/waiters";
+import { findForceExpire, listForced } from "./holds/forced-tokens";
 import { entriesByLock } from "./holds/operator-actions";
 import type { InventoryOptions } from "./inventory-options";
+import { listActionOutcomes } from "./issues/action-outcomes";
 import { Causes, type CausesNow } from "./issues/issues";
 import { PageFeed, type PageView, pageOf } from "./list/page";
 import { nameHolder, toLockState } from "./lock-state";
@@ -201,11 +204,14 @@ export class Inventory {
     const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
     const notes = mayHaveClient ? [statusReason ?? [], this.clients.listNotes()].flat() : [];
     const holds = mergeHolds(earlier, this.#store.listHolds(resource, context));
-    const facts = { ...assessed.facts, hasSleepers: this.#causes.hasSleepers(resource, context) };
+    const outcomes = listActionOutcomes(assessed.facts.holds, context.now);
+    const hasSleepers = outcomes.some(({ stillBlocked }) => stillBlocked.includes("waiters_not_woken"));
+    const facts = { ...assessed.facts, hasSleepers };
+    const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, this.#options);
     return {
       ...nameHolder(detail, states, shownTo),
-      hints: [...detail.hints, ...describeForcedLeftovers(lock, (token) => this.#store.forced.has(resource, token))],
+      hints: [...detail.hints, ...describeForcedLeftovers(lock, wasForced)],
       blocking: buildBlockingTree(lock, this.#store.rows.all, this.clients),
       identityNote: notes.join(" ") || null,
       waiters: addTracedWaiters(
@@ -249,7 +255,6 @@ export class Inventory {
       isShared: this.#options.isShared,
       listsEverything: false,
       maxTtlMs: null,
-      incidents: null,
     });
     const context = { ...this.#monitor.context(), clients: undefined };
     const detail = await detailOf(
@@ -342,6 +347,16 @@ export class Inventory {
     return { holds, pattern: holds.at(-1)?.pattern || this.#store.holds.patterns.find(resource) };
   }
 
+  /** See `ServerEvents.list`. */
+  listServerEvents(): readonly ServerEvent[] {
+    return this.#monitor.serverEvents.list();
+  }
+
+  /** See `ServerEvents.onLoss`. */
+  onLoss(listener: () => void): () => void {
+    return this.#monitor.serverEvents.onLoss(listener);
+  }
+
   /** See `HoldLedger.take`. */
   takeHolds(isLast = false): HoldChanges {
     const context = this.#monitor.context();
@@ -363,19 +378,11 @@ export class Inventory {
     for (const resource of this.#store.holds.restore(monotonic, context.now)) this.#monitor.reassess(resource);
   }
 
-  /** Adds an action of an operator to the holds and to the facts of its locks. */
-  noteAction(entry: AuditEntry): void {
-    const at = entry.at - epochOffsetOf(this.#monitor.context());
-    for (const each of entriesByLock(entry)) this.#store.holds.noteAction({ ...each, at });
-    this.noteEarlierAction(entry);
-  }
-
-  /** Adds an action from before the start, which the stored holds have already. */
-  noteEarlierAction(entry: AuditEntry): void {
+  /** Adds an action of an operator to the holds of its locks. @param isStored see `Holds.noteAction`; call `restoreHolds` first */
+  noteAction(entry: AuditEntry, isStored = false): void {
     const epochOffsetMs = epochOffsetOf(this.#monitor.context());
     const entries = entriesByLock(entry);
-    this.#causes.noteAction(entry);
-    for (const each of entries) this.#store.forced.note(each, epochOffsetMs);
+    for (const each of entries) this.#store.holds.noteAction(each, epochOffsetMs, isStored);
     for (const resource of [...entries.map(({ target }) => target), ...this.#store.traces.note(entry, epochOffsetMs)])
       if (this.#store.rows.all.has(resource)) this.#monitor.reassess(resource);
   }

@@ -5,6 +5,7 @@ import { describeEvidence } from "./assess/assess";
 import type { Assessment, LockFacts } from "./assess/facts";
 import { findBaseline } from "./assess/limits";
 import { toEpoch, type ViewContext } from "./context";
+import { listFormerHolders, measureHolderValidityMs, measureValidityMs } from "./holds/validity";
 import { findHolderName, type NodeKeyState } from "./mirror/key-state";
 import type { Known } from "./verdict/claims";
 import { layoutOf, rounded } from "./verdict/view";
@@ -51,7 +52,8 @@ export function toLockState(
     votes: verdict.votes,
     margin: verdict.margin,
     heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
-    holderValidityMs: rounded(verdict.heldForAtLeastMs),
+    holderValidityMs: measureHolderValidityMs(facts.holds, verdict, facts.isRevoked, facts.now),
+    formerHolder: describeFormerHolder(facts),
     freeFromMs: rounded(verdict.freeFromMs),
     noExpiry: verdict.noExpiry,
     firstSeenAt: hold.firstSeenAt === null ? null : toEpoch(hold.firstSeenAt, context),
@@ -62,6 +64,13 @@ export function toLockState(
     evidence: describeEvidence(facts, assessment),
     nodes: [...facts.nodes()],
   };
+}
+
+function describeFormerHolder({ holds, now }: LockFacts): LockState["formerHolder"] {
+  const record = listFormerHolders(holds, now).find(({ isConfirmed }) => isConfirmed)?.record;
+  if (record === undefined) return undefined;
+  const { fingerprint, client, label, end, lostBy } = record;
+  return { fingerprint, client, label, end, lostBy, validityMs: measureValidityMs(record, now) };
 }
 
 /** Adds the name in a confirmed lock's value for a reader who may see it. Without a reader the lock goes to alerts, logs or the database. */

@@ -1,12 +1,4 @@
-import {
-  type DoubleHolder,
-  type HoldRecord,
-  type LockState,
-  type Reader,
-  type Reading,
-  shiftHold,
-  type Waiting,
-} from "@/lib/contract";
+import { type HoldRecord, type LockState, type Reader, type Reading, shiftHold, type Waiting } from "@/lib/contract";
 import { nodeId, quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { assess, findRow, listEvidenceKinds } from "./assess/assess";
@@ -14,28 +6,25 @@ import { type Assessment, has, type LockFacts } from "./assess/facts";
 import { isUneven, summarizeExpectation } from "./assess/limits";
 import { Confirmations, type Proof } from "./confirmations";
 import { epochOffsetOf, type ViewContext } from "./context";
-import { type Assessed, Holds } from "./holds/holds";
-import { describeDisappearance, observe } from "./holds/observation";
-import { describeOverlap } from "./holds/overlaps";
+import {
+  findForcedClaims,
+  findMarkerProof,
+  hasReturned,
+  isForceExpireUnfinished,
+  listForced,
+} from "./holds/forced-tokens";
+import { Holds } from "./holds/holds";
+import { type Assessed, toReading, toSight } from "./holds/observation";
+import { findLostHold, measurePromiseMs } from "./holds/validity";
 import type { LockStoreOptions } from "./inventory-options";
 import { LockRows } from "./list/lock-rows";
 import { LockRow } from "./list/row";
 import { type AssessedLock, nameHolder, toLockState } from "./lock-state";
-import type { ChangeTimes } from "./mirror/column";
+import type { KeyChange } from "./mirror/column";
 import { earliestEnd, type NodeKeyState } from "./mirror/key-state";
 import { PossibleLocks } from "./review/review";
-import { type Claim, claimsAfter, isEnough, type Known } from "./verdict/claims";
-import {
-  hasExpiryMoved,
-  hasLostKey,
-  hasOtherCountdown,
-  type Period,
-  promisedBy,
-  promisedForMs,
-  spreadOf,
-  unevenPeriod,
-} from "./verdict/compare";
-import { ForcedTokens } from "./verdict/forced-tokens";
+import { type Claim, claimsAfter, type Known } from "./verdict/claims";
+import { hasExpiryMoved, hasOtherCountdown, type Period, spreadOf, unevenPeriod } from "./verdict/compare";
 import { Placements } from "./verdict/placements";
 import {
   completeReading,
@@ -75,7 +64,6 @@ interface Counted extends Judged {
 export class LockStore {
   readonly holds: Holds;
   readonly possible: PossibleLocks;
-  readonly forced = new ForcedTokens();
   readonly traces = new Traces();
   readonly rows = new LockRows();
   readonly accesses: AccessWatch = new AccessWatch(this.rows.all);
@@ -105,34 +93,30 @@ export class LockStore {
     asRead: readonly NodeKeyState[],
     context: ViewContext,
     confirmed: string | boolean,
-    times?: ChangeTimes,
+    changes: readonly KeyChange[] = [],
   ): Judgement {
     const before = this.rows.all.get(resource);
     const unified = keepLastKnown(unifyFingerprints(asRead, before?.states), before?.states);
     const states = completeReading(unified, before?.states, context);
-    // An incident also needs readings in which nothing changed.
-    const isFollowed = this.#options.incidents?.isFollowing(resource) === true;
-    if (!isFollowed && before?.isUntouched(states, context)) return { kind: "same" };
-    this.#watchForOverlap(resource, before, states, context, isFollowed);
+    if (before?.isUntouched(states, context)) return { kind: "same" };
     if (!states.some(({ key }) => key !== null && earliestEnd(key) > context.now))
-      return this.#remove(before, states, context, times);
+      return this.#remove(before, states, context, changes);
     const counted = this.#count(resource, states, context);
     const { verdict, proof } = counted;
     if (!this.#confirmations.isListed(resource, states, proof, counted.recognition !== null))
-      return this.#remove(before, states, context, times);
+      return this.#remove(before, states, context, changes);
     if (confirmed !== true && isInDoubt(counted)) {
       const finding = `${verdict.kind} ${states.map(({ silent, key }) => (silent === null ? key?.fingerprint : "?"))}`;
       if (finding !== confirmed) return { kind: "unconfirmed", finding };
     }
 
     const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
-    this.holds.observe(resource, observe(counted, context, isExpiryMoved, times));
+    this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes));
     // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
     const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
     const { facts, uneven } = this.#gatherFacts(counted, isNewPeriod ? null : before?.uneven, context);
     const { claims } = counted.known;
-    const promised = promisedBy(before, states, verdict);
-    const row = new LockRow({ states, facts, assessment: assess(facts), proof, claims, promised, uneven }, context);
+    const row = new LockRow({ states, facts, assessment: assess(facts), proof, claims, uneven }, context);
     this.holds.noteAssessment(resource, summarizeForHold(facts, row.assessment, proof));
     this.#placements.observe(resource, before, row);
     const isSame = before !== undefined && !hasOtherCountdown(before.states, states) && row.isShownLike(before);
@@ -191,10 +175,11 @@ export class LockStore {
   /** Rows for the locks that are free, and have an issue because of their earlier holds. */
   listFreeWithIssues(nodes: readonly string[], context: ViewContext): LockRow[] {
     const states = nodes.map((node) => ({ node: nodeId(node), key: null, silent: null, roundTripMs: null }));
-    return [...this.holds.series.listFlagged()].flatMap((resource) => {
+    const lost = [...this.holds.listTaken()].filter((name) => findLostHold(this.holds.listStates(name), context.now));
+    return [...new Set([...lost, ...this.holds.series.listFlagged()])].flatMap((resource) => {
       if (this.rows.all.has(resource)) return [];
       const { facts, assessment, confirmedBy } = this.inspect(resource, context, states);
-      const source = { states, facts, assessment, claims: [], promised: states, uneven: null };
+      const source = { states, facts, assessment, claims: [], uneven: null };
       return assessment.issue === null
         ? []
         : new LockRow({ ...source, proof: { confirmedBy, observedBy: null } }, context);
@@ -221,21 +206,6 @@ export class LockStore {
     }
   }
 
-  /** See `Holds.noteLateRelease`. */
-  noteLateRelease(resource: string, fingerprint: string, at: number, context: ViewContext): void {
-    const overlap = this.holds.noteLateRelease(resource, fingerprint, at, context.now);
-    if (overlap === null || this.#options.rules?.match(resource)?.intent === "expire") return;
-    const [first, second] = overlap;
-    const offsetMs = epochOffsetOf(context);
-    const incident = describeOverlap(shiftHold(first, offsetMs), shiftHold(second, offsetMs));
-    this.#options.incidents?.noteOutlasted(incident, first.pattern, context.now);
-  }
-
-  noteIncident({ lock, first, cause }: DoubleHolder, now: number): void {
-    if (["restarted", "flushed", "clock"].includes(cause.kind))
-      this.holds.noteLost(lock.resource, first.fingerprint, now);
-  }
-
   /** A listed lock as the API returns it. */
   published(resource: string, context: ViewContext, reader?: Reader): LockState {
     return nameHolder(toLockState(this.inspect(resource, context), context), this.statesOf(resource), reader);
@@ -246,27 +216,26 @@ export class LockStore {
     return this.rows.all.get(resource)?.states ?? [];
   }
 
-  /** See `promisedForMs`; null also for a lock that is not listed. */
+  /** See `measurePromiseMs`. @param fingerprint also that of one node, where each has another owner for the lock */
   promisedForMs(resource: string, fingerprint: string, now: number): number | null {
-    const last = this.rows.all.get(resource);
-    const known = this.#known(resource, last, last?.claims ?? []);
-    const promisedMs = promisedForMs(last?.promised ?? [], fingerprint, now, (key) => isEnough(key, known));
-    // A force-expired key that returns with its node looks like one that never had a quorum.
-    return promisedMs === 0 && this.forced.has(resource, fingerprint) ? null : promisedMs;
+    const shown = this.statesOf(resource).find(({ key }) => key?.ownFingerprint === fingerprint)?.key?.fingerprint;
+    return measurePromiseMs(this.holds.listStates(resource), shown ?? fingerprint, now);
   }
 
   #count(resource: string, states: readonly NodeKeyState[], context: ViewContext): Counted {
     const before = this.rows.all.get(resource);
-    const audited = this.forced.findClaims(resource, states, context);
+    const holds = this.holds.listStates(resource);
+    const forced = listForced(holds);
+    const audited = findForcedClaims(forced, states, context);
     const known = this.#known(resource, before, mergeClaims(claimsAfter(before, states, context), audited));
     const { verdict, recognition } = judgedAt(states, context, known);
     const hasWaiters = before !== undefined && this.#measureWaiting(resource, before) !== null;
-    // Only a confirmed lock has a series.
-    const actsAsLock = hasWaiters || (verdict.kind === "free" && this.holds.series.find(resource) !== null);
+    // Only a confirmed lock has a series or a lost hold.
+    const actsAsLock =
+      hasWaiters ||
+      (verdict.kind === "free" && (this.holds.series.find(resource) ?? findLostHold(holds, context.now)) !== null);
     const { fingerprint } = verdict;
-    const byOperator = this.traces.confirms(resource, fingerprint)
-      ? "trace"
-      : this.forced.findProof(resource, fingerprint);
+    const byOperator = this.traces.confirms(resource, fingerprint) ? "trace" : findMarkerProof(forced, fingerprint);
     const recorded =
       audited.length > 0 ? "masters" : actsAsLock ? "behavior" : (byOperator ?? this.holds.findProof(resource, states));
     const proof = this.#confirmations.prove(resource, states, before, context, recorded);
@@ -289,6 +258,9 @@ export class LockStore {
     const uneven = isUneven(spreadMs, hold.fullMs) ? unevenPeriod(states, fingerprint, context, ownPeriod) : null;
     const holder = this.holds.continueAbsence(resource, context.clients?.findHolder(fingerprint, states) ?? null, now);
     const rule = rules?.match(resource) ?? null;
+    const holds = this.holds.listStates(resource);
+    const forced = listForced(holds);
+    const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, now);
     let readings: readonly Reading[] | undefined;
     const nodes = (): readonly Reading[] => {
       readings ??= states.map((state) => readingView(state, context, known));
@@ -308,6 +280,8 @@ export class LockStore {
         context.refusesWrites === true ||
         (verdict.kind === "at_risk" && context.votingNodes < quorumOf(states.length)),
       hold,
+      holds,
+      lost: lost && { ...lost, client: context.clients?.findById(lost.record.client?.id ?? "") ?? null },
       heldMs: mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - firstSeenAt : null,
       unreadMs: unreadFor(states, context),
       spreadMs,
@@ -320,8 +294,8 @@ export class LockStore {
       deadlock: this.waits.findDeadlock(resource, fingerprint),
       trace: this.traces.find(resource, fingerprint, firstSeenAt),
       isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
-      hasReturned: this.forced.hasReturned(resource, fingerprint, states),
-      isForceExpireUnfinished: this.forced.isUnfinished({ resource, verdict, nodes, now, hold }),
+      hasReturned: hasReturned(forced, fingerprint, states),
+      isForceExpireUnfinished: isForceExpireUnfinished(forced, { verdict, nodes, now, hold }),
       rule,
       areRulesLoaded: rules?.isLoaded !== false,
       previous: before?.firstSeenAt === firstSeenAt ? before.assessment : null,
@@ -341,7 +315,7 @@ export class LockStore {
     before: LockRow | undefined,
     states: readonly NodeKeyState[],
     context: ViewContext,
-    times?: ChangeTimes,
+    changes: readonly KeyChange[],
   ): Judgement {
     if (before === undefined) return { kind: "same" };
     const { resource } = before;
@@ -350,7 +324,7 @@ export class LockStore {
     const remains = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
     const isRuledOut = this.#options.rules?.match(resource)?.kind === "not_locks";
     const facts = this.holds.factsOf(resource);
-    const end = this.holds.remove(resource, describeDisappearance(before.states, states, context, times), isRuledOut);
+    const end = this.holds.remove(resource, toSight(states, context, changes), isRuledOut);
     this.#confirmations.noteEnd(before, remains ? "unknown" : end, facts);
     if (!remains) this.possible.noteGone(before, context.now);
     return { kind: "removed" };
@@ -359,18 +333,6 @@ export class LockStore {
   #known(resource: string, before: LockRow | undefined, claims: readonly Claim[]): Known {
     const ruleOf = (layoutId: string) => this.#placements.ruleOf(resource, layoutId);
     return { claims, holder: before?.fingerprint ?? null, isShared: this.#options.isShared === true, ruleOf };
-  }
-
-  #watchForOverlap(
-    resource: string,
-    before: LockRow | undefined,
-    states: readonly NodeKeyState[],
-    context: ViewContext,
-    isFollowed: boolean,
-  ): void {
-    if (!isFollowed && !(before?.certainty === "confirmed" && hasLostKey(before.states, states))) return;
-    const { now, readAt } = context;
-    this.#options.incidents?.observe(resource, before?.states ?? [], { now, readAt, states }, this.holds);
   }
 }
 
@@ -403,7 +365,8 @@ function summarizeForHold(facts: LockFacts, assessment: Assessment, { observedBy
     return condition.severity !== null && condition.explainedBy === null && !followsNodes && !isOfSeries;
   };
   return {
-    now,
+    kind: "assessment",
+    at: now,
     holder,
     isInOutage,
     observedBy,

@@ -3,14 +3,17 @@ import { Backlog } from "./backlog";
 import { ClientRegistry } from "./clients/registry";
 import { contextOf, membershipOf, type ViewContext } from "./context";
 import { createQueueReader } from "./detail/waiters";
+import { listOverlaps } from "./holds/overlaps";
+import { listFormerHolders } from "./holds/validity";
 import type { InventoryOptions } from "./inventory-options";
 import type { LockRow } from "./list/row";
 import { LockStore } from "./lock-store";
 import { Mirror } from "./mirror/mirror";
-import { ServerChanges } from "./mirror/server-changes";
 import type { NodeWatch } from "./mirror/watch";
 import { IDLE_CHECK_MS, Pace } from "./pace";
 import { Publisher } from "./publisher";
+import { ServerEvents } from "./servers/server-events";
+import { ServerWatch } from "./servers/server-watch";
 import { coalesce, sleep, waitAtMost } from "./timing";
 import type { QueueReader } from "./waits/queues";
 
@@ -26,6 +29,8 @@ const LASTING_MS = 400;
 export const CLIENTS_MS_MAX = 300;
 /** A smaller difference between two readings of both clocks is not a step of the wall clock. */
 const CLOCK_STEP_MS = 50;
+/** Holders that are asked at a time to verify their locks. The others are asked when they report them. */
+const NOTICES_MAX = 1000;
 
 /** The one loop of a cluster: it reads what has changed, updates and assesses those locks, and publishes the difference. */
 export class Monitor {
@@ -34,10 +39,11 @@ export class Monitor {
   readonly clients: ClientRegistry;
   readonly publisher: Publisher;
   readonly pace: Pace;
+  readonly serverEvents = new ServerEvents();
   readonly #options: InventoryOptions;
   readonly #backlog: Backlog;
   readonly #queueReader: QueueReader;
-  readonly #serverChanges = new ServerChanges();
+  readonly #servers: readonly ServerWatch[];
   readonly #unsubscribes: (() => void)[] = [];
   #state: "starting" | "open" | "stopped" = "starting";
   #cancelTurn = (): void => undefined;
@@ -62,8 +68,8 @@ export class Monitor {
       ...options,
       pace: this.pace,
       listener: {
-        keyChanged: (resource, times) => {
-          if (times !== undefined) this.publisher.noteChange(resource, times);
+        keyChanged: (resource, change) => {
+          this.publisher.noteChange(resource, change);
           add(resource);
         },
         keySkipped: (key) => this.clients.records.noteKey(key),
@@ -76,6 +82,7 @@ export class Monitor {
       isClient: (clientId) => this.clients.records.clients.has(clientId),
     });
     const { mirror, store } = this;
+    this.#servers = mirror.watches.map((watch) => new ServerWatch(watch, this.serverEvents));
     this.#backlog = new Backlog(
       function* () {
         yield* mirror.table.resources();
@@ -89,18 +96,23 @@ export class Monitor {
       isVisible: (resource) => mirror.patterns.keeps(resource, false),
       readLocks: (resources) => mirror.readNow(resources),
       onChange: (resource) => this.reassess(resource),
-      onLateRelease: (...release) => store.noteLateRelease(...release, this.context()),
+      onReport: (...report) => store.holds.noteReport(...report, clock.now()),
+      expectsReports: () =>
+        [...store.holds.listTaken()].some((resource) =>
+          listFormerHolders(store.holds.listStates(resource), clock.now()).some(
+            ({ record }) => this.clients.findById(record.client?.id ?? "")?.status === "responsive",
+          ),
+        ),
     });
     this.publisher = new Publisher({
       clock,
       mirror,
       store,
       context: () => this.context(),
+      checkServers: () => this.#checkServers(),
       scan: () => this.scan(),
       postpone: add,
     });
-    if (options.incidents !== null)
-      this.#unsubscribes.push(options.incidents.onIncident((incident) => store.noteIncident(incident, clock.now())));
     if (options.rules !== undefined) this.#unsubscribes.push(options.rules.onChange(() => this.#applyRules()));
   }
 
@@ -123,6 +135,7 @@ export class Monitor {
       await this.mirror.complete(changed, others);
       for (const resource of changed) this.#backlog.drop(resource);
       this.publisher.publish([...changed, ...others]);
+      this.#spreadNews();
       this.#hasListed ||= this.store.rows.all.size > 0;
       const isDone = changed.length + others.length < SLICE;
       this.#slicingSince = isDone ? Number.POSITIVE_INFINITY : Math.min(this.#slicingSince, clock.now());
@@ -135,7 +148,6 @@ export class Monitor {
   #addDue(): void {
     const { columns } = this.mirror;
     const context = this.context();
-    const { incidents } = this.#options;
     const membership = membershipOf(
       columns.map(({ master }) => ({ node: master.id })),
       context,
@@ -143,11 +155,39 @@ export class Monitor {
     const nodeStates = `${membership} ${columns.map(({ isSilent, scan }) => isSilent && scan.problem)}`;
     if (nodeStates !== this.#nodeStates) this.#backlog.addAll();
     this.#nodeStates = nodeStates;
-    this.#serverChanges.observe(columns, context.now);
-    if (this.#backlog.size === 0) this.#serverChanges.forgetScanned(columns);
-    incidents?.tick(context.now, context.readAt);
-    for (const resource of [...this.mirror.expire(), ...(incidents?.wanted() ?? [])]) this.#backlog.add(resource);
+    this.#spreadNews();
+    for (const resource of this.mirror.expire()) this.#backlog.add(resource);
     for (const resource of this.store.takeDue(context.now)) this.#backlog.add(resource);
+  }
+
+  #checkServers(): void {
+    const now = this.#options.clock.now();
+    const epochOffsetMs = this.#readEpochOffset();
+    const revisedFrom = Math.min(...this.#servers.map((server) => server.observe(now, epochOffsetMs)));
+    this.store.holds.noteUpsets(
+      this.#servers.flatMap(({ upsets }) => upsets),
+      revisedFrom,
+      now,
+    );
+  }
+
+  /** Acts on what has happened to the holds. */
+  #spreadNews(): void {
+    const { clock, incidents, notifiesHolders, rules } = this.#options;
+    const { holds } = this.store;
+    const { lost, claimed, revised, overlapping } = holds.takeNews();
+    for (const hold of lost) this.serverEvents.noteLost(hold);
+    for (const { client, fingerprint } of [...lost, ...claimed].slice(0, NOTICES_MAX)) {
+      if (client === null || fingerprint === null) continue;
+      // Its next reports show whether it knows.
+      this.pace.noteActivity();
+      if (notifiesHolders) void this.clients.send(client.id, { kind: "verify", fingerprint });
+    }
+    for (const resource of revised) this.reassess(resource);
+    for (const resource of overlapping)
+      for (const overlap of listOverlaps(holds.listStates(resource)))
+        if (overlap.first.end !== "expired" || rules?.match(resource)?.intent !== "expire")
+          incidents?.note(overlap, clock.now(), this.#epochOffsetMs);
   }
 
   /** Reads the clients, the queues and the idle times, without holding up the loop. */
@@ -156,6 +196,7 @@ export class Monitor {
     if (now - this.#statusAt < this.pace.intervalMs("status") - TURN_MS / 2) return;
     this.#statusAt = now;
     this.#statusRead = this.clients.poll().then(() => {
+      this.#spreadNews();
       this.#updateWaits();
       this.store.sampleWaiters(this.context());
     });
@@ -213,7 +254,7 @@ export class Monitor {
     const { state, faults } = watch.column.master.status();
     if (state === "down") watch.column.noteDown({ problem: "unreachable", reason: faults[0] ?? "the node is down" });
     else if (!watch.isFollowing) watch.wake();
-    this.#serverChanges.observe(this.mirror.columns, this.#options.clock.now());
+    this.#checkServers();
   }
 
   #scheduleTurn(delayMs: number): void {
@@ -307,18 +348,21 @@ export class Monitor {
   context(): ViewContext {
     const { masters, clock, wallClock, ownerOf } = this.#options;
     const { columns } = this.mirror;
-    const [now, wallNow] = [clock.now(), wallClock()];
-    if (Math.abs(wallNow - now - this.#epochOffsetMs) > CLOCK_STEP_MS) this.#epochOffsetMs = wallNow - now;
     const asOf = new Map<string, number | null>(columns.map((column) => [column.master.id, column.asOf]));
     return {
-      ...contextOf(masters, { now, readAt: Math.round(wallNow) }),
-      epochOffsetMs: this.#epochOffsetMs,
+      ...contextOf(masters, { now: clock.now(), readAt: Math.round(wallClock()) }),
+      epochOffsetMs: this.#readEpochOffset(),
       ownerOf,
       readUntil: (node) => asOf.get(node) ?? Number.NEGATIVE_INFINITY,
       stall: this.#stall,
-      serverChangedAt: this.#serverChanges.changedAt,
       clients: this.clients,
     };
+  }
+
+  #readEpochOffset(): number {
+    const offsetMs = this.#options.wallClock() - this.#options.clock.now();
+    if (Math.abs(offsetMs - this.#epochOffsetMs) > CLOCK_STEP_MS) this.#epochOffsetMs = offsetMs;
+    return this.#epochOffsetMs;
   }
 
   async #nameNewClients(): Promise<void> {

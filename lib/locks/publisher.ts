@@ -2,7 +2,7 @@ import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { ViewContext } from "./context";
 import type { LockStore } from "./lock-store";
-import type { ChangeTimes } from "./mirror/column";
+import type { KeyChange } from "./mirror/column";
 import type { Mirror } from "./mirror/mirror";
 import { scanSignature } from "./mirror/scan-reasons";
 import { coalesce, sleep } from "./timing";
@@ -20,6 +20,8 @@ interface PublisherSetup {
   readonly mirror: Mirror;
   readonly store: LockStore;
   context(): ViewContext;
+  /** Learns what has happened to the servers, which may explain a reading. */
+  checkServers(): void;
   scan(): Scan;
   /** Some node must be read before the resource can be assessed. */
   postpone(resource: string): void;
@@ -31,8 +33,8 @@ export class Publisher {
   readonly #listeners = new Set<(difference: LockDifference) => void>();
   /** The findings that wait for a second reading, by resource. */
   readonly #doubts = new Map<string, { readonly finding: string; readonly readings: number }>();
-  /** The earliest reports of the changes that are not judged yet. */
-  readonly #times = new Map<string, ChangeTimes>();
+  /** The first change on each node that is not judged yet. */
+  readonly #changes = new Map<string, readonly KeyChange[]>();
   #publishedScan = "";
   #isStopped = false;
 
@@ -50,12 +52,11 @@ export class Publisher {
     return () => this.#listeners.delete(listener);
   }
 
-  noteChange(resource: string, times: ChangeTimes): void {
-    const { changedAt, writtenAt } = this.#times.get(resource) ?? times;
-    this.#times.set(resource, {
-      changedAt: Math.min(changedAt, times.changedAt),
-      writtenAt: Math.min(writtenAt, times.writtenAt),
-    });
+  noteChange(resource: string, change: KeyChange): void {
+    // A scan finds a hundred thousand keys of which no time is known.
+    if (!Number.isFinite(change.readAt) && !Number.isFinite(change.writtenAt)) return;
+    const changes = this.#changes.get(resource) ?? [];
+    if (!changes.some(({ node }) => node === change.node)) this.#changes.set(resource, [...changes, change]);
   }
 
   stop(): void {
@@ -68,6 +69,7 @@ export class Publisher {
   publish(resources: readonly string[], confirm: (resource: string) => string | boolean = () => false): void {
     if (this.#isStopped) return;
     const { mirror, store } = this.#setup;
+    this.#setup.checkServers();
     const context = this.#setup.context();
     const roundTripsMs = mirror.columns.map(({ master }) => master.status().roundTripMs);
     const changed: string[] = [];
@@ -80,10 +82,10 @@ export class Publisher {
         this.#setup.postpone(resource);
         continue;
       }
-      // Before, for the limits; after, to drop the keys of a lock that left the list.
+      // The first review applies the limits, and the second drops the keys of a lock that has left the list.
       mirror.admission.review(resource);
       const states = mirror.columns.map((column, index) => column.stateOf(resource, roundTripsMs[index] ?? null));
-      const judgement = store.judge(resource, states, context, confirm(resource), this.#times.get(resource));
+      const judgement = store.judge(resource, states, context, confirm(resource), this.#changes.get(resource));
       mirror.admission.review(resource);
       if (judgement.kind === "changed") changed.push(resource);
       else if (judgement.kind === "removed") removed.push(resourceIdOf(resource));
@@ -92,7 +94,7 @@ export class Publisher {
         continue;
       }
       this.#doubts.delete(resource);
-      this.#times.delete(resource);
+      this.#changes.delete(resource);
     }
     this.#notify(context, changed, removed);
   }

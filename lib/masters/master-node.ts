@@ -43,7 +43,6 @@ import { IdleTimes } from "./reading/idle-times";
 import { KeyLosses } from "./reading/key-losses";
 import { NoTouch } from "./reading/no-touch";
 import { KeyReader, readKeyspace, readSwaps } from "./reading/reader";
-import { RecentChanges } from "./reading/recent-changes";
 import { Tracking } from "./reading/tracking";
 import { type Audience, readWaiters } from "./reading/waiter-reader";
 import { recipeInput } from "./scripts";
@@ -60,7 +59,6 @@ export class MasterNode extends VotingNode implements Master {
   readonly #noTouch: NoTouch;
   readonly #idleTimes = new IdleTimes();
   readonly #losses: KeyLosses;
-  readonly #changes = new RecentChanges();
   readonly #failover: FailoverWatch;
   readonly #listeners = new Set<() => void>();
   /** Each moves one open feed to the cluster. */
@@ -131,9 +129,7 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   override status(): MasterStatus {
-    if (this.#cluster !== null) return this.#cluster.status(super.status());
-    // Node 20 is slow to add properties to an object that starts with a spread.
-    return Object.assign(super.status(), { changesBeforeLoss: this.#changes.beforeLoss });
+    return this.#cluster === null ? super.status() : this.#cluster.status(super.status());
   }
 
   override async probe(): Promise<MasterStatus> {
@@ -201,18 +197,16 @@ export class MasterNode extends VotingNode implements Master {
   }
 
   follow(prefixes: readonly string[], listener: ChangeListener): ChangeFeed {
-    const changes = this.#changes;
     const losses = this.#losses;
     const watched: ChangeListener = {
       armed: () => listener.armed(),
       changed(resources) {
-        changes.note(resources);
         if (resources === null) losses.noteFlush();
+        else losses.forget(resources);
         listener.changed(resources);
       },
       lost: (reason, isRefused) => {
         if (isRefused) this.#feeds.delete(reopen);
-        changes.note(null);
         listener.lost(reason, isRefused);
       },
     };

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Alerts, type Facts, listAlertingIssues, measureStep, readClockOffset } from "@/lib/alerts";
-import type { ClusterSummary, DoubleHolder, LockState } from "@/lib/contract";
+import { type ClusterSummary, type DoubleHolder, type LockState, setBounded } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
 import { identifyDatabase } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
@@ -11,6 +11,9 @@ import { log } from "./telemetry/log";
 
 /** Time for the inventory to apply rules that were loaded after the start. */
 const RULES_SETTLE_MS = 30_000;
+
+/** As many as `IncidentLog` lists in a burst. */
+const INCIDENTS_MAX = 5000;
 
 interface AlertingParts extends Clocks, Pick<ClusterRuntime, "store" | "rules" | "inventory" | "incidents"> {
   readonly cluster: ClusterRuntime["status"];
@@ -27,13 +30,15 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
     return url.href;
   };
   let rulesApplyAt = 0;
-  const clockOffsets = new WeakMap<DoubleHolder, number>();
-  parts.incidents.onIncident((incident) => clockOffsets.set(incident, readClockOffset(parts)));
+  const clockOffsets = new Map<string, number>();
+  parts.incidents.onIncident(({ id }) =>
+    setBounded(clockOffsets, id, clockOffsets.get(id) ?? readClockOffset(parts), INCIDENTS_MAX),
+  );
   const listIncidents = (): DoubleHolder[] =>
     parts.incidents
       .list()
       .map((incident) =>
-        shiftIncident(incident, measureStep(parts, clockOffsets.get(incident) ?? readClockOffset(parts))),
+        shiftIncident(incident, measureStep(parts, clockOffsets.get(incident.id) ?? readClockOffset(parts))),
       );
   return new Alerts({
     clock,

@@ -78,7 +78,7 @@ function nodeOf(
     openToOthers: !topology.originals.has(master.id) && isOpenToOthers(status, topology.singleServer !== null),
     isCopy: topology.singleServer !== null && topology.singleServer !== master.id,
     replicaOf: status.replica?.primary ?? undefined,
-    shards: status.shards && [...status.shards],
+    shards: status.shards?.map(({ runId: _, ...shard }) => shard),
     role: status.role,
     version: status.version,
     runId: status.runId,

@@ -60,7 +60,7 @@ export function openCluster(
   const { masters, guard } = connect(urls, config, embedded);
   announceAddresses(masters);
   const maxTtlMs = config.refusesLongerTtl ? config.maxTtlMs : TTL_MS_MAX;
-  const [incidents, recorder] = [incidentsOf(masters, wallClock()), new HoldRecorder(store, wallClock)];
+  const [incidents, recorder] = [incidentsOf(clocks), new HoldRecorder(store, wallClock)];
   const tally = new Tally(incidents);
   const identity = new EngineIdentity(clientName);
   const engine = console.tracing.engineOf(masters, {

@@ -1,7 +1,7 @@
 import { getHeapStatistics } from "node:v8";
 import { isExpectedOverlap } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
-import { Discovery, IncidentWatch, Inventory, type LockRules } from "@/lib/locks";
+import { Discovery, IncidentLog, Inventory, type LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import type { ClusterRuntime } from "./cluster";
@@ -36,16 +36,16 @@ export function inventoryOf(config: Config, clocks: Clocks, parts: InventoryPart
     },
     maxTtlMs: config.refusesLongerTtl ? config.maxTtlMs : null,
     incidents: parts.incidents,
+    notifiesHolders: !config.readOnly && !parts.waitsForStatus,
     idleCheckMs: config.idleCheckMs,
     waitsForStatus: parts.waitsForStatus,
     rules: parts.rules,
   });
 }
 
-/** Finds second holders, and logs them. */
-export function incidentsOf(masters: readonly Master[], since: number): IncidentWatch {
-  const nodes = () => masters.map((master) => ({ ...master.status(), node: master.id }));
-  const incidents = new IncidentWatch({ nodes, since });
+/** Lists second holders, and logs them. */
+export function incidentsOf(clocks: Clocks): IncidentLog {
+  const incidents = new IncidentLog(clocks);
   incidents.onIncident((incident) => {
     const fields = { resource: incident.lock.resource, cause: incident.cause.text, overlapMs: incident.overlapMs };
     if (isExpectedOverlap(incident)) log("info", "Possible overlap after an operator removed a lock.", fields);

@@ -18,11 +18,11 @@ export async function loadStoredPast(
   const load = async (): Promise<void> => {
     if (!store.isAvailable) return;
     try {
+      inventory.restoreHolds(await readRecentHolds(store));
       for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
         const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
-        for (const entry of entries.toReversed()) inventory.noteEarlierAction(entry);
+        for (const entry of entries.toReversed()) inventory.noteAction(entry, true);
       }
-      inventory.restoreHolds(await readRecentHolds(store));
       unsubscribe();
     } catch (error) {
       log("warn", "Earlier holds and actions could not be read from the database.", {}, error);

@@ -29,7 +29,7 @@ export function run([words]: readonly string[]): readonly string[] {
     lines.push(line);
     process.stdout.write(`${line}\n`);
   };
-  const store = new LockStore({ listsEverything: true, maxTtlMs: null, incidents: null });
+  const store = new LockStore({ listsEverything: true, maxTtlMs: null });
   let now = 1_000_000;
   const contextNow = (): ViewContext => ({
     now: monotonicMs(now),

@@ -5,7 +5,7 @@ import type { EmbeddedCluster } from "@/lib/embedded";
 import type { RedlockEngine } from "@/lib/engine/core";
 import type { AuditLog, HoldRecorder } from "@/lib/history";
 import type { Demonstration, Lab } from "@/lib/lab";
-import type { Discovery, IncidentWatch, Inventory, LockRules } from "@/lib/locks";
+import type { Discovery, IncidentLog, Inventory, LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import type { Holdings } from "./holdings";
@@ -64,7 +64,7 @@ export interface ClusterServices {
   readonly layouts: Layouts;
   readonly inventory: Inventory;
   readonly discovery: Discovery;
-  readonly incidents: IncidentWatch;
+  readonly incidents: IncidentLog;
   readonly recorder: HoldRecorder;
   readonly audit: AuditLog;
   /** With the measurements. */

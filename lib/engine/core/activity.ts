@@ -16,10 +16,10 @@ export function trackWait(engine: Engine, resources: readonly string[], settings
   return () => void engine.waits.delete(wait);
 }
 
-/** For the first release of a lock that is no longer valid. */
-export function reportIfLate(holding: Holding): void {
+/** For a release that the nodes do not show, because they no longer have the lock or cannot be reached. */
+export function reportLateRelease(holding: Holding): void {
   const { identity, lockNodes, lines } = holding.engine;
-  if (identity === undefined || lines.isClosed || !holding.isOverdue) return;
+  if (identity === undefined || lines.isClosed) return;
   const { label = null, intent = null } = holding.settings;
   const fingerprint = identity.fingerprint(holding.token);
   identity.recordLateRelease({ nodes: lockNodes, resources: holding.resources, label, intent, fingerprint });

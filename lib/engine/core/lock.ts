@@ -309,9 +309,14 @@ export class Holding implements LockKey {
     return cause === null ? null : new LockLostError(`lost ${this.#names()}: ${cause.message}`, null, { cause });
   }
 
-  /** It was lost, and the validity that its holder was given is over. False after `interrupt`, when the release is the engine's. */
+  /** False after `interrupt`, when the release is the engine's. */
+  get isLost(): boolean {
+    return this.#end?.kind === "lost" && this.#interruption === null;
+  }
+
+  /** It was lost, and the validity that its holder was given is over. */
   get isOverdue(): boolean {
-    return this.#end?.kind === "lost" && this.#interruption === null && this.#clock.now() >= this.#deadline;
+    return this.isLost && this.#clock.now() >= this.#deadline;
   }
 
   /** See `Lock.detach`. */

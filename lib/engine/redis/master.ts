@@ -5,12 +5,18 @@ export type BootstrapAnswer = { readonly kind: "done" } | Fault;
 /** The state of a node after it was drained or undrained. A fault: nothing was done, or the node is quarantined. */
 export type DrainAnswer = { readonly kind: "drained" } | { readonly kind: "admitted" } | Fault;
 
-/** Keys that changed shortly before a node was flushed, or stopped reporting changes. Times are monotonic milliseconds. */
-export interface ChangesBeforeLoss {
-  /** When the flush, or the end of the connection, was found. */
-  readonly at: number;
-  /** When the last change of each key was reported. */
-  readonly keys: ReadonlyMap<string, number>;
+/** Figures of INFO that show what became of a server's keys. They count from the start of its process; null = not reported. */
+export interface KeyCounters {
+  readonly evictedKeys: number | null;
+  /** Keys in the snapshot that it loaded last. */
+  readonly loadedKeys: number | null;
+  /** Calls of FLUSHALL. */
+  readonly flushes: number | null;
+  /** Calls of the commands that release locks. */
+  readonly deletes: number | null;
+  readonly replicationOffset: number | null;
+  /** After a promotion, the first offset that it did not get from the former primary. */
+  readonly promotionOffset: number | null;
 }
 
 export interface ReplicaStatus {
@@ -24,6 +30,8 @@ export interface ReplicaStatus {
 export interface ShardStatus {
   /** host:port of the primary. */
   readonly address: string;
+  /** The last one that the primary reported. */
+  readonly runId?: string | null;
   /** The number of its hash slots. */
   readonly slots: number;
   readonly replicas: number;
@@ -55,8 +63,9 @@ export interface MasterStatus extends Omit<NodeStatus, "node"> {
   readonly flushes: number | null;
   /** Every restart and flush before this moment is counted in `runId` and `flushes`, monotonic milliseconds. */
   readonly completeUntil?: number;
-  /** Left out when neither has happened. */
-  readonly changesBeforeLoss?: ChangesBeforeLoss | undefined;
+  readonly counters?: Partial<KeyCounters> | undefined;
+  /** @deprecated No longer set. */
+  readonly changesBeforeLoss?: { readonly at: number; readonly keys: ReadonlyMap<string, number> } | undefined;
   /** Why it would grant no lock although it replies, in a few words; null when no reason is known. */
   readonly refusesGrants: string | null;
   /** Milliseconds since the last reply; null when there never was one. */

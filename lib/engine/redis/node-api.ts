@@ -18,7 +18,6 @@ export { swapsFromInfo } from "./health/facts";
 export { type LossCause, Losses } from "./health/losses";
 export { withNextStep } from "./health/next-step";
 export type {
-  ChangesBeforeLoss,
   DrainAnswer,
   MasterStatus,
 } from "./master";

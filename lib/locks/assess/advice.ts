@@ -30,6 +30,9 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
   const worst = raised.find((each) => !findRow(each).isOfSeries && !(series && findRow(each).followsNodes));
   const adviseOn = (condition: Pick<Condition, "kind">): SafeAdvice => findRow(condition).advice(facts, conditions);
   if (issue?.isForceExpireUnfinished) return adviseOn({ kind: "force_expire_unfinished" });
+  // The risk of two holders comes before any wait.
+  if (issue?.kind === "lost" || (issue?.kind === "expiring" && issue.severity === "critical" && !facts.isRevoked))
+    return adviseOn({ kind: issue.kind });
   if (isUndecided(facts))
     return wait(
       facts.nodeCount === 1

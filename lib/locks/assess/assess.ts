@@ -1,4 +1,5 @@
 import { EVIDENCE_KINDS, type Evidence, type LockStatusKind, namePatternOf, OTHER_PATTERNS } from "@/lib/contract";
+import { isCause } from "../holds/loss-words";
 import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
 import { type Assessment, type Condition, type Explanation, has, type LockFacts, type LockIssue } from "./facts";
 import { hasLongTtl } from "./limits";
@@ -17,7 +18,8 @@ export function findRow({ kind }: Pick<Condition, "kind">): ConditionRow {
 /** The only place that decides a lock's status, severity and issue. */
 export function assess(facts: LockFacts): Assessment {
   if (facts.fairQueue !== undefined) return { ...assess({ ...facts, fairQueue: undefined }), status: "blocked" };
-  if (facts.verdict.kind === "free" && facts.series === null) return { ...HEALTHY, status: "free" };
+  if (facts.verdict.kind === "free" && facts.series === null && facts.lost === null)
+    return { ...HEALTHY, status: "free" };
   const { conditions, reassessAt } = findConditions(facts);
   const active = conditions.filter(({ explainedBy }) => explainedBy === null);
   const status = chooseStatus(facts, active);
@@ -42,7 +44,14 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
     const since = facts.previous?.conditions.find(({ kind }) => kind === condition.kind)?.since ?? facts.now;
     return { ...condition, ...(typeof rating === "function" ? rating(facts, found) : rating), since };
   });
-  return { conditions, reassessAt: facts.now + dueInMs };
+  conditions.sort((a, b) => rank(a) - rank(b));
+  const { until = NEVER, claimedUntil } = facts.lost ?? {};
+  return { conditions, reassessAt: Math.min(facts.now + dueInMs, until, claimedUntil ?? NEVER) };
+}
+
+/** An issue has the kind of its first condition, and only the kinds of critical conditions alert. */
+function rank({ kind, severity }: Condition): number {
+  return kind === "force_expire_unfinished" || severity === "critical" ? 0 : 1;
 }
 
 /** An intent explains a condition only while the lock behaves as declared. */
@@ -85,23 +94,31 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
   const isForceExpireUnfinished = worst.kind === "force_expire_unfinished";
   const severity = raised.some((condition) => condition.severity === "critical") ? "critical" : "warning";
   // An unfinished force-expire keeps the kind under which its lock alerts.
-  const alerting = raised.find(({ status }) => status === "no_expiry" || status === "stuck")?.status;
-  const row = findRow(worst);
-  const kind = isForceExpireUnfinished && (alerting === "no_expiry" || alerting === "stuck") ? alerting : row.issue;
+  const alerting = isForceExpireUnfinished
+    ? raised.find((each) => each.severity === "critical" || each.status === "stuck")
+    : undefined;
+  const kind = alerting?.status === "stuck" ? "stuck" : findRow(alerting ?? worst).issue;
+  const lost = kind === "lost" ? facts.lost : null;
   return {
     kind,
     severity,
     groupKey: findGroupKey({ kind, severity, isForceExpireUnfinished }, facts),
-    since: Math.min(...raised.map(({ since }) => since)),
+    since: lost?.record.seenAt ?? Math.min(...raised.map(({ since }) => since)),
     followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
     isForceExpireUnfinished,
+    loss: lost && {
+      client: lost.client,
+      nodes: lost.loss.nodes.flatMap(({ node, fate }) => (isCause(fate) ? node : [])),
+      until: lost.until,
+    },
   };
 }
 
 function findGroupKey(
   { kind, severity, isForceExpireUnfinished }: Pick<LockIssue, "kind" | "severity" | "isForceExpireUnfinished">,
-  { resource, holder, layout, deadlock, verdict, series }: LockFacts,
+  { resource, holder, layout, deadlock, verdict, series, lost }: LockFacts,
 ): string {
+  if (kind === "lost") return `lost\0${lost?.loss.event ?? lost?.loss.cause}`;
   if (kind === "expiring" || kind === "crash_loop") return `${kind}\0${describeSeries(resource, series)}`;
   if (kind === "deadlock") return `deadlock\0${deadlock?.key}`;
   // A deployment ends many processes of one service, and is one warning.

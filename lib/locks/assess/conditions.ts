@@ -3,8 +3,10 @@
 import { describeClient, type Evidence, formatDuration, type IssueKind, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { ABSENT_MS } from "../clients/directory";
+import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../holds/loss-words";
 import {
   type Condition,
+  type ConditionKind,
   type Explanation,
   has,
   isHeld,
@@ -56,7 +58,7 @@ const UNPROVEN_MS = 250;
 export type Found = readonly Pick<Condition, "kind" | "explainedBy">[];
 
 export interface ConditionRow {
-  readonly kind: string;
+  readonly kind: ConditionKind;
   /** When it applies, and what a computed rating depends on, for docs/conditions.md. */
   readonly summary: string;
   /** Whether it applies; or in how many milliseconds it will if nothing changes, with 0 or less for now. */
@@ -73,8 +75,8 @@ export interface ConditionRow {
   advice(facts: LockFacts, found: Found): SafeAdvice;
 }
 
-const HOLDER_ABSENT = ["holder_disconnected", "holder_unresponsive"];
-export const ABANDONED: readonly string[] = [...HOLDER_ABSENT, "stopped_renewing"];
+const HOLDER_ABSENT: readonly ConditionKind[] = ["holder_disconnected", "holder_unresponsive"];
+export const ABANDONED: readonly ConditionKind[] = [...HOLDER_ABSENT, "stopped_renewing"];
 
 /** Worst first. */
 export const CONDITIONS: readonly ConditionRow[] = [
@@ -131,6 +133,28 @@ export const CONDITIONS: readonly ConditionRow[] = [
               ? `A ${facts.layout.label} is normally held for a moment. It has no TTL, so it blocks its clients indefinitely if its holder died. Check whether a process crashed or is still working under it. If none is working, force-expire it.`
               : "The key has no TTL, which says nothing about its holder. Find out which application wrote it and whether it is still in use. If it is a lock and its holder has stopped, force-expire it.",
           )),
+  },
+  {
+    kind: "lost",
+    summary:
+      "A holder's keys are gone, and it may still rely on the lock, for at most an hour. Critical if its client still reports the lock 5s later and no quarantine keeps others out.",
+    isOfSeries: true,
+    detect: ({ lost }) => lost !== null,
+    rating: (facts) => ({
+      status: isHeld(facts) ? null : "lost",
+      severity: facts.lost?.claimedUntil == null || isKeptOut(facts) ? "warning" : "critical",
+    }),
+    issue: "lost",
+    evidence({ lost }) {
+      if (lost === null) return null;
+      const holder = nameFormerHolder(lost.record) ?? "Its holder at that time";
+      const belief = lost.claimedUntil === null ? "may still rely on the lock" : "still reports the lock as its own";
+      return { kind: "lost", text: `${describeLoss(lost.loss)} ${holder} ${belief}.`, numbers: {} };
+    },
+    advice: (facts) =>
+      investigate(
+        `The lock was lost before its holder was seen to release it. ${isKeptOut(facts) ? "The quarantine keeps out clients that use the restart guard, but no others." : "Nothing keeps a second client from doing the same work."} Check whether that holder is still working, and stop it if the work must not run twice. ${LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].cure}`,
+      ),
   },
   {
     kind: "split",
@@ -415,18 +439,20 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "expiring",
-    summary: "Three of a name's last ten holds expired, or 5% of a pattern's that is usually released.",
+    summary:
+      "Three of a name's last ten holds expired. Or most locks of its pattern are released, but at least 5% expire. Critical if two holders overlapped.",
     isOfSeries: true,
     detect: ({ series, intent }) => series?.expiries != null && intent !== "expire",
-    rating: { status: "expiring", severity: "warning" },
+    rating: ({ series }) => ({ status: "expiring", severity: series?.expiries?.hasOverlap ? "critical" : "warning" }),
     issue: "expiring",
     evidence({ series, resource }) {
       if (series?.expiries == null) return null;
-      const { name, expired, holds, releasedLate, ttlMs } = series.expiries;
+      const { name, expired, holds, releasedLate, ttlMs, hasOverlap } = series.expiries;
       const text = [
         `${expired} of the last ${holds} holds${name === resource ? "" : ` of ${readableKey(name)}`} expired without a release.`,
         ttlMs === null ? [] : `TTL ${formatDuration(ttlMs)}.`,
-        releasedLate === 0 ? [] : `The holders of ${releasedLate} released afterwards.`,
+        releasedLate === 0 ? [] : `In ${releasedLate} of them the holder was still working.`,
+        hasOverlap ? "Another client acquired the lock meanwhile." : [],
       ];
       return { kind: "expiring", text: text.flat().join(" "), numbers: { expired, holds, releasedLate } };
     },
@@ -483,6 +509,15 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
 ];
 
+/** Whether too few nodes are free of a quarantine and of the lost token to grant the lock. */
+function isKeptOut(facts: LockFacts): boolean {
+  const nodes = facts.nodes();
+  const open = nodes.filter(
+    ({ quarantined, fingerprint }) => !quarantined && fingerprint !== facts.lost?.record.fingerprint,
+  );
+  return !isHeld(facts) && nodes.some(({ quarantined }) => quarantined) && open.length < quorumOf(nodes.length);
+}
+
 function detectAbsence(facts: LockFacts, status: "disconnected" | "unresponsive"): false | number {
   return isHeld(facts) && facts.holder?.client.status === status && ABSENT_MS - facts.holder.statusForMs;
 }
@@ -510,23 +545,23 @@ export function rateStuck(facts: LockFacts, found: Found): Rating {
   return { status: "stuck", severity: clears && !wasCritical ? "warning" : "critical" };
 }
 
-function describeMinority({ verdict: { kind, votes }, nodes, nodeCount }: LockFacts): Evidence | null {
+function describeMinority({ verdict: { kind, votes }, nodes, nodeCount, lost }: LockFacts): Evidence | null {
   if (votes === 0) return null;
   const quorum = quorumOf(nodeCount);
   const isFree = nodes().filter(({ reading }) => reading === "free").length >= quorum;
   const tokens = `${kind === "split" ? "No token on more than" : "Token on"} ${votes} of ${nodeCount} nodes`;
-  const text = `${tokens}, ${quorum} needed: not held, ${isFree ? "can be acquired" : "but blocks other clients"}.`;
+  const text = `${tokens}, ${quorum} needed: ${lost === null ? `not held, ${isFree ? "can be acquired" : "but blocks other clients"}` : "no quorum"}.`;
   return { kind: "minority", text, numbers: { votes, quorum, of: nodeCount } };
 }
 
 /** Only where every node was read and none of the keys can hold the lock by itself. */
-function adviseOnMinority({ verdict, layout, nodes }: LockFacts): SafeAdvice | null {
+function adviseOnMinority({ verdict, layout, nodes, lost }: LockFacts): SafeAdvice | null {
   const blocks = (verdict.kind === "split" || verdict.kind === "leftover") && verdict.freeFromMs !== 0;
   const isCertain = nodes().every(
     ({ reading, isEnough, quarantined, notCounted }) =>
       (reading === "token" || reading === "free") && isEnough !== true && !quarantined && notCounted === undefined,
   );
-  if (!blocks || verdict.votes === 0 || layout?.locksOn === "one_server" || !isCertain) return null;
+  if (!blocks || verdict.votes === 0 || layout?.locksOn === "one_server" || !isCertain || lost) return null;
   return forceExpire(
     "No token has a quorum, but the keys block other clients.",
     "Has every client stopped relying on these keys? If a node lost data, one may still be working.",

@@ -1,9 +1,21 @@
-import type { Certainty, IssueKind, LockStatusKind, Reading, Rule, Severity, Waiting } from "@/lib/contract";
+import type {
+  Certainty,
+  Evidence,
+  HolderClient,
+  IssueKind,
+  LockStatusKind,
+  Reading,
+  Rule,
+  Severity,
+  Waiting,
+} from "@/lib/contract";
 import type { Verdict } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
 import type { ResourceFacts } from "../holds/holds";
 import type { SeriesFacts } from "../holds/series";
+import type { HoldState } from "../holds/state";
+import type { LostHold } from "../holds/validity";
 import type { FairQueue } from "../waits/fair-queues";
 import type { Traced } from "../waits/traces";
 import type { Deadlock } from "../waits/wait-graph";
@@ -23,6 +35,9 @@ export interface LockFacts {
   readonly isInOutage: boolean;
   /** The current hold, and what is usual for its name. */
   readonly hold: ResourceFacts;
+  /** Those that are in memory, oldest first. */
+  readonly holds: readonly HoldState[];
+  readonly lost: (LostHold & { readonly client: HolderClient | null }) | null;
   /** Null unless its earlier holds show something. */
   readonly series: SeriesFacts | null;
   /** As its holder or a rule declares it. */
@@ -48,7 +63,7 @@ export interface LockFacts {
   readonly trace: Traced | null;
   /** See `AccessWatch`. */
   readonly isAccessed: boolean;
-  /** See `ForcedTokens.hasReturned`. */
+  /** A token that an operator took away was written again. */
   readonly hasReturned: boolean;
   /** Every key is one that a force-expire was meant to delete. */
   readonly isForceExpireUnfinished: boolean;
@@ -67,15 +82,23 @@ export interface Rating {
   readonly severity: Severity | null;
 }
 
+export type ConditionKind =
+  | Exclude<Evidence["kind"], "minority">
+  | "force_expire_unfinished"
+  | "split"
+  | "leftover"
+  | "possibly_held"
+  | "at_risk";
+
 export interface Condition extends Rating {
-  readonly kind: string;
+  readonly kind: ConditionKind;
   readonly since: number;
   readonly explainedBy: Explanation | null;
 }
 
 export interface Assessment {
   readonly status: LockStatusKind;
-  /** In the order of the table, worst first. */
+  /** Worst first: the critical ones, then the others, each in the order of the table. */
   readonly conditions: readonly Condition[];
   /** Null for a healthy lock and for a possible one. */
   readonly issue: LockIssue | null;
@@ -92,12 +115,18 @@ export interface LockIssue {
   /** If a node has failed, the lock belongs to that node's issue instead. */
   readonly followsNodes: boolean;
   readonly isForceExpireUnfinished: boolean;
+  /** For the kind `lost`: who lost the lock on which nodes, and when the issue ends. */
+  readonly loss: {
+    readonly client: HolderClient | null;
+    readonly nodes: readonly string[];
+    readonly until: number;
+  } | null;
 }
 
 /** Whether a condition applies and nothing explains it. */
 export function has(
   conditions: readonly Pick<Condition, "kind" | "explainedBy">[],
-  ...kinds: readonly string[]
+  ...kinds: readonly ConditionKind[]
 ): boolean {
   return conditions.some(({ kind, explainedBy }) => explainedBy === null && kinds.includes(kind));
 }

@@ -22,6 +22,7 @@ export interface ClientDirectory {
   findHolder(fingerprint: string | null, states: readonly NodeKeyState[]): HolderFacts | null;
   /** The same object until the client's status changes. */
   findClient(fingerprint: string | null, states: readonly NodeKeyState[]): HolderClient | null;
+  findById(clientId: string): HolderClient | null;
   /** A number that changes with the count of a lock's waiters, and with what its holder reports of it. */
   summarizeActivity(resource: string, fingerprint: string | null, client: HolderClient | null): number;
   /** One entry per waiting call, longest wait first. A disconnected client waits for nothing. */

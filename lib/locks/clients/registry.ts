@@ -9,6 +9,7 @@ import {
 import { type Clock, quorumOf } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";
+import type { HoldReport } from "../holds/observation";
 import type { LockRow } from "../list/row";
 import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
 import { sleep } from "../timing";
@@ -57,8 +58,9 @@ interface RegistrySetup {
   readLocks(resources: readonly string[]): Promise<ReadonlyMap<string, readonly NodeKeyState[]>>;
   /** The holder or the waiters of a listed lock have changed. */
   onChange(resource: string): void;
-  /** A holder released after its validity, at this monotonic time or later. It is reported several times. */
-  onLateRelease(resource: string, fingerprint: string, at: number): void;
+  onReport(resource: string, fingerprint: string, report: HoldReport): void;
+  /** Whether a client may still report a hold that has lost its keys. */
+  expectsReports(): boolean;
 }
 
 /** Joins the engine's clients to the listed locks. One poll per second serves every reader. */
@@ -101,6 +103,10 @@ export class ClientRegistry implements ClientDirectory {
 
   findClient(fingerprint: string | null, states: readonly NodeKeyState[]): HolderClient | null {
     return this.#find(fingerprint, states)?.view ?? null;
+  }
+
+  findById(clientId: string): HolderClient | null {
+    return this.records.clients.get(clientId)?.view ?? null;
   }
 
   findHolder(fingerprint: string | null, states: readonly NodeKeyState[]): HolderFacts | null {
@@ -240,7 +246,8 @@ export class ClientRegistry implements ClientDirectory {
       (view.status === "responsive" && (holds.size + waits.length > 0 || reportedAt < this.#rollCalledAt));
     // Without a quorum, clients wait for locks that nobody holds.
     const isTroubled = this.#nodes.filter((node) => node.status().isVoting).length < quorumOf(this.#nodes.length);
-    if (this.#setup.rows.size > 0 || isTroubled || clients.some(isOfInterest)) this.#busyAt = now;
+    if (this.#setup.rows.size > 0 || isTroubled || clients.some(isOfInterest) || this.#setup.expectsReports())
+      this.#busyAt = now;
     if (now - this.#busyAt < BUSY_FOR_MS || now - this.#rollCalledAt >= QUIET_ROLL_CALL_MS - POLL_EVERY_MS / 2)
       return true;
     // The nodes show who has left or returned, without a message to any client.
@@ -368,13 +375,19 @@ export class ClientRegistry implements ClientDirectory {
     client.noteReport(reportedAt);
     if (!isPartial && report.holdCount <= report.holds.length) client.holds.clear();
     for (const hold of report.holds) {
-      if (hold.database === database)
-        setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), reportedAt }, 2 * ENTRIES_MAX);
+      if (hold.database !== database) continue;
+      setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), reportedAt }, 2 * ENTRIES_MAX);
+      if (askedAt === undefined) continue;
+      for (const resource of hold.resources)
+        this.#setup.onReport(resource, hold.fingerprint, { kind: "claim", at: askedAt });
     }
     for (const release of report.lateReleases ?? []) {
       if (askedAt === undefined || release.database !== database) continue;
       for (const resource of release.resources)
-        this.#setup.onLateRelease(resource, release.fingerprint, askedAt - release.releasedMsAgo);
+        this.#setup.onReport(resource, release.fingerprint, {
+          kind: "late_release",
+          at: askedAt - release.releasedMsAgo,
+        });
     }
     if (isPartial) {
       // Its last full report may still have it waiting for the lock that it now holds.

@@ -1,36 +1,94 @@
-import type { HoldRecord } from "@/lib/contract";
+// How a hold ended, from the fates of its keys.
 
-/** The keys of one hold expire this far apart, so a node may report the expiry this much before the quorum's. */
-const EXPIRY_SPREAD_MS = 25;
-/** If the console could not have noticed a release for longer than this before the expiry, it cannot tell one from the other. */
-const BLIND_MS_MAX = 750;
+import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
+import type { Upset } from "../servers/upset";
+import { type Fate, findFate } from "./fates";
+import type { Ending, HoldState } from "./state";
 
-/** What is known about the disappearance of a token. Times are monotonic milliseconds. */
-export interface Disappearance {
-  readonly now: number;
-  /** When a node reported the change; undefined where it was found by a scan or by the time. */
-  readonly reportedAt: number | undefined;
-  /** Until when the console would have noticed a release before this expiry. */
-  watchedUntil(expiresAt: number): number;
-  /** Enough nodes answer to know that the token is gone. */
-  readonly isKnown: boolean;
-  /** A failover or restart can explain it. */
-  readonly mayBeLost: boolean;
+/** A release reaches all nodes within this time. */
+const RELEASE_MS = 2000;
+
+const LOST_BY: Readonly<Record<IncidentCause, LossCause | null>> = {
+  restarted: "restart",
+  failover: "failover",
+  flushed: "flush",
+  evicted: "eviction",
+  deleted: "deletion",
+  shortened: "deletion",
+  clock: null,
+  forced: null,
+};
+
+type End = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss" | "expiresAt"> & { readonly endedAt: number };
+
+export function decideEnd({ record, quorum, claims }: HoldState, ending: Ending, upsets: readonly Upset[]): End {
+  const { kept, silent, noticedAt, isRevoked } = ending;
+  const fates = ending.departures
+    .map((key) => applyClaims(findFate(key, record, upsets), claims))
+    .sort((a, b) => a.at - b.at);
+  // How many of its keys it could lose and keep its quorum.
+  const spare = Math.max(0, fates.length + kept.length + silent.length - quorum);
+  const causes = fates.filter(({ kind }) => kind in LOST_BY);
+  // A release goes to every node, so a remaining key settles the doubt. A cache evicts all day, also while a release is on its way.
+  const proven = causes.filter(({ kind, isDoubtful }) => !isDoubtful || (kept.length > 0 && kind !== "evicted"));
+  const isUnreleased = causes.length === fates.length || kept.length + proven.length >= quorum;
+  const toEnd = (end: End["end"], at = noticedAt): End => {
+    const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
+    return { end, endedAt, lostBy: null, mayBeLostBy: null, loss: null, expiresAt: record.expiresAt };
+  };
+
+  if (isRevoked) return { ...toEnd("revoked", fates.at(-1)?.at), loss: toLoss("forced", fates, ending) };
+  if (proven.length > spare && isUnreleased) {
+    const cause = findLeadingCause(proven);
+    const end = toEnd(cause === "forced" ? "force_expired" : "lost", proven[spare]?.at);
+    const promisedUntil = Math.round(Math.min(...proven.map(({ key }) => key.endAt)));
+    // Its holder does not know that a TTL was shortened.
+    const expiresAt =
+      record.expiresAt !== null && Number.isFinite(promisedUntil)
+        ? Math.max(record.expiresAt, promisedUntil)
+        : record.expiresAt;
+    return { ...end, expiresAt, lostBy: LOST_BY[cause], loss: toLoss(cause, fates, ending) };
+  }
+
+  const lastAt = fates.at(-1)?.at ?? noticedAt;
+  const last = fates.filter(({ at }) => lastAt - at <= RELEASE_MS);
+  const release = last.find(({ kind }) => kind === "released" || kind === "shortened");
+  if (release !== undefined) return toEnd("released", release.at);
+  const expiry = last.findLast(({ kind }) => kind === "expired");
+  if (expiry !== undefined && last.every(({ kind }) => kind !== "evicted"))
+    return toEnd("expired", Math.min(expiry.at, record.expiresAt ?? expiry.at));
+  const mayBeLostBy = causes.length > spare ? LOST_BY[findLeadingCause(causes)] : null;
+  return { ...toEnd(mayBeLostBy === "eviction" ? "released" : "unknown", last[0]?.at ?? record.seenAt), mayBeLostBy };
 }
 
-/** How and when a hold ended. @param isShortened its holder shortened the TTL, which is how some libraries release */
-export function decideEnd(
-  { kind, expiresAt, seenAt, startedAt }: HoldRecord,
-  { now, reportedAt, watchedUntil, isKnown, mayBeLost }: Disappearance,
-  isShortened: boolean,
-): { readonly end: NonNullable<HoldRecord["end"]>; readonly at: number } {
-  if (!isKnown) return { end: "unknown", at: seenAt };
-  const goneAt = Math.max(startedAt, reportedAt ?? now);
-  if (expiresAt === null || goneAt < expiresAt - EXPIRY_SPREAD_MS)
-    return { end: mayBeLost ? "lost" : "released", at: goneAt };
-  if (isShortened && kind === "hold") return { end: "released", at: expiresAt };
-  const until = watchedUntil(expiresAt);
-  return expiresAt - until > BLIND_MS_MAX
-    ? { end: "unknown", at: Math.max(seenAt, until) }
-    : { end: "expired", at: expiresAt };
+/** A client that still lists its lock has not released it. Where keys go all the time, it takes two reports. */
+function applyClaims(fate: Fate, claims: number): Fate {
+  const { kind, upset, key } = fate;
+  if (claims < (upset?.event && kind !== "evicted" ? 1 : 2) || key.at >= key.endAt) return fate;
+  return { ...fate, kind: kind === "released" || kind === "unknown" ? "deleted" : kind, isDoubtful: false };
+}
+
+/** The cause of most losses, the likeliest among equals. */
+function findLeadingCause(fates: readonly Fate[]): IncidentCause {
+  const count = (cause: IncidentCause): number => fates.filter(({ kind }) => kind === cause).length;
+  return INCIDENT_CAUSES.reduce((leading, cause) => (count(cause) > count(leading) ? cause : leading));
+}
+
+function toLoss(cause: IncidentCause, fates: readonly Fate[], { kept, silent }: Ending): Loss {
+  const early = fates.find(({ kind }) => kind === "clock" || kind === "shortened");
+  const nodes: Loss["nodes"] = [
+    ...fates.map(({ key, kind, at }) => ({
+      node: key.node,
+      fate: kind === "unknown" ? ("silent" as const) : kind,
+      at,
+    })),
+    ...kept.map((node) => ({ node, fate: "kept" as const, at: null })),
+    ...silent.map((node) => ({ node, fate: "silent" as const, at: null })),
+  ];
+  return {
+    cause,
+    event: fates.findLast(({ kind }) => kind === cause)?.upset?.event ?? null,
+    nodes: nodes.sort((a, b) => a.node.localeCompare(b.node)),
+    earlyMs: early === undefined ? null : Math.round(early.upset?.stepMs ?? early.key.endAt - early.at),
+  };
 }

@@ -1,5 +1,7 @@
 import { type Hold, type HoldChanges, type HoldRecord, type IssuePeriod, shiftHold } from "@/lib/contract";
 import { HoldBudget, type HoldClass } from "./budget";
+import type { Slot } from "./hold-table";
+import { toRecord } from "./state";
 
 /** What may wait for the next `take`, which a command never calls. */
 const ENDED_MAX = 50_000;
@@ -11,37 +13,38 @@ const LASTING_MAX = 2500;
 
 type Condition = Hold["conditions"][number];
 
-/** Collects what the holds owe to the database, within the budget. */
+/** Buffers changed holds until they are stored, within the budget. */
 export class HoldLedger {
   readonly #budget = new HoldBudget();
   /** The class in which each hold was last offered; `stored` or `notable stored` once it was admitted. */
-  readonly #offers = new WeakMap<HoldRecord, HoldClass | "stored" | "notable stored">();
+  readonly #offers = new WeakMap<Slot, HoldClass | "stored" | "notable stored">();
   /** Stored holds that last, with the time of their last write. */
-  readonly #lasting = new Map<HoldRecord, number>();
-  readonly #changed = new Set<HoldRecord>();
-  #ended: { readonly hold: HoldRecord; readonly areWaitersKnown: boolean }[] = [];
+  readonly #lasting = new Map<Slot, number>();
+  readonly #changed = new Set<Slot>();
+  #ended: Slot[] = [];
   #waitedMs = new Map<string, number>();
   /** Conditions that History has been given while they lasted. */
   readonly #told = new WeakSet<Condition>();
   #closed: (readonly [HoldRecord, Condition])[] = [];
 
   /** A hold has lasted, ended or changed. */
-  offer(hold: HoldRecord, isNotable: boolean, now: number): void {
-    const before = this.#offers.get(hold);
+  offer(slot: Slot, isNotable: boolean, now: number): void {
+    const hold = slot.hold.record;
+    const before = this.#offers.get(slot);
     const kind = isNotable ? "notable" : hold.end === "expired" ? "expired" : "ordinary";
     if (before === kind || (this.#changed.size >= CHANGED_MAX && !isNotable)) return;
-    const isStored = this.#isStored(hold) || this.#budget.admit(hold.pattern, kind, now);
-    this.#offers.set(hold, isStored ? (isNotable ? "notable stored" : "stored") : kind);
-    if (isStored && this.#changed.size < 2 * CHANGED_MAX) this.#changed.add(hold);
+    const isStored = this.#isStored(slot) || this.#budget.admit(hold.pattern, kind, now);
+    this.#offers.set(slot, isStored ? (isNotable ? "notable stored" : "stored") : kind);
+    if (isStored && this.#changed.size < 2 * CHANGED_MAX) this.#changed.add(slot);
   }
 
   /** It was read from the database. */
-  noteStored(hold: HoldRecord): void {
-    this.#offers.set(hold, "stored");
+  noteStored(slot: Slot): void {
+    this.#offers.set(slot, "stored");
   }
 
-  count(hold: HoldRecord, areWaitersKnown: boolean): void {
-    if (this.#ended.length < ENDED_MAX) this.#ended.push({ hold, areWaitersKnown });
+  count(slot: Slot): void {
+    if (this.#ended.length < ENDED_MAX) this.#ended.push(slot);
   }
 
   noteWaiting(pattern: string, ms: number): void {
@@ -49,25 +52,30 @@ export class HoldLedger {
   }
 
   /** In an outage every short hold has a condition, so others than notable ones count only if History has their beginning. */
-  closeCondition(hold: HoldRecord, condition: Condition, isNotable: boolean): void {
-    if (this.#told.has(condition) || (isNotable && this.#closed.length < PERIODS_MAX))
-      this.#closed.push([hold, condition]);
+  endCondition(
+    hold: HoldRecord,
+    { open, until }: { readonly open: Condition; readonly until: number },
+    isNotable: boolean,
+  ): void {
+    if (this.#told.has(open) || (isNotable && this.#closed.length < PERIODS_MAX))
+      this.#closed.push([hold, { ...open, until }]);
   }
 
   /** @param epochOffsetMs see `ViewContext` @param isLast also every stored hold that lasts */
   take(now: number, epochOffsetMs: number, isLast = false): HoldChanges {
-    for (const [hold, writtenAt] of this.#lasting) if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(hold);
-    const stored = [...this.#changed].map((hold) => {
-      if (hold.end === null && (this.#lasting.has(hold) || this.#lasting.size < LASTING_MAX))
-        this.#lasting.set(hold, now);
-      else this.#lasting.delete(hold);
-      const isNotable = this.#offers.get(hold) === "notable stored";
+    for (const [slot, writtenAt] of this.#lasting) if (isLast || now - writtenAt >= REFRESH_MS) this.#changed.add(slot);
+    const stored = [...this.#changed].map((slot) => {
+      const hold = toRecord(slot.hold);
+      if (hold.end === null && (this.#lasting.has(slot) || this.#lasting.size < LASTING_MAX))
+        this.#lasting.set(slot, now);
+      else this.#lasting.delete(slot);
+      const isNotable = this.#offers.get(slot) === "notable stored";
       return { hold: shiftHold(hold.end === null ? { ...hold, seenAt: now } : hold, epochOffsetMs), isNotable };
     });
-    const ended = this.#ended.map(({ hold, areWaitersKnown }) => ({
-      hold: shiftHold(hold, epochOffsetMs),
-      isStored: this.#isStored(hold),
-      areWaitersKnown,
+    const ended = this.#ended.map((slot) => ({
+      hold: shiftHold(toRecord(slot.hold), epochOffsetMs),
+      isStored: this.#isStored(slot),
+      areWaitersKnown: slot.hold.areWaitersKnown,
     }));
     const waitedMs = this.#waitedMs;
     this.#changed.clear();
@@ -90,7 +98,7 @@ export class HoldLedger {
     }));
   }
 
-  #isStored(hold: HoldRecord): boolean {
-    return this.#offers.get(hold)?.endsWith("stored") === true;
+  #isStored(slot: Slot): boolean {
+    return this.#offers.get(slot)?.endsWith("stored") === true;
   }
 }

@@ -1,20 +1,57 @@
+// What can be observed of a hold. Times are monotonic milliseconds.
+
+import type { ClientIdentity, Hold, HoldRecord } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
 import { selectDeciding, type ViewContext } from "../context";
-import type { ChangeTimes } from "../mirror/column";
+import type { KeyChange } from "../mirror/column";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../mirror/key-state";
 import { hasSameKeys, isExtended } from "../verdict/compare";
 import { type Judged, longestRemaining } from "../verdict/view";
-import type { Disappearance } from "./ending";
+import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
 
-/** What one reading of a resource showed. Times are monotonic milliseconds. */
-export interface Observation {
+export type Observation =
+  /** The lock has the hold's token, or no single one. */
+  | Reading
+  /** The lock has another token, has no key, or is hidden by a rule. */
+  | { readonly kind: "absence"; readonly sight: Sight; readonly isHidden?: boolean; readonly next?: Reading }
+  | Assessed
+  | { readonly kind: "waiters"; readonly at: number; readonly waiters: readonly Waiter[] }
+  /** `action` is null for one that the stored hold has already. */
+  | { readonly kind: "action"; readonly action: Action | null; readonly takeAway: TakeAway | null }
+  | HoldReport
+  /** More is known about what happened to the servers. */
+  | { readonly kind: "upsets" }
+  /** It ended long enough ago for the fate of its holder to be known. */
+  | { readonly kind: "settled"; readonly at: number; readonly holder: HolderFacts | null }
+  /** What only the comparison with other holds shows. */
+  | { readonly kind: "family"; readonly fields: Partial<Pick<HoldRecord, "pattern" | "isInExpiringPattern">> };
+
+/** At this time or later, its client listed it as held, or released it without the nodes showing that. Each is reported several times. */
+export interface HoldReport {
+  readonly kind: "claim" | "late_release";
+  readonly at: number;
+}
+
+/** The keys of a resource on the nodes that decide. */
+export interface Sight extends Pick<ViewContext, "readUntil" | "stall"> {
+  readonly at: number;
+  readonly states: readonly NodeKeyState[];
+  readonly changes: readonly KeyChange[];
+}
+
+/** What one reading of a listed lock showed. */
+export interface Reading {
+  readonly kind: "reading";
+  readonly sight: Sight;
   readonly at: number;
   readonly verdict: VerdictKind;
   readonly fingerprint: string | null;
   readonly votes: number;
+  /** 1 where the client locks on one server. */
+  readonly quorum: number;
   readonly nodeCount: number;
   /** The longest on any node; null without a TTL. */
   readonly remainingMs: number | null;
@@ -32,16 +69,43 @@ export interface Observation {
   readonly isFound: boolean;
   /** The token is the marker that a revoke wrote. */
   readonly isRevoked: boolean;
-  /** No other hold can have this token. */
+  /** No other holder can have this value. */
+  readonly namesHolder: boolean;
+  /** No other hold can have this value. */
   readonly isUnique: boolean;
   /** Null when the token cannot name a client. A new client's record can be read after its lock, even after the release. */
   readonly findHolder: (() => HolderFacts | null) | null;
-  /** For the hold before, if this reading ends it. */
-  describeDisappearance(): Disappearance;
+}
+
+/** What the assessment of a reading adds to its hold. */
+export interface Assessed {
+  readonly kind: "assessment";
+  readonly at: number;
+  readonly isConfirmed: boolean;
+  readonly observedBy: HoldRecord["observedBy"];
+  readonly label: string | null;
+  readonly holder: HolderFacts | null;
+  readonly isHolderAbsent: boolean;
+  readonly isInOutage: boolean;
+  /** Null without an issue. */
+  readonly condition: Omit<Hold["conditions"][number], "from" | "until"> | null;
+  /** Its condition follows neither from the nodes nor from earlier holds. */
+  readonly isNotable: boolean;
+}
+
+export interface Waiter {
+  readonly client: ClientIdentity | null;
+  readonly count: number;
+  readonly waitingMs: number;
 }
 
 export function isHeld(verdict: VerdictKind): boolean {
   return verdict === "held" || verdict === "at_risk";
+}
+
+export function toSight(states: readonly NodeKeyState[], context: ViewContext, changes: readonly KeyChange[]): Sight {
+  const { now, readUntil, stall } = context;
+  return { at: now, states: states.length === 1 ? states : selectDeciding(states, context), changes, readUntil, stall };
 }
 
 interface Read extends Judged {
@@ -49,70 +113,49 @@ interface Read extends Judged {
   readonly before: { readonly states: readonly NodeKeyState[]; readonly at: number } | undefined;
 }
 
-export function observe(
+export function toReading(
   { states, before, verdict, recognition }: Read,
   context: ViewContext,
   isExpiryMoved: boolean,
-  times?: ChangeTimes,
-): Observation {
-  const { now, clients } = context;
+  changes: readonly KeyChange[],
+): Reading {
+  const { now } = context;
   const { fingerprint } = verdict;
-  const keys = selectDeciding(states, context)
-    .map(({ key }) => key)
-    .filter((key): key is KeyState => key?.fingerprint === fingerprint);
+  const sight = toSight(states, context, changes);
+  const keys = sight.states.map(({ key }) => key).filter((key): key is KeyState => key?.fingerprint === fingerprint);
   const ends = keys.map(earliestEnd).sort((a, b) => b - a);
   const endAt = ends[quorumOf(states.length) - 1] ?? ends[0] ?? now;
-  const readAt = Math.min(now, Math.max(...keys.map(({ receivedAt }) => receivedAt)));
+  const readAt = keys.length === 0 ? now : Math.max(...keys.map(({ receivedAt }) => receivedAt));
+  const namesHolder = keys[0]?.valueKind === "token";
   return {
+    kind: "reading",
+    sight,
     at: now,
     verdict: verdict.kind,
     fingerprint,
     votes: verdict.votes,
+    quorum: verdict.quorum,
     nodeCount: states.length,
     remainingMs: longestRemaining(states, now),
     expiresAt: Number.isFinite(endAt) ? Math.round(endAt) : null,
-    writtenAt: Math.min(times?.writtenAt ?? now, keys.length === 0 ? now : readAt),
+    writtenAt: Math.min(now, readAt, ...changes.map(({ writtenAt }) => writtenAt)),
     isRenewed: isExpiryMoved && isExtended(before?.states ?? [], states, fingerprint),
     expiry: expiryOf(states, fingerprint, context.readUntil),
     hasSilentNodes: states.some(({ silent }) => silent !== null),
     hasSameKeys: before !== undefined && hasSameKeys(before, { states, at: now }),
     isFound: states.every(({ key }) => key?.isFound !== false),
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
-    isUnique: keys[0]?.valueKind === "token" && recognition?.mayRepeat !== true,
-    findHolder: states.some(({ key }) => key?.clientTag)
-      ? () => clients?.findHolder(fingerprint, states) ?? null
-      : null,
-    describeDisappearance: () => describeDisappearance(before?.states ?? [], states, context, times),
+    namesHolder,
+    isUnique: namesHolder && recognition?.mayRepeat !== true,
+    findHolder: states.some(({ key }) => key?.clientTag) ? bindHolder(context, fingerprint, states) : null,
   };
 }
 
-export function describeDisappearance(
-  before: readonly NodeKeyState[],
-  after: readonly NodeKeyState[],
-  context: ViewContext,
-  times: ChangeTimes | undefined,
-): Disappearance {
-  const { now, readUntil, stall, serverChangedAt, singleServer } = context;
-  const deciding = selectDeciding(after, context);
-  const answering = deciding.filter(({ silent }) => silent === null);
-  const changedAt = times?.changedAt ?? Number.POSITIVE_INFINITY;
-  // Keys expire one node after another, so the first report dates a release only if no key had expired by then.
-  const hadExpired = ({ key }: NodeKeyState, index: number): boolean =>
-    key !== null && earliestEnd(key) <= changedAt && after[index]?.silent === null;
-  const reportedAt = changedAt > now ? undefined : before.some(hadExpired) ? now : changedAt;
-  const isExplained = ({ node, key }: NodeKeyState, index: number): boolean =>
-    key === null ||
-    key.fingerprint === after[index]?.key?.fingerprint ||
-    // Replicas lose what their primary loses.
-    key.sentAt < (serverChangedAt?.get(singleServer ?? node) ?? key.sentAt);
-  return {
-    now,
-    reportedAt,
-    watchedUntil(expiresAt) {
-      if (stall !== undefined && stall.from < expiresAt && expiresAt <= stall.until) return stall.from;
-      return reportedAt ?? Math.min(now, ...answering.map(({ node }) => readUntil?.(node) ?? now));
-    },
-    isKnown: answering.length >= quorumOf(deciding.length),
-    mayBeLost: Boolean(serverChangedAt?.size) && before.every(isExplained),
-  };
+/** The hold keeps this closure, which must not keep the rest of the reading. */
+function bindHolder(
+  { clients }: ViewContext,
+  fingerprint: string | null,
+  states: readonly NodeKeyState[],
+): Reading["findHolder"] {
+  return () => clients?.findHolder(fingerprint, states) ?? null;
 }

@@ -1,22 +1,26 @@
 import * as z from "zod";
-import type { AuditEntry, Followed, Hold, HoldRecord } from "@/lib/contract";
+import { type AuditEntry, type Hold, type HoldRecord, STILL_BLOCKED_KINDS } from "@/lib/contract";
 
-/** What the record says of a lock that was taken from its holder. */
+/** What the audit log says of an action on one token. */
 const detailsSchema = z
   .object({
-    /** Of the holder's token, and of what a revoke put in its place. */
     fingerprint: z.string().nullable().catch(null),
+    /** Of the marker that a revoke wrote. */
     replacement: z.string().nullable().catch(null),
     nodes: z.array(z.object({ node: z.string(), result: z.string() })).catch([]),
+    /** Null without a TTL. Recorded only for a confirmed lock with a unique token. */
+    tokenExpiresAt: z.number().nullable().optional().catch(undefined),
+    client: z.unknown().optional(),
+    stillBlocked: z
+      .object({ kinds: z.array(z.enum(STILL_BLOCKED_KINDS)), forMs: z.number().nullable() })
+      .optional()
+      .catch(undefined),
   })
   .catch({ fingerprint: null, replacement: null, nodes: [] });
 
-/** The outcome of a force-expire or a revoke. */
-type TakeAway = AuditEntry & { readonly action: Followed["action"] };
-
-export function isTakeAway(entry: AuditEntry): entry is TakeAway {
-  return entry.phase === "outcome" && (entry.action === "lock.force_expired" || entry.action === "lock.revoked");
-}
+/** A force-expire or a revoke of one token, with the ID of its audit entry and monotonic times. */
+export type TakeAway = z.infer<typeof detailsSchema> &
+  Omit<Action, "nodes"> & { readonly id: string; readonly outcome: string };
 
 export type Action = Hold["actions"][number];
 
@@ -32,21 +36,28 @@ export function describeAction({ action, actor, reason }: Omit<Action, "at">, wh
   return `${VERBS[action]} by ${actor}${where}${reason === null ? "" : `: “${reason}”`}.`;
 }
 
-/** What an entry did to one token; null if it did nothing. */
-export function readAction(entry: AuditEntry): (Action & { readonly fingerprint: string | null }) | null {
-  const { phase, outcome, at, actor, reason, details } = entry;
+/** What an entry did to one token; null if it did nothing. @param epochOffsetMs see `ViewContext` */
+export function readAction(
+  entry: AuditEntry,
+  epochOffsetMs: number,
+): { readonly fingerprint: string | null; readonly action: Action; readonly takeAway: TakeAway | null } | null {
+  const { id, phase, outcome, actor, reason } = entry;
   const action = ACTIONS[entry.action];
   if (action === undefined || phase !== "outcome" || outcome === null) return null;
   if (/^(none|failed|refused|not_delivered)/.test(outcome)) return null;
-  const { fingerprint, nodes: results } = detailsSchema.parse(details);
-  const nodes = results.flatMap(({ node, result }) => (result === "deleted" || result === "revoked" ? node : []));
-  return { action, at, actor, reason, fingerprint, ...(nodes.length > 0 && { nodes }) };
+  const details = detailsSchema.parse(entry.details);
+  const done = { action, at: entry.at - epochOffsetMs, actor, reason };
+  const nodes = details.nodes.filter(isRemoved).map(({ node }) => node);
+  const tokenExpiresAt = details.tokenExpiresAt && details.tokenExpiresAt - epochOffsetMs;
+  return {
+    fingerprint: details.fingerprint,
+    action: nodes.length > 0 ? { ...done, nodes } : done,
+    takeAway: action === "request_release" ? null : { ...details, ...done, id, outcome, tokenExpiresAt },
+  };
 }
 
-/** The fingerprints of the token that was taken away, and of what a revoke put in its place. */
-export function readTokens(details: AuditEntry["details"]): readonly (string | null)[] {
-  const { fingerprint, replacement } = detailsSchema.parse(details);
-  return [fingerprint, replacement];
+export function isRemoved({ result }: TakeAway["nodes"][number]): boolean {
+  return result === "deleted" || result === "revoked";
 }
 
 /**

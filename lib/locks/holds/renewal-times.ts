@@ -85,47 +85,51 @@ export function expiryOf(
   };
 }
 
+/** The renewals after one more reading. @param before the result for the reading before; null for a new token */
+export function advanceRenewals(
+  before: RenewalTimes | null,
+  { at, isRenewed, expiry }: { readonly at: number; readonly isRenewed: boolean; readonly expiry: ExpiryRead | null },
+): RenewalTimes | null {
+  if (expiry === null) return null;
+  const isShortened = before !== null && expiry.latestEndAt < before.earliestEndAt - JUMP_MS;
+  const isLonger = before !== null && isRenewed && expiry.leftMs > LONGER * before.leftMs;
+  if (before === null || isShortened || isLonger) {
+    const { earliestEndAt, latestEndAt, leftMs, receivedAt, readUntil } = expiry;
+    // Written out, since a spread takes ten times as long and this runs for every new lock.
+    return { earliestEndAt, latestEndAt, leftMs, receivedAt, readUntil, shownAt: at, intervalsMs: NONE };
+  }
+  if (!isRenewed || expiry.receivedAt - before.receivedAt < SAME_RENEWAL_MS) {
+    return { ...before, readUntil: expiry.readUntil };
+  }
+  // If both renewals set the same ttl, the expiries differ by the time between the renewals, however late they were read.
+  const intervalMs = Math.max(expiry.earliestEndAt - before.earliestEndAt, expiry.receivedAt - before.receivedAt);
+  const intervalsMs = [...before.intervalsMs, intervalMs].slice(-INTERVALS_MAX);
+  const leftMs = Math.max(before.leftMs, expiry.leftMs);
+  return { ...expiry, leftMs, shownAt: at, intervalsMs };
+}
+
+/** The renewals of a hold whose expiry is still that of its last recorded renewal. */
+export function resumeRenewals(hold: HoldRecord, expiry: ExpiryRead | null): RenewalTimes | null {
+  const last = hold.renewedAt.at(-1);
+  if (expiry === null || last?.ttlMs == null || hold.expiresAt === null) return null;
+  if (Math.abs(hold.expiresAt - last.ttlMs - last.at) > LATE_MS_MIN) return null;
+  return { ...expiry, leftMs: last.ttlMs, receivedAt: last.at, shownAt: last.at, intervalsMs: listIntervals(hold) };
+}
+
 /** How often locks are renewed, and which of them no longer are. */
 export class UsualIntervals {
   readonly #patterns = new RecentMap<{ readonly everyMs: Sample; readonly leftMs: Sample }>(PATTERNS_MAX);
 
-  /** The renewals after one more reading. @param before the result for the reading before; null for a new token */
-  after(
-    resource: string,
-    before: RenewalTimes | null,
-    { at, isRenewed, expiry }: { readonly at: number; readonly isRenewed: boolean; readonly expiry: ExpiryRead | null },
-  ): RenewalTimes | null {
-    if (expiry === null) return null;
-    const isShortened = before !== null && expiry.latestEndAt < before.earliestEndAt - JUMP_MS;
-    const isLonger = before !== null && isRenewed && expiry.leftMs > LONGER * before.leftMs;
-    if (before === null || isShortened || isLonger) {
-      const { earliestEndAt, latestEndAt, leftMs, receivedAt, readUntil } = expiry;
-      // Written out, since a spread takes ten times as long and this runs for every new lock.
-      return { earliestEndAt, latestEndAt, leftMs, receivedAt, readUntil, shownAt: at, intervalsMs: NONE };
-    }
-    if (!isRenewed || expiry.receivedAt - before.receivedAt < SAME_RENEWAL_MS) {
-      return { ...before, readUntil: expiry.readUntil };
-    }
-    // If both renewals set the same ttl, the expiries differ by the time between the renewals, however late they were read.
-    const intervalMs = Math.max(expiry.earliestEndAt - before.earliestEndAt, expiry.receivedAt - before.receivedAt);
-    const intervalsMs = [...before.intervalsMs, intervalMs].slice(-INTERVALS_MAX);
-    const leftMs = Math.max(before.leftMs, expiry.leftMs);
-    if (intervalsMs.length === INTERVALS_MIN) this.#note(resource, Math.max(...intervalsMs), leftMs);
-    return { ...expiry, leftMs, shownAt: at, intervalsMs };
+  /** Adds the intervals of a lock to its pattern, once it has enough of them. */
+  noteRenewals(resource: string, before: RenewalTimes | null, after: RenewalTimes | null): void {
+    if (after?.intervalsMs.length === INTERVALS_MIN && before?.intervalsMs.length === INTERVALS_MIN - 1)
+      this.#note(resource, Math.max(...after.intervalsMs), after.leftMs);
   }
 
   /** Adds the intervals of a stored hold to its pattern. */
   learn(hold: HoldRecord): void {
     const intervalsMs = listIntervals(hold);
     if (intervalsMs.length >= INTERVALS_MIN) this.#note(hold.resource, Math.max(...intervalsMs), hold.ttlMs ?? 0);
-  }
-
-  /** The renewals of a hold whose expiry is still that of its last recorded renewal. */
-  resume(hold: HoldRecord, expiry: ExpiryRead | null): RenewalTimes | null {
-    const last = hold.renewedAt.at(-1);
-    if (expiry === null || last?.ttlMs == null || hold.expiresAt === null) return null;
-    if (Math.abs(hold.expiresAt - last.ttlMs - last.at) > LATE_MS_MIN) return null;
-    return { ...expiry, leftMs: last.ttlMs, receivedAt: last.at, shownAt: last.at, intervalsMs: listIntervals(hold) };
   }
 
   /** Null when it is not known how often the lock is renewed. */

@@ -25,6 +25,8 @@ export interface Expiries {
   readonly expired: number;
   readonly releasedLate: number;
   readonly ttlMs: number | null;
+  /** A holder was still working when the next one acquired. */
+  readonly hasOverlap?: boolean;
   readonly until: number;
 }
 
@@ -53,6 +55,7 @@ interface PatternHolds {
 export class Series {
   readonly #flagged = new Map<string, SeriesFacts>();
   readonly #byName = new Map<string, Expiries>();
+  readonly #overlaps = new RecentMap<Expiries>(FLAGGED_MAX);
   readonly #patterns = new RecentMap<PatternHolds>(1000);
   readonly #crashes = new RecentMap<readonly HoldRecord[]>(CRASHED_NAMES_MAX);
   readonly #changed = new Set<string>();
@@ -70,8 +73,9 @@ export class Series {
    *
    * @param ofName the lock's holds, oldest first
    * @param isStored stored holds are a sample that favors expired ones, so their shares say nothing about a pattern
+   * @returns whether its pattern keeps expiring
    */
-  noteEnd(hold: HoldRecord, ofName: readonly HoldRecord[], now: number, isStored = false): void {
+  noteEnd(hold: HoldRecord, ofName: readonly HoldRecord[], now: number, isStored = false): boolean {
     const { resource, pattern } = hold;
     if (isExpired(hold) || this.#byName.has(resource)) {
       const latest = ofName.filter(({ kind, end }) => kind === "hold" && end !== null).slice(-NAME_HOLDS);
@@ -80,12 +84,20 @@ export class Series {
       else if (!latest.some(isExpired)) this.#byName.delete(resource);
       this.#update(resource, pattern, now);
     }
-    if (pattern !== OTHER_PATTERNS) this.#addToPattern(hold, now, isStored);
+    return pattern !== OTHER_PATTERNS && this.#addToPattern(hold, now, isStored);
+  }
+
+  /** One overlap is a fact, and needs no series. Parameters as in `noteEnd`. */
+  noteOverlap(hold: HoldRecord, ofName: readonly HoldRecord[], now: number): void {
+    const { resource, pattern, startedAt } = hold;
+    const latest = ofName.filter((each) => each.kind === "hold" && each.end !== null && each.startedAt <= startedAt);
+    this.#overlaps.set(resource, { ...summarize(resource, latest.slice(-NAME_HOLDS), hold), hasOverlap: true });
+    this.#update(resource, pattern, now);
   }
 
   /** The hold has become a crash, is no longer one, or has got waiters. */
   noteCrash(hold: HoldRecord, now: number): void {
-    const others = (this.#crashes.get(hold.resource) ?? []).filter((each) => each !== hold);
+    const others = (this.#crashes.get(hold.resource) ?? []).filter((each) => each.firstSeenAt !== hold.firstSeenAt);
     this.#crashes.set(hold.resource, hold.isCrash ? [...others, hold].slice(-CRASHES_MAX) : others);
     this.#update(hold.resource, hold.pattern, now);
   }
@@ -99,29 +111,34 @@ export class Series {
     return changed;
   }
 
-  #addToPattern(hold: HoldRecord, now: number, isStored: boolean): void {
+  #addToPattern(hold: HoldRecord, now: number, isStored: boolean): boolean {
     const { pattern } = hold;
     const known = this.#patterns.get(pattern) ?? { latest: [], expiries: null, examples: [] };
     this.#patterns.set(pattern, known);
     const { latest, examples: before } = known;
-    if (hold.releasedAt === null || !latest.includes(hold)) latest.push(hold);
+    const isSame = ({ resource, firstSeenAt }: HoldRecord): boolean =>
+      resource === hold.resource && firstSeenAt === hold.firstSeenAt;
+    const index = hold.releasedAt === null ? -1 : latest.findIndex(isSame);
+    latest[index === -1 ? latest.length : index] = hold;
     if (latest.length > PATTERN_HOLDS) latest.shift();
     if (isExpired(hold) && (isStored ? hold.isInExpiringPattern : isPatternExpiring(latest))) {
-      hold.isInExpiringPattern = true;
       known.expiries = summarize(pattern, latest, hold);
       known.examples = [...new Set(latest.filter(isExpired).map(({ resource }) => resource))].slice(-EXAMPLES_MAX);
     } else if (known.expiries !== null && !latest.some(isExpired)) {
       known.expiries = null;
       known.examples = [];
-    } else return;
+    } else return false;
     for (const resource of new Set([...before, ...known.examples])) this.#update(resource, pattern, now);
+    return known.expiries !== null;
   }
 
   #update(resource: string, pattern: string, now: number): void {
     if ((this.#byName.get(resource)?.until ?? now) < now) this.#byName.delete(resource);
     const shared = this.#patterns.get(pattern);
     const ofPattern = shared?.examples.includes(resource) ? shared.expiries : null;
-    const expiries = this.#byName.get(resource) ?? (ofPattern !== null && ofPattern.until >= now ? ofPattern : null);
+    const expiries =
+      [this.#overlaps.get(resource), this.#byName.get(resource), ofPattern].find((each) => each && each.until >= now) ??
+      null;
     const crashLoop = findCrashLoop(this.#crashes.get(resource) ?? [], now);
     const wasFlagged = this.#flagged.delete(resource);
     const isFlagged = (expiries ?? crashLoop) !== null && this.#flagged.size < 2 * FLAGGED_MAX;

@@ -2,14 +2,16 @@ import {
   formatDuration,
   type HoldRecord,
   LOCK_STATUS_LABELS,
+  LOSS_LABELS,
   type LockEvent,
   type VerdictChange,
 } from "@/lib/contract";
+import { describeLoss } from "./loss-words";
 import { describeAction } from "./operator-actions";
 
 const EVENTS_MAX = 50;
 /** A verdict that lasts less is left out if nodes were unreachable: a busy machine receives replies that late. An acquire reaches all nodes within it. */
-export const MOMENT_MS = 2000;
+export const MERGE_EVENTS_MS = 2000;
 
 type Event = Omit<LockEvent, "fingerprint">;
 
@@ -58,7 +60,7 @@ function describeCourse(hold: HoldRecord, now: number): Event[] {
     return { at, kind: "renewed", text: `Renewed, TTL ${formatDuration(ttlMs)}.` };
   });
   const hasLasted = ({ at, isOutage }: VerdictChange, index: number): boolean =>
-    !isOutage || (hold.verdicts[index + 1]?.at ?? now) - at >= MOMENT_MS;
+    !isOutage || (hold.verdicts[index + 1]?.at ?? now) - at >= MERGE_EVENTS_MS;
   let was = hold.firstVerdict;
   for (const { at, verdict, votes } of hold.verdicts.filter(hasLasted)) {
     const text = `Changed from ${LOCK_STATUS_LABELS[was]} to ${LOCK_STATUS_LABELS[verdict]}${describeShare(hold, votes)}.`;
@@ -73,16 +75,22 @@ function describeEnd(hold: HoldRecord): Event[] {
   // An action is recorded after its effect, when a waiter may have acquired the lock already.
   const endAt = Math.max(hold.firstSeenAt, endedAt ?? 0);
   const isCause = ({ action, at }: HoldRecord["actions"][number]): boolean =>
-    action === "force_expire" && end === "force_expired" && at - endAt < MOMENT_MS;
+    action === "force_expire" && end === "force_expired" && at - endAt < MERGE_EVENTS_MS;
   const events = hold.actions.map((action): Event => {
     const at = isCause(action) ? Math.min(action.at, endAt) : action.at;
     return { at, kind: ACTION_KINDS[action.action], text: describeAction(action) };
   });
-  const ending = hold.isHidden ? HIDDEN : end && hold.kind !== "unseen" && ENDS[end];
+  const ending = hold.isHidden ? HIDDEN : end && hold.kind !== "unseen" && (describeCause(hold) ?? ENDS[end]);
   if (ending) events.push({ at: Math.max(endAt, end === "unknown" ? (hold.verdicts.at(-1)?.at ?? 0) : 0), ...ending });
   if (releasedAt === null || endedAt === null) return events;
   const text = `Its holder released ${formatDuration(Math.max(0, releasedAt - endedAt))} after the lock had ended.`;
   return [...events, { at: releasedAt, kind: "verdict", text }];
+}
+
+function describeCause({ end, loss, mayBeLostBy }: HoldRecord): Omit<Event, "at"> | undefined {
+  if (end === "lost" && loss !== null) return { kind: "verdict", text: `Lost. ${describeLoss(loss)}` };
+  if (mayBeLostBy === null) return undefined;
+  return { kind: end === "released" ? "released" : "verdict", text: `Released or ${LOSS_LABELS[mayBeLostBy]}.` };
 }
 
 function describeShare({ fingerprint, nodeCount }: HoldRecord, votes: number): string {

@@ -75,7 +75,8 @@ export function listIssues(locks: Iterable<LockRow>, cluster: Cluster, grouping:
     const group = (issue.followsNodes ? failure : undefined) ?? groups.get(issue.groupKey) ?? createGroup(lock, issue);
     groups.set(group.key, group);
     group.locks.push(lock);
-    group.freeAt = Math.max(group.freeAt, lock.at + (lock.freeFromMs ?? Number.POSITIVE_INFINITY));
+    group.freeAt = Math.max(group.freeAt, issue.loss?.until ?? lock.at + (lock.freeFromMs ?? Number.POSITIVE_INFINITY));
+    if (issue.loss) group.nodes = [...new Set([...group.nodes, ...issue.loss.nodes])].sort();
     if (group === failure) continue;
     if (failure !== undefined) failure.locksListedSeparately = (failure.locksListedSeparately ?? 0) + 1;
     if (issue.severity === "critical") group.severity = "critical";
@@ -100,7 +101,7 @@ function createGroup(
   { kind, severity, groupKey, since, isForceExpireUnfinished }: LockIssue,
 ): Group {
   const ofSeries = kind === "expiring" || kind === "crash_loop" ? groupKey.slice(kind.length + 1) : null;
-  const pattern = kind in LEADING_ACTIONS ? null : (ofSeries ?? namePatternOf(resource) ?? resource);
+  const pattern = kind in LEADING_ACTIONS || kind === "lost" ? null : (ofSeries ?? namePatternOf(resource) ?? resource);
   const forceExpireUnfinished = isForceExpireUnfinished || undefined;
   return {
     key: groupKey,
@@ -116,12 +117,12 @@ function createGroup(
   };
 }
 
-function findNodeFailure({ states }: LockRow, byNode: ReadonlyMap<string, Group>): Group | undefined {
+function findNodeFailure({ states, assessment }: LockRow, byNode: ReadonlyMap<string, Group>): Group | undefined {
   if (byNode.size === 0) return undefined;
   const silent = states.find(({ node, silent }) => silent !== null && byNode.has(node));
   // A node that answers but may not vote, such as a quarantined one.
   const barred = states.find(({ node }) => !["slow", "faulty"].includes(byNode.get(node)?.trouble ?? "slow"));
-  return byNode.get((silent ?? barred)?.node ?? "");
+  return byNode.get((silent ?? barred)?.node ?? assessment.issue?.loss?.nodes.find((node) => byNode.has(node)) ?? "");
 }
 
 function idOf({ kind, key }: Group): string {
@@ -131,7 +132,7 @@ function idOf({ kind, key }: Group): string {
 function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Cause {
   const { kind, pattern, trouble, locks, freeAt } = group;
   const { now, adviseLock } = grouping;
-  const clients = new Map(trouble === null ? locks.map(({ client }) => [client?.id, client]) : []);
+  const clients = new Map(trouble === null ? locks.map(findClient).map((client) => [client?.id, client]) : []);
   const [firstClient] = clients.values();
   const client = (clients.size === 1 && firstClient) || undefined;
   const service =
@@ -180,6 +181,11 @@ function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Caus
   };
 }
 
+/** The holder that the issue is about. */
+function findClient({ client, assessment: { issue } }: LockRow): LockRow["client"] {
+  return issue?.loss ? issue.loss.client : client;
+}
+
 function sumWaiting(all: readonly (Waiting | null)[]): Waiting | null {
   const known = all.filter((waiting) => waiting !== null);
   const count = known.reduce((sum, waiting) => sum + waiting.count, 0);
@@ -226,6 +232,7 @@ function listNames(locks: readonly LockRow[]): string {
 
 function describeSearch({ kind, pattern }: Group, counts: Cause["counts"]): string {
   if (kind === "deadlock") return "evidence:deadlock";
+  if (kind === "lost") return "evidence:lost";
   if (pattern === null) return "is:problem";
   const name = quote(pattern.replace(/\*.*/s, ""));
   const verdicts = `verdict:${VERDICTS.filter((verdict) => counts[verdict] > 0).join()}`;
@@ -239,8 +246,10 @@ function quote(name: string): string {
 }
 
 /** An outage blocks everybody. Waiters count by their order of magnitude, so that issues do not swap places with each one that comes or goes. */
-function rateImpact({ kind, locks }: Group): number {
+function rateImpact({ kind, severity, locks }: Group): number {
   if (kind === "no_quorum") return Number.MAX_SAFE_INTEGER;
+  // Two holders do more harm than any wait.
+  if (kind === "lost" || (kind === "expiring" && severity === "critical")) return Number.MAX_SAFE_INTEGER - 1;
   let waiters = 0;
   for (const { waiting, evidence } of locks)
     waiters += waiting?.count || Number(evidence.some((each) => each.kind === "clients_refused"));

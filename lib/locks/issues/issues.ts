@@ -1,4 +1,4 @@
-import { type AuditEntry, BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/contract";
+import { BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/contract";
 import { advise } from "../assess/advice";
 import { describeEvidence } from "../assess/assess";
 import type { Assessment, LockFacts } from "../assess/facts";
@@ -6,7 +6,7 @@ import { toEpoch, type ViewContext } from "../context";
 import type { LockRow } from "../list/row";
 import { countWaiting } from "../lock-state";
 import type { LockStore } from "../lock-store";
-import { FollowedActions } from "./followed";
+import { listActionOutcomes, summarizeActions } from "./action-outcomes";
 import { type Issue, listIssues } from "./group";
 
 const CAUSES_MAX = 50;
@@ -24,21 +24,11 @@ export type CausesNow = ReturnType<Causes["at"]>;
 /** What needs attention, by its cause. */
 export class Causes {
   readonly #store: LockStore;
-  readonly #followed = new FollowedActions();
   readonly #began = new Map<string, number>();
   #last: (FirstCauses & { readonly at: number }) | null = null;
 
   constructor(store: LockStore) {
     this.#store = store;
-  }
-
-  noteAction(entry: AuditEntry): void {
-    this.#followed.note(entry);
-  }
-
-  /** See `FollowedActions.hasSleepers`. */
-  hasSleepers(resource: string, context: ViewContext): boolean {
-    return this.#followed.hasSleepers(resource, context.readAt, (name) => this.#store.listHolds(name, context));
   }
 
   at(cluster: Cluster, context: ViewContext) {
@@ -81,7 +71,10 @@ export class Causes {
       all: group,
       list: (): CauseList => {
         const { causes, total } = this.#grouped(locks.length, now, group);
-        const followed = this.#followed.list(readAt, (resource) => store.listHolds(resource, context));
+        const outcomes = [...store.holds.listTaken()].flatMap((name) =>
+          listActionOutcomes(store.holds.listStates(name), now),
+        );
+        const followed = summarizeActions(outcomes, now, (at) => toEpoch(at, context));
         const { confirmed, possible } = store.rows.counters();
         return { readAt, causes, total, confirmed, possible, followed };
       },

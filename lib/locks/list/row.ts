@@ -15,6 +15,7 @@ import { summarizeExpectation } from "../assess/limits";
 import type { ClientDirectory } from "../clients/directory";
 import type { Proof } from "../confirmations";
 import { membershipOf, type ViewContext } from "../context";
+import { listFormerHolders } from "../holds/validity";
 import { earliestEnd, findHolderName, type NodeKeyState } from "../mirror/key-state";
 import type { Claim } from "../verdict/claims";
 import type { Period } from "../verdict/compare";
@@ -23,7 +24,7 @@ import { nextHoldersEnd, readingAt } from "../verdict/view";
 /** The time of a list, monotonic milliseconds. */
 export type Moment = Pick<ViewContext, "now">;
 
-interface RowSource extends Pick<LockRow, "states" | "assessment" | "claims" | "promised" | "uneven"> {
+interface RowSource extends Pick<LockRow, "states" | "assessment" | "claims" | "uneven"> {
   readonly proof: Proof;
   readonly facts: LockFacts;
 }
@@ -55,8 +56,6 @@ export class LockRow implements Searched<Moment>, Proof {
   /** See `summarizeExpectation`. */
   readonly expectation: number;
   readonly claims: readonly Claim[];
-  /** See `promisedBy`. */
-  readonly promised: readonly NodeKeyState[];
   /** When the expiries of its token were read to lie apart; null when they do not. */
   readonly uneven: Period | null;
   /** Grows with every change that is sent to pages. */
@@ -74,11 +73,12 @@ export class LockRow implements Searched<Moment>, Proof {
   /** `endAt` on the nodes that are reachable. */
   readonly #heardEndAt: number;
   readonly #activity: number;
+  readonly #formerHolders: number;
   readonly #membership: number;
   /** Whose the token is, as far as this process knows itself. */
   readonly #owner: string | null;
 
-  constructor({ states, assessment, claims, promised, uneven, proof, facts }: RowSource, context: ViewContext) {
+  constructor({ states, assessment, claims, uneven, proof, facts }: RowSource, context: ViewContext) {
     const { verdict, hold } = facts;
     this.resource = facts.resource;
     this.states = states;
@@ -90,6 +90,7 @@ export class LockRow implements Searched<Moment>, Proof {
     this.fingerprint = verdict.fingerprint;
     this.client = facts.holder?.client ?? null;
     this.#activity = context.clients?.summarizeActivity(this.resource, this.fingerprint, this.client) ?? 0;
+    this.#formerHolders = listFormerHolders(facts.holds, facts.now).length;
     this.intent = facts.intent;
     this.votes = verdict.votes;
     this.noExpiry = verdict.noExpiry;
@@ -99,7 +100,6 @@ export class LockRow implements Searched<Moment>, Proof {
     this.waiting = facts.waiting;
     this.expectation = summarizeExpectation(hold);
     this.claims = claims;
-    this.promised = promised;
     this.uneven = uneven;
     this.at = context.now;
     this.#membership = membershipOf(states, context);
@@ -194,6 +194,7 @@ export class LockRow implements Searched<Moment>, Proof {
       this.fingerprint === other.fingerprint &&
       this.client === other.client &&
       this.#activity === other.#activity &&
+      this.#formerHolders === other.#formerHolders &&
       this.votes === other.votes &&
       this.noExpiry === other.noExpiry &&
       this.recognition?.id === other.recognition?.id &&

@@ -82,6 +82,12 @@ export class ChangeQueue {
     return this.#waiting.has(resource);
   }
 
+  /** When each stored key that is not read yet was last reported. */
+  listUnread(): ReadonlyMap<string, number> {
+    const unread = [...this.#underWay, ...this.#waiting].filter(([resource]) => this.#setup.isStored(resource));
+    return new Map(unread.map(([resource, { lastAt }]) => [resource, lastAt]));
+  }
+
   /** Reads every key that waits. @returns false after a failure, or if the queue was cleared */
   readAll(): Promise<boolean> {
     this.#wantsAll = true;

@@ -37,8 +37,12 @@ const NOT_READ = "not read yet";
 /** How far a node has been read. */
 export type ColumnScan = Pick<Scan["nodes"][number], "state" | "reason" | "problem">;
 
-/** When a node reported that its earlier key had changed, and that its present one was written; infinite without such a key. */
-export interface ChangeTimes {
+/** The times of a key's change on one node, monotonic milliseconds. */
+export interface KeyChange {
+  readonly node: string;
+  /** When the earlier key was last read; negative infinity without one. */
+  readonly readAt: number;
+  /** When the node reported that the earlier key had changed, and that the present one was written; infinite without that key or a report. */
   readonly changedAt: number;
   readonly writtenAt: number;
 }
@@ -48,7 +52,7 @@ export interface ColumnListener {
   /** A key that is not mirrored was found or has changed. */
   keySkipped?(key: string): void;
   /** The key differs from the last reading by more than the time that passed. */
-  keyChanged(resource: string, times?: ChangeTimes): void;
+  keyChanged(resource: string, change: KeyChange): void;
   /** The node became unreachable or reachable. */
   reachabilityChanged(): void;
 }
@@ -271,7 +275,7 @@ export class NodeColumn {
     const now = clock.now();
     for (const [row, seen] of this.#shards.isSharded ? [] : table.notShownSince(nodeIndex, startedAt)) {
       table.remove(row, nodeIndex);
-      if (this.#silent === null) listener.keyChanged(row.resource);
+      if (this.#silent === null) listener.keyChanged(row.resource, this.#dateChange(seen, null));
       if (latestEnd(seen) > now + NEAR_END_MS) gone.push(row.resource);
     }
     this.#leftOut.finishScan(startedAt);
@@ -411,10 +415,17 @@ export class NodeColumn {
     const needsReview = known === undefined && admission.filter !== undefined;
     // When an unreachable node comes back, all its locks are judged again.
     if (!needsReview && (this.#silent !== null || !isChanged(before, key))) return row;
-    const never = Number.POSITIVE_INFINITY;
-    const times = reports && { changedAt: before ? reports.firstAt : never, writtenAt: key ? reports.lastAt : never };
-    listener.keyChanged(resource, times);
+    listener.keyChanged(resource, this.#dateChange(before, key, reports));
     return row;
+  }
+
+  #dateChange(before: StoredKey | null, key: StoredKey | null, reports?: Reports): KeyChange {
+    return {
+      node: this.master.id,
+      readAt: before?.sentAt ?? Number.NEGATIVE_INFINITY,
+      changedAt: before && reports ? reports.firstAt : Number.POSITIVE_INFINITY,
+      writtenAt: key && reports ? reports.lastAt : Number.POSITIVE_INFINITY,
+    };
   }
 
   /** An overlong name is never stored. It is counted if its key could be listed under a shorter one. */

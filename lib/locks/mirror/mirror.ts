@@ -38,6 +38,8 @@ export class Mirror {
   readonly watches: readonly NodeWatch[];
   readonly columns: readonly NodeColumn[];
   readonly #setup: MirrorSetup;
+  /** Nodes that have not answered the last `complete`. They are not asked or waited for again until they do. */
+  readonly #completing = new Set<NodeColumn>();
   #isStopped = false;
   #readUntil = Number.NEGATIVE_INFINITY;
   /** Since when a key has waited for the next proof in order to expire. */
@@ -116,9 +118,19 @@ export class Mirror {
 
   /** Reads what an assessment of these resources lacks: `changed` on the polled nodes, and new names on the nodes that may have skipped them. */
   async complete(changed: readonly string[], others: readonly string[] = []): Promise<void> {
-    const polled = this.watches.filter(({ isCurrent, column }) => !isCurrent && !column.isSilent);
-    if (changed.length > 0 && polled.length > 0) await Promise.all(polled.map(({ column }) => column.read(changed)));
-    await this.#readSkipped([...changed, ...others]);
+    const { clock } = this.#setup;
+    const reads = this.watches.flatMap(({ isCurrent, column }) => {
+      if (column.isSilent || this.#completing.has(column)) return [];
+      const wanted = [
+        ...changed.filter((resource) => !isCurrent || column.needsReading(resource)),
+        ...others.filter((resource) => column.needsReading(resource)),
+      ];
+      if (wanted.length === 0) return [];
+      this.#completing.add(column);
+      const read = column.read(wanted).finally(() => this.#completing.delete(column));
+      return waitAtMost(clock, COLLECT_MS_MAX + 2 * (column.master.status().roundTripMs ?? 0), read);
+    });
+    await Promise.all(reads);
   }
 
   needsReading(resource: string): boolean {

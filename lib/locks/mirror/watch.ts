@@ -37,6 +37,15 @@ export interface WatchSetup extends ColumnSetup, ElsewhereSetup {
   readonly pace: Pace;
 }
 
+/** A moment after which keys may be gone without a report: the tracking connection ended, or some database of the server was flushed. */
+export interface Interruption {
+  readonly kind: "gap" | "flush";
+  /** Monotonic milliseconds. */
+  readonly at: number;
+  /** See `ChangeQueue.listUnread`. These may have been released just before. */
+  readonly unread: ReadonlyMap<string, number>;
+}
+
 /** Keeps the keys of one node current, by tracking or by polling. A node that hangs delays no other. */
 export class NodeWatch {
   readonly column: NodeColumn;
@@ -65,9 +74,9 @@ export class NodeWatch {
       ...setup,
       listener: {
         ...setup.listener,
-        keyChanged: (resource, times) => {
+        keyChanged: (resource, change) => {
           this.#follower.continuity.noteReading(resource);
-          setup.listener.keyChanged(resource, times);
+          setup.listener.keyChanged(resource, change);
         },
       },
     });
@@ -115,6 +124,17 @@ export class NodeWatch {
   /** Every change before this time has been read, monotonic milliseconds. */
   get changesReadUntil(): number {
     return this.#follower.provedAt ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** The latest one. */
+  get interruption(): Interruption | null {
+    return this.#follower.interruption;
+  }
+
+  /** Reads every key again, because the node has other data although tracking went on. */
+  interrupt(): void {
+    this.#follower.noteInterruption("gap");
+    this.#noteStale("the server changed", "now");
   }
 
   /** See `ChangeQueue`. */
@@ -323,6 +343,7 @@ export class Follower {
   readonly continuity: Continuity;
   /** Resolves when `continuity` knows of all readings so far. */
   verifying: Promise<void> = Promise.resolve();
+  interruption: Interruption | null = null;
   readonly #master: Master;
   #feed: ChangeFeed | null = null;
   #isArmed = false;
@@ -399,6 +420,10 @@ export class Follower {
     return this.#provedAt;
   }
 
+  noteInterruption(kind: Interruption["kind"]): void {
+    if (this.#isArmed) this.interruption = { kind, at: this.#setup.clock.now(), unread: this.queue.listUnread() };
+  }
+
   /** SWAPDB is not reported. */
   checkForSwap(): void {
     const { clock, pace } = this.#setup;
@@ -454,6 +479,7 @@ export class Follower {
 
   #changed(resources: readonly string[] | null): void {
     if (resources === null) {
+      this.noteInterruption("flush");
       this.#setup.onStale("the node was flushed", "now");
       return;
     }
@@ -472,6 +498,7 @@ export class Follower {
   }
 
   #lost(reason: string, isRefused: boolean): void {
+    this.noteInterruption("gap");
     this.#isArmed = false;
     this.queue.clear();
     if (isRefused) {

@@ -80,7 +80,7 @@ export class PossibleLocks {
       for (const [resource, { goneAt, ...shape }] of names) {
         const holds = this.#holds.list(resource);
         // A later hold may have been confirmed, and have ended too.
-        const wasConfirmed = holds.length > 0 && holds.at(-1) === this.#holds.list(resource, true).at(-1);
+        const wasConfirmed = this.#holds.listStates(resource).at(-1)?.isConfirmed === true;
         if (now - goneAt > RECENT_MS || wasConfirmed) names.delete(resource);
         const isOpen = names.has(resource) && !this.#rows.has(resource) && !this.#rules?.match(resource);
         if (!isOpen || !maySeeLock(reader, { resource, certainty: "possible" })) continue;

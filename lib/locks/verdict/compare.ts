@@ -1,15 +1,6 @@
-import { quorumOf, type Verdict } from "@/lib/engine/core";
+import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../context";
-import type { LockRow } from "../list/row";
-import {
-  earliestEnd,
-  isChanged,
-  isRenewed,
-  JUMP_MS,
-  type KeyState,
-  latestEnd,
-  type NodeKeyState,
-} from "../mirror/key-state";
+import { earliestEnd, isChanged, isRenewed, JUMP_MS, latestEnd, type NodeKeyState } from "../mirror/key-state";
 
 /**
  * Whether the expiry that decides the lock moved forward: the quorum-th latest, or the latest of a token on fewer nodes. A renewal that reaches one
@@ -72,15 +63,6 @@ function tokenAt(key: NodeKeyState["key"], at: number): string | null {
   return key === null || earliestEnd(key) <= at ? null : (key.fingerprint ?? key.type);
 }
 
-/** Whether a reachable node lost a token, or has it for a shorter time: only then can a second client acquire the lock too early. */
-export function hasLostKey(before: readonly NodeKeyState[], after: readonly NodeKeyState[]): boolean {
-  return after.some(({ key, silent }, index) => {
-    const old = before[index]?.key ?? null;
-    if (old === key || old === null || old.fingerprint === null || silent !== null) return false;
-    return key?.fingerprint !== old.fingerprint || earliestEnd(old) - latestEnd(key) > JUMP_MS;
-  });
-}
-
 /** How far the expiries of a token lie apart on the nodes that answer, milliseconds. */
 export function spreadOf(states: readonly NodeKeyState[], fingerprint: string | null, now: number): number {
   let [longest, shortest] = [0, Number.POSITIVE_INFINITY];
@@ -124,47 +106,4 @@ export function unevenPeriod(
   if (Math.max(...ends) - Math.min(...latestEnds) <= JUMP_MS) return null;
   const since = before?.since ?? now;
   return { since, until: Math.max(since, until, before?.until ?? 0) };
-}
-
-/**
- * The reading that shows until when a lock's holder may rely on it. A holder does not notice when its keys are deleted early, by a flush or by
- * an operator, and goes on working.
- *
- * @param before the lock's last published reading, and what this gave then
- * @returns the present reading where its token holds or may hold, or is a new one; else that of before
- */
-export function promisedBy(
-  before: Pick<LockRow, "fingerprint" | "promised"> | undefined,
-  states: readonly NodeKeyState[],
-  { kind, fingerprint }: Verdict,
-): readonly NodeKeyState[] {
-  const mayHold = kind === "held" || kind === "at_risk" || kind === "possibly_held";
-  if (before === undefined || mayHold) return states;
-  const known = before.fingerprint;
-  return fingerprint !== null && known !== null && fingerprint !== known ? states : before.promised;
-}
-
-/**
- * How long the holder of a token may at most believe that it holds, by what `promisedBy` gave.
- *
- * @param isEnough whether one key makes a holder
- * @returns milliseconds from `now`, 0 = it never held or its time is over; infinite without an end; null when the past is not known
- */
-export function promisedForMs(
-  promised: readonly NodeKeyState[],
-  fingerprint: string,
-  now: number,
-  isEnough: (key: KeyState) => boolean,
-): number | null {
-  const asked = promised.find(({ key }) => [key?.fingerprint, key?.ownFingerprint].includes(fingerprint));
-  const seen = promised.flatMap(({ key }) =>
-    key !== null && key.fingerprint === asked?.key?.fingerprint ? [key] : [],
-  );
-  if (seen.length === 0) return null;
-  const quorum = seen.some(isEnough) ? 1 : quorumOf(promised.length);
-  const qth = seen.map(latestEnd).sort((a, b) => b - a)[quorum - 1];
-  if (qth !== undefined) return Math.max(0, qth - now);
-  // A token that was on too few nodes from the start never held. One that a scan found so may have been on all of them before.
-  const silent = promised.filter(({ silent: why, key }) => why !== null && !seen.some((one) => one === key));
-  return seen.some(({ isFound }) => isFound) || seen.length + silent.length >= quorum ? null : 0;
 }

@@ -21,6 +21,7 @@ export function describeCluster(
   const read = members.readable.flatMap((member) => (member.info.slots > 0 && statuses.get(member)) || []);
   const shards = members.primaries.map((member) => ({
     address: member.address,
+    runId: member.status().runId,
     slots: member.info.slots,
     replicas: members.reachable.filter(({ info }) => info.primaryId === member.info.id).length,
     keys: statuses.get(member)?.keys ?? null,
@@ -54,6 +55,11 @@ export function describeCluster(
     keys: shards.every(({ keys }) => keys === null) ? null : shards.reduce((sum, { keys }) => sum + (keys ?? 0), 0),
     // A shard also becomes empty when its slots move away.
     flushes: null,
+    counters: {
+      // A sum that lacks a shard would jump when it returns.
+      evictedKeys:
+        problems.length > 0 ? null : read.reduce((sum, { counters }) => sum + (counters?.evictedKeys ?? 0), 0),
+    },
     faults: [...problems, ...(unsafe === null ? [] : [unsafe])].map(
       (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`,
     ),

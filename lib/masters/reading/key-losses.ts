@@ -7,6 +7,7 @@ const KEYS_MAX = 64;
 const KEYS_PER_ANSWER_MAX = 16;
 /** A key that would expire this soon may already be gone, milliseconds. */
 const NEAR_END_MS = 1000;
+const REWRITTEN_MS = 50;
 
 interface KnownKey {
   /** A fingerprint, since the content of a lock's key is secret. */
@@ -23,6 +24,8 @@ interface Suspicion {
   readonly keys: ReadonlyMap<string, KnownKey>;
   /** The new `completeUntil` after the keys were checked, monotonic. */
   readonly completeUntil: number;
+  /** None of the keys had changed before it, so one with a later expiry was written again. */
+  readonly isTracked: boolean;
 }
 
 /** Finds out whether the database in use lost keys by a flush or a restart, by reading keys again that were read before it. */
@@ -54,7 +57,12 @@ export class KeyLosses extends Losses {
 
   /** The server has reported that a database was emptied. */
   noteFlush(): void {
-    this.#suspect("perhaps", performance.now(), this.completeUntil);
+    this.#suspect("perhaps", performance.now(), this.completeUntil, true);
+  }
+
+  /** The server has reported that these keys changed, so their absence would prove nothing. */
+  forget(resources: readonly string[]): void {
+    for (const resource of resources) this.#keys.delete(resource);
   }
 
   protected override get isBlind(): boolean {
@@ -88,11 +96,11 @@ export class KeyLosses extends Losses {
   }
 
   /** @param before keys first read after this time prove nothing, monotonic */
-  #suspect(cause: LossCause, before: number, completeUntil: number): void {
+  #suspect(cause: LossCause, before: number, completeUntil: number, isTracked = false): void {
     const keys = [...this.#keys].filter(([, { since }]) => cause === "emptied" || since < before);
     // What an earlier suspicion rests on may have been replaced among the known keys since.
     const earlier = this.#suspicion?.keys ?? [];
-    this.#suspicion = { cause, keys: new Map([...keys, ...earlier]), completeUntil };
+    this.#suspicion = { cause, keys: new Map([...keys, ...earlier]), completeUntil, isTracked };
     void this.#check();
   }
 
@@ -100,16 +108,19 @@ export class KeyLosses extends Losses {
   async #check(): Promise<void> {
     const suspicion = this.#suspicion;
     if (suspicion === null || this.#read === null) return;
+    const sentAt = performance.now();
     const answer = await this.#read([...suspicion.keys.keys()]);
     if (answer.kind !== "readings" || this.#suspicion !== suspicion) return;
     this.#suspicion = null;
     const now = performance.now();
     const kept: KnownKey[] = [];
     const gone: KnownKey[] = [];
-    for (const { resource, type, value, elements } of answer.readings) {
+    for (const { resource, type, value, elements, remainingMs } of answer.readings) {
       const known = suspicion.keys.get(resource);
       if (known === undefined || type === "unknown") continue;
-      if (known.content === fingerprintOf(JSON.stringify([type, value, elements]))) kept.push(known);
+      const content = fingerprintOf(JSON.stringify([type, value, elements]));
+      const isRewritten = suspicion.isTracked && sentAt + (remainingMs ?? 0) > known.endAt + REWRITTEN_MS;
+      if (known.content === content && !isRewritten) kept.push(known);
       else if (known.endAt > now + NEAR_END_MS) gone.push(known);
       if (type === "none") this.#keys.delete(resource);
     }

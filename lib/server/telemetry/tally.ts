@@ -1,6 +1,6 @@
 import { type AuditEntry, doubleHolderSchema, isExpectedOverlap } from "@/lib/contract";
 import type { EngineEvent } from "@/lib/engine/core";
-import type { IncidentWatch } from "@/lib/locks";
+import type { IncidentLog } from "@/lib/locks";
 import type { Series } from "./exposition";
 
 /** A counter for each combination of labels. */
@@ -27,7 +27,7 @@ export class Tally {
   readonly incidents = new Counter();
   readonly possibleOverlaps = new Counter();
 
-  constructor(watch: Pick<IncidentWatch, "onIncident">) {
+  constructor(watch: Pick<IncidentLog, "onIncident">) {
     // Each series begins with 0: Prometheus computes no increase for the first value of a series.
     for (const cause of doubleHolderSchema.shape.cause.shape.kind.options) this.incidents.add({ cause }, 0);
     for (const outcome of ["extended", "lost", "unknown"]) this.extensions.add({ outcome }, 0);

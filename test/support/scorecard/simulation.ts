@@ -2,7 +2,7 @@ import type { AuditEntry, HoldRecord, Rule } from "@/lib/contract";
 import { clientChannel, fingerprintOf, parseToken } from "@/lib/engine/redis";
 import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
 import { decodeHold, encodeHold } from "@/lib/history/holds/hold-rows";
-import { IncidentWatch, Inventory, LockRules } from "@/lib/locks";
+import { IncidentLog, Inventory, LockRules } from "@/lib/locks";
 import { KNOWN_LAYOUTS, revokedValue } from "@/lib/masters/layouts";
 import { SimulatedMaster } from "./simulated-master";
 import { type Library, Worker, type WorkerOptions } from "./worker";
@@ -34,7 +34,7 @@ export class Simulation {
   // A tick that a microtask has queued runs after all promise reactions, however long their chain is.
   readonly clock = new VirtualClock((next) => queueMicrotask(() => process.nextTick(next)));
   readonly masters: readonly SimulatedMaster[];
-  readonly incidents = new IncidentWatch({ nodes: () => [], since: EPOCH_MS });
+  readonly incidents = new IncidentLog({ clock: this.clock, wallClock: () => EPOCH_MS });
   readonly #setup: SimulationSetup;
   readonly #storedHolds = new Map<string, HoldRecord>();
   readonly #random: SeededRandom;
@@ -77,12 +77,13 @@ export class Simulation {
       isShared: true,
       rules: new LockRules(Object.entries(rules).map(([pattern, hold]) => createRule(pattern, hold))),
       incidents: this.incidents,
+      notifiesHolders: true,
       maxTtlMs: maxTtl === undefined ? null : 1000 * maxTtl,
       ownedByConsole: () => null,
     });
     this.#inventory = inventory;
-    for (const entry of this.#actions) inventory.noteEarlierAction(entry);
     inventory.restoreHolds([...this.#storedHolds.values()].sort((a, b) => a.startedAt - b.startedAt));
+    for (const entry of this.#actions) inventory.noteAction(entry, true);
     await this.clock.until(inventory.start());
     return inventory;
   }

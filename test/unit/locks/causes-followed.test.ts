@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { type AuditEntry, createHold, type HoldRecord } from "@/lib/contract";
-import { FollowedActions } from "@/lib/locks/issues/followed";
+import { entriesByLock, readAction } from "@/lib/locks/holds/operator-actions";
+import { createState } from "@/lib/locks/holds/state";
+import { listActionOutcomes, summarizeActions } from "@/lib/locks/issues/action-outcomes";
 
 const AT = 1_800_000_000_000;
 
@@ -18,9 +20,15 @@ const seen = (at: number, fingerprint: string, kind: HoldRecord["kind"] = "hold"
 });
 
 function followed(action: AuditEntry, holdsOf: Readonly<Record<string, readonly HoldRecord[]>>, now = AT + 10_000) {
-  const actions = new FollowedActions();
-  actions.note(action);
-  return actions.list(now, (resource) => holdsOf[resource] ?? []);
+  const outcomes = entriesByLock(action).flatMap((each) => {
+    const takeAways = [readAction(each, 0)?.takeAway ?? []].flat();
+    const holds = holdsOf[each.target] ?? [seen(AT, "old", "unseen")];
+    return listActionOutcomes(
+      holds.map((hold, index) => ({ ...createState(hold), takeAways: index === 0 ? takeAways : [] })),
+      now,
+    );
+  });
+  return summarizeActions(outcomes, now, (at) => at);
 }
 
 test("the next holder is the first other token after the one that was freed", () => {
@@ -81,14 +89,4 @@ test("a bulk action counts the locks that it took, and those taken since", () =>
 test("after a minute, and for an action that did nothing, there is nothing to follow", () => {
   expect(followed(entry({ fingerprint: "old" }), {}, AT + 60_000)).toEqual([]);
   expect(followed(entry({ fingerprint: "old" }, { outcome: "none" }), {})).toEqual([]);
-});
-
-test("forgetting old holds does not move the time of the next acquisition", () => {
-  const action = entry({ fingerprint: "old" });
-  const actions = new FollowedActions();
-  actions.note(action);
-  actions.list(AT + 5000, () => [seen(AT - 5000, "old"), seen(AT + 100, "new")]);
-  const truncated = [seen(AT + 9100, "later")];
-  expect(actions.list(AT + 53_000, () => truncated)).toMatchObject([{ taken: 1, firstAfterMs: 100 }]);
-  expect(followed(action, { a: truncated })).toMatchObject([{ taken: 1, firstAfterMs: null }]);
 });

@@ -21,7 +21,7 @@ function lock(resource: string, text: string, changes: FactChanges = {}): LockRo
   const facts = factsOf(text, { ...changes, resource });
   const proof = { confirmedBy: "layout", observedBy: null } as const;
   const source = { states: statesAt(0, text), facts, assessment: assess(facts), proof };
-  return new LockRow({ ...source, claims: [], promised: [], uneven: null }, contextAt(0));
+  return new LockRow({ ...source, claims: [], uneven: null }, contextAt(0));
 }
 
 const stuck = (resource: string, text = HELD, changes: FactChanges = {}) =>

@@ -14,7 +14,7 @@ const REVOKED = revokedValue("5e".repeat(20));
 
 /** Each `read` is a second later, with a value per node (`-` = no key, `?` = unreachable), and returns how the key is listed. */
 function watch(resource: string, options: Partial<LockStoreOptions> = {}, extra: Partial<ViewContext> = {}) {
-  const store = new LockStore({ listsEverything: false, isShared: true, maxTtlMs: null, incidents: null, ...options });
+  const store = new LockStore({ listsEverything: false, isShared: true, maxTtlMs: null, ...options });
   let now = monotonicMs(0);
   const read = (values: readonly string[], remainingMs: number | null = 30_000): string => {
     now = monotonicMs(now + 1000);

@@ -56,7 +56,7 @@ test("a value is kept only once its key is known to be a lock", () => {
 });
 
 test("only an operator with access to a confirmed lock sees and finds the name", () => {
-  const store = new LockStore({ listsEverything: false, patterns: ["job:*"], maxTtlMs: null, incidents: null });
+  const store = new LockStore({ listsEverything: false, patterns: ["job:*"], maxTtlMs: null });
   const context = contextAt(0, 1);
   for (const resource of ["job:1", "other:lock"])
     store.judge(

@@ -37,6 +37,7 @@ function watch(holders: Record<string, string>, waiters: Record<string, string> 
     releaseRequestedAt: requests.get(id) ?? null,
   });
   const clients: ClientDirectory = {
+    findById: () => null,
     findClient: (token) => (token ? client(token.charAt(0)) : null),
     summarizeActivity: (resource) => waiters[resource]?.length ?? 0,
     findHolder(token) {

@@ -3,11 +3,11 @@ import type { AuditEntry } from "@/lib/contract";
 import { namePatternOf } from "@/lib/contract";
 import type { HolderFacts } from "@/lib/locks/clients/directory";
 import { HoldBudget } from "@/lib/locks/holds/budget";
-import type { Disappearance } from "@/lib/locks/holds/ending";
 import { Holds } from "@/lib/locks/holds/holds";
-import type { Observation } from "@/lib/locks/holds/observation";
+import type { Reading, Sight } from "@/lib/locks/holds/observation";
 import { HoldPatterns, maskIds } from "@/lib/locks/holds/patterns";
 import { describeTimeline } from "@/lib/locks/holds/timeline";
+import { statesAt } from "./lock-store-rig";
 
 test.each([
   ["orders:42", "orders:*"],
@@ -60,24 +60,21 @@ beforeEach(() => {
   at = 1000;
 });
 
-function gone(more: Partial<Disappearance> = {}): Disappearance {
-  return { now: at, reportedAt: undefined, watchedUntil: () => at, isKnown: true, mayBeLost: false, ...more };
+function sight(text: string, more: Partial<Sight> = {}): Sight {
+  return { at, states: statesAt(at, text), changes: [], ...more };
 }
 
-function seen(more: Partial<Observation> = {}): Observation {
-  const { remainingMs = 9000 } = more;
+const gone = (more: Partial<Sight> = {}) => sight("-", more);
+const reported = (changedAt: number) => ({ changes: [{ node: "a", readAt: 0, changedAt, writtenAt: changedAt }] });
+
+function seen(more: Partial<Reading> = {}, changes: Partial<Sight> = {}): Reading {
+  const { remainingMs = 9000, fingerprint = "aaaaaaaa", verdict = "held" } = more;
+  const expiresAt = at + (remainingMs ?? 0);
   return {
-    ...{ at, writtenAt: at, verdict: "held", fingerprint: "aaaaaaaa", votes: 5, nodeCount: 5 },
-    ...{ remainingMs, expiresAt: remainingMs === null ? null : at + remainingMs, expiry: null, findHolder: null },
-    ...{
-      isRenewed: false,
-      hasSilentNodes: false,
-      hasSameKeys: false,
-      isFound: false,
-      isRevoked: false,
-      isUnique: true,
-    },
-    describeDisappearance: () => gone(),
+    ...{ kind: "reading", at, writtenAt: at, verdict, fingerprint, votes: 5, nodeCount: 5, quorum: 1 },
+    ...{ remainingMs, expiresAt, expiry: null, findHolder: null, isRenewed: false, hasSilentNodes: false },
+    ...{ hasSameKeys: false, isFound: false, isRevoked: false, isUnique: true, namesHolder: true },
+    sight: ["free", "leftover"].includes(verdict) ? gone() : sight(`${fingerprint}@${expiresAt}`, changes),
     ...more,
   };
 }
@@ -94,7 +91,7 @@ function hold(resource: string, ms: number, renewals = 0): void {
 
 function action(name: string, resource: string, more: Partial<AuditEntry> = {}): AuditEntry {
   const entry = { id: "1", correlationId: "1", at, phase: "outcome" as const, actor: "ann", action: name };
-  const details = { fingerprint: "aaaaaaaa" };
+  const details = { fingerprint: "aaaaaaaa", nodes: [{ node: "a", result: "deleted" }] };
   return { ...entry, target: resource, reason: "stuck", outcome: "expired", details, ...more };
 }
 
@@ -109,11 +106,11 @@ const texts = () => timeline().map(({ text }) => text);
 
 describe("how a hold ends", () => {
   test.each([
-    ["a release that is read after the expiry", { reportedAt: 9900 }, "released", 9900],
-    ["an expiry that is reported late", { reportedAt: 10_090 }, "expired", 10_000],
-    ["an expiry after a long time without a reading", { watchedUntil: () => 6000 }, "unknown", 6000],
-    ["a key that is missing after a restart", { reportedAt: 5000, mayBeLost: true }, "lost", 5000],
-    ["too few nodes", { isKnown: false }, "unknown", 1000],
+    ["a release that is read after the expiry", reported(9900), "released", 9900],
+    ["an expiry that is reported late", reported(10_090), "expired", 10_000],
+    ["an expiry after a long time without a reading", { readUntil: () => 6000 }, "unknown", 6000],
+    ["a key that goes just before its expiry", reported(9980), "unknown", 9980],
+    ["too few nodes", { states: statesAt(0, "?") }, "unknown", 1000],
   ])("%s", (_, more, end, endedAt) => {
     holds.observe("r", seen());
     at = 10_200;
@@ -122,8 +119,7 @@ describe("how a hold ends", () => {
   });
 
   test("a value that repeats begins a new hold if the key had expired before it was written", () => {
-    const again = (reportedAt: number) =>
-      seen({ isUnique: false, isRenewed: true, describeDisappearance: () => gone({ reportedAt }) });
+    const again = (reportedAt: number) => seen({ isUnique: false, isRenewed: true, votes: 1 }, reported(reportedAt));
     holds.observe("r", seen({ isUnique: false }));
     at = 10_100;
     holds.observe("r", again(9950));
@@ -180,7 +176,7 @@ describe("what is usual", () => {
     for (let index = 0; index < 5; index += 1) hold("r", 10);
     hold("r", 9500);
     hold("r", 8000);
-    holds.noteAction(action("lock.force_expired", "r"));
+    holds.noteAction(action("lock.force_expired", "r"), 0);
     holds.observe("r", seen());
     at += 7000;
     holds.observe("r", seen({ fingerprint: "bbbbbbbb", isRevoked: true }));
@@ -206,7 +202,7 @@ describe("the timeline", () => {
     const forced = action("lock.force_expired", "r");
     at += 1000;
     hold("r", 100);
-    holds.noteAction(forced);
+    holds.noteAction(forced, 0);
     expect(kinds()).toEqual(["seen", "forced", "seen", "released"]);
     expect(texts()[1]).toBe("Force-expired by ann: “stuck”.");
   });
@@ -218,7 +214,7 @@ describe("the timeline", () => {
     ["another verb", { action: "lock.extended" }],
   ])("is not changed by %s", (_, more) => {
     hold("r", 100);
-    holds.noteAction(action("lock.force_expired", "r", more));
+    holds.noteAction(action("lock.force_expired", "r", more), 0);
     expect(kinds()).toEqual(["seen", "released"]);
   });
 
@@ -226,7 +222,7 @@ describe("the timeline", () => {
     holds.observe("r", seen());
     at += 700;
     holds.observe("r", seen({ fingerprint: "bbbbbbbb", isRevoked: true }));
-    holds.noteAction(action("lock.revoked", "r", { outcome: "revoked", at: at + 5 }));
+    holds.noteAction(action("lock.revoked", "r", { outcome: "revoked", at: at + 5 }), 0);
     at += 9000;
     holds.remove("r", gone(), false);
     expect(kinds()).toEqual(["seen", "seen", "revoked", "expired"]);

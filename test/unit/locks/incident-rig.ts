@@ -1,5 +1,5 @@
 import { type AuditEntry, createHold, type DoubleHolder, type HoldRecord, incidentListSchema } from "@/lib/contract";
-import { IncidentWatch, type NodeFacts } from "@/lib/locks";
+import { IncidentLog, type NodeFacts } from "@/lib/locks";
 import { readAction } from "@/lib/locks/holds/operator-actions";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
@@ -46,7 +46,7 @@ export class IncidentRig {
   readonly changes = new Map<string, number>();
   readonly facts: NodeFacts[] = NODES.map((node) => ({ ...QUIET, node, runId: `${node}1` }));
   readonly raised: DoubleHolder[] = [];
-  readonly watch = new IncidentWatch({ nodes: () => this.#told(), since: EPOCH });
+  readonly watch = new IncidentLog({ nodes: () => this.#told(), since: EPOCH });
   readonly #holds: HoldRecord[] = [];
   readonly #before = new Map<string, readonly NodeKeyState[]>();
 

@@ -1,18 +1,18 @@
 import { beforeEach, expect, test } from "vitest";
 import type { DoubleHolder } from "@/lib/contract";
-import { IncidentWatch, type NodeFacts } from "@/lib/locks";
+import { IncidentLog, type NodeFacts } from "@/lib/locks";
 import { LockStore } from "@/lib/locks/lock-store";
 import { contextAt, statesAt } from "./lock-store-rig";
 
 let facts: NodeFacts[];
 let raised: DoubleHolder[];
-let incidents: IncidentWatch;
+let incidents: IncidentLog;
 let store: LockStore;
 beforeEach(() => {
   const quiet = { flushes: 0, completeUntil: 1000, clockOffsetMs: 0, roundTripMs: 1 };
   facts = [..."abcde"].map((node) => ({ ...quiet, node, runId: `${node}1` }));
   raised = [];
-  incidents = new IncidentWatch({ nodes: () => facts, since: 0 });
+  incidents = new IncidentLog({ nodes: () => facts, since: 0 });
   incidents.onIncident((incident) => raised.push(incident));
   store = new LockStore({ listsEverything: true, maxTtlMs: null, incidents });
 });

@@ -9,7 +9,7 @@ const NODES = ["a", "b", "c", "d", "e"];
 
 /** An empty one that lists every key. */
 export function newLockStore(): LockStore {
-  return new LockStore({ listsEverything: true, maxTtlMs: null, incidents: null });
+  return new LockStore({ listsEverything: true, maxTtlMs: null });
 }
 
 /** A view at `now`; the wall clock is 5 s ahead of the monotonic one. */

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { monotonicMs } from "@/lib/engine/core";
-import { IncidentWatch } from "@/lib/locks";
+import { IncidentLog } from "@/lib/locks";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
@@ -143,7 +143,7 @@ describe("what is published", () => {
   });
 
   test("nothing that does not look like a lock, unless everything is to be listed", () => {
-    store = new LockStore({ listsEverything: false, maxTtlMs: null, incidents: null });
+    store = new LockStore({ listsEverything: false, maxTtlMs: null });
     const text = statesAt(1000, "t - - - -").map((state) => ({
       ...state,
       key: state.key && { ...state.key, valueKind: "other" as const },
@@ -209,7 +209,7 @@ describe("what nobody touched", () => {
   });
 
   test("is judged while an incident is looked into, and only then", () => {
-    const incidents = new IncidentWatch({ nodes: () => [], since: 0 });
+    const incidents = new IncidentLog({ nodes: () => [], since: 0 });
     store = new LockStore({ listsEverything: true, maxTtlMs: null, incidents });
     const observe = vi.spyOn(incidents, "observe");
     judgeAgain(known);

@@ -7,7 +7,7 @@ import { contextAt, statesAt, viewOf } from "./lock-store-rig";
 let store: LockStore;
 let now: number;
 beforeEach(() => {
-  store = new LockStore({ listsEverything: true, isShared: true, maxTtlMs: null, incidents: null });
+  store = new LockStore({ listsEverything: true, isShared: true, maxTtlMs: null });
   now = 1000;
 });
 

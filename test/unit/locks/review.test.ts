@@ -14,7 +14,7 @@ const token = (seed: number): string => createHash("md5").update(String(seed)).d
 /** One shared server. Times are in seconds. */
 function watchServer() {
   const rules = new LockRules();
-  const store = new LockStore({ listsEverything: false, isShared: true, maxTtlMs: null, incidents: null, rules });
+  const store = new LockStore({ listsEverything: false, isShared: true, maxTtlMs: null, rules });
   const set = (at: number, resource: string, value: string | null, ttl: number | null = 30): void => {
     const now = monotonicMs(at * 1000);
     const reading = {

@@ -2,6 +2,8 @@ import { addressOf } from "../connection/address";
 import type { Reply } from "../connection/connection";
 import type { Durability } from "../guard/node-guard";
 
+const DELETES = ["del", "unlink", "getdel", "delex", "delifeq", "hdel", "zrem"];
+
 /** The state of a server, from INFO and CONFIG. Null: not known, for example because of a missing permission. */
 export type Facts = Readonly<ReturnType<typeof factsFromInfo>>;
 
@@ -79,6 +81,10 @@ export function factsFromInfo(info: string, hello: Reply | null = null) {
     writesWaitFor: waitOf(text("master_failover_state"), "no-failover") ?? waitOf(text("paused_reason"), "none"),
     /** Since the process began. */
     evictedKeys: number("evicted_keys"),
+    loadedKeys: number("rdb_last_load_keys_loaded"),
+    deletes: hasCalls ? DELETES.reduce((sum, name) => sum + callsOf(text(`cmdstat_${name}`)), 0) : null,
+    replicationOffset: number("master_repl_offset"),
+    promotionOffset: number("second_repl_offset"),
     /** `master_replid`: a master and its replicas have the same. */
     replicationId: text("master_replid"),
     /** `master_replid2`: the former ID, or that of the master whose snapshot was loaded. Null when there is none. */

@@ -206,6 +206,7 @@ export class Health {
 
   status(): MasterStatus {
     const outlook = this.#outlook();
+    const { evictedKeys, loadedKeys, flushes, deletes, replicationOffset, promotionOffset } = this.#facts;
     // Node 20 is slow to add properties to an object that starts with a spread.
     return Object.assign(votingStatus(outlook), {
       role: this.#facts.role,
@@ -218,6 +219,7 @@ export class Health {
       evictionPolicy: this.#facts.evictionPolicy,
       keys: this.#figures.keys,
       flushes: this.#options.losses.flushes,
+      counters: { evictedKeys, loadedKeys, flushes, deletes, replicationOffset, promotionOffset },
       completeUntil: this.#options.losses.completeUntil,
       refusesGrants: grantRefusal(outlook) ?? (this.#needsGuard ? NEEDS_GUARD : this.#unsafePeriods.reason),
       refusesWrites: grantRefusal({ facts: this.#facts, denial: null }) !== null,

@@ -4,7 +4,7 @@ import { type LockNode, RedlockEngine } from "@/lib/engine/core";
 import { systemClock, systemRandom } from "@/lib/engine/redis";
 import type { AuditLog } from "@/lib/history";
 import { Lab } from "@/lib/lab";
-import { Discovery, IncidentWatch, LockRules } from "@/lib/locks";
+import { Discovery, IncidentLog, LockRules } from "@/lib/locks";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import type { FakeMaster } from "../../../support/fakes/fake-master";
 import { inventoryOver } from "../../../support/locks/inventory-over";
@@ -20,7 +20,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
     engine: new RedlockEngine(nodes, { clock: systemClock, random: systemRandom }),
     inventory,
     discovery: new Discovery({ ...common, clock: systemClock, patternsSet: null, patternsRead: ["*"] }),
-    incidents: new IncidentWatch({ nodes: () => [], since: 0 }),
+    incidents: new IncidentLog({ nodes: () => [], since: 0 }),
     audit: recordInMemory(),
     store: undefined as never, // No test over this context reads it.
     recorder: undefined as never,

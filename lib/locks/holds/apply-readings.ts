@@ -1,0 +1,213 @@
+// The part of `step` that follows a hold's keys. Times are monotonic milliseconds.
+
+import { createHold } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { isRenewed } from "../mirror/key-state";
+import type { Upset } from "../servers/upset";
+import { endCondition } from "./apply-reports";
+import { hasToken, trackDepartures } from "./departures";
+import { decideEnd } from "./ending";
+import { findFate } from "./fates";
+import { isHeld, type Observation, type Reading, type Sight } from "./observation";
+import { advanceRenewals, resumeRenewals } from "./renewal-times";
+import { append, createState, type Draft, type HoldState, isDispossessed, NONE } from "./state";
+import { MERGE_EVENTS_MS } from "./timeline";
+import { recallWatched } from "./watched";
+
+/** The state before the first reading of a token. @param before the lock's previous hold, as it was until this reading */
+export function begin(resource: string, seen: Reading, before: HoldState | undefined): HoldState {
+  const { at, writtenAt, remainingMs, isFound } = seen;
+  const record = createHold(resource, seen.fingerprint, Math.round(writtenAt));
+  record.kind = seen.isRevoked ? "marker" : "keys";
+  record.firstSeenAt = at;
+  record.isStartExact = !isFound;
+  record.isHandedOver = before?.isObserved === true && before.record.end === null;
+  record.nodeCount = seen.nodeCount;
+  record.firstVerdict = seen.verdict;
+  record.firstVotes = seen.votes;
+  record.expiresAt = seen.expiresAt;
+  // The last report may be that of the end of the hold before, which makes the TTL look longer than that one's.
+  if (remainingMs !== null) {
+    const [ttlMs, usualMs] = [roundTtl(remainingMs + at - writtenAt), before?.record.ttlMs ?? 0];
+    record.ttlMs = usualMs >= remainingMs ? Math.min(usualMs, ttlMs) : ttlMs;
+  }
+  if (record.ttlMs !== null && record.expiresAt !== null && !isFound)
+    record.startedAt = Math.min(Math.round(at), Math.max(record.startedAt, record.expiresAt - record.ttlMs));
+  const hold = createState(record);
+  hold.fullMs = remainingMs;
+  return hold;
+}
+
+/** Whether a reading is about this hold. A value that repeats was taken again if its keys had expired or were lost before it was written. */
+export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset[]): boolean {
+  const { record } = hold;
+  if (!hold.isObserved) {
+    const isSameKey = seen.isUnique || (seen.isFound && Math.abs(measureMove(hold, seen)) < MERGE_EVENTS_MS);
+    return record.kind !== "unseen" && record.fingerprint === seen.fingerprint && isSameKey;
+  }
+  if (seen.fingerprint !== null && record.fingerprint !== null && seen.fingerprint !== record.fingerprint) return false;
+  if (!isHeld(seen.verdict)) return true;
+  if (record.end !== null) return false;
+  if (seen.isUnique || !seen.isRenewed) return true;
+  const gone = trackDepartures(hold, record.fingerprint, seen.sight, true).filter((key) => {
+    const { kind, upset } = findFate(key, record, upsets);
+    if (kind === "expired") return key.isReported && key.at > key.endAt;
+    // A restart or a failover that may have kept the key leaves a renewal as the explanation.
+    return upset?.isTotal === true;
+  });
+  return seen.votes - gone.length >= seen.quorum;
+}
+
+export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[]): void {
+  const { record } = hold;
+  const { at, verdict, votes, sight } = seen;
+  const hasQuorum = isHeld(verdict);
+  if (!hold.isObserved) resume(hold, seen);
+  record.fingerprint = seen.fingerprint ?? record.fingerprint;
+  if (seen.fingerprint !== null) hold.namesHolder = seen.namesHolder;
+  if (record.end === null) hold.findHolder ??= seen.findHolder;
+  if (hasQuorum && record.kind === "keys") record.kind = "hold";
+  if (hasQuorum) hold.quorum = seen.quorum;
+  if (record.end === null) followExpiry(hold, seen);
+  followKeys(hold, sight, upsets);
+
+  // Nodes that are unreachable, or that no longer count, cannot explain that keys have gone.
+  const isGone =
+    verdict === "free" ||
+    (!hasQuorum && verdict !== "possibly_held" && (hold.departures.length > 0 || !seen.hasSameKeys));
+  if (isGone && record.kind === "hold" && record.end === null) end(hold, sight, upsets);
+  if (record.end === null && (hasQuorum || isHeld(hold.verdict) || record.kind !== "hold")) record.seenAt = at;
+  // An acquire reaches one node after another.
+  if (votes > record.firstVotes && at - record.firstSeenAt < MERGE_EVENTS_MS && record.renewals === 0)
+    Object.assign(record, { firstVerdict: verdict, firstVotes: votes, verdicts: NONE });
+  else if (verdict !== hold.verdict) {
+    const isOutage = !isGone && (seen.hasSilentNodes || seen.hasSameKeys);
+    record.verdicts = append(record.verdicts, { at, verdict, votes, isOutage });
+  }
+  hold.verdict = verdict;
+}
+
+export function applyAbsence(
+  hold: Draft,
+  { sight, isHidden = false, next }: Extract<Observation, { kind: "absence" }>,
+  upsets: readonly Upset[],
+): void {
+  const { record } = hold;
+  const { at, states } = sight;
+  const wasLasting = record.end === null;
+  // A release reaches one node after another, so a verdict of that moment was never true.
+  if (next === undefined && at - (record.verdicts.at(-1)?.at ?? Number.NEGATIVE_INFINITY) < MERGE_EVENTS_MS)
+    record.verdicts = record.verdicts.slice(0, -1);
+  followKeys(hold, sight, upsets, wasLasting && next?.fingerprint === record.fingerprint);
+  if (wasLasting) {
+    const isKnown = states.filter(({ silent }) => silent === null).length >= quorumOf(states.length);
+    record.isHidden = isHidden;
+    if (next?.isRevoked || (isKnown && !isHidden && next?.verdict !== "possibly_held"))
+      end(hold, sight, upsets, next?.isRevoked);
+    else hold.isObserved = false;
+  }
+  endCondition(hold, wasLasting && hold.isObserved ? record.seenAt : at);
+  hold.renewalTimes = null;
+  if (!hold.isObserved || (!isDispossessed(record) && !hold.ending?.kept.length)) hold.keys = NONE;
+}
+
+/** Decides again how the hold ended. The upset that proved a loss may have been forgotten since, so only an action changes that. */
+export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
+  const { record, ending, departures } = hold;
+  if (ending === null) return;
+  const decided = decideEnd(hold, ending, upsets);
+  const isKnown = (record.loss?.event ?? (record.loss === null ? record.releasedAt : null)) !== null;
+  if (!isKnown || decided.loss?.cause === "forced") {
+    Object.assign(record, decided);
+    record.seenAt = decided.endedAt;
+  }
+  if (record.client !== null || !isDispossessed(record) || ending.kept.length === 0) return;
+  // Another library shows its release only by deleting the keys that remain.
+  const released = departures.filter((key) => key.isReported && findFate(key, record, upsets).kind === "released");
+  const isReleased = released.length > 0 && ending.kept.every((node) => departures.some((key) => key.node === node));
+  record.releasedAt = isReleased ? Math.round(Math.min(...released.map(({ at }) => at))) : null;
+}
+
+function end(hold: Draft, { at, states }: Sight, upsets: readonly Upset[], isRevoked = false): void {
+  const { departures, record } = hold;
+  const own = states.filter(
+    (state) => hasToken(state, record.fingerprint, at) && !departures.some(({ node }) => node === state.node),
+  );
+  const list = (isSilent: boolean): readonly string[] =>
+    own.length === 0 ? NONE : own.filter(({ silent }) => (silent !== null) === isSilent).map(({ node }) => node);
+  hold.ending = { noticedAt: at, departures, kept: list(false), silent: list(true), isRevoked };
+  hold.departures = NONE;
+  explainEnd(hold, upsets);
+}
+
+function followKeys(hold: Draft, sight: Sight, upsets: readonly Upset[], isTakenAgain = false): void {
+  const { record, departures } = hold;
+  // After its end, a value that others use too says nothing about its holder.
+  if (record.end !== null && !hold.namesHolder) return;
+  if (record.end !== null && isWritten(hold, sight))
+    hold.rewrittenAt = Math.min(sight.at, ...sight.changes.map(({ writtenAt }) => writtenAt));
+  hold.departures = trackDepartures(hold, record.fingerprint, sight, isTakenAgain);
+  hold.keys = sight.states;
+  if (hold.departures !== departures) explainEnd(hold, upsets);
+}
+
+/** Whether its token was renewed or written since the last reading. A node that was unreachable may show a much earlier write. */
+function isWritten({ keys, record: { fingerprint } }: HoldState, { states }: Sight): boolean {
+  return states.some(({ key, silent }, index) => {
+    const old = keys[index];
+    if (key?.fingerprint !== fingerprint || silent !== null || old?.silent !== null) return false;
+    return old.key?.fingerprint !== fingerprint || (key.remainingMs !== null && isRenewed(old.key, key));
+  });
+}
+
+function followExpiry(hold: Draft, seen: Reading): void {
+  const { record } = hold;
+  const { at, remainingMs, expiry } = seen;
+  const hasQuorum = isHeld(seen.verdict);
+  // A failed renewal still extends the keys on the minority that it reaches.
+  const isRenewal = seen.isRenewed && hasQuorum && hold.keys.length > 0;
+  if (isRenewal && record.renewals === 0 && hold.fullMs)
+    record.renewedAtPercent = Math.round((100 * Math.max(0, at - record.firstSeenAt)) / hold.fullMs);
+  if (isRenewal) record.renewals += 1;
+  const ttlMs = remainingMs === null ? null : roundTtl(remainingMs + at - seen.writtenAt);
+  if (isRenewal || (remainingMs === null && hold.fullMs !== null)) {
+    record.renewedAt = append(record.renewedAt, { at, ttlMs });
+    record.ttlMs = ttlMs;
+  }
+  if (hasQuorum || record.kind !== "hold") {
+    record.expiresAt = seen.expiresAt;
+    record.ttlMs ??= ttlMs;
+  } else if (seen.verdict === "possibly_held" && record.expiresAt !== null && expiry && isWritten(hold, seen.sight))
+    // The console may be the one that is cut off.
+    record.expiresAt = Math.max(record.expiresAt, Math.round(expiry.earliestEndAt));
+  hold.renewalTimes = advanceRenewals(hold.renewalTimes, { at, expiry, isRenewed: isRenewal });
+  hold.fullMs = remainingMs === null ? null : Math.max(hold.fullMs ?? 0, remainingMs);
+}
+
+function resume(hold: Draft, seen: Reading): void {
+  const { record } = hold;
+  const movedMs = measureMove(hold, seen);
+  // An expiry that has not moved proves that there was no renewal meanwhile.
+  hold.renewalTimes = Math.abs(movedMs) < MERGE_EVENTS_MS ? resumeRenewals(record, seen.expiry) : null;
+  if (movedMs >= MERGE_EVENTS_MS) {
+    record.renewals += 1;
+    record.expiresAt = seen.expiresAt;
+  }
+  hold.watched = recallWatched(record, seen.at);
+  hold.departures = NONE;
+  hold.isObserved = true;
+  record.isHidden = false;
+}
+
+function measureMove({ record }: HoldState, seen: Reading): number {
+  return (seen.expiresAt ?? 0) - (record.expiresAt ?? 0);
+}
+
+/** A TTL is read a moment after it was set, and applications choose round numbers. */
+function roundTtl(ms: number): number {
+  for (const step of [1000, 500, 100]) {
+    const near = Math.round(ms / step) * step;
+    if (near > 0 && Math.abs(near - ms) <= Math.min(500, Math.max(50, ms / 20))) return near;
+  }
+  return Math.round(ms);
+}

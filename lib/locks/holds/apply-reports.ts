@@ -1,0 +1,112 @@
+// The part of `step` that adds what clients report and what the assessment finds. Times are monotonic milliseconds.
+
+import { driftMs } from "@/lib/engine/core";
+import type { HolderFacts } from "../clients/directory";
+import type { Assessed, Waiter } from "./observation";
+import { append, type Draft, ENTRIES_MAX, isLasting } from "./state";
+import { WAIT_GAP_MS } from "./watched";
+
+/** A holder that dies within this time of its process's start has crashed, rather than been replaced. */
+const CRASH_WITHIN_MS = 5 * 60_000;
+/** The clients are checked once a second, so a holder that was found missing later than this after the end outlived its hold. */
+const LOSS_NOTICED_MS = 1200;
+/** A client replies on each node on which it is asked. */
+const SAME_REPORT_MS = 500;
+/** A holder's validity ends at most this long before its keys, apart from the clock drift. */
+const ACQUIRE_MS = 1000;
+
+export function applyAssessment(hold: Draft, assessed: Assessed): void {
+  const { record } = hold;
+  const { at, holder, condition } = assessed;
+  // A hold is recorded to its end, also where a restart has lost what confirmed its lock.
+  hold.isConfirmed ||= assessed.isConfirmed;
+  record.label = assessed.label ?? record.label;
+  // Every other proof can be read from the keys again.
+  if (assessed.observedBy === "behavior") record.observedBy = assessed.observedBy;
+  record.isExcused ||= assessed.isInOutage && record.end === null;
+  if (holder !== null) applyHolder(hold, holder, assessed.isHolderAbsent && record.end === null, at);
+  const last = record.conditions.at(-1);
+  if (encodeCondition(last?.until === null ? last : null) === encodeCondition(condition)) return;
+  endCondition(hold, at);
+  hold.isNotable ||= assessed.isNotable;
+  if (condition === null) return;
+  const { evidence, verdict, status, severity } = condition;
+  // Written out: V8 gives each result of a spread with added fields its own hidden class, which is larger than the object.
+  record.conditions = append(record.conditions, { evidence, verdict, status, severity, from: at, until: null });
+}
+
+export function endCondition({ record }: Draft, at: number): void {
+  const last = record.conditions.at(-1);
+  if (last?.until === null) record.conditions = record.conditions.with(-1, { ...last, until: Math.max(last.from, at) });
+}
+
+export function applyWaiters({ record }: Draft, waiters: readonly Waiter[], at: number): void {
+  if (record.end !== null) return;
+  for (const { client, count, waitingMs } of waiters) {
+    const { waits } = record;
+    const index = waits.findLastIndex(
+      (each) => each.client?.id === client?.id && at - each.until <= Math.max(WAIT_GAP_MS, waitingMs),
+    );
+    const wait = waits[index];
+    if (wait !== undefined)
+      record.waits = waits.with(index, { ...wait, until: at, count: Math.max(wait.count, count) });
+    else if (waits.length < 2 * ENTRIES_MAX)
+      record.waits = [...waits, { client, count, from: Math.max(record.startedAt, at - waitingMs), until: at }];
+  }
+}
+
+export function applyClaim(hold: Draft, at: number): void {
+  const goneAt = hold.ending?.noticedAt ?? hold.record.endedAt;
+  if (goneAt === null || at <= goneAt || at - (hold.claimedAt ?? Number.NEGATIVE_INFINITY) < SAME_REPORT_MS) return;
+  hold.claims += 1;
+  hold.claimedAt = at;
+}
+
+export function applyLateRelease(hold: Draft, at: number): void {
+  const { record } = hold;
+  const { end, expiresAt, ttlMs } = record;
+  if (record.releasedAt !== null || isLasting(hold) || end === "released") return;
+  const isOverdue = expiresAt !== null && at >= expiresAt - driftMs(ttlMs ?? 0) - ACQUIRE_MS;
+  // The holder finished in time, but its release did not reach the nodes.
+  if (!isOverdue && (end === null || end === "expired")) return;
+  if ((end ?? "unknown") === "unknown" && record.mayBeLostBy === null && expiresAt !== null && expiresAt <= at) {
+    Object.assign(record, { end: "expired", endedAt: expiresAt, seenAt: expiresAt });
+    hold.isObserved = true;
+  }
+  record.releasedAt = Math.max(at, record.seenAt);
+}
+
+export function applySettling(hold: Draft, holder: HolderFacts | null, at: number): void {
+  const { record } = hold;
+  hold.findHolder = null;
+  hold.isConfirmed ||= holder !== null && !record.isHidden;
+  const wasLost = (holder?.loss?.at ?? at) <= record.seenAt + LOSS_NOTICED_MS;
+  if (holder !== null) applyHolder(hold, holder, wasLost && record.releasedAt === null, at);
+  // Another process was given the token, and has released it.
+  if (record.end === "released") setHolderLoss(hold, null);
+  hold.isCounted ||= record.kind === "hold";
+}
+
+function applyHolder(hold: Draft, holder: HolderFacts, isAbsent: boolean, at: number): void {
+  const { record } = hold;
+  const { id, name, host, pid, status } = holder.client;
+  if (record.client?.id !== id) record.client = { id, name, host, pid };
+  record.isExcused ||= holder.holding.intent === "expire";
+  hold.areWaitersKnown ||= status === "responsive";
+  if (status === "responsive" && hold.watched?.absence) hold.watched = { ...hold.watched, absence: null };
+  if (!record.isStartExact && holder.heldMs !== null) record.startedAt = Math.min(record.startedAt, at - holder.heldMs);
+  if (isAbsent && holder.loss !== null && !record.isExcused) setHolderLoss(hold, holder.loss);
+  else if (status === "responsive") setHolderLoss(hold, null);
+}
+
+function setHolderLoss({ record }: Draft, loss: HolderFacts["loss"]): void {
+  if ((record.holderLostAt === null) === (loss === null)) return;
+  record.holderLostAt = loss?.at ?? null;
+  record.isCrash = loss !== null && loss.processAgeMs <= CRASH_WITHIN_MS;
+}
+
+function encodeCondition(condition: Assessed["condition"]): string {
+  return condition === null
+    ? ""
+    : `${condition.status} ${condition.severity} ${condition.verdict} ${condition.evidence}`;
+}

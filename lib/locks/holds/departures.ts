@@ -1,0 +1,87 @@
+// When the keys of a hold go, node by node. Times are monotonic milliseconds.
+
+import { driftMs } from "@/lib/engine/core";
+import { earliestEnd, isRenewed, JUMP_MS, type KeyState, latestEnd, type NodeKeyState } from "../mirror/key-state";
+import type { Sight } from "./observation";
+
+/** A key that has gone, or will go early because its TTL was shortened. */
+export interface Departure {
+  readonly node: string;
+  /** When it was reported or found gone; infinite while it is there. */
+  readonly at: number;
+  readonly isReported: boolean;
+  /** When it was last read, and until when its deletion would have been noticed. */
+  readonly readAt: number;
+  readonly watchedUntil: number;
+  /** The expiry that its holder was given, and when that was read. */
+  readonly endAt: number;
+  readonly datedAt: number;
+  /** Its earlier expiry, if it got one. */
+  readonly shortenedTo: number | null;
+}
+
+interface Keys {
+  readonly keys: readonly NodeKeyState[];
+  readonly departures: readonly Departure[];
+}
+
+export function hasToken({ key }: NodeKeyState, fingerprint: string | null, at: number): boolean {
+  return key !== null && key.fingerprint === fingerprint && earliestEnd(key) > at;
+}
+
+/** The departures after one more reading. @param isTakenAgain a key that was written since belongs to another hold, even with the same value */
+export function trackDepartures(
+  { keys, departures }: Keys,
+  fingerprint: string | null,
+  sight: Sight,
+  isTakenAgain = false,
+): readonly Departure[] {
+  let all = departures;
+  for (const [index, state] of sight.states.entries()) {
+    const before = keys[index];
+    if (state.silent !== null || before === undefined) continue;
+    const known = all.find(({ node }) => node === state.node);
+    const old = before.key?.fingerprint === fingerprint && !Number.isFinite(known?.at) ? before.key : null;
+    const key = hasToken(state, fingerprint, sight.at) ? state.key : null;
+    let departure = known;
+    if (old !== null && (key === null || (isTakenAgain && isRenewed(old, key))))
+      departure = depart(known ?? describeKey(state.node, old), sight, before.silent !== null);
+    else if (key !== null) departure = old === null ? undefined : findShortening(state.node, old, key, known);
+    if (departure !== known) all = [...all.filter((each) => each !== known), ...(departure ? [departure] : [])];
+  }
+  return all;
+}
+
+function describeKey(node: string, key: KeyState): Departure {
+  const { sentAt } = key;
+  const [at, endAt] = [Number.POSITIVE_INFINITY, earliestEnd(key)];
+  return {
+    node,
+    at,
+    isReported: false,
+    readAt: sentAt,
+    watchedUntil: sentAt,
+    endAt,
+    datedAt: sentAt,
+    shortenedTo: null,
+  };
+}
+
+/** A slow reply or a drifting clock also makes an expiry look earlier, and a first TTL shortens nothing. */
+function findShortening(node: string, old: KeyState, key: KeyState, known?: Departure): Departure | undefined {
+  if (old === key) return known;
+  if (old.remainingMs === null || isRenewed(old, key)) return undefined;
+  if (latestEnd(key) >= earliestEnd(old) - 2 * JUMP_MS - driftMs(Math.max(0, old.remainingMs))) return known;
+  return { ...(known ?? describeKey(node, old)), readAt: key.sentAt, shortenedTo: earliestEnd(key) };
+}
+
+function depart(key: Departure, { at: now, changes, stall, readUntil }: Sight, wasSilent: boolean): Departure {
+  const change = changes.find(({ node }) => node === key.node);
+  const at = Math.min(now, change?.changedAt ?? now);
+  const isReported = at === change?.changedAt;
+  const readAt = Math.max(key.readAt, change?.readAt ?? key.readAt);
+  let watchedUntil = isReported ? at : Math.min(now, readUntil?.(key.node) ?? now);
+  if (wasSilent) watchedUntil = readAt;
+  else if (stall !== undefined && stall.from < key.endAt && key.endAt <= stall.until) watchedUntil = stall.from;
+  return { ...key, at, isReported, readAt, watchedUntil };
+}

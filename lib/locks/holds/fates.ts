@@ -1,0 +1,98 @@
+// Why one key of a hold has gone. Times are monotonic milliseconds.
+
+import type { HoldRecord, IncidentCause } from "@/lib/contract";
+import type { Upset } from "../servers/upset";
+import type { Departure } from "./departures";
+
+/** A TTL is rounded to milliseconds. */
+const ROUNDING_MS = 3;
+/** A key that goes this long before its expiry, plus this share of the time since that was read, may have expired by the server's clock. */
+const EARLY_MS = 25;
+const EARLY_SHARE = 0.002;
+/** If the console could not have noticed a release for longer than this before the expiry, it cannot tell one from the other. */
+const BLIND_MS_MAX = 750;
+/** An action is recorded within this time of its effect. */
+const RECORD_LATE_MS = 5000;
+/** A reading can show a key to be missing this long before the flush or the end of the connection is reported. */
+const NOTICE_LATE_MS = 250;
+/** The error of a measured step of a clock, which is read once a second. */
+const STEP_SLACK_MS = 1500;
+
+const WIPES: Partial<Record<Upset["kind"], IncidentCause>> = {
+  restart: "restarted",
+  failover: "failover",
+  flush: "flushed",
+};
+
+export interface Fate {
+  readonly key: Departure;
+  readonly kind: IncidentCause | "released" | "expired" | "unknown";
+  readonly at: number;
+  /** A release would look the same. */
+  readonly isDoubtful?: boolean;
+  readonly upset?: Upset;
+}
+
+export function findFate(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate {
+  const { node, at, readAt } = key;
+  const isForced = hold.actions.some(
+    (each) => each.action !== "request_release" && each.nodes?.includes(node) && each.at > readAt - RECORD_LATE_MS,
+  );
+  if (isForced) return { key, kind: "forced", at };
+  const own = upsets.filter((upset) => upset.node === node && upset.to >= key.datedAt);
+  return findWipe(key, hold, own) ?? findEarlyExpiry(key, hold, own) ?? findExpiry(key) ?? findDeletion(key, own);
+}
+
+function isBetweenReadings(
+  { readAt, at, isReported }: Departure,
+  { from, to, unread }: Upset,
+  resource?: string,
+): boolean {
+  // The report may have been that of a renewal.
+  const isUnread = resource !== undefined && unread?.has(resource) === true && from - at < RECORD_LATE_MS;
+  return readAt < to && (from <= at + (isReported ? 0 : NOTICE_LATE_MS) || isUnread);
+}
+
+function findWipe(key: Departure, { resource, firstSeenAt }: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
+  const endAt = key.shortenedTo ?? key.endAt;
+  const wipes = upsets.filter((upset) => upset.kind in WIPES && isBetweenReadings(key, upset, resource));
+  // A key whose change was reported after a flush of some database had probably survived it.
+  const upset = wipes.find(({ event }) => event !== null) ?? wipes.find(({ to }) => !key.isReported || key.at <= to);
+  const kind = upset && WIPES[upset.kind];
+  if (upset === undefined || kind === undefined) return undefined;
+  // A server that is down grants nothing, so a lock that expires meanwhile was not lost.
+  if ((kind === "flushed" && upset.event !== null ? upset.to : key.at) >= endAt) return undefined;
+  const { unread, keptUntil, to } = upset;
+  const mayBeReleased = unread === null || (unread.get(resource) ?? key.readAt) > key.readAt;
+  return { key, kind, at: Math.min(key.at, to), upset, isDoubtful: mayBeReleased || firstSeenAt < keptUntil };
+}
+
+function findEarlyExpiry(key: Departure, { firstSeenAt }: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
+  const { shortenedTo, endAt } = key;
+  if (shortenedTo === null ? key.at >= endAt - EARLY_MS : key.at < shortenedTo - 4 * EARLY_MS) return undefined;
+  const at = Math.min(key.at, shortenedTo ?? key.at);
+  const upset = upsets.find(
+    ({ kind, from, stepMs = 0 }) =>
+      kind === "clock" && firstSeenAt <= from && from <= at && endAt - at <= stepMs + STEP_SLACK_MS,
+  );
+  if (upset !== undefined) return { key, kind: "clock", at, upset };
+  // That is how some libraries release.
+  return shortenedTo === null ? undefined : { key, kind: "shortened", at, isDoubtful: true };
+}
+
+function findExpiry(key: Departure): Fate | undefined {
+  const { at, endAt, datedAt, watchedUntil } = key;
+  if (!Number.isFinite(endAt) || at < endAt - EARLY_MS - EARLY_SHARE * (endAt - datedAt)) return undefined;
+  const isSeen = at >= endAt - ROUNDING_MS && endAt - watchedUntil <= BLIND_MS_MAX;
+  return isSeen ? { key, kind: "expired", at: endAt } : { key, kind: "unknown", at: watchedUntil };
+}
+
+function findDeletion(key: Departure, upsets: readonly Upset[]): Fate {
+  const { at, isReported, readAt } = key;
+  const gap = upsets.find((upset) => upset.kind === "gap" && !isReported && isBetweenReadings(key, upset));
+  if (gap !== undefined) return { key, kind: "unknown", at: Math.min(at, gap.from) };
+  const upset = upsets.findLast(
+    ({ kind, from, to }) => kind === "eviction" && from <= at && (isReported ? at : readAt) <= to,
+  );
+  return upset === undefined ? { key, kind: "released", at } : { key, kind: "evicted", at, upset, isDoubtful: true };
+}

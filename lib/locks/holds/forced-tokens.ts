@@ -1,0 +1,86 @@
+// Unique tokens that operators have force-expired or revoked. Their keys can return with a node, or by their holder.
+
+import type { Confirmation } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import type { LockFacts } from "../assess/facts";
+import type { ViewContext } from "../context";
+import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
+import type { Claim } from "../verdict/claims";
+import { isRemoved, type TakeAway } from "./operator-actions";
+import { type HoldState, NONE } from "./state";
+
+/** Covers round trips and clock differences between two readings of one expiry. */
+const EXPIRY_TOLERANCE_MS = 1000;
+
+/** Newest first. */
+type Forced = readonly TakeAway[];
+
+export function listForced(holds: readonly HoldState[]): Forced {
+  if (holds.every(({ takeAways }) => takeAways.length === 0)) return NONE;
+  return holds
+    .flatMap(({ takeAways }) => takeAways)
+    .filter(({ tokenExpiresAt, nodes }) => tokenExpiresAt !== undefined && nodes.some(isRemoved))
+    .sort((a, b) => b.at - a.at);
+}
+
+export function findForceExpire(forced: Forced, fingerprint: string | null): TakeAway | undefined {
+  return forced.find((token) => token.action === "force_expire" && token.fingerprint === fingerprint);
+}
+
+/** What had confirmed the lock that this marker replaced. The audit log only tells whether its holder was identified. */
+export function findMarkerProof(forced: Forced, fingerprint: string | null): Confirmation | null {
+  const token = forced.find(({ replacement }) => replacement !== null && replacement === fingerprint);
+  return token === undefined ? null : token.client ? "client" : "behavior";
+}
+
+/** Whether the token was written again on a node from which it had been removed. A restored snapshot has the old expiry instead. */
+export function hasReturned(forced: Forced, fingerprint: string | null, states: readonly NodeKeyState[]): boolean {
+  const token = forced.find((each) => each.fingerprint === fingerprint);
+  if (token === undefined) return false;
+  return states.some(({ node, key, silent }) => {
+    if (silent !== null || key?.fingerprint !== fingerprint || key.sentAt <= token.at) return false;
+    const movedMs = Math.abs(earliestEnd(key) - (token.tokenExpiresAt ?? Number.POSITIVE_INFINITY));
+    return movedMs > EXPIRY_TOLERANCE_MS && token.nodes.some((each) => each.node === node && isRemoved(each));
+  });
+}
+
+/** A claim for each present token that was on several masters, counting those from which it was deleted. */
+export function findForcedClaims(
+  forced: Forced,
+  states: readonly NodeKeyState[],
+  context: ViewContext,
+): readonly Claim[] {
+  if (forced.length === 0 || context.singleServer) return NONE;
+  const tokens = forced.filter(({ action }) => action === "force_expire");
+  const masters = states.filter(({ node }) => !context.notCounted?.(node));
+  return [...new Set(tokens.flatMap(({ fingerprint }) => fingerprint ?? []))].flatMap((fingerprint): Claim[] => {
+    const present = masters.filter(({ key }) => key?.fingerprint === fingerprint);
+    if (present.every(({ key }) => key?.recognition?.locksOn === "one_server")) return [];
+    const results = tokens.flatMap((token) => (token.fingerprint === fingerprint ? token.nodes : []));
+    const deleted = results.filter(isRemoved).map(({ node }) => node);
+    const count = masters.filter((state) => present.includes(state) || deleted.includes(state.node)).length;
+    if (count < 2) return [];
+    const kind = count >= quorumOf(states.length) ? "majority" : "several";
+    return [{ fingerprint, kind, at: Number.NEGATIVE_INFINITY }];
+  });
+}
+
+/** Whether every key of the lock is one that a force-expire was meant to delete, and was not renewed or written again since. */
+export function isForceExpireUnfinished(
+  forced: Forced,
+  { verdict, nodes, now, hold }: Pick<LockFacts, "verdict" | "nodes" | "now" | "hold">,
+): boolean {
+  const token = findForceExpire(forced, verdict.fingerprint);
+  if (token === undefined || (hold.lastRenewedAt ?? token.at) > token.at) return false;
+  const expiresAt = token.tokenExpiresAt ?? Number.POSITIVE_INFINITY;
+  const isHeld = verdict.kind === "held" || verdict.kind === "at_risk";
+  return nodes().every(({ node, reading, fingerprint, remainingMs }) => {
+    if (reading !== "token") return true;
+    const endsAt = now + (remainingMs ?? Number.POSITIVE_INFINITY);
+    if (fingerprint !== token.fingerprint || endsAt > expiresAt + EXPIRY_TOLERANCE_MS) return false;
+    const result = token.nodes.find((each) => each.node === node)?.result;
+    // A node that restarts from an older snapshot restores a deleted key with its expiry.
+    const isRestored = result === "deleted" && !isHeld && Math.abs(endsAt - expiresAt) <= EXPIRY_TOLERANCE_MS;
+    return result === "unreachable" || isRestored;
+  });
+}

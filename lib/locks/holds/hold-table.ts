@@ -1,0 +1,92 @@
+import { RecentMap } from "../recent-map";
+import { type HoldState, isDispossessed, NONE } from "./state";
+
+/** Past holds that stay in memory, by the tier of their name. The least recently changed name goes first. */
+const RELEASED_MAX = 4000;
+const TROUBLED_MAX = 10_000;
+const TAKEN_MAX = 40_000;
+/** Of one name: the latest holds, and the latest that were not released. Each of those keeps the hold that followed it. */
+const LATEST_MAX = 12;
+const UNRELEASED_MAX = 6;
+
+/** The identity of a hold, with its latest state. */
+export interface Slot {
+  hold: HoldState;
+}
+
+/** The holds in memory: the current one of each listed lock, and the latest ones before. */
+export class HoldTable {
+  /** It has ended already if only keys without a quorum remain. */
+  readonly current = new Map<string, Slot>();
+  /** Oldest first. Kept apart, so that a stream of ordinary locks does not push out those that a series, a loss or an action is about. */
+  readonly #released = new RecentMap<readonly Slot[]>(RELEASED_MAX, ({ length }) => length);
+  readonly #troubled = new RecentMap<readonly Slot[]>(TROUBLED_MAX, ({ length }) => length + 1);
+  readonly #taken = new RecentMap<readonly Slot[]>(TAKEN_MAX, ({ length }) => length + 1);
+
+  /** Oldest first. */
+  list(resource: string): readonly Slot[] {
+    const [past, current] = [this.listPast(resource), this.current.get(resource)];
+    return current === undefined ? past : [...past, current];
+  }
+
+  listPast(resource: string): readonly Slot[] {
+    return this.#taken.get(resource) ?? this.#troubled.get(resource) ?? this.#released.get(resource) ?? NONE;
+  }
+
+  /** The names of which a hold was lost, or had its keys removed by an operator. */
+  *listTaken(): Iterable<string> {
+    for (const [resource] of this.#taken.entries()) yield resource;
+  }
+
+  *listAll(): Iterable<Slot> {
+    yield* this.current.values();
+    for (const tier of [this.#taken, this.#troubled, this.#released])
+      for (const [, slots] of tier.entries()) yield* slots;
+  }
+
+  /** Makes a hold the current one of its lock. */
+  open(slot: Slot): void {
+    const { resource } = slot.hold.record;
+    const past = this.listPast(resource);
+    this.current.set(resource, slot);
+    if (past.includes(slot))
+      this.refile(
+        resource,
+        past.filter((each) => each !== slot),
+      );
+  }
+
+  /** Makes a hold a past one. */
+  close(slot: Slot): void {
+    const { resource } = slot.hold.record;
+    if (this.current.get(resource) === slot) this.current.delete(resource);
+    const past = [...this.listPast(resource), slot].sort((a, b) => a.hold.record.startedAt - b.hold.record.startedAt);
+    this.refile(resource, trim(past));
+  }
+
+  /** Moves a name to the tier that its holds call for. */
+  refile(resource: string, past: readonly Slot[] = this.listPast(resource)): void {
+    const current = this.current.get(resource);
+    const hasTaken = past.some(isTaken) || (current !== undefined && isTaken(current));
+    const own = hasTaken ? this.#taken : past.some(isUnreleased) ? this.#troubled : this.#released;
+    for (const tier of [this.#taken, this.#troubled, this.#released]) if (tier !== own) tier.delete(resource);
+    own.set(resource, past);
+  }
+}
+
+function isTaken({ hold }: Slot): boolean {
+  return isDispossessed(hold.record) || hold.takeAways.length > 0;
+}
+
+function isUnreleased({ hold }: Slot): boolean {
+  return hold.record.end !== "released";
+}
+
+function trim(slots: readonly Slot[]): readonly Slot[] {
+  if (slots.length <= LATEST_MAX) return slots;
+  const kept = [isTaken, isUnreleased].flatMap((test) => slots.filter(test).slice(-UNRELEASED_MAX));
+  const next = kept.map((slot) => slots.slice(slots.indexOf(slot) + 1).find(({ hold }) => hold.record.kind === "hold"));
+  return slots.filter(
+    (slot, index) => index >= slots.length - LATEST_MAX || kept.includes(slot) || next.includes(slot),
+  );
+}

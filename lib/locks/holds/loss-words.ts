@@ -1,0 +1,74 @@
+// What the console says about each way of losing a lock, in an issue, an incident and the timeline.
+
+import { describeClient, formatDuration, type HoldRecord, type IncidentCause, type Loss } from "@/lib/contract";
+
+interface Words {
+  /** @param nodes such as "nodes a, b" */
+  cause(nodes: string, early: string): string;
+  /** After "Key". */
+  readonly fate: string;
+  readonly cure: string;
+}
+
+export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
+  forced: {
+    cause: (nodes) => `an operator removed the key on ${nodes}.`,
+    fate: "removed by an operator",
+    cure: "For a lock with a TTL, revoking lowers this risk: it blocks other clients until the lock expires, but does not stop the holder.",
+  },
+  restarted: {
+    cause: (nodes) => `${nodes} restarted and lost the key.`,
+    fate: "lost in a restart",
+    cure: "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendfsync always), or use a client with a restart guard (REDLOCK_GUARD=full here).",
+  },
+  failover: {
+    cause: (nodes) => `${nodes} had a failover before the key was replicated.`,
+    fate: "lost in a failover",
+    cure: "Replication is asynchronous, so any failover can lose a lock. Lock on independent masters, or protect the resource with fencing tokens.",
+  },
+  flushed: {
+    cause: (nodes) => `the database was flushed (FLUSHDB or FLUSHALL) on ${nodes}.`,
+    fate: "lost in a flush",
+    cure: "Clearing a cache often flushes its whole database. Keep locks in another database or server, and deny FLUSHALL to applications (ACL: -flushall).",
+  },
+  evicted: {
+    cause: (nodes) => `the key went without a release while ${nodes} evicted keys at the memory limit.`,
+    fate: "evicted",
+    cure: "Keep locks on a server with maxmemory-policy noeviction, apart from the cache.",
+  },
+  deleted: {
+    cause: (nodes) => `the key was deleted on ${nodes} while its holder still reported the lock.`,
+    fate: "deleted without a release",
+    cure: "Find the client or script that deletes it: a trace of the lock shows the connections that use it. A release must compare the token before it deletes.",
+  },
+  clock: {
+    cause: (nodes, early) => `the clock of ${nodes} jumped forward by ${early}, so keys expired early.`,
+    fate: "expired early after a clock jump",
+    cure: "Configure NTP to slew node clocks instead of stepping them: Redis expires keys by the wall clock.",
+  },
+  shortened: {
+    cause: (nodes, early) => `the TTL was shortened by ${early} on ${nodes}.`,
+    fate: "expired with a shortened TTL",
+    cure: "Unless the holder shortened the TTL itself, find the client that sent PEXPIRE with a trace of the lock.",
+  },
+};
+
+/** The leading cause, and then the others. @param leading replaces the sentence on the leading cause */
+export function describeLoss({ cause, nodes, earlyMs }: Loss, leading?: string): string {
+  const describe = (kind: IncidentCause): string => {
+    const names = nodes.flatMap(({ node, fate }) => (fate === kind ? node : []));
+    const named = `${names.length === 1 ? "node" : "nodes"} ${names.join(", ")}`;
+    return LOSS_WORDS[kind].cause(names.length === 0 ? "the nodes" : named, formatDuration(earlyMs ?? 0));
+  };
+  const others = [...new Set(nodes.map(({ fate }) => fate))].filter(isCause).filter((fate) => fate !== cause);
+  const first = leading || describe(cause).replace(/^./, (letter) => letter.toUpperCase());
+  return [first, ...others.map((fate) => `Also: ${describe(fate)}`)].join(" ");
+}
+
+export function isCause(fate: string): fate is IncidentCause {
+  return fate in LOSS_WORDS;
+}
+
+export function nameFormerHolder({ client, label }: HoldRecord): string | null {
+  return client ? describeClient(client) : label;
+}

@@ -1,0 +1,105 @@
+import { closeAsUnknown, type HoldRecord } from "@/lib/contract";
+import { quorumOf, type VerdictKind } from "@/lib/engine/core";
+import type { NodeKeyState } from "../mirror/key-state";
+import type { Departure } from "./departures";
+import type { Reading } from "./observation";
+import type { TakeAway } from "./operator-actions";
+import type { RenewalTimes } from "./renewal-times";
+import type { Watched } from "./watched";
+
+/** The latest entries of each list in a hold. */
+export const ENTRIES_MAX = 10;
+export const NONE: readonly never[] = [];
+
+/** What the nodes showed when a hold ended. Its cause may only be learned later. */
+export interface Ending {
+  readonly noticedAt: number;
+  readonly departures: readonly Departure[];
+  /** The nodes that still had its key, and the unreachable ones that had it last. */
+  readonly kept: readonly string[];
+  readonly silent: readonly string[];
+  readonly isRevoked: boolean;
+}
+
+/** A hold with what only this process needs, while `step` makes it. Times are monotonic milliseconds. */
+export interface Draft {
+  record: HoldRecord;
+  /** False if it was not seen to end, and nothing shows that it lasts, as during an outage or after a restart of the console. */
+  isObserved: boolean;
+  /** The last reading of the deciding nodes. */
+  keys: readonly NodeKeyState[];
+  /** Its keys that have gone since its start, or since its end if it has one. */
+  departures: readonly Departure[];
+  /** Null while it lasts, and if another process saw it end. */
+  ending: Ending | null;
+  /** How many of its client's reports listed it after its end, and the time of the last. */
+  claims: number;
+  claimedAt: number | null;
+  /** When its token was last written after its end. */
+  rewrittenAt: number | null;
+  takeAways: readonly TakeAway[];
+  verdict: VerdictKind;
+  quorum: number;
+  fullMs: number | null;
+  renewalTimes: RenewalTimes | null;
+  findHolder: Reading["findHolder"];
+  namesHolder: boolean;
+  isConfirmed: boolean;
+  isNotable: boolean;
+  isCounted: boolean;
+  areWaitersKnown: boolean;
+  watched: Watched | null;
+}
+
+export type HoldState = Readonly<Draft>;
+
+export function createState(record: HoldRecord): Draft {
+  return {
+    record,
+    isObserved: true,
+    keys: NONE,
+    departures: NONE,
+    ending: null,
+    claims: 0,
+    claimedAt: null,
+    rewrittenAt: null,
+    takeAways: NONE,
+    verdict: record.verdicts.at(-1)?.verdict ?? record.firstVerdict,
+    quorum: quorumOf(record.nodeCount),
+    fullMs: record.ttlMs,
+    renewalTimes: null,
+    findHolder: null,
+    namesHolder: record.client !== null,
+    isConfirmed: false,
+    isNotable: false,
+    isCounted: false,
+    areWaitersKnown: false,
+    watched: null,
+  };
+}
+
+/** A stored hold whose end nobody saw may still last. */
+export function restoreState(stored: HoldRecord): HoldState {
+  const isObserved = stored.end !== null && (stored.end !== "unknown" || stored.mayBeLostBy !== null);
+  const record = isObserved ? stored : { ...closeAsUnknown(stored), end: null, endedAt: null };
+  return { ...createState(record), isObserved, isConfirmed: true, isCounted: stored.end !== null };
+}
+
+/** The hold as it is shown and stored. */
+export function toRecord({ record, isObserved }: HoldState): HoldRecord {
+  return isObserved ? record : closeAsUnknown(record);
+}
+
+export function isLasting({ record, isObserved }: HoldState): boolean {
+  return isObserved && record.end === null;
+}
+
+/** Its keys went without its holder, who may not know. */
+export function isDispossessed({ kind, end, loss }: HoldRecord): boolean {
+  // Earlier versions stored `lost` without a cause, also for what may have been a release.
+  return kind === "hold" && ((end === "lost" && loss !== null) || end === "force_expired" || end === "revoked");
+}
+
+export function append<Entry>(entries: readonly Entry[], entry: Entry): Entry[] {
+  return [...entries.slice(1 - ENTRIES_MAX), entry];
+}

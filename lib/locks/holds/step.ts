@@ -1,0 +1,107 @@
+// The record of holds is this one function. A hold ends once: later observations may explain its end, but never reopen it.
+
+import type { Hold, HoldRecord } from "@/lib/contract";
+import type { Upset } from "../servers/upset";
+import { applyAbsence, applyReading, explainEnd } from "./apply-readings";
+import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply-reports";
+import type { Observation } from "./observation";
+import { append, type Draft, type HoldState, isLasting } from "./state";
+
+export type HoldEvent =
+  | { readonly kind: keyof typeof EVENTS }
+  /** `open` is the condition as it was while it lasted. */
+  | { readonly kind: "condition_ended"; readonly open: Hold["conditions"][number]; readonly until: number };
+
+export interface Step {
+  readonly hold: HoldState;
+  readonly events: readonly HoldEvent[];
+}
+
+/** @param upsets what is known to have happened to the servers */
+export function step(before: HoldState, observation: Observation, upsets: readonly Upset[]): Step {
+  // Lists are replaced and never changed, so a shallow copy leaves `before` as it is.
+  const hold: Draft = { ...before };
+  hold.record = { ...before.record };
+  apply(hold, observation, upsets);
+  const events: HoldEvent[] = [];
+  for (const [event, hasHappened] of TESTS) if (hasHappened(before, hold)) events.push(event);
+  const open = before.record.conditions.at(-1);
+  if (open?.until === null && hold.record.conditions.at(-1) !== open) {
+    const until = hold.record.conditions.findLast((each) => each.until !== null)?.until ?? open.from;
+    events.push({ kind: "condition_ended", open, until });
+  }
+  return { hold, events };
+}
+
+function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]): void {
+  switch (observation.kind) {
+    case "reading":
+      applyReading(hold, observation, upsets);
+      break;
+    case "absence":
+      applyAbsence(hold, observation, upsets);
+      break;
+    case "assessment":
+      applyAssessment(hold, observation);
+      break;
+    case "waiters":
+      applyWaiters(hold, observation.waiters, observation.at);
+      break;
+    case "action":
+      if (observation.action) hold.record.actions = append(hold.record.actions, observation.action);
+      if (observation.takeAway) hold.takeAways = append(hold.takeAways, observation.takeAway);
+      explainEnd(hold, upsets);
+      break;
+    case "claim":
+      applyClaim(hold, observation.at);
+      explainEnd(hold, upsets);
+      break;
+    case "late_release":
+      applyLateRelease(hold, observation.at);
+      break;
+    case "upsets":
+      explainEnd(hold, upsets);
+      break;
+    case "settled":
+      applySettling(hold, observation.holder, observation.at);
+      break;
+    case "family":
+      Object.assign(hold.record, observation.fields);
+      break;
+    default:
+      observation satisfies never;
+  }
+}
+
+type Test = (before: HoldState, after: HoldState) => boolean;
+
+const EVENTS = {
+  confirmed: (before, after) => after.isConfirmed && !before.isConfirmed,
+  /** It was not observed for a while, and has lasted. */
+  resumed: (before, after) => isLasting(after) && !before.isObserved,
+  /** It has ended, or is no longer observed. */
+  left: (before, after) => isLasting(before) && !isLasting(after),
+  lost: (before, after) => isLost(after) && !isLost(before),
+  /** Its client does not know of its loss. */
+  claimed: (before, after) => isLost(after) && after.claimedAt !== before.claimedAt,
+  released_late: (before, after) => after.record.releasedAt !== before.record.releasedAt,
+  /** Its holder has crashed, has not after all, or is now known to have kept others waiting. */
+  crash: ({ record: before }, { record }) =>
+    record.isCrash !== before.isCrash || (record.isCrash && before.waits.length === 0 && record.waits.length > 0),
+  counted: (before, after) => after.isCounted && !before.isCounted,
+  /** It has changed in a way that is stored at once. */
+  revised: ({ record: before }, { record, isNotable }) =>
+    record.actions !== before.actions ||
+    (isNotable && record.conditions !== before.conditions) ||
+    ((before.end !== null || record.end === "lost") && !hasSameEnd(before, record)),
+} satisfies Record<string, Test>;
+
+const TESTS = Object.entries<Test>(EVENTS).map(([kind, test]) => [{ kind } as HoldEvent, test] as const);
+
+function isLost({ record: { kind, end }, isConfirmed }: HoldState): boolean {
+  return end === "lost" && kind === "hold" && isConfirmed;
+}
+
+function hasSameEnd(one: HoldRecord, other: HoldRecord): boolean {
+  return one.end === other.end && one.lostBy === other.lostBy && one.mayBeLostBy === other.mayBeLostBy;
+}

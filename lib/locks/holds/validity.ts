@@ -1,0 +1,95 @@
+// For how long holders may rely on a lock, whatever its keys show. Holds are those of one lock, oldest first, and times are monotonic milliseconds.
+
+import { findValidUntil, type HoldRecord, type Loss } from "@/lib/contract";
+import { driftMs, type Verdict } from "@/lib/engine/core";
+import { isHeld } from "./observation";
+import { type HoldState, isDispossessed, isLasting, toRecord } from "./state";
+
+/** A release often cannot be seen after a loss, and some TTLs are a day long. */
+const LOST_MS_MAX = 60 * 60_000;
+/** A client that still reports its lock this long after the loss has not acted on the notice. */
+const UNAWARE_MS = 5000;
+/** Clients report once a second. */
+const FRESH_REPORT_MS = 3000;
+
+/** A hold that was lost while its holder may still rely on it. */
+export interface LostHold {
+  readonly record: HoldRecord;
+  readonly loss: Loss;
+  /** When it stops being an issue. */
+  readonly until: number;
+  /** Until when its client is known to take the lock for its own; null if it is not now. */
+  readonly claimedUntil: number | null;
+}
+
+/** The later hold in which the same holder has its keys back. */
+export function findReturn(hold: HoldState, holds: readonly HoldState[]): HoldState | undefined {
+  return holds
+    .slice(holds.indexOf(hold) + 1)
+    .find(
+      ({ record, namesHolder }) =>
+        record.kind === "hold" && namesHolder && record.fingerprint === hold.record.fingerprint,
+    );
+}
+
+/** The holders that may rely on the lock without having its keys, longest first. */
+export function listFormerHolders(holds: readonly HoldState[], now: number): readonly HoldState[] {
+  return holds
+    .filter((hold) => isDispossessed(hold.record) && findValidUntil(hold.record) > now && !findReturn(hold, holds))
+    .sort((a, b) => findValidUntil(b.record) - findValidUntil(a.record) || 0);
+}
+
+export function findLostHold(holds: readonly HoldState[], now: number): LostHold | null {
+  for (const { record, isConfirmed, claimedAt, ending } of listFormerHolders(holds, now)) {
+    const { end, loss, seenAt } = record;
+    const noticedAt = ending?.noticedAt ?? seenAt;
+    const isClaimed = claimedAt !== null && claimedAt >= noticedAt + UNAWARE_MS && now < claimedAt + FRESH_REPORT_MS;
+    const claimedUntil = isClaimed ? claimedAt + FRESH_REPORT_MS : null;
+    const until = Math.min(findValidUntil(record), Math.max(noticedAt + LOST_MS_MAX, claimedUntil ?? noticedAt));
+    if (end === "lost" && loss !== null && isConfirmed && until > now) return { record, loss, until, claimedUntil };
+  }
+  return null;
+}
+
+/** What remains of a hold's validity, after the clock drift; null without an end. */
+export function measureValidityMs(record: HoldRecord, now: number): number | null {
+  const leftMs = Math.max(0, findValidUntil(record) - now);
+  return Number.isFinite(leftMs) ? Math.round(Math.max(0, leftMs - driftMs(leftMs))) : null;
+}
+
+/** See `holderValidityMs` of a lock. */
+export function measureHolderValidityMs(
+  holds: readonly HoldState[],
+  verdict: Verdict,
+  isRevoked: boolean,
+  now: number,
+): number | null {
+  const last = holds.findLast(({ record }) => record.kind === "hold");
+  const times = listFormerHolders(holds, now).map(({ record }) => measureValidityMs(record, now));
+  const isUnseen = verdict.kind === "possibly_held";
+  // A revoke keeps the TTL, so its marker stands for a holder that the record lacks.
+  if (isHeld(verdict.kind)) times.push(isRevoked && last?.record.end === "revoked" ? 0 : verdict.heldForAtLeastMs);
+  else if (last?.record.end === null && (isLasting(last) || isUnseen)) times.push(measureValidityMs(last.record, now));
+  if (times.includes(null)) return null;
+  const longestMs = Math.round(Math.max(0, ...times.map(Number)));
+  if (longestMs > 0 || isHeld(verdict.kind)) return longestMs;
+  const mayBeLost = last !== undefined && toRecord(last).end === "unknown" && findValidUntil(last.record) > now;
+  // Keys that were found on a minority may have had a quorum before.
+  const mayHaveHeld = verdict.votes > 0 && last === undefined && holds.at(-1)?.record.isStartExact !== true;
+  return isUnseen || mayBeLost || mayHaveHeld ? null : 0;
+}
+
+/**
+ * How long the holder of a token may believe that it holds, even if what looked like its release was a deletion.
+ *
+ * @returns 0 if it never held or its time is over; infinite without an end; null when its past is not known
+ */
+export function measurePromiseMs(holds: readonly HoldState[], fingerprint: string, now: number): number | null {
+  const own = holds.filter(({ record }) => record.fingerprint === fingerprint);
+  const held = own.findLast(({ record }) => record.kind === "hold" || record.kind === "marker")?.record;
+  if (held !== undefined) return Math.max(0, (held.expiresAt ?? Number.POSITIVE_INFINITY) - now);
+  const { kind, isStartExact, firstVerdict } = holds.at(-1)?.record ?? {};
+  // A force-expired key that returns with its node looks like one that never had a quorum.
+  const wasForced = own.some(({ takeAways }) => takeAways.length > 0);
+  return kind === "keys" && isStartExact && firstVerdict !== "possibly_held" && !wasForced ? 0 : null;
+}

@@ -1,0 +1,60 @@
+// Whether a node has another server than before, and which of its keys that one may have. Times are monotonic milliseconds.
+
+import type { MasterStatus } from "@/lib/engine/redis";
+
+/** A node's status, which was current at `checkedAt` or later. */
+export interface Checked {
+  readonly status: MasterStatus;
+  readonly checkedAt: number;
+}
+
+/** How far a primary had written at some time. */
+export interface ReplicationMark {
+  readonly at: number;
+  readonly offset: number;
+}
+
+export function findReplacement(
+  { status: before, checkedAt }: Checked,
+  status: MasterStatus,
+  now: number,
+): "restart" | "failover" | null {
+  if (before.shards && status.shards) return findShardReplacement(before, status);
+  if (before.shards || status.shards) return null;
+  const wasRunning = (status.uptimeMs ?? 0) > now - checkedAt;
+  if (before.runId !== null && status.runId !== null && before.runId !== status.runId)
+    return wasRunning ? "failover" : "restart";
+  if (status.runId === null && !wasRunning && (status.uptimeMs ?? Number.POSITIVE_INFINITY) < (before.uptimeMs ?? 0))
+    return "restart";
+  // A promotion changes the ID, and so does following another primary.
+  return (before.replica || status.replica) && before.replicationId !== status.replicationId ? "failover" : null;
+}
+
+function findShardReplacement(before: MasterStatus, status: MasterStatus): "restart" | "failover" | null {
+  const [old = [], shards = []] = [before.shards, status.shards];
+  const hasNewPrimary =
+    old.length === shards.length && shards.some(({ address }) => old.every((each) => each.address !== address));
+  if (hasNewPrimary || (status.redirectsToReplicas ?? 0) > (before.redirectsToReplicas ?? 0)) return "failover";
+  const isRestarted = shards.some(({ address, runId }) =>
+    old.some((each) => each.address === address && each.runId && runId && each.runId !== runId),
+  );
+  return isRestarted ? "restart" : null;
+}
+
+/** Whether a server is known to have started without keys. */
+export function hasStartedEmpty({ persistence, keys, counters }: MasterStatus): boolean {
+  if (keys === 0 && counters?.deletes === 0) return true;
+  const loadedKeys = counters?.loadedKeys ?? null;
+  return loadedKeys === null || persistence?.startsWith("aof") ? persistence === "none" : loadedKeys === 0;
+}
+
+/** Until when a promoted replica is known to have got every write. @param marks of the former primary, oldest first */
+export function findReplicatedUntil(
+  before: MasterStatus,
+  status: MasterStatus,
+  marks: readonly ReplicationMark[],
+): number {
+  const isHeir = !before.replica && status.formerReplicationId === before.replicationId;
+  const promotionOffset = (isHeir ? status.counters?.promotionOffset : null) ?? 0;
+  return marks.findLast(({ offset }) => offset < promotionOffset)?.at ?? Number.NEGATIVE_INFINITY;
+}

@@ -1,0 +1,59 @@
+import { type HoldRecord, resourceIdOf, type ServerEvent } from "@/lib/contract";
+
+const EVENTS_MAX = 200;
+const NAMED_HOLDS_MAX = 100;
+/** The same on another node within this time is one event. */
+const MERGE_NODES_MS = 10_000;
+/** A period of evictions ends after this time without one. */
+const EVICTIONS_PAUSE_MS = 5 * 60_000;
+
+/** The latest restarts, failovers, flushes and evictions, with the holds that they ended. Times are Unix time. */
+export class ServerEvents {
+  #events: readonly ServerEvent[] = [];
+  readonly #listeners = new Set<() => void>();
+
+  /** Oldest first. An event that has changed is a new object. */
+  list(): readonly ServerEvent[] {
+    return this.#events;
+  }
+
+  /** Calls back when an event is new, or a hold was lost. @returns unsubscribes */
+  onLoss(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** @returns the ID of the event that it belongs to */
+  add(kind: ServerEvent["kind"], node: string, at: number): string {
+    const last = this.#events.findLast((event) => event.kind === kind);
+    if (last !== undefined && belongsTo(last, node, at)) {
+      const nodes = [...new Set([...last.nodes, node])].sort();
+      this.#replace({ ...last, nodes, until: Math.max(last.until, at) });
+      return last.id;
+    }
+    const id = `${at}-${kind}-${node}`;
+    this.#events = [...this.#events, { id, kind, nodes: [node], at, until: at, lost: 0, holds: [] }].slice(-EVENTS_MAX);
+    for (const listener of this.#listeners) listener();
+    return id;
+  }
+
+  noteLost({ resource, fingerprint, loss }: HoldRecord): void {
+    const event = this.#events.findLast(({ id }) => id === loss?.event);
+    if (event !== undefined) {
+      const holds = [...event.holds, { id: resourceIdOf(resource), resource, fingerprint }].slice(0, NAMED_HOLDS_MAX);
+      this.#replace({ ...event, lost: event.lost + 1, holds });
+    }
+    for (const listener of this.#listeners) listener();
+  }
+
+  #replace(event: ServerEvent): void {
+    this.#events = this.#events.map((each) => (each.id === event.id ? event : each));
+  }
+}
+
+function belongsTo({ kind, nodes, until }: ServerEvent, node: string, at: number): boolean {
+  const apartMs = Math.abs(at - until);
+  if (kind === "eviction") return apartMs <= EVICTIONS_PAUSE_MS;
+  // One failover shows in several steps: a demotion, a redirection, the new primary.
+  return apartMs <= MERGE_NODES_MS && (kind === "failover" || !nodes.includes(node));
+}
