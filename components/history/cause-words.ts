@@ -1,4 +1,15 @@
-import { Clock, Eraser, Gavel, type LucideIcon, Power, Scissors, TimerOff } from "lucide-react";
+import {
+  ArrowLeftRight,
+  Clock,
+  Eraser,
+  Gavel,
+  type LucideIcon,
+  MemoryStick,
+  Power,
+  Scissors,
+  TimerOff,
+  Trash2,
+} from "lucide-react";
 import type { DoubleHolder } from "@/lib/contract";
 import { formatDuration } from "@/lib/web";
 
@@ -10,6 +21,9 @@ export const CAUSE_LOOKS: Readonly<
   flushed: { icon: Eraser, word: "flushed" },
   clock: { icon: Clock, word: "clock jump" },
   shortened: { icon: Scissors, word: "TTL shortened" },
+  failover: { icon: ArrowLeftRight, word: "failover" },
+  evicted: { icon: MemoryStick, word: "evicted" },
+  deleted: { icon: Trash2, word: "deleted by another client" },
   outlasted_ttl: { icon: TimerOff, word: "work outlasted the TTL" },
 };
 
@@ -25,6 +39,9 @@ export const FATE_WORDS: Readonly<Record<Fate, string>> = {
   flushed: "flushed",
   clock: "expired early",
   shortened: "TTL shortened",
+  failover: "lost in a failover",
+  evicted: "evicted",
+  deleted: "deleted by another client",
 };
 
 /** How long both clients could take the lock for theirs. @param overlapMs null = no end */

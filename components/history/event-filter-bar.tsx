@@ -12,6 +12,10 @@ const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {
   stuck: "Stuck locks",
   ttl: "Missing or unusual TTLs",
   node: "Nodes",
+  restart: "Restarts",
+  failover: "Failovers",
+  flush: "Flushes",
+  eviction: "Evictions",
   gap: "No data",
 };
 

@@ -12,7 +12,9 @@ import { useEventFilter } from "./use-event-filter";
 
 function keyOf(event: HistoryEvent): string {
   const { kind, at } = event;
-  const own = { action: "id", node: "node", stuck: "name", ttl: "name" }[kind as string];
+  if (event.kind === "double_holder") return event.incident.id;
+  if ("id" in event) return `${kind} ${at} ${event.id}`;
+  const own = { node: "node", stuck: "name", ttl: "name" }[kind as string];
   return `${kind} ${at} ${own === undefined ? "" : event[own as keyof HistoryEvent]}`;
 }
 
@@ -33,7 +35,7 @@ export function EventList({ history: { from, to, events } }: { readonly history:
         <EmptyState icon={<SearchX />} title="No events">
           {isFiltered
             ? "Remove a filter or widen the time range."
-            : "Outages, stuck locks and the audit log appear here."}
+            : "Outages, restarts, stuck locks and the audit log appear here."}
         </EmptyState>
       ) : (
         <ol aria-label="Events" className="divide-y divide-line rounded-xl border border-line bg-panel px-3">

@@ -1,20 +1,27 @@
 import {
+  ArrowLeftRight,
   CircleOff,
   Ellipsis,
+  Eraser,
   Hourglass,
   type LucideIcon,
+  MemoryStick,
+  Power,
   Server,
   ServerCrash,
   UserRound,
   UsersRound,
 } from "lucide-react";
 import {
+  countOf,
   type DoubleHolder,
   describeClient,
   formatDuration,
   type HistoryEvent,
+  isExpectedOverlap,
   isPossibleOverlap,
   isReportedOverlap,
+  isServerEvent,
   readableKey,
 } from "@/lib/contract";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
@@ -33,19 +40,25 @@ export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   stuck: { word: "stuck", icon: Hourglass, color: "text-bad" },
   ttl: { word: "unusual TTL", icon: Hourglass, color: "text-risk" },
   node: { word: "node", icon: Server, color: "text-risk" },
+  restart: { word: "restart", icon: Power, color: "text-mute" },
+  failover: { word: "failover", icon: ArrowLeftRight, color: "text-mute" },
+  flush: { word: "flush", icon: Eraser, color: "text-mute" },
+  eviction: { word: "evictions", icon: MemoryStick, color: "text-mute" },
   action: { word: "action", icon: UserRound, color: "text-ink" },
   gap: { word: "no data", icon: CircleOff, color: "text-mute" },
   more: { word: "more", icon: Ellipsis, color: "text-mute" },
 };
 
-const POSSIBLE_OVERLAP: EventLook = { word: "possible overlap", icon: UsersRound, color: "text-mute" };
+const POSSIBLE_OVERLAP: EventLook = { word: "possible overlap", icon: UsersRound, color: "text-risk" };
 const NO_TTL: EventLook = { ...LOCK_STATUS_LOOKS.no_expiry, color: LOCK_STATUS_LOOKS.no_expiry.text };
 
 export function getIncidentLook(incident: DoubleHolder): EventLook {
+  if (isExpectedOverlap(incident)) return { ...POSSIBLE_OVERLAP, color: "text-mute" };
   return isPossibleOverlap(incident) ? POSSIBLE_OVERLAP : EVENT_LOOKS.double_holder;
 }
 
 export function getEventLook(event: HistoryEvent): EventLook {
+  if (isServerEvent(event) && event.lost > 0) return { ...EVENT_LOOKS[event.kind], color: "text-risk" };
   if (event.kind === "ttl" && event.evidence.includes("no_expiry")) return NO_TTL;
   if (event.kind === "stuck") return { ...EVENT_LOOKS.stuck, color: SEVERITY_COLORS[event.severity].text };
   return event.kind === "double_holder" ? getIncidentLook(event.incident) : EVENT_LOOKS[event.kind];
@@ -72,7 +85,7 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
     case "double_holder": {
       const { lock, cause, overlapMs } = event.incident;
       const length =
-        overlapMs === null ? "Any overlap has no known end" : `Old lock valid for another ${formatDuration(overlapMs)}`;
+        overlapMs === null ? "Any overlap has no known end" : `Overlap of up to ${formatDuration(overlapMs)}`;
       return {
         subject: readableKey(lock.resource),
         text: isReportedOverlap(event.incident) ? cause.text : `${length}. ${cause.text}`,
@@ -80,10 +93,24 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
     }
     case "outage":
       return {
-        subject:
-          event.nodes.length === 0 ? "" : `${event.nodes.length === 1 ? "Node" : "Nodes"} ${event.nodes.join(", ")}`,
+        subject: nameNodes(event.nodes),
         text: event.n === 1 ? "unavailable" : `${event.voting} of ${event.n} nodes available: no quorum`,
       };
+    case "restart":
+    case "failover":
+    case "flush":
+    case "eviction": {
+      const {
+        nodes,
+        lost,
+        holds: [first],
+      } = event;
+      const example = first === undefined ? "" : `${lost > 1 ? ", including" : ":"} ${readableKey(first.resource)}`;
+      return {
+        subject: nameNodes(nodes),
+        text: lost === 0 ? "no locks known to be lost" : `${countOf(lost, "lock")} lost${example}`,
+      };
+    }
     case "node":
       return { subject: `Node ${event.node}`, text: STATE_WORDS[event.state] ?? event.state.replaceAll("_", " ") };
     case "ttl":
@@ -107,9 +134,14 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
   }
 }
 
+function nameNodes(nodes: readonly string[]): string {
+  return nodes.length === 0 ? "" : `${nodes.length === 1 ? "Node" : "Nodes"} ${nodes.join(", ")}`;
+}
+
 /** How long it lasted; null for an event of one moment. @param to end of the range */
 export function lengthWords(event: HistoryEvent, to: number): string | null {
   if (!("until" in event)) return null;
+  if (isServerEvent(event) && (event.kind !== "eviction" || event.until === event.at)) return null;
   if (event.until === null) return `${formatDuration(Math.max(0, Math.floor((to - event.at) / 1000) * 1000))} so far`;
   const length = formatDuration(event.until - event.at);
   // Problem locks are sampled, so the event ends at the last sample that showed it.

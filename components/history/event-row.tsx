@@ -1,6 +1,6 @@
 import { ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { HistoryEvent } from "@/lib/contract";
+import { type HistoryEvent, isServerEvent } from "@/lib/contract";
 import { useServerTime } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
@@ -8,6 +8,7 @@ import { TextWithDurations } from "../ui/time-left";
 import { ActionDetails } from "./action-details";
 import { eventWords, getEventLook, lengthWords } from "./event-looks";
 import { HoldersDetails } from "./holders-details";
+import { ServerEventDetails } from "./server-event-details";
 import { useRange } from "./use-range";
 
 type Props = {
@@ -57,6 +58,7 @@ export function EventRow({ event, to }: Props) {
       <Opened line={line}>
         {event.kind === "action" && <ActionDetails event={event} />}
         {event.kind === "double_holder" && <HoldersDetails incident={event.incident} />}
+        {isServerEvent(event) && <ServerEventDetails event={event} />}
         <MomentButton at={event.at} />
       </Opened>
     </li>

@@ -1,8 +1,9 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import { type History, type HistoryEvent, isExpectedOverlap } from "@/lib/contract";
+import { type History, type HistoryEvent, isExpectedOverlap, isServerEvent } from "@/lib/contract";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { useIsNarrow } from "../ui/use-media";
+import { getEventLook } from "./event-looks";
 import { Bar, LANES_LOOK, Lane, OVER_ALL_LANES } from "./lane";
 import { LocksLane, LocksLegend } from "./locks-lane";
 import { MarkersLane } from "./markers-lane";
@@ -45,6 +46,8 @@ export function Lanes({ history, scale, children }: Props) {
   const labels = shortenNodeIds(history.nodes.map(({ node }) => node));
   const { events } = history;
   const periods = events.filter((event) => "evidence" in event);
+  const evictions = events.filter(isServerEvent).filter(({ kind }) => kind === "eviction");
+  const serverEvents = events.filter(isServerEvent).filter(({ kind }) => kind !== "eviction");
   return (
     <div className={clsx("relative", LANES_LOOK)}>
       <div aria-hidden className="grid px-4 pt-7 pb-7">
@@ -93,6 +96,19 @@ export function Lanes({ history, scale, children }: Props) {
           scale={scale}
           periods={periods.filter(({ kind }) => kind === "ttl")}
         />
+        {evictions.length > 0 && (
+          <Lane label={<b className="font-semibold">Evictions</b>} className="h-5 overflow-x-clip border-line border-b">
+            {evictions.map((event) => (
+              <Bar
+                key={`${event.at} ${event.id}`}
+                scale={scale}
+                span={{ from: event.at, until: event.until }}
+                className={clsx("top-1.5 h-1.5 rounded-sm bg-current", getEventLook(event).color)}
+              />
+            ))}
+          </Lane>
+        )}
+        {serverEvents.length > 0 && <MarkersLane label="Servers" scale={scale} events={serverEvents} />}
         <MarkersLane
           label="Actions"
           scale={scale}

@@ -1,5 +1,5 @@
 import clsx from "clsx";
-import type { HistoryEvent } from "@/lib/contract";
+import { type HistoryEvent, isPossibleOverlap, isServerEvent } from "@/lib/contract";
 import { useIsNarrow } from "../ui/use-media";
 import { getEventLook } from "./event-looks";
 import { Lane } from "./lane";
@@ -16,18 +16,27 @@ type Props = {
   readonly scale: TimeScale;
 };
 
+/** Such an event gives its look to a shared marker. */
+function isGrave(event: HistoryEvent): boolean {
+  if (event.kind === "double_holder") return !isPossibleOverlap(event.incident);
+  return event.kind === "outage" || (isServerEvent(event) && event.lost > 0);
+}
+
 /** Events at their times. Those that are too close to each other are counted. */
 export function MarkersLane({ label, events, scale }: Props) {
   const near = useIsNarrow() ? NEAR.narrow : NEAR.wide;
   const { isFiltered } = useEventFilter();
-  const places: { readonly share: number; readonly event: HistoryEvent; count: number }[] = [];
+  const places: { readonly share: number; event: HistoryEvent; count: number }[] = [];
   for (const event of events.toReversed()) {
     // Leaves room for the count at the right edge.
     const share = Math.min(scale.shareOf(event.at), 100 - near / 3);
     const last = places.at(-1);
     const count = event.kind === "more" ? event.count : 1;
     if (last === undefined || share - last.share >= near) places.push({ share, event, count });
-    else last.count += count;
+    else {
+      last.count += count;
+      if (isGrave(event) && !isGrave(last.event)) last.event = event;
+    }
   }
   const total = places.reduce((sum, { count }) => sum + count, 0).toLocaleString("en-US");
   return (

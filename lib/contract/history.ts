@@ -6,11 +6,23 @@ import { actionFields, momentSchema, VERDICTS } from "./inputs";
 import { LOCK_STATUSES } from "./lock-status";
 import { count, epochMs } from "./numbers";
 import { EVIDENCE_KINDS } from "./past";
+import { type ServerEvent, serverEventSchema } from "./server-events";
 
 // `GET /history`: what the store has measured between two times.
 
+export const SERVER_EVENT_KINDS = serverEventSchema.shape.kind.options;
+
 /** Kinds of events. */
-export const HISTORY_KINDS = ["action", "double_holder", "outage", "node", "stuck", "ttl", "gap"] as const;
+export const HISTORY_KINDS = [
+  "action",
+  "double_holder",
+  "outage",
+  "node",
+  "stuck",
+  "ttl",
+  "gap",
+  ...SERVER_EVENT_KINDS,
+] as const;
 export type HistoryKind = (typeof HISTORY_KINDS)[number];
 
 const timeZoneSchema = z
@@ -85,6 +97,7 @@ const eventSchema = z.discriminatedUnion("kind", [
   z.strictObject({ ...lasting, kind: z.literal("gap") }),
   /** Events that are not listed one by one, since there are too many. */
   z.strictObject({ ...lasting, kind: z.literal("more"), count }),
+  serverEventSchema,
 ]);
 
 export const historySchema = z.strictObject({
@@ -152,3 +165,7 @@ export const historyMomentSchema = z.strictObject({
 export type HistoryMoment = z.infer<typeof historyMomentSchema>;
 export type History = z.infer<typeof historySchema>;
 export type HistoryEvent = History["events"][number];
+
+export function isServerEvent(event: HistoryEvent): event is ServerEvent {
+  return SERVER_EVENT_KINDS.some((kind) => kind === event.kind);
+}

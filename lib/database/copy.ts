@@ -27,6 +27,7 @@ const RESTORE: Readonly<Record<Table, "copy" | "renumber" | "merge" | "skip">> =
   hold_stats: "copy",
   runs: "copy",
   double_holders: "copy",
+  server_events: "copy",
   hold_times: "copy",
   store_values: "merge",
 };

@@ -34,6 +34,17 @@ export function listMigrations(namespace: Namespace | null): Readonly<Record<str
       },
     },
     "0006_holds": { up: ({ schema }) => createHoldTables(schema) },
+    "0007_server_events": {
+      async up({ schema }) {
+        const columns = { id, ...WRITTEN, revision: integer, kind: text, until: bigint, event: text };
+        await createTable(schema, "server_events", columns);
+        await schema
+          .createIndex("server_events_until")
+          .on("server_events")
+          .columns(["cluster", "kind", "until"])
+          .execute();
+      },
+    },
   };
 }
 

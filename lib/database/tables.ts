@@ -135,6 +135,17 @@ interface DoubleHoldersTable extends Written {
   readonly incident: string;
 }
 
+/** A restart, failover, flush or period of evictions, as one console saw it. */
+interface ServerEventsTable extends Written {
+  readonly id: string;
+  /** Counts its changes, so that an older copy never replaces a newer one. */
+  readonly revision: number;
+  readonly kind: string;
+  readonly until: number;
+  /** JSON, as in the API. */
+  readonly event: string;
+}
+
 /** How long locks with similar names were held, for those that ended in the bucket of time that begins at `at`. Written before migration 0006. */
 interface HoldTimesTable extends Written {
   /** A pattern such as `orders:*`. */
@@ -164,6 +175,7 @@ export interface Tables {
   readonly sessions: SessionsTable;
   readonly runs: RunsTable;
   readonly double_holders: DoubleHoldersTable;
+  readonly server_events: ServerEventsTable;
   readonly hold_times: HoldTimesTable;
   readonly store_values: ValuesTable;
 }
@@ -183,6 +195,7 @@ const NAMES: Readonly<Record<keyof Tables, true>> = {
   hold_stats: true,
   runs: true,
   double_holders: true,
+  server_events: true,
   hold_times: true,
   store_values: true,
 };

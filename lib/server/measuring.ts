@@ -40,7 +40,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     place: storePlaceOf(parts.config),
     warn: (message) => log("warn", message),
   });
-  const savePending = (): Promise<void> => spool.save(measurements.pending);
+  const savePending = (): Promise<void> => spool.save(measurements.pending, parts.recorder.pending);
   /** Saves the pending rows to the data folder if a write fails or hangs. */
   const saveUnlessWritten = async (write: Promise<void>): Promise<void> => {
     const cancelSave = clock.schedule(SLOW_WRITE_MS, savePending, true);
@@ -77,11 +77,16 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       isFlushQueued = false;
       await notePause();
       await measurements.flush();
-      await spool.flush();
       await parts.recorder.flush();
+      await spool.flush();
     });
   };
+  const collectEvents = (): void => {
+    measurements.addIncidents(parts.incidents.list());
+    measurements.addServerEvents(parts.inventory.listServerEvents());
+  };
   const write = (): void => {
+    collectEvents();
     flush();
     void saveUnlessWritten(writing);
   };
@@ -95,16 +100,25 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   };
   const trim = () => attempt(() => notePause().then(() => trimmed(parts, retention.measureLead())));
 
-  let cancelSettling: (() => void) | undefined;
-  const measureSoon = (): void => {
-    cancelSettling ??= clock.schedule(SETTLE_MS, () => {
-      cancelSettling = undefined;
-      measure();
+  const settling = new Map<() => void, () => void>();
+  const runSoon = (work: () => void): void => {
+    if (settling.has(work)) return;
+    const cancel = clock.schedule(SETTLE_MS, () => {
+      settling.delete(work);
+      work();
     });
+    settling.set(work, cancel);
+  };
+  const measureSoon = (): void => runSoon(measure);
+  /** A command can learn of a loss only from the database. */
+  const writeLosses = (): void => {
+    collectHolds();
+    write();
   };
   const unsubscribes = [
     parts.onClusterChange(measureSoon),
     parts.incidents.onIncident(measureSoon),
+    parts.inventory.onLoss(() => runSoon(writeLosses)),
     parts.store.onAvailable(flush),
   ];
   let [collections, collectedAt] = [0, clock.now()];
@@ -128,12 +142,13 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   measure();
   return async () => {
     for (const unsubscribe of unsubscribes) unsubscribe();
-    cancelSettling?.();
+    for (const cancel of settling.values()) cancel();
     for (const stop of stopTimers) stop();
     collectHolds(true);
+    collectEvents();
     await saveUnlessWritten(measurements.end(wallClock()));
     attempt(() => parts.recorder.flush(true));
-    await writing;
+    await saveUnlessWritten(writing);
   };
 }
 

@@ -1,4 +1,4 @@
-import type { AuditEntry, AuditList, HistoryEvent } from "@/lib/contract";
+import { type AuditEntry, type AuditList, type HistoryEvent, isServerEvent } from "@/lib/contract";
 import { csvFile, type ExportedFile, type ExportFormat, isoTime } from "./export-locks";
 import { call } from "./request";
 import { actionsOf } from "./use-audit";
@@ -61,6 +61,7 @@ function rowOfEvent(event: HistoryEvent): Row {
   const row = (until: number | null, subject: string, details: object): Row => {
     return [at, until, kind, subject, null, null, null, null, JSON.stringify(details)];
   };
+  if (isServerEvent(event)) return row(event.until, event.nodes.join(" "), { lost: event.lost, holds: event.holds });
   switch (event.kind) {
     case "double_holder":
       return row(null, event.incident.lock.resource, event.incident);

@@ -11,6 +11,7 @@ import { Redlock } from "@/lib/engine/redis";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import { sleep } from "../bench/support/bench";
 import { type RunningConsole, startConsole } from "../support/console/console";
+import { startPostgres } from "../support/servers/postgres";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { until } from "../support/until";
 
@@ -77,7 +78,7 @@ function openEngine(servers: readonly TestServer[], clientName: string): Acquire
   return (resource, ttlMs) => redlock.acquire([resource], ttlMs, { retryCount: -1, retryDelay: 50 });
 }
 
-async function setUp(count: number) {
+async function setUp(count: number, settings: Readonly<Record<string, string>> = {}) {
   const redis = await startRedisServers(count);
   const REDLOCK_DATA_DIR = mkdtempSync(join(tmpdir(), "redlock-holds-"));
   onTestFinished(async () => {
@@ -85,7 +86,11 @@ async function setUp(count: number) {
     rmSync(REDLOCK_DATA_DIR, { recursive: true, force: true });
   });
   const start = async (): Promise<RunningConsole> => {
-    const running = await startConsole({ REDLOCK_DATA_DIR, REDLOCK_NODES: redis.servers.map(({ url }) => url).join() });
+    const running = await startConsole({
+      ...settings,
+      REDLOCK_DATA_DIR,
+      REDLOCK_NODES: redis.servers.map(({ url }) => url).join(),
+    });
     onTestFinished(async () => void (running.process.exitCode ?? running.process.signalCode ?? (await running.stop())));
     return running;
   };
@@ -180,3 +185,22 @@ test("work that outlasts its TTL is an overlap and one warning, which outlives t
   await until(() => running.process.exitCode !== null, "the console to stop");
   expect(await readIssues(await start())).toEqual(["warning expiring settle"]);
 });
+
+test("holds and their statistics survive a stop of the console during a database outage", async () => {
+  const postgres = await startPostgres();
+  onTestFinished(() => postgres.stop());
+  const settings = { REDLOCK_DATABASE_URL: await postgres.newDatabase(), REDLOCK_KEY_PATTERNS: "job:*" };
+  const { servers, start } = await setUp(1, settings);
+  const [first, acquire] = [await start(), openEngine(servers, "billing")];
+  const countHolds = async (running: RunningConsole) => (await running.get<Stats>("/api/v1/stats")).patterns[0]?.holds;
+  await hold(acquire, "job:0", 2000);
+  await until(async () => (await countHolds(first)) === 1, "the first hold to be counted");
+  await postgres.crash();
+  const log = await Promise.all(Array.from({ length: 12 }, (_, index) => hold(acquire, `job:${index + 1}`, 1500)));
+  await until(async () => (await readHolds(first, "job:12"))[0]?.end === "released", "the last release");
+  expect(await first.stop()).toBe(0);
+  await postgres.restart();
+  const second = await start();
+  await until(async () => (await countHolds(second)) === 13, "the holds to be imported");
+  await expectRecord(second, log);
+}, 400_000);

@@ -1,3 +1,4 @@
+import * as z from "zod";
 import type { HoldRecord, KeyFilter } from "@/lib/contract";
 
 /** Each doubling of a duration has this many ranges, so a percentile is at most 9 % too high. */
@@ -8,25 +9,29 @@ const TTLS_MAX = 3;
 const EXAMPLE_NAME_MAX = 256;
 
 type Counts<Key> = [key: Key, count: number][];
-type Example = [resource: string, startedAt: number, heldMs: number];
+const number = z.number();
+/** A resource, the start of its hold, and the duration. */
+const exampleSchema = z.tuple([z.string(), number, number]);
+type Example = z.infer<typeof exampleSchema>;
 
 /** The statistics of one pattern over some time. They can be added up. This is a stored format. */
-export interface Figures {
-  holds: number;
-  expired: number;
+export const figuresSchema = z.object({
+  holds: number,
+  expired: number,
   /** Holds that are not stored one by one. */
-  skipped: number;
+  skipped: number,
   /** Null where waiters are unknown. */
-  waitMs: number | null;
+  waitMs: number.nullable(),
   /** The sum of the durations in `durations`. */
-  heldMs: number;
+  heldMs: number,
   /** By the index of a range: see `findRangeEndMs`. */
-  durations: Record<number, number>;
-  ttls: Counts<number>;
-  holders: Counts<string>;
-  longest: Example[];
-  lastExpired: Example[];
-}
+  durations: z.record(z.string(), number),
+  ttls: z.array(z.tuple([number, number])),
+  holders: z.array(z.tuple([z.string(), number])),
+  longest: z.array(exampleSchema),
+  lastExpired: z.array(exampleSchema),
+});
+export type Figures = z.infer<typeof figuresSchema>;
 
 export function createFigures(): Figures {
   const lists = { ttls: [], holders: [], longest: [], lastExpired: [] };

@@ -2,6 +2,7 @@
 
 import { hash } from "node:crypto";
 import { sql, type Transaction } from "kysely";
+import * as z from "zod";
 import { createHold, type HoldRecord, isSameHold, shiftHold } from "@/lib/contract";
 import { addRows, type Store, type Tables } from "@/lib/database";
 
@@ -16,7 +17,18 @@ const LASTING_MAX = 2500;
 
 const DEFAULTS = new Map(Object.entries(createHold("", null, 0)).map(([name, value]) => [name, JSON.stringify(value)]));
 
-export type HoldRow = Omit<Tables["holds"], "cluster">;
+/** A later finding can turn an end into one with a higher rank. */
+const END_RANKS = { unknown: 0, released: 1, expired: 1, lost: 2, force_expired: 3, revoked: 3 } as const;
+
+export const holdRowSchema = z.object({
+  resource_hash: z.number(),
+  started_at: z.number(),
+  until: z.number(),
+  resource: z.string(),
+  pattern: z.string(),
+  details: z.string(),
+});
+type HoldRow = z.infer<typeof holdRowSchema>;
 
 /** `details` has the other fields that differ from those of `createHold`, with times counted from the start. */
 export function encodeHold(hold: HoldRecord): HoldRow {
@@ -54,7 +66,7 @@ export async function lockHolds(transaction: Transaction<Tables>, cluster: strin
   return row.value;
 }
 
-/** Adds holds, or replaces what any console has stored of them, unless that is more recent. Needs `lockHolds`. */
+/** Adds holds, or replaces what any console has stored of them, unless that knows more. Needs `lockHolds`. */
 export async function writeHolds(
   transaction: Transaction<Tables>,
   cluster: string,
@@ -72,7 +84,7 @@ export async function writeHolds(
       .limit(20)
       .execute();
     const same = near.map(decodeHold).filter((other) => other.startedAt === hold.startedAt || isSameHold(hold, other));
-    if (same.some((other) => rank(other) > rank(hold) || (hold.end === null && other.seenAt > hold.seenAt))) continue;
+    if (same.some((other) => knowsMore(other, hold))) continue;
     if (same.length > 0)
       await transaction
         .deleteFrom("holds")
@@ -87,9 +99,15 @@ export async function writeHolds(
   }
 }
 
-/** A version that knows more replaces one that knows less. */
-function rank({ end, releasedAt, actions }: HoldRecord): number {
-  return end === null || end === "unknown" ? 0 : 1 + actions.length + (releasedAt === null ? 0 : 1);
+/** Versions of a hold arrive in any order: from two queues, other consoles and files. */
+function knowsMore(stored: HoldRecord, hold: HoldRecord): boolean {
+  const lead = END_RANKS[stored.end ?? "unknown"] - END_RANKS[hold.end ?? "unknown"];
+  if (lead !== 0) return lead > 0;
+  return hold.end === null ? stored.seenAt > hold.seenAt : countFindings(stored) > countFindings(hold);
+}
+
+function countFindings({ actions, releasedAt, lostBy, mayBeLostBy, loss }: HoldRecord): number {
+  return actions.length + [releasedAt, lostBy, mayBeLostBy, loss?.event ?? null].filter((each) => each !== null).length;
 }
 
 /** The stored holds of a lock that began before `to`, newest first, back to the last one that began before `from`. */

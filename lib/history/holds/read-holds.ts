@@ -1,6 +1,7 @@
 import { type HoldList, type HoldRecord, mergeHolds, toApiHold } from "@/lib/contract";
 import { isDatabaseFailure, type Store } from "@/lib/database";
 import { type Range, runsIn } from "../past/timelines";
+import { type Period, readUncounted } from "./counted-time";
 import { readHoldsOf } from "./hold-rows";
 import { findRecordStart, readCoverage } from "./read-stats";
 
@@ -49,5 +50,17 @@ async function findGaps(store: Store, range: Range, now: number): Promise<HoldLi
     if (since > from) gaps.push({ from, until: since });
     from = Math.max(from, until);
   }
-  return gaps;
+  return joinPeriods([...gaps, ...(await readUncounted(store))], range);
+}
+
+/** The parts of a range that lie in any of the periods, in order. */
+function joinPeriods(periods: readonly Period[], range: Range): HoldList["gaps"] {
+  const joined: HoldList["gaps"] = [];
+  for (const period of periods.toSorted((a, b) => a.from - b.from)) {
+    const [from, until] = [Math.max(period.from, range.from), Math.min(period.until, range.to)];
+    const last = joined.at(-1);
+    if (last !== undefined && from <= last.until) last.until = Math.max(last.until, until);
+    else if (from < until) joined.push({ from, until });
+  }
+  return joined;
 }

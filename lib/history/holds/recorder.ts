@@ -1,36 +1,20 @@
 import { randomUUID } from "node:crypto";
 import { type HoldChanges, OTHER_PATTERNS } from "@/lib/contract";
 import { isCausedByRow, type Store } from "@/lib/database";
+import { type Batch, countEntries, lockWriter, selectNextWrite, writeBatches } from "./batches";
 import { addFigures, addHold, createFigures, type Figures } from "./figures";
-import { encodeHold, type HoldRow, lockHolds, writeHolds } from "./hold-rows";
-import { addSlice, createSlice, type Slice, writeSlices } from "./stats-rows";
+import { encodeHold } from "./hold-rows";
+import { addSlice, createSlice, type Slice } from "./stats-rows";
 
 /** Another console takes over when the one that counts has not written for this long. */
 const TAKE_OVER_MS = 15_000;
 /** During an outage, later batches are added to one another by the minute. The oldest go when they hold too many patterns and holds. */
 const BATCHES_APART_MAX = 60;
 const PENDING_MAX = 50_000;
-/** Per transaction, which may only take a few seconds. */
-const ENTRIES_PER_WRITE = 500;
 const TOTALS_MAX = 50;
 
 /** What one call of `add` brought. */
-interface Batch {
-  readonly number: number;
-  /** Unix time. */
-  until: number;
-  /** By minute. */
-  readonly slices: Map<number, Slice>;
-  readonly holds: HoldRow[];
-}
-
-/** Stored beside the statistics: who counts, and what it has written. */
-interface Writer {
-  /** Null after it has stopped. */
-  readonly id: string | null;
-  readonly number: number;
-  readonly until: number;
-}
+type NumberedBatch = Batch & { readonly number: number };
 
 /**
  * Writes the statistics of the holds, and the ordinary holds. Of several consoles on one database only one does: the others keep what they have
@@ -42,8 +26,9 @@ export class HoldRecorder {
   readonly #store: Store;
   readonly #wallClock: () => number;
   readonly #id = randomUUID();
-  #pending: Batch[] = [];
+  #pending: NumberedBatch[] = [];
   #added = 0;
+  #addedAt: number | null = null;
   /** Batches up to this number may be in the database, so they must not change. */
   #sent = 0;
   #flushing: Promise<unknown> = Promise.resolve();
@@ -51,6 +36,10 @@ export class HoldRecorder {
   constructor(store: Store, wallClock: () => number) {
     this.#store = store;
     this.#wallClock = wallClock;
+  }
+
+  get pending(): readonly Batch[] {
+    return this.#pending;
   }
 
   /** @param coverage since the last call, which was at most a few seconds ago */
@@ -77,7 +66,10 @@ export class HoldRecorder {
     for (const { figures } of slices.values()) for (const [pattern, each] of figures) this.#addToTotals(pattern, each);
     this.#added += 1;
     const holds = stored.flatMap(({ hold, isNotable }) => (isNotable ? [] : encodeHold(hold)));
-    this.#queue({ number: this.#added, until: now, slices, holds });
+    const until = Math.round(now);
+    const from = Math.min(until, this.#addedAt ?? until - coverage.observedMs);
+    this.#addedAt = until;
+    this.#queue({ number: this.#added, from, until, slices: [...slices.values()], holds });
   }
 
   /** @param isLast lets another console take over at once @throws WriteFailure; the batches then stay queued */
@@ -92,47 +84,30 @@ export class HoldRecorder {
 
   /** @returns whether this console is the one that counts */
   async #write(isLast: boolean): Promise<boolean> {
-    let size = 0;
-    const batches = this.#pending.filter((batch, index) => {
-      size += measure(batch);
-      return index === 0 || size <= ENTRIES_PER_WRITE;
-    });
-    const last = batches.at(-1) as Batch;
+    const batches = selectNextWrite(this.#pending);
+    const last = batches.at(-1) as NumberedBatch;
     const isFinal = isLast && last === this.#pending.at(-1);
     this.#sent = Math.max(this.#sent, last.number);
-    let [isDone, isWriter] = [(batch: Batch): boolean => batch.number <= last.number, true];
+    let [isDone, isWriter] = [(batch: NumberedBatch): boolean => batch.number <= last.number, true];
     const written = this.#store.write(async (transaction) => {
       const { cluster } = this.#store.owner;
-      const writer: Writer | null = JSON.parse(await lockHolds(transaction, cluster));
-      const ageMs = this.#wallClock() - (writer?.until ?? 0);
+      const writer = await lockWriter(transaction, cluster);
+      const ageMs = this.#wallClock() - writer.until;
       // A time in the future was written before the clock stepped back.
-      const isWritten = (batch: Batch): boolean =>
-        writer?.id === this.#id
-          ? batch.number <= writer.number
-          : ageMs > -TAKE_OVER_MS && batch.until <= (writer?.until ?? 0);
-      isWriter = writer === null || writer.id === null || writer.id === this.#id || Math.abs(ageMs) > TAKE_OVER_MS;
+      const isWritten = (batch: NumberedBatch): boolean =>
+        writer.id === this.#id ? batch.number <= writer.number : ageMs > -TAKE_OVER_MS && batch.until <= writer.until;
+      isWriter = writer.id === null || writer.id === this.#id || Math.abs(ageMs) > TAKE_OVER_MS;
       if (!isWriter) {
         isDone = isWritten;
         return;
       }
       const unwritten = batches.filter((batch) => !isWritten(batch));
-      await writeHolds(
-        transaction,
-        cluster,
-        unwritten.flatMap(({ holds }) => holds),
-      );
-      await writeSlices(
-        transaction,
-        cluster,
-        unwritten.flatMap(({ slices }) => [...slices.values()]),
-      );
-      if (unwritten.length === 0) return;
-      const value = JSON.stringify({
+      await writeBatches(transaction, cluster, unwritten, {
+        ...writer,
         id: isFinal ? null : this.#id,
         number: last.number,
-        until: last.until,
-      } satisfies Writer);
-      await transaction.updateTable("store_values").set({ value }).where("name", "=", `holds ${cluster}`).execute();
+        until: Math.min(writer.until, last.until),
+      });
     });
     // A row that the database will never accept must not block all later ones.
     await written.catch((error: unknown) => (isCausedByRow(error) ? undefined : Promise.reject(error)));
@@ -140,29 +115,26 @@ export class HoldRecorder {
     return isWriter;
   }
 
-  #queue(batch: Batch): void {
+  #queue(batch: NumberedBatch): void {
     const last = this.#pending.at(-1);
     const isSameMinute = last !== undefined && Math.floor(last.until / 60_000) === Math.floor(batch.until / 60_000);
     if (!isSameMinute || this.#pending.length < BATCHES_APART_MAX || last.number <= this.#sent)
       this.#pending.push(batch);
     else {
-      for (const [at, slice] of batch.slices)
-        last.slices.set(at, addSlice(last.slices.get(at) ?? createSlice(at), slice));
+      for (const slice of batch.slices) {
+        const same = last.slices.find(({ at }) => at === slice.at);
+        if (same === undefined) last.slices.push(slice);
+        else addSlice(same, slice);
+      }
       last.holds.push(...batch.holds);
       last.until = batch.until;
     }
-    let size = this.#pending.reduce((sum, each) => sum + measure(each), 0);
-    while (size > PENDING_MAX) size -= measure(this.#pending.shift() as Batch);
+    let size = this.#pending.reduce((sum, each) => sum + countEntries(each), 0);
+    while (size > PENDING_MAX) size -= countEntries(this.#pending.shift() as Batch);
   }
 
   #addToTotals(pattern: string, figures: Figures): void {
     const label = this.totals.has(pattern) || this.totals.size < TOTALS_MAX ? pattern : OTHER_PATTERNS;
     this.totals.set(label, addFigures(this.totals.get(label) ?? createFigures(), figures, 1));
   }
-}
-
-function measure({ slices, holds }: Batch): number {
-  let size = holds.length;
-  for (const { figures } of slices.values()) size += 1 + figures.size;
-  return size;
 }

@@ -1,40 +1,47 @@
 import type { DoubleHolder } from "@/lib/contract";
 import type { Store } from "@/lib/database";
+import { compareReports, SAME_INCIDENT_MS } from "../incident-rows";
+import { groupReports } from "./group-reports";
 import type { Range } from "./timelines";
 
 /** Of each kind of incidents. */
 export const INCIDENTS_MAX = 200;
-/** Two consoles notice the same incident within this time, milliseconds. */
-const TOGETHER_MS = 60_000;
 
-/** Locks that two clients held at the same time, newest first. */
+/** Locks that two clients held at the same time, newest first, each by its best report. @param recent what this process has in memory */
 export async function doubleHoldersIn(
   { database, owner }: Store,
-  { from, to }: Range,
+  { from, to, resource }: Range & { readonly resource?: string },
+  recent: readonly DoubleHolder[] = [],
 ): Promise<readonly DoubleHolder[]> {
   const rows = await database
     .selectFrom("double_holders")
-    .select("incident")
-    .where("cluster", "=", owner.cluster)
+    .select(["console", "incident"])
+    .where((build) => build.and({ cluster: owner.cluster, ...(resource !== undefined && { resource }) }))
     .where("at", ">=", from)
     .where("at", "<=", to)
     .orderBy("at", "desc")
     .limit(INCIDENTS_MAX)
     .execute();
-  return eachOnce(rows.map(({ incident }): DoubleHolder => JSON.parse(incident)));
+  const reports = [
+    ...recent.slice(0, INCIDENTS_MAX).map((event) => ({ console: owner.console, event })),
+    ...rows.map(({ console, incident }) => ({ console, event: JSON.parse(incident) as DoubleHolder })),
+  ];
+  return groupReports(reports, { isAlike, isDistinct })
+    .map((group) => group.map(({ event }) => event).reduce((a, b) => (compareReports(b, a) > 0 ? b : a)))
+    .sort((a, b) => b.at - a.at)
+    .slice(0, INCIDENTS_MAX);
 }
 
-/** One report of each incident. One with activity of the old holder replaces earlier ones and those of other consoles. */
-export function eachOnce(incidents: readonly DoubleHolder[]): readonly DoubleHolder[] {
-  const preferred = [...incidents.filter(({ oldHolderActiveAt }) => oldHolderActiveAt !== undefined), ...incidents];
-  return [...new Set(incidents)].filter((incident) => preferred.find((other) => isSame(incident, other)) === incident);
-}
-
-function isSame(a: DoubleHolder, b: DoubleHolder): boolean {
+function isAlike(a: DoubleHolder, b: DoubleHolder): boolean {
   return (
     a.lock.id === b.lock.id &&
     a.first.fingerprint === b.first.fingerprint &&
     a.second.fingerprint === b.second.fingerprint &&
-    Math.abs(a.at - b.at) <= TOGETHER_MS
+    Math.abs(a.at - b.at) <= SAME_INCIDENT_MS
   );
+}
+
+/** Versions without `updatedAt` gave each report of an incident its own ID. */
+function isDistinct(a: DoubleHolder, b: DoubleHolder): boolean {
+  return a.id !== b.id && (a.updatedAt ?? b.updatedAt) !== undefined;
 }

@@ -1,4 +1,10 @@
-import { type DoubleHolder, type History, type HistoryEvent, isPossibleOverlap } from "@/lib/contract";
+import {
+  type DoubleHolder,
+  type History,
+  type HistoryEvent,
+  isPossibleOverlap,
+  type ServerEvent,
+} from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { actionEvents } from "./actions";
 import { type gapsIn, nodeFailuresIn, type Outage } from "./outages";
@@ -7,6 +13,13 @@ import type { Stuck } from "./stuck";
 
 /** Events that are listed one by one, besides actions. */
 const EVENTS_MAX = 500;
+
+const SEARCH_WORDS: Readonly<Record<ServerEvent["kind"], string>> = {
+  restart: "restarts restarted",
+  failover: "failovers",
+  flush: "flushes flushed flushdb flushall",
+  eviction: "evictions evicted",
+};
 
 /** An event that is no action, with what it can be found by. */
 interface Found {
@@ -21,6 +34,7 @@ interface Known {
   readonly outages: readonly Outage[];
   readonly gaps: ReturnType<typeof gapsIn>;
   readonly doubleHolders: readonly DoubleHolder[];
+  readonly serverEvents: readonly ServerEvent[];
 }
 
 /** What happened in a range and fits the filter, newest first. */
@@ -41,7 +55,7 @@ export async function eventsIn(store: Store, asked: HistoryAsked, known: Known):
 }
 
 function otherEvents(known: Known): readonly Found[] {
-  const { lanes, stuck, outages, gaps, doubleHolders } = known;
+  const { lanes, stuck, outages, gaps, doubleHolders, serverEvents } = known;
   return [
     ...outages.map((outage) => ({
       event: outage,
@@ -59,6 +73,11 @@ function otherEvents(known: Known): readonly Found[] {
       resources: [incident.lock.resource],
       words: `double holder two holders ${isPossibleOverlap(incident) ? "possible overlap" : ""} ${incident.lock.resource} ${incident.first.label} ${incident.second.label} ${incident.cause.text}`,
     })),
+    ...serverEvents.map((event) => {
+      const resources = event.holds.map(({ resource }) => resource);
+      const losses = event.lost > 0 ? `locks lost ${resources.join(" ")}` : "";
+      return { event, resources, words: `${SEARCH_WORDS[event.kind]} nodes ${event.nodes.join(" ")} ${losses}` };
+    }),
     ...stuck.map(({ event, resources }) => ({
       event,
       resources,

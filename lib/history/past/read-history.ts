@@ -8,6 +8,7 @@ import { findDefaultStart } from "./default-range";
 import { doubleHoldersIn } from "./double-holders";
 import { eventsIn } from "./events";
 import { gapsIn, nodeFailuresIn, outagesIn } from "./outages";
+import { readServerEvents } from "./server-events";
 import { stuckIn } from "./stuck";
 import { listSummaryItems, summaryOf } from "./summary";
 import { lanesIn, type Range } from "./timelines";
@@ -35,14 +36,15 @@ export async function readHistory(
   const lanes = { from, to, stepMs, quorum, nodes, locks: await locksIn(store, asked, stepMs) };
   const outages = outagesIn(lanes);
   const gaps = gapsIn(lanes, now);
-  const doubleHolders = (await doubleHoldersIn(store, asked)).filter(({ lock }) => maySee(lock.resource));
+  const doubleHolders = (await doubleHoldersIn(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
   const stuck = await stuckIn(store, runs, asked, outages, maySee);
-  const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders });
+  const serverEvents = await readServerEvents(store, asked, maySee);
+  const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders, serverEvents });
   const freed = await freedIn(store, { from, to });
   const releaseRequests = await countReleaseRequests(store, { from, to });
   const nodeFailures = nodeFailuresIn(lanes);
   const defaultFrom = await findDefaultStart(store, now);
-  const happened = { outages, gaps, doubleHolders, freed, stuck, releaseRequests, nodeFailures };
+  const happened = { outages, gaps, doubleHolders, serverEvents, freed, stuck, releaseRequests, nodeFailures };
   return {
     ...lanes,
     defaultFrom,

@@ -1,6 +1,6 @@
 import type { DoubleHolder, IncidentList } from "@/lib/contract";
 import type { Store } from "@/lib/database";
-import { doubleHoldersIn, eachOnce, INCIDENTS_MAX } from "./double-holders";
+import { doubleHoldersIn, INCIDENTS_MAX } from "./double-holders";
 import { outagesIn } from "./outages";
 import { lanesIn } from "./timelines";
 
@@ -27,10 +27,7 @@ export async function readIncidents(store: Store, found: FoundHere, now: number)
   const outages = outagesIn(await lanesIn(store, range, now))
     .slice(-INCIDENTS_MAX)
     .map((outage) => ({ ...outage, id: `outage-${outage.at}` }));
-  const doubleHolders = eachOnce([
-    ...found.list().slice(0, INCIDENTS_MAX),
-    ...(await doubleHoldersIn(store, range)),
-  ]).slice(0, INCIDENTS_MAX);
+  const doubleHolders = await doubleHoldersIn(store, range, found.list());
   return {
     readAt: now,
     since: Math.min(range.from, found.since),

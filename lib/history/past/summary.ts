@@ -4,8 +4,10 @@ import {
   type DoubleHolder,
   formatDuration,
   groupedBy,
+  isExpectedOverlap,
   isPossibleOverlap,
   readableKey,
+  type ServerEvent,
 } from "@/lib/contract";
 import type { Freed, ReleaseRequests } from "./actions";
 import type { nodeFailuresIn, Outage } from "./outages";
@@ -21,6 +23,13 @@ const SHORT_MS = 10 * 60 * 1000;
 
 const OVERLAP_NOTE = " (also expected if the force-expired holder was dead)";
 
+const SERVER_EVENT_NOUNS: Readonly<Record<ServerEvent["kind"], readonly [one: string, several: string]>> = {
+  restart: ["Restart", "restarts"],
+  failover: ["Failover", "failovers"],
+  flush: ["Flush", "flushes"],
+  eviction: ["Evictions", "periods of evictions"],
+};
+
 interface Happened {
   readonly outages: readonly Outage[];
   readonly nodeFailures: Readonly<ReturnType<typeof nodeFailuresIn>>;
@@ -28,6 +37,7 @@ interface Happened {
   readonly releaseRequests: readonly ReleaseRequests[];
   readonly freed: readonly Freed[];
   readonly doubleHolders: readonly DoubleHolder[];
+  readonly serverEvents: readonly ServerEvent[];
   readonly gaps: readonly { readonly at: number; readonly until: number | null }[];
 }
 
@@ -39,7 +49,9 @@ export function summaryOf(range: Range, happened: Happened, timeZone: string): s
 /** Incidents come first, because a page shows only the first few. */
 export function listSummaryItems(range: Range, happened: Happened, timeZone: string): string[] {
   const words = new Words(range, timeZone);
-  const { outages, freed, doubleHolders, gaps } = happened;
+  const { outages, freed, doubleHolders, serverEvents, gaps } = happened;
+  const losses = serverEvents.filter(({ lost }) => lost > 0);
+  const possible = doubleHolders.filter((incident) => isPossibleOverlap(incident) && !isExpectedOverlap(incident));
   const isMeasured = !gaps.some(({ at, until }) => at === range.from && until === null);
   const said = [
     ...outageSentences(outages, words, range),
@@ -48,16 +60,22 @@ export function listSummaryItems(range: Range, happened: Happened, timeZone: str
       "double holder",
       words,
     ),
+    ...holderSentences(possible, "possible overlap", words),
+    ...serverSentences(losses, words),
     ...nodeSentences(happened.nodeFailures, words, range),
     // The outage of a single server is that of its node.
     ...(outages.some(({ n }) => n === 1) ? [] : earlierNodeSentences(happened.nodeFailures)),
     ...stuckSentences(happened.stuck),
     ...requestSentences(happened.releaseRequests),
     ...freedSentences(freed),
-    ...holderSentences(doubleHolders.filter(isPossibleOverlap), "possible overlap", words, OVERLAP_NOTE),
+    ...holderSentences(doubleHolders.filter(isExpectedOverlap), "possible overlap", words, OVERLAP_NOTE),
+    ...serverSentences(
+      serverEvents.filter(({ lost }) => lost === 0),
+      words,
+    ),
     ...gapSentences(gaps, words),
   ];
-  const isCalm = outages.length + freed.length + doubleHolders.length === 0;
+  const isCalm = outages.length + freed.length + doubleHolders.length + losses.length === 0;
   const calm = "No outages, force-expires or revokes.";
   const meanwhile = `In the recorded periods: ${calm.charAt(0).toLowerCase()}${calm.slice(1)}`;
   return [...(isCalm && isMeasured ? [gaps.length === 0 ? calm : meanwhile] : []), ...said];
@@ -77,6 +95,22 @@ function outageSentences(outages: readonly Outage[], words: Words, { to }: Range
   const longest = outages.reduce((a, b) => (lengthOf(b) > lengthOf(a) ? b : a));
   const all = formatDuration(outages.reduce((sum, outage) => sum + lengthOf(outage), 0));
   return [`${outages.length} outages (${state}), total ${all}, longest ${words.period(longest)}.`];
+}
+
+/** One sentence for each kind. @param events newest first */
+function serverSentences(events: readonly ServerEvent[], words: Words): readonly string[] {
+  return [...groupedBy(events, ({ kind }) => kind)].map(([kind, own]) => {
+    const [[one, several], [last]] = [SERVER_EVENT_NOUNS[kind], own];
+    const nodes = [...new Set(own.flatMap((event) => event.nodes))];
+    const where = `on ${nodes.length === 1 ? "node" : "nodes"} ${listNames(nodes)}`;
+    const when = kind === "eviction" ? `until ${words.time(last.until)}` : `at ${words.time(last.at)}`;
+    const what = own.length === 1 ? `${one} ${where} ${when}` : `${own.length} ${several} ${where} (last ${when})`;
+    const lost = own.reduce((sum, event) => sum + event.lost, 0);
+    if (lost === 0) return `${what}.`;
+    const names = [...new Set(own.flatMap(({ holds }) => holds.map(({ resource }) => resource)))].slice(0, NAMED_MAX);
+    const examples = names.length === 0 ? "" : ` (${names.length < lost ? "including " : ""}${listLocks(names)})`;
+    return `${what}: ${countOf(lost, "lock")} lost${examples}.`;
+  });
 }
 
 /** Nodes that had not recovered at the end of the range. */

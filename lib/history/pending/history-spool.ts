@@ -4,10 +4,16 @@ import { join } from "node:path";
 import * as z from "zod";
 import type { Store } from "@/lib/database";
 import { errorCode } from "@/lib/database";
+import { type Batch, batchSchema, encodeBatch, importBatches } from "../holds/batches";
 import { type HistoryRow, historyRowSchema, writeHistoryRows } from "../recording/history-rows";
 import { describeReadError, identifyDatabase, listFiles, type PendingOptions, writeDurably } from "./files";
 
-const fileSchema = z.object({ version: z.literal(1), console: z.string(), rows: z.array(historyRowSchema) });
+const fileSchema = z.object({
+  version: z.literal(1),
+  console: z.string(),
+  rows: z.array(historyRowSchema),
+  batches: z.array(batchSchema).default([]),
+});
 
 /** A copy of one cluster's unwritten history in the data folder, for a console that stops before the database is back. */
 export class HistorySpool {
@@ -31,11 +37,16 @@ export class HistorySpool {
   }
 
   /** Replaces this process's copy. A failure is logged once. */
-  save(rows: readonly HistoryRow[]): Promise<void> {
-    if (rows.length === 0) return this.#saving;
-    const file = { version: 1, console: this.#store.owner.console, rows };
+  save(rows: readonly HistoryRow[], batches: readonly Batch[] = []): Promise<void> {
+    if (rows.length + batches.length === 0) return this.#saving;
+
     this.#saving = this.#saving
-      .then(() => writeDurably(join(this.#folder, this.#name), file, this.#options))
+      .then(() => {
+        // Copied, because the last batch grows while the file is opened.
+        const copy = batches.map((batch) => encodeBatch(batch === batches.at(-1) ? structuredClone(batch) : batch));
+        const file = { version: 1, console: this.#store.owner.console, rows, batches: copy };
+        return writeDurably(join(this.#folder, this.#name), file, this.#options);
+      })
       .catch((error: unknown) => {
         if (!this.#hasWarned)
           this.#options.warn(
@@ -61,6 +72,8 @@ export class HistorySpool {
         continue;
       }
       await writeHistoryRows(this.#store, file.console, file.rows);
+      // This process still has its own batches in memory.
+      if (name !== this.#name) await importBatches(this.#store, file.batches);
       await rm(path, { force: true }).catch(() => this.#skipped.add(name));
     }
   }

@@ -1,8 +1,10 @@
 import type { Transaction } from "kysely";
 import * as z from "zod";
+import { serverEventSchema } from "@/lib/contract";
 import type { Store, StoreOwner, Tables } from "@/lib/database";
 import { addRows, isCausedByRow } from "@/lib/database";
-import { lockHolds, writeHolds } from "../holds/hold-rows";
+import { holdRowSchema, lockHolds, writeHolds } from "../holds/hold-rows";
+import { writeIncidents } from "../incident-rows";
 
 const ROWS_PER_TRANSACTION = 500;
 const [number, text] = [z.number(), z.string()];
@@ -28,15 +30,8 @@ export const historyRowSchema = z.discriminatedUnion("kind", [
     severity: text.nullable().default(null),
     client: text.nullable().default(null),
   }),
-  z.object({
-    kind: z.literal("hold"),
-    resource_hash: number,
-    started_at: number,
-    until: number,
-    resource: text,
-    pattern: text,
-    details: text,
-  }),
+  holdRowSchema.extend({ kind: z.literal("hold") }),
+  z.object({ kind: z.literal("server"), id: text, revision: number, event: serverEventSchema }),
   z.object({
     kind: z.literal("counts"),
     at: number,
@@ -52,7 +47,16 @@ export type HistoryRow = z.infer<typeof historyRowSchema>;
 type Row<Kind> = Extract<HistoryRow, { kind: Kind }>;
 
 /** A run says that all changes during it are known, so it is written after them. */
-const WRITE_ORDER: readonly HistoryRow["kind"][] = ["quorum", "node", "incident", "run", "hold", "problem", "counts"];
+const WRITE_ORDER: readonly HistoryRow["kind"][] = [
+  "quorum",
+  "node",
+  "incident",
+  "server",
+  "run",
+  "hold",
+  "problem",
+  "counts",
+];
 
 /** Each run has its own name in the column `console`: after the clock has stepped back, two runs of one console cover the same times. */
 function nameRun(console: string, since: number | undefined): string {
@@ -95,11 +99,21 @@ async function addBatch(
   const { cluster } = owner;
   await addRows(transaction, "quorum", ofRuns(select("quorum", owner)));
   await addRows(transaction, "node_states", ofRuns(select("node", owner)));
-  await addRows(transaction, "double_holders", select("incident", owner));
   await addRows(transaction, "lock_counts", select("counts", { cluster }));
-  const holds = select("hold", {});
-  if (holds.length > 0) await lockHolds(transaction, cluster);
+  const [holds, incidents] = [select("hold", {}), select("incident", owner)];
+  if (holds.length + incidents.length > 0) await lockHolds(transaction, cluster);
+  await writeIncidents(transaction, incidents);
   await writeHolds(transaction, cluster, holds);
+  for (const { id, revision, event } of select("server", {})) {
+    const latest = { revision, kind: event.kind, at: event.at, until: event.until, event: JSON.stringify(event) };
+    await transaction
+      .insertInto("server_events")
+      .values({ ...owner, id, ...latest })
+      .onConflict((conflict) =>
+        conflict.column("id").doUpdateSet(latest).where("server_events.revision", "<", revision),
+      )
+      .execute();
+  }
   // Not an upsert: the unique index differs between the two databases.
   const problems = select("problem", { cluster });
   await addRows(transaction, "problem_holds", problems);

@@ -1,4 +1,5 @@
-import type { DoubleHolder, HoldRecord, IssuePeriod, LockState } from "@/lib/contract";
+import { randomUUID } from "node:crypto";
+import type { DoubleHolder, HoldRecord, IssuePeriod, LockState, ServerEvent } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { encodeHold } from "../holds/hold-rows";
 import { type HistoryRow, writeHistoryRows } from "./history-rows";
@@ -16,7 +17,6 @@ export interface Measurement {
   readonly problems: number;
   /** The lasting conditions of the worst ones, and those that have ended since the last measurement. */
   readonly periods: readonly IssuePeriod[];
-  /** Those that are known: each is written once. */
   readonly doubleHolders: readonly DoubleHolder[];
 }
 
@@ -35,7 +35,10 @@ export class Measurements {
   readonly #store: Store;
   readonly #nodeStates = new Map<string, string>();
   #quorum = "";
-  #knownIncidents = new Set<string>();
+  /** A revised incident is a new object. */
+  readonly #knownIncidents = new WeakSet<DoubleHolder>();
+  /** The row of each server event, by the event's ID, which need not be unique among processes. */
+  #knownEvents = new Map<string, { readonly id: string; readonly revision: number; readonly state: string }>();
   /** Unwritten rows by their key in the database, oldest first. */
   readonly #pending = new Map<string, HistoryRow>();
   /** The first and the last measurement without a pause. */
@@ -76,12 +79,35 @@ export class Measurements {
       });
     }
 
-    for (const each of doubleHolders.filter(({ id }) => !this.#knownIncidents.has(id))) {
-      const { id, lock } = each;
-      this.#queue(id, { kind: "incident", id, at: each.at, resource: lock.resource, incident: JSON.stringify(each) });
-    }
-    this.#knownIncidents = new Set(doubleHolders.map(({ id }) => id));
+    this.addIncidents(doubleHolders);
     this.#extendRun(at);
+    this.#dropSamples();
+  }
+
+  /** Queues those that are new or revised. */
+  addIncidents(incidents: readonly DoubleHolder[]): void {
+    if (this.#pending.size > PENDING_ROWS_MAX) return;
+    for (const each of incidents.filter((incident) => !this.#knownIncidents.has(incident))) {
+      const { id, at, lock } = each;
+      this.#queue(id, { kind: "incident", id, at, resource: lock.resource, incident: JSON.stringify(each) });
+      this.#knownIncidents.add(each);
+    }
+    this.#dropSamples();
+  }
+
+  /** Queues those that are new or have changed. An event has one row, however long it lasts. */
+  addServerEvents(events: readonly ServerEvent[]): void {
+    if (this.#pending.size > PENDING_ROWS_MAX) return;
+    const known = this.#knownEvents;
+    this.#knownEvents = new Map();
+    for (const event of events) {
+      // Only the length counts: both times move with the wall clock.
+      const state = [event.kind, event.nodes, event.lost, Math.round((event.until - event.at) / 1000)].join();
+      const last = known.get(event.id);
+      const [id, revision] = [last?.id ?? randomUUID(), (last?.revision ?? 0) + Number(last?.state !== state)];
+      if (revision !== last?.revision) this.#queue(id, { kind: "server", id, revision, event });
+      this.#knownEvents.set(event.id, { id, revision, state });
+    }
     this.#dropSamples();
   }
 

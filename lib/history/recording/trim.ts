@@ -28,6 +28,7 @@ const TABLES = [
   "problem_holds",
   "holds",
   "hold_stats",
+  "server_events",
 ] as const;
 
 /**
@@ -89,7 +90,8 @@ async function deleteMeasurements(store: Store, before: number, minutesBefore = 
         .execute();
     }
     await transaction.deleteFrom("lock_counts").where("cluster", "=", cluster).where("at", "<", before).execute();
-    await transaction.deleteFrom("problem_holds").where("cluster", "=", cluster).where("until", "<", before).execute();
+    for (const table of ["problem_holds", "server_events"] as const)
+      await transaction.deleteFrom(table).where("cluster", "=", cluster).where("until", "<", before).execute();
     // The last row before the limit says how it was at the limit, as seen by its console.
     for (const [table, nodes] of [
       ["quorum", sql``],

@@ -92,7 +92,11 @@ async function fill(store: Store, audit: ActionRecord): Promise<void> {
   const periods = NAMES.map((resource) => ({ ...stuck, resource }));
   const doubleHolders = periods.map((lock) => ({ id: lock.resource, at: NOW, lock }) as unknown as DoubleHolder);
   const nodes = NAMES.map((node) => ({ node, state: "admitted" }));
-  await writeMeasurement(new Measurements(store), measurement(NOW, { periods, doubleHolders, nodes }));
+  const measurements = new Measurements(store);
+  measurements.addServerEvents([
+    { id: "1", kind: "flush", nodes: [...NAMES], at: NOW, until: NOW, lost: 0, holds: [] },
+  ]);
+  await writeMeasurement(measurements, measurement(NOW, { periods, doubleHolders, nodes }));
   await audit.problem();
 }
 
@@ -129,7 +133,7 @@ describeStores("stored data", (newPlace) => {
       expect(await createBackup(source, backup)).toBe(NAMES.length);
       return tables;
     });
-    expect(Object.keys(expected)).toHaveLength(12);
+    expect(Object.keys(expected)).toHaveLength(13);
     expect(statSync(backup).mode & 0o777).toBe(0o600);
     copyFileSync(backup, moved);
     const target = await newPlace();

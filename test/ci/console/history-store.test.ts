@@ -1,13 +1,79 @@
 import { randomBytes } from "node:crypto";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { type DoubleHolder, historySchema, isServerEvent, type ServerEvent } from "@/lib/contract";
 import { Notes, Store } from "@/lib/database";
-import { ActionRecord, Measurements, readMoment, trimHistory, trimStore } from "@/lib/history";
+import {
+  ActionRecord,
+  Measurements,
+  readHistory,
+  readIncidents,
+  readMoment,
+  trimHistory,
+  trimStore,
+} from "@/lib/history";
+import { writeHistoryRows } from "@/lib/history/recording/history-rows";
 import { writeMeasurement } from "../../support/fakes/made-history";
+import { incidentOf } from "../../support/fakes/view-fixtures";
 import { DAY_MS, describeStores, entry, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 
 // Measurements and their limits, on a file of SQLite and on a PostgreSQL server.
 
 describeStores("the store", (newPlace) => {
+  async function openTwoConsoles(): Promise<[Store, Measurements, Measurements]> {
+    const place = await newPlace();
+    const [store, other] = [await Store.open(place, OWNER), await Store.open(place, { ...OWNER, console: "other" })];
+    for (const each of [store, other]) onTestFinished(() => each.close());
+    return [store, new Measurements(store), new Measurements(other)];
+  }
+
+  test("has each server event once, in its latest form, until the retention ends", async () => {
+    const [store, first, second] = await openTwoConsoles();
+    const eventAt = (at: number, more: Partial<ServerEvent> = {}): ServerEvent => ({
+      ...{ id: String(at), kind: "flush", nodes: ["a"], at, until: at, lost: 0, holds: [] },
+      ...more,
+    });
+    const loss = { lost: 1, holds: [{ id: "payroll", resource: "payroll", fingerprint: null }] };
+    const evictions = eventAt(NOW - DAY_MS, { kind: "eviction" });
+    first.addServerEvents([evictions, eventAt(NOW)]);
+    const outdated = first.pending;
+    await first.flush();
+    const latest = [{ ...evictions, until: NOW + 9000 }, eventAt(NOW), eventAt(NOW + 5000, loss)];
+    first.addServerEvents(latest);
+    second.addServerEvents([eventAt(NOW + 4900, { ...loss, nodes: ["a", "b"] })]);
+    for (const each of [first, second]) await each.flush();
+    await writeHistoryRows(store, OWNER.console, outdated);
+    first.addServerEvents(latest);
+    expect(first.pending).toEqual([]);
+
+    const range = { from: NOW, to: NOW + 10_000, tz: "UTC" };
+    const read = async (filter = {}) => historySchema.parse(await readHistory(store, { ...range, ...filter }, NOW));
+    const { events, summaryItems } = await read();
+    expect(events.filter(isServerEvent)).toMatchObject([{ ...loss, nodes: ["a", "b"] }, latest[1], latest[0]]);
+    expect(summaryItems?.[0]).toBe("Flush on nodes a, b at 08:00: 1 lock lost (payroll).");
+    for (const filter of [{ q: "flush payroll" }, { resource: "payroll" }])
+      expect((await read(filter)).events).toMatchObject([loss]);
+    expect((await readHistory(store, { ...range, q: "payroll" }, NOW, () => false)).events).toEqual([]);
+    await trimStore(store, NOW + DAY_MS + 8000, { retentionMs: DAY_MS, maxBytes: null });
+    expect((await read()).events.filter(isServerEvent)).toEqual([latest[0]]);
+  });
+
+  test("has the best report of each incident, also of two with the same values", async () => {
+    const [store, first, second] = await openTwoConsoles();
+    const report = (at: number, overlapMs: number, more: Partial<DoubleHolder> = {}): DoubleHolder =>
+      incidentOf({ id: String(at), at, updatedAt: at + overlapMs, overlapMs, ...more });
+    const read = async (recent: DoubleHolder[] = []) =>
+      (await readIncidents(store, { since: NOW, list: () => recent }, NOW + DAY_MS)).incidents;
+    for (const overlapMs of [100, 300, 200]) {
+      first.addIncidents([report(NOW, overlapMs), report(NOW + 9000, overlapMs)]);
+      await first.flush();
+    }
+    expect(await read()).toEqual([report(NOW + 9000, 300), report(NOW, 300)]);
+    const active = report(NOW + 8990, 50, { oldHolderActiveAt: NOW + 9010 });
+    second.addIncidents([active]);
+    await second.flush();
+    expect(await read([report(NOW, 400)])).toEqual([active, report(NOW, 400)]);
+  });
+
   test("keeps what changed of the nodes, counts per ten seconds, and locks with a problem", async () => {
     const store = await Store.open(await newPlace(), OWNER);
     const measurements = new Measurements(store);

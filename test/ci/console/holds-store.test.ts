@@ -150,6 +150,63 @@ describeStores("holds", (newPlace) => {
     expect(await readRecentHolds(store)).toEqual([forced]);
   });
 
+  test.each(["before", "after"])(
+    "the holds of an outage are counted once if imported %s the next console writes",
+    async (order) => {
+      const [place, dataDir] = [await newPlace(), mkdtempSync(join(tmpdir(), "redlock-holds-"))];
+      onTestFinished(() => rmSync(dataDir, { recursive: true }));
+      const [store, start] = [await open(place), Date.now() - 30_000];
+      const [stopped, next] = [new HoldRecorder(store, Date.now), new HoldRecorder(store, Date.now)];
+      const measurements = new Measurements(store);
+      for (let second = 0; second <= 13; second += 1) {
+        const at = start + 1000 * second;
+        measurements.observe(measurement(at));
+        add(second === 13 ? next : stopped, at, [ended("orders:1", at - 500, 500)]);
+        if (second === 0) await stopped.flush();
+      }
+      await measurements.flush();
+      const asked = {
+        resource: "orders:1",
+        pattern: "orders:*",
+        holds: [],
+        limit: 99,
+        from: start,
+        to: start + 13_000,
+      };
+      const readGaps = async () => (await readHolds(store, asked, Date.now())).gaps;
+      if (order === "after") {
+        await next.flush();
+        expect(await readGaps()).toEqual([{ from: start, until: start + 12_000 }]);
+      }
+      const options = { dataDir, place, warn: (message: string) => expect.fail(message) };
+      for (const _copy of [1, 2]) await new HistorySpool(store, "main", options).save([], stopped.pending);
+      await new HistorySpool(store, "main", options).flush();
+      await next.flush();
+      expect([await countHolds(store), await readGaps()]).toEqual([[14, 14], []]);
+    },
+  );
+
+  test("the version of a hold that knows more wins, in either order", async () => {
+    const [store, now] = [await open(await newPlace()), Date.now()];
+    const measurements = new Measurements(store);
+    const versions: Partial<HoldRecord>[] = [
+      { end: "unknown" },
+      { end: "released" },
+      { end: "released", mayBeLostBy: "eviction" },
+      { end: "lost", lostBy: "eviction" },
+      { end: "lost", lostBy: "eviction", releasedAt: now },
+      { end: "force_expired" },
+    ];
+    const holds = versions.map((version) => ended("orders:1", now - 9000, 3000, version));
+    for (const [index, hold] of holds.entries()) {
+      for (const version of [hold, ...holds.slice(0, index)]) {
+        measurements.addHold(version);
+        await measurements.flush();
+      }
+      expect(await readHoldsOf(store, "orders:1", ALL)).toEqual([hold]);
+    }
+  });
+
   test("a range includes the hold that began before it", async () => {
     const store = await open(await newPlace());
     const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];

@@ -76,6 +76,14 @@ describe("the history page", () => {
     expect((await screen.findByText("Incidents")).closest("div")?.textContent).toBe("Incidents1");
   });
 
+  it("opens a flush with links to the locks that were lost in it", async () => {
+    const holds = [{ id: "orders%3A42", resource: "orders:42", fingerprint: "8f3a91c2" }];
+    open([{ id: "1", kind: "flush", nodes: ["a"], at: AT, until: AT, lost: 3, holds }]);
+    await userEvent.click(await screen.findByText("3 locks lost, including orders:42"));
+    expect((await screen.findByRole("link", { name: "orders:42" })).getAttribute("href")).toBe("/locks/orders%3A42");
+    expect(screen.getByText("2 locks not listed")).toBeTruthy();
+  });
+
   it("opens where the data starts, and shows another range as soon as its button is pressed", async () => {
     const requests = open([]);
     await screen.findByText("One hour without a quorum.");
@@ -97,7 +105,7 @@ describe("the history page", () => {
   });
 
   it("opens a lock with two holders with the overlap, the cause and the next step", async () => {
-    const incident = incidentOf();
+    const incident = incidentOf({ oldHolderActiveAt: AT });
     open([{ at: incident.at, kind: "double_holder", incident }]);
     await userEvent.click(await screen.findByText("double holder", { selector: "summary *" }));
     expect(screen.getByRole("img", { name: "Overlap of 8f3a91c2 and 1c77d0ab: 26s" })).toBeTruthy();

@@ -9,7 +9,16 @@ import { entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/
 
 const at = (time: string) => Date.parse(`2026-12-20T${time}Z`);
 const RANGE = { from: at("00:00"), to: at("08:00") };
-const QUIET = { outages: [], freed: [], doubleHolders: [], gaps: [], stuck: [], releaseRequests: [], nodeFailures: [] };
+const QUIET = {
+  outages: [],
+  freed: [],
+  doubleHolders: [],
+  serverEvents: [],
+  gaps: [],
+  stuck: [],
+  releaseRequests: [],
+  nodeFailures: [],
+};
 
 const quorum = (...steps: [time: string, voting: number | null][]): History["quorum"] =>
   steps.map(([time, voting]) => ({ at: at(time), voting, n: 5 }));
@@ -50,7 +59,11 @@ test("a lock with many overlaps is named once", () => {
   const doubleHolders = ["04:20", "03:10"].map(
     (time) => ({ at: at(time), lock: { resource: "mail" }, cause: { kind: "restarted" } }) as unknown as DoubleHolder,
   );
-  expect(summaryOf(RANGE, { ...QUIET, doubleHolders }, "UTC")).toContain("2 double holders: mail (last at 04:20).");
+  expect(summaryOf(RANGE, { ...QUIET, doubleHolders }, "UTC")).toContain("2 possible overlaps: mail (last at 04:20).");
+  const active = doubleHolders.map((each) => ({ ...each, oldHolderActiveAt: each.at }));
+  expect(summaryOf(RANGE, { ...QUIET, doubleHolders: active }, "UTC")).toContain(
+    "2 double holders: mail (last at 04:20).",
+  );
 });
 
 test("many outages are counted, with the longest one", () => {

@@ -1,0 +1,38 @@
+// The table `double_holders`: the latest report of each incident.
+
+import type { Transaction } from "kysely";
+import type { DoubleHolder } from "@/lib/contract";
+import { addRows, type Tables } from "@/lib/database";
+
+/** All reports of an incident date it within this time. */
+export const SAME_INCIDENT_MS = 60_000;
+
+/** Positive if `a` knows more: it saw activity of the old holder, or else it is the later report. */
+export function compareReports(a: DoubleHolder, b: DoubleHolder): number {
+  const activity = Number(a.oldHolderActiveAt !== undefined) - Number(b.oldHolderActiveAt !== undefined);
+  return activity || (a.updatedAt ?? 0) - (b.updatedAt ?? 0);
+}
+
+/** Adds incidents, and replaces the stored reports that know less. Needs `lockHolds`. */
+export async function writeIncidents(
+  transaction: Transaction<Tables>,
+  rows: readonly Tables["double_holders"][],
+): Promise<void> {
+  await addRows(transaction, "double_holders", rows);
+  for (const { cluster, id, at, incident } of rows) {
+    // The time selects the index: PostgreSQL has only a hash of the ID in one.
+    const stored = await transaction
+      .selectFrom("double_holders")
+      .select(["at", "incident"])
+      .where((build) => build.and({ cluster, id }))
+      .where((build) => build.between("at", at - SAME_INCIDENT_MS, at + SAME_INCIDENT_MS))
+      .executeTakeFirst();
+    if (stored === undefined || stored.incident === incident) continue;
+    if (compareReports(JSON.parse(incident), JSON.parse(stored.incident)) < 0) continue;
+    await transaction
+      .updateTable("double_holders")
+      .set({ at, incident })
+      .where((build) => build.and({ cluster, id, at: stored.at }))
+      .execute();
+  }
+}

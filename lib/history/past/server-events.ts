@@ -1,0 +1,54 @@
+import { groupedBy, type KeyFilter, SERVER_EVENT_KINDS, type ServerEvent } from "@/lib/contract";
+import type { Store } from "@/lib/database";
+import { groupReports, type Report } from "./group-reports";
+import type { Range } from "./timelines";
+
+/** Of each kind, so that frequent flushes do not hide a restart. */
+const REPORTS_MAX = 500;
+/** Two consoles notice one event within this time. */
+const SAME_EVENT_MS = 15_000;
+
+/** Restarts, failovers, flushes and evictions that touch a range, newest first. Hidden locks are counted, but not named. */
+export async function readServerEvents(
+  { database, owner }: Store,
+  { from, to }: Range,
+  maySee: KeyFilter,
+): Promise<ServerEvent[]> {
+  const events: ServerEvent[] = [];
+  for (const kind of SERVER_EVENT_KINDS) {
+    const rows = await database
+      .selectFrom("server_events")
+      .select(["console", "event"])
+      .where((build) => build.and({ cluster: owner.cluster, kind }))
+      .where("until", ">=", from)
+      .where("at", "<=", to)
+      .orderBy("until", "desc")
+      .limit(REPORTS_MAX)
+      .execute();
+    const reports = rows.map(({ console, event }) => ({ console, event: JSON.parse(event) as ServerEvent }));
+    // Evictions go on while a console restarts.
+    events.push(...groupReports(reports, { isAlike, isDistinct: () => kind !== "eviction" }).map(mergeReports));
+  }
+  return events
+    .map((event) => ({ ...event, holds: event.holds.filter(({ resource }) => maySee(resource)) }))
+    .sort((a, b) => b.at - a.at);
+}
+
+function isAlike(a: ServerEvent, b: ServerEvent): boolean {
+  return Math.max(a.at - b.until, b.at - a.until) <= SAME_EVENT_MS && a.nodes.some((node) => b.nodes.includes(node));
+}
+
+function mergeReports(reports: readonly Report<ServerEvent>[]): ServerEvent {
+  const events = reports.map(({ event }) => event);
+  const holds = new Map(events.flatMap((event) => event.holds).map((hold) => [`${hold.fingerprint} ${hold.id}`, hold]));
+  const lostByConsole = [...groupedBy(reports, ({ console }) => console).values()].map((own) =>
+    own.reduce((sum, { event }) => sum + event.lost, 0),
+  );
+  return {
+    ...events.reduce((a, b) => (b.at < a.at ? b : a)),
+    until: Math.max(...events.map(({ until }) => until)),
+    nodes: [...new Set(events.flatMap(({ nodes }) => nodes))].sort(),
+    lost: Math.max(holds.size, ...lostByConsole),
+    holds: [...holds.values()],
+  };
+}
