@@ -14,6 +14,8 @@ const HOLDS_PER_PATTERN = 100;
 /** Holds that lasted were written at most this long before the last one. */
 const LASTING_WITHIN_MS = 3 * 60_000;
 const LASTING_MAX = 2500;
+/** A lost lock is an issue for up to an hour, in which a busy pattern has many later holds. */
+const LOST_WITHIN_MS = 60 * 60_000;
 
 const DEFAULTS = new Map(Object.entries(createHold("", null, 0)).map(([name, value]) => [name, JSON.stringify(value)]));
 
@@ -128,7 +130,7 @@ export async function readHoldsOf(
   return [...within, ...before].filter((row) => row.resource === resource).map(decodeHold);
 }
 
-/** What a console continues from: the holds that lasted when the last one stopped, and the latest of each pattern. Oldest first. */
+/** What a console continues from: the holds that lasted when the last one stopped, those lost recently, and the latest of each pattern. Oldest first. */
 export async function readRecentHolds({ database, owner }: Store): Promise<HoldRecord[]> {
   const holds = database.selectFrom("holds").where("cluster", "=", owner.cluster);
   const latest = holds.selectAll().orderBy("until", "desc");
@@ -139,6 +141,8 @@ export async function readRecentHolds({ database, owner }: Store): Promise<HoldR
     .where("details", "not like", '%"endedAt":%')
     .limit(LASTING_MAX)
     .execute();
+  const lost = latest.where("until", ">=", last.until - LOST_WITHIN_MS).where("details", "like", '%"loss":%');
+  rows.push(...(await lost.limit(LASTING_MAX).execute()));
   // One step in the index for each pattern: DISTINCT would read all rows.
   const first = sql`SELECT min(pattern) FROM ${sql.table("holds")} WHERE cluster = ${owner.cluster}`;
   const patterns = await sql<{ name: string | null }>`

@@ -103,8 +103,9 @@ function serverSentences(events: readonly ServerEvent[], words: Words): readonly
     const [[one, several], [last]] = [SERVER_EVENT_NOUNS[kind], own];
     const nodes = [...new Set(own.flatMap((event) => event.nodes))];
     const where = `on ${nodes.length === 1 ? "node" : "nodes"} ${listNames(nodes)}`;
-    const when = kind === "eviction" ? `until ${words.time(last.until)}` : `at ${words.time(last.at)}`;
-    const what = own.length === 1 ? `${one} ${where} ${when}` : `${own.length} ${several} ${where} (last ${when})`;
+    const when = `at ${words.time(kind === "eviction" ? last.until : last.at)}`;
+    const isOnce = own.length === 1 && kind !== "eviction";
+    const what = `${own.length === 1 ? one : `${own.length} ${several}`} ${where} ${isOnce ? when : `(last ${when})`}`;
     const lost = own.reduce((sum, event) => sum + event.lost, 0);
     if (lost === 0) return `${what}.`;
     const names = [...new Set(own.flatMap(({ holds }) => holds.map(({ resource }) => resource)))].slice(0, NAMED_MAX);

@@ -207,6 +207,16 @@ describeStores("holds", (newPlace) => {
     }
   });
 
+  test("a process that starts learns of a lost hold, however many holds of its pattern followed", async () => {
+    const store = await open(await newPlace());
+    const [recorder, now] = [new HoldRecorder(store, Date.now), Date.now()];
+    const loss = { cause: "flushed" as const, event: "1", nodes: [], earlyMs: null };
+    const lost = ended("orders:lost", now - 600_000, 1000, { end: "lost", lostBy: "flush", loss });
+    add(recorder, now, [lost, ...Array.from({ length: 101 }, (_, index) => ended(`orders:${index}`, now - 9, 1))]);
+    await recorder.flush();
+    expect((await readRecentHolds(store))[0]).toEqual(lost);
+  });
+
   test("a range includes the hold that began before it", async () => {
     const store = await open(await newPlace());
     const [recorder, now] = [new HoldRecorder(store, () => Date.now()), Date.now()];
