@@ -25,7 +25,7 @@ function startRecording(world: VirtualAlerts): () => Promise<void> {
     store,
     config: clusterConfigsOf(readEnvironment({ REDLOCK_DATA_DIR: world.folder }).config)[0] as ClusterConfig,
     inventory: inventoryOver(fakeMasters(1), { clock, wallClock }),
-    incidents: incidentsOf([], wallClock()),
+    incidents: incidentsOf({ clock, wallClock }),
     recorder: new HoldRecorder(store, wallClock),
     cluster: () => world.cluster,
     onClusterChange: () => () => undefined,
