@@ -12,7 +12,7 @@ import { isHeld, type Observation, type Reading, type Sight } from "./observatio
 import { advanceRenewals, resumeRenewals } from "./renewal-times";
 import { append, createState, type Draft, type HoldState, isDispossessed, NONE } from "./state";
 import { MERGE_EVENTS_MS } from "./timeline";
-import { recallWatched } from "./watched";
+import { FRESH_MS, recallWatched } from "./watched";
 
 /** The state before the first reading of a token. @param before the lock's previous hold, as it was until this reading */
 export function begin(resource: string, seen: Reading, before: HoldState | undefined): HoldState {
@@ -42,7 +42,10 @@ export function begin(resource: string, seen: Reading, before: HoldState | undef
 export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset[]): boolean {
   const { record } = hold;
   if (!hold.isObserved) {
-    const isSameKey = seen.isUnique || (seen.isFound && Math.abs(measureMove(hold, seen)) < MERGE_EVENTS_MS);
+    // The expiry of a hold that is being renewed has always moved since it was stored.
+    const isRenewing = record.renewals > 0 && seen.at - record.seenAt <= FRESH_MS;
+    const isUnmoved = Math.abs(measureMove(hold, seen)) < MERGE_EVENTS_MS;
+    const isSameKey = seen.isUnique || (seen.isFound && (isUnmoved || isRenewing));
     return record.kind !== "unseen" && record.fingerprint === seen.fingerprint && isSameKey;
   }
   if (seen.fingerprint !== null && record.fingerprint !== null && seen.fingerprint !== record.fingerprint) return false;

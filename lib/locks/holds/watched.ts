@@ -1,7 +1,7 @@
 import type { ClientStatus, HoldRecord } from "@/lib/contract";
 
 /** A hold that lasts is stored once a minute. An older record says nothing about the present. */
-const FRESH_MS = 90_000;
+export const FRESH_MS = 90_000;
 /** Waiters are sampled once a second, so one that was last seen longer before had left. */
 export const WAIT_GAP_MS = 2500;
 

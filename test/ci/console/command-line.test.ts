@@ -113,16 +113,7 @@ describe("recorded holds", () => {
     const ttlMs = 120_000;
     const renewedAt = [4, 3, 2, 1, 0].map((turn) => ({ at: expiresAt - ttlMs - 10_000 * turn, ttlMs }));
     const hold = { ...createHold("flagged:1", fingerprint, Date.now() - 200_000), pattern: "flagged:*" };
-    const store = await Store.open(
-      { kind: "file", path: join(commands.dataDir, "console.db") },
-      { cluster: "main", console: "test" },
-    );
-    onTestFinished(() => store.close());
-    const recorder = new HoldRecorder(store, Date.now);
-    const stored = { ...hold, seenAt: Date.now(), expiresAt, ttlMs, renewedAt, renewals: 5 };
-    const changes = { ended: [], stored: [{ hold: stored, isNotable: false }], waitedMs: new Map() };
-    recorder.add(changes, Date.now(), { observedMs: 0, polledMs: 0 });
-    await recorder.flush(true);
+    await storeHold({ ...hold, seenAt: Date.now(), expiresAt, ttlMs, renewedAt, renewals: 5 });
 
     const listStuck = async () => (await run(["list", "is:stuck"])).out.match(/flagged:\d/g);
     expect(await listStuck()).toEqual(["flagged:1"]);
@@ -131,6 +122,45 @@ describe("recorded holds", () => {
     expect(await listStuck()).toBeNull();
     await lockByOther("flagged:1", "9876543210".repeat(4));
     expect(await listStuck()).toBeNull();
+  });
+
+  async function storeHold(hold: HoldRecord): Promise<void> {
+    const path = join(commands.dataDir, "console.db");
+    const store = await Store.open({ kind: "file", path }, { cluster: "main", console: "test" });
+    onTestFinished(() => store.close());
+    const recorder = new HoldRecorder(store, Date.now);
+    const changes = { ended: [], stored: [{ hold, isNotable: false }], waitedMs: new Map() };
+    recorder.add(changes, Date.now(), { observedMs: 0, polledMs: 0 });
+    await recorder.flush(true);
+  }
+
+  test("a long wait follows from the stored hold, although its value can repeat and was renewed since", async () => {
+    const { client, url } = commands.servers[0] as TestServer;
+    const holder = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:1";
+    await client.multi().hset("ledger", holder, "1").pexpire("ledger", 30_000).exec();
+    const waiter = client.duplicate();
+    onTestFinished(() => waiter.disconnect());
+    await waiter.subscribe("redisson_lock__channel:{ledger}");
+    const [from, seenAt] = [Date.now() - 24 * 60_000, Date.now() - 40_000];
+    await storeHold({
+      ...createHold("ledger", fingerprintOf(holder), from),
+      ...{ pattern: "ledger", seenAt, expiresAt: seenAt + 25_000, ttlMs: 30_000, renewals: 140 },
+      waits: [{ client: null, count: 1, from, until: seenAt }],
+    });
+    const { out } = await run(["why", "ledger", "--json", "--nodes", url]);
+    expect(JSON.parse(out)).toMatchObject({ status: "stuck", severity: "critical" });
+  });
+
+  test("acquire warns of the holder of a lost lock, and still serves a script", async () => {
+    const at = Date.now() - 5000;
+    await storeHold({
+      ...createHold("wages", fingerprintOf(TOKEN), at - 5000),
+      ...{ pattern: "wages", seenAt: at, endedAt: at, expiresAt: at + 300_000, end: "lost", lostBy: "flush" },
+      loss: { cause: "flushed", event: null, nodes: [], earlyMs: null },
+    });
+    const { code, err } = await run(["acquire", "wages"]);
+    expect(err).toMatch(/lost in a flush, but its holder may rely on it for 4m.*Acquired/s);
+    expect(code).toBe(0);
   });
 
   test.each([
