@@ -146,7 +146,8 @@ export function holderText({ holder }: LockState): string {
   return holder === null ? "-" : [holder.fingerprint, holder.label].filter((part) => part !== null).join(" ");
 }
 
-function freeText({ noExpiry, freeFromMs }: LockState): string {
+function freeText({ noExpiry, freeFromMs, formerHolder }: LockState): string {
+  if (freeFromMs === 0 && formerHolder) return "not safely";
   return noExpiry ? "never" : time(freeFromMs);
 }
 
