@@ -152,10 +152,10 @@ function freeText({ noExpiry, freeFromMs, formerHolder }: LockState): string {
 }
 
 export function validityText(lock: LockState): string {
-  const { heldForAtLeastMs: heldMs, verdict } = lock;
+  const { heldForAtLeastMs: heldMs, holderValidityMs } = lock;
   const notes = [noteUnextendable(lock), noteFormerHolder(lock)].flatMap((note) =>
     note ? formatValidityNote(note) : [],
   );
   const held = heldMs === 0 ? [] : [heldMs === null ? "no TTL" : time(heldMs)];
-  return [...held, ...notes].join("; ") || (verdict === "possibly_held" ? "unknown" : "-");
+  return [...held, ...notes].join("; ") || (holderValidityMs === null ? "unknown" : "-");
 }
