@@ -2,7 +2,6 @@
 
 import { randomBytes } from "node:crypto";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
-import { IncidentLog } from "@/lib/locks";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
 import { type NodeKeyState, ReplyTimes, storedKeyOf } from "@/lib/locks/mirror/key-state";
@@ -30,8 +29,7 @@ function readingsAt(names: readonly string[], tokens: readonly string[], at: num
 function judgeAll(locks: number): readonly BenchRow[] {
   const names = Array.from({ length: locks }, (_, index) => `orders:${index}`);
   const tokens = names.map(() => randomBytes(16).toString("hex"));
-  const incidents = new IncidentLog({ nodes: () => [], since: 0 });
-  const store = new LockStore({ listsEverything: false, maxTtlMs: null, incidents });
+  const store = new LockStore({ listsEverything: false, maxTtlMs: null });
   const known = readingsAt(names, tokens, 1000);
   const silent = known.map((states) =>
     states.map((state, index) => (index === 0 ? { ...state, silent: "timeout" } : state)),

@@ -47,7 +47,7 @@ test.each(["sharded", "sentinel"] as const)("a lock lost in a failover is not sh
   await expect
     .poll(list, EVENTUALLY)
     .toMatchObject({ locks: [{ resource: kept, verdict: "held" }], scan: { complete: 1 } });
-  expect(await readTimeline(lost)).toContain("Missing after a failover");
+  await expect.poll(() => readTimeline(lost), EVENTUALLY).toContain("failover before the key was replicated");
   expect(await readTimeline(lost)).not.toContain("Released");
 
   // Until the console has seen the failover end and has scanned again, any missing key may be lost.

@@ -110,7 +110,7 @@ describe("two tokens with a majority at a time, and why", () => {
     await holdFirst(EVERYWHERE, "flushed");
     await Promise.all([..."cde"].map((name) => server(name).client.flushall()));
     expect(await acquireAsAnother("flushed")).toBe(3);
-    await expectIncident("flushed", "flushed", /^Nodes c, d, e were flushed/);
+    await expectIncident("flushed", "flushed", /flushed .* on nodes c, d, e/);
     await until(() => heard.includes("flushed"), "the event");
     unsubscribe();
   });
@@ -121,7 +121,7 @@ describe("two tokens with a majority at a time, and why", () => {
     for (const name of "cde")
       await watchUntil(async () => (await server(name).client.exists("shortened")) === 0, "the shortened expiry");
     await watchUntil(async () => (await acquireAsAnother("shortened")) > 0, "the second holder");
-    await expectIncident("shortened", "shortened", /^The TTL was shortened on c, d, e by/);
+    await expectIncident("shortened", "shortened", /^The TTL was shortened by .* on nodes c, d, e/);
   });
 
   test.for(CLOCK_STEPS)("clocks put forward $how", async ({ aheadMs, by }, context) => {
@@ -131,7 +131,7 @@ describe("two tokens with a majority at a time, and why", () => {
     shim?.stepClock(aheadMs);
     await watchUntil(async () => (await holders(resource)).every((token) => token === null), "the early end");
     expect(await acquireAsAnother(resource)).toBe(5);
-    await expectIncident(resource, "clock", new RegExp(`^The clock of a, b, c, d, e jumped forward by ${by}`));
+    await expectIncident(resource, "clock", new RegExp(`^The clock of nodes a, b, c, d, e jumped forward by ${by}`));
     shim?.stepClock(0);
   });
 

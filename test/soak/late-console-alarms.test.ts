@@ -17,7 +17,7 @@ const COMPARED_WITH_USUAL = ["held_long", "never_renewed"];
 test("locks that are taken, extended and released as they should raise no alarm", {
   timeout: PATIENCE_MS,
 }, async () => {
-  const { events, incidents } = await getCluster();
+  const { events, incidents, inventory } = await getCluster();
   const alarms: { readonly resource: string; readonly text: string }[] = [];
   const holders = new Set<string>();
   const unsubscribe = events.subscribe((event) => {
@@ -38,7 +38,8 @@ test("locks that are taken, extended and released as they should raise no alarm"
   await lateUntil(() => holders.size > HOLDERS, "many holders to be seen");
   takers.send("end");
   await ended;
-  await until(() => !names.some((name) => incidents.isFollowing(name)), "the watch to decide", PATIENCE_MS);
+  const readTotal = async () => (await inventory.list({ q: "", sort: "resource", limit: 1 })).total;
+  await until(async () => (await readTotal()) === 0, "the last holds to end", PATIENCE_MS);
   unsubscribe();
   expect(incidents.list()).toEqual([]);
   const falseAlarms = alarms.filter(({ resource }) => !keptWaiting.has(resource));

@@ -55,14 +55,14 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
 
 /** The leading cause, and then the others. @param leading replaces the sentence on the leading cause */
 export function describeLoss({ cause, nodes, earlyMs }: Loss, leading?: string): string {
-  const describe = (kind: IncidentCause): string => {
+  const tell = (kind: IncidentCause): string => {
     const names = nodes.flatMap(({ node, fate }) => (fate === kind ? node : []));
     const named = `${names.length === 1 ? "node" : "nodes"} ${names.join(", ")}`;
     return LOSS_WORDS[kind].cause(names.length === 0 ? "the nodes" : named, formatDuration(earlyMs ?? 0));
   };
   const others = [...new Set(nodes.map(({ fate }) => fate))].filter(isCause).filter((fate) => fate !== cause);
-  const first = leading || describe(cause).replace(/^./, (letter) => letter.toUpperCase());
-  return [first, ...others.map((fate) => `Also: ${describe(fate)}`)].join(" ");
+  const first = leading || tell(cause).replace(/^./, (letter) => letter.toUpperCase());
+  return [first, ...others.map((fate) => `Also: ${tell(fate)}`)].join(" ");
 }
 
 export function isCause(fate: string): fate is IncidentCause {

@@ -1,6 +1,5 @@
-import { beforeEach, describe, expect, test, vi } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { monotonicMs } from "@/lib/engine/core";
-import { IncidentLog } from "@/lib/locks";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";
 import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
@@ -206,19 +205,5 @@ describe("what nobody touched", () => {
     now += 1100;
     const judged = judgeAgain(long, {}, true, "r:1");
     expect(judged).toMatchObject({ kind: "changed", view: { evidence: [{ kind: "held_long" }] } });
-  });
-
-  test("is judged while an incident is looked into, and only then", () => {
-    const incidents = new IncidentLog({ nodes: () => [], since: 0 });
-    store = new LockStore({ listsEverything: true, maxTtlMs: null, incidents });
-    const observe = vi.spyOn(incidents, "observe");
-    judgeAgain(known);
-    judgeAgain(known);
-    judge("t@9000 t@9000 t@9000 t@9000 t@8800");
-    expect(observe).not.toHaveBeenCalled();
-    const lost = statesAt(now, "t@9000 t@9000 t@9000 t@9000 -");
-    judgeAgain(lost);
-    judgeAgain(lost);
-    expect(observe).toHaveBeenCalledTimes(2);
   });
 });

@@ -20,7 +20,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
     engine: new RedlockEngine(nodes, { clock: systemClock, random: systemRandom }),
     inventory,
     discovery: new Discovery({ ...common, clock: systemClock, patternsSet: null, patternsRead: ["*"] }),
-    incidents: new IncidentLog({ nodes: () => [], since: 0 }),
+    incidents: new IncidentLog({ clock: systemClock, wallClock: Date.now }),
     audit: recordInMemory(),
     store: undefined as never, // No test over this context reads it.
     recorder: undefined as never,
