@@ -21,7 +21,9 @@ const NAMED_MAX = 5;
 export const twoHolders: Rule = {
   find(facts, { mutes }) {
     const { incidents, now } = facts;
-    const current = incidents.filter((incident) => !isExpectedOverlap(incident) && endOf(incident) > now);
+    const current = incidents.filter(
+      (incident) => !isExpectedOverlap(incident) && incident.overlapMs !== 0 && endOf(incident) > now,
+    );
     const groups = groupedBy(current, ({ cause }) => cause.kind);
     return [...[...groups].map(([kind, group]) => problemOf(kind, group, mutes)), ...findRisk(facts, current, mutes)];
   },

@@ -185,7 +185,7 @@ export class Monitor {
     }
     for (const resource of revised) this.reassess(resource);
     for (const resource of overlapping)
-      for (const overlap of listOverlaps(holds.listStates(resource)))
+      for (const overlap of listOverlaps(holds.listStates(resource), incidents?.has))
         if (overlap.first.end !== "expired" || rules?.match(resource)?.intent !== "expire")
           incidents?.note(overlap, clock.now(), this.#epochOffsetMs);
   }

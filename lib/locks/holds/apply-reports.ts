@@ -65,6 +65,7 @@ export function applyClaim(hold: Draft, at: number): void {
 export function applyLateRelease(hold: Draft, at: number): void {
   const { record } = hold;
   const { end, expiresAt, ttlMs } = record;
+  hold.finishedAt ??= at;
   if (record.releasedAt !== null || isLasting(hold) || end === "released") return;
   const isOverdue = expiresAt !== null && at >= expiresAt - driftMs(ttlMs ?? 0) - ACQUIRE_MS;
   // The holder finished in time, but its release did not reach the nodes.
@@ -91,7 +92,8 @@ function applyHolder(hold: Draft, holder: HolderFacts, isAbsent: boolean, at: nu
   const { record } = hold;
   const { id, name, host, pid, status } = holder.client;
   if (record.client?.id !== id) record.client = { id, name, host, pid };
-  record.isExcused ||= holder.holding.intent === "expire";
+  hold.isLeftToExpire ||= holder.holding.intent === "expire";
+  record.isExcused ||= hold.isLeftToExpire;
   hold.areWaitersKnown ||= status === "responsive";
   if (status === "responsive" && hold.watched?.absence) hold.watched = { ...hold.watched, absence: null };
   if (!record.isStartExact && holder.heldMs !== null) record.startedAt = Math.min(record.startedAt, at - holder.heldMs);

@@ -31,7 +31,11 @@ export function decideEnd({ record, quorum, claims }: HoldState, ending: Ending,
   const causes = fates.filter(({ kind }) => kind in LOST_BY);
   // A release goes to every node, so a remaining key settles the doubt. A cache evicts all day, also while a release is on its way.
   const proven = causes.filter(({ kind, isDoubtful }) => !isDoubtful || (kept.length > 0 && kind !== "evicted"));
-  const isUnreleased = causes.length === fates.length || kept.length + proven.length >= quorum;
+  const latest = fates.at(-1);
+  // Its holder deleted its last key before a loss showed, as when the other nodes were still down.
+  const isFinished =
+    kept.length === 0 && latest?.kind === "released" && latest.key.isReported && proven.every(({ upset }) => upset);
+  const isUnreleased = causes.length === fates.length || (kept.length + proven.length >= quorum && !isFinished);
   const toEnd = (end: End["end"], at = noticedAt): End => {
     const endedAt = Math.round(Math.max(record.startedAt, Math.min(at, noticedAt)));
     return { end, endedAt, lostBy: null, mayBeLostBy: null, loss: null, expiresAt: record.expiresAt };
@@ -50,12 +54,14 @@ export function decideEnd({ record, quorum, claims }: HoldState, ending: Ending,
     return { ...end, expiresAt, lostBy: LOST_BY[cause], loss: toLoss(cause, fates, ending) };
   }
 
-  const lastAt = fates.at(-1)?.at ?? noticedAt;
+  const lastAt = latest?.at ?? noticedAt;
   const last = fates.filter(({ at }) => lastAt - at <= RELEASE_MS);
   const release = last.find(({ kind }) => kind === "released" || kind === "shortened");
   if (release !== undefined) return toEnd("released", release.at);
   const expiry = last.findLast(({ kind }) => kind === "expired");
-  if (expiry !== undefined && last.every(({ kind }) => kind !== "evicted"))
+  // A release may have missed the nodes on which the keys then expired.
+  const mayBeReleased = fates.filter(({ kind }) => kind === "released").length > spare;
+  if (expiry !== undefined && !mayBeReleased && last.every(({ kind }) => kind !== "evicted"))
     return toEnd("expired", Math.min(expiry.at, record.expiresAt ?? expiry.at));
   const mayBeLostBy = causes.length > spare ? LOST_BY[findLeadingCause(causes)] : null;
   return { ...toEnd(mayBeLostBy === "eviction" ? "released" : "unknown", last[0]?.at ?? record.seenAt), mayBeLostBy };

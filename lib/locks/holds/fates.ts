@@ -76,8 +76,13 @@ function findEarlyExpiry(key: Departure, { firstSeenAt }: HoldRecord, upsets: re
       kind === "clock" && firstSeenAt <= from && from <= at && endAt - at <= stepMs + STEP_SLACK_MS,
   );
   if (upset !== undefined) return { key, kind: "clock", at, upset };
+  if (shortenedTo === null) return undefined;
+  // A replica or a snapshot may lack the last renewal.
+  const rollback = upsets.find(({ kind, from }) => (kind === "failover" || kind === "restart") && from <= key.readAt);
+  if (rollback !== undefined)
+    return { key, kind: WIPES[rollback.kind] ?? "unknown", at, upset: rollback, isDoubtful: true };
   // That is how some libraries release.
-  return shortenedTo === null ? undefined : { key, kind: "shortened", at, isDoubtful: true };
+  return { key, kind: "shortened", at, isDoubtful: true };
 }
 
 function findExpiry(key: Departure): Fate | undefined {

@@ -192,12 +192,16 @@ export class Holds {
     this.#table.refile(entry.target);
   }
 
-  /** Adds what a client reports of a hold. That is news only once the hold's keys have gone. */
+  /** Adds what a client reports of a hold. A claim is news only once the hold's keys have gone. */
   noteReport(resource: string, fingerprint: string, report: HoldReport, now: number): void {
     const slot = this.#table
       .list(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
-    if (slot !== undefined && !isLasting(slot.hold) && slot.hold.record.releasedAt === null)
+    if (
+      slot !== undefined &&
+      (report.kind !== "claim" || !isLasting(slot.hold)) &&
+      slot.hold.record.releasedAt === null
+    )
       this.#step(slot, report, now);
   }
 
@@ -256,6 +260,7 @@ export class Holds {
         this.#step(slot, { kind: "settled", at: now, holder: hold.findHolder?.() ?? null }, now);
       }
       this.#offer(slot, now);
+      this.#noteOverlapping(hold.record);
     }
     for (const [resource, until] of this.#unresumed) {
       if (until > now) break;
@@ -267,10 +272,13 @@ export class Holds {
 
   #step(slot: Slot, observation: Observation, now: number): void {
     const { hold, events } = step(slot.hold, observation, this.#upsets);
-    const { resource } = hold.record;
     slot.hold = hold;
     for (const event of events) this.#handle(event, slot, now);
-    if (this.#table.listPast(resource).some((each) => mayOverlap(each.hold, hold.record.startedAt)))
+    this.#noteOverlapping(hold.record);
+  }
+
+  #noteOverlapping({ resource, startedAt }: HoldRecord): void {
+    if (this.#table.listPast(resource).some((each) => mayOverlap(each.hold, startedAt)))
       this.#news.overlapping.add(resource);
   }
 
@@ -355,7 +363,9 @@ export class Holds {
   }
 
   #noteOutlasted(resource: string, now: number): void {
-    const overlap = listOverlaps(this.listStates(resource)).findLast(({ first }) => first.end === "expired");
+    const overlap = listOverlaps(this.listStates(resource)).findLast(
+      ({ first }) => first.end === "expired" && !first.isExcused,
+    );
     if (overlap !== undefined) this.series.noteOverlap(overlap.first, this.list(resource), now);
   }
 

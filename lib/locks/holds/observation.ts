@@ -143,7 +143,9 @@ export function toReading(
     expiry: expiryOf(states, fingerprint, context.readUntil),
     hasSilentNodes: states.some(({ silent }) => silent !== null),
     hasSameKeys: before !== undefined && hasSameKeys(before, { states, at: now }),
-    isFound: states.every(({ key }) => key?.isFound !== false),
+    isFound: states.every(
+      ({ key }) => key?.isFound !== false || (fingerprint !== null && key.fingerprint !== fingerprint),
+    ),
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
     namesHolder,
     isUnique: namesHolder && recognition?.mayRepeat !== true,

@@ -22,31 +22,48 @@ export interface Overlap {
 }
 
 /** Whether a hold that starts at this time overlaps one that has ended. An intent or a release request explains a late release. */
-export function mayOverlap({ record, isConfirmed }: HoldState, startedAt: number): boolean {
+export function mayOverlap({ record, isConfirmed, isLeftToExpire }: HoldState, startedAt: number): boolean {
   const isOutlasted =
-    record.releasedAt !== null && record.end === "expired" && !record.isExcused && record.actions.length === 0;
+    record.releasedAt !== null && record.end === "expired" && !isLeftToExpire && record.actions.length === 0;
   return (
     (isOutlasted || isDispossessed(record)) && isConfirmed && startedAt + TIMING_ERROR_MS < findReliedUntil(record)
   );
 }
 
-/** @param holds of one lock, oldest first */
-export function listOverlaps(holds: readonly HoldState[]): Overlap[] {
+/**
+ * @param all the holds of one lock, oldest first
+ * @param isPublished such a pair stays listed, so that it is corrected when the first holder turns out to have released in time
+ */
+export function listOverlaps(
+  all: readonly HoldState[],
+  isPublished?: (first: HoldRecord, second: HoldRecord) => boolean,
+): Overlap[] {
+  const holds = all.filter((hold, index) => !all.slice(0, index).some((earlier) => isStaleCopy(hold, earlier)));
   const records = holds.map(toRecord);
   return holds.flatMap((hold, index) => {
     const first = hold.record;
     const returned = findReturn(hold, holds);
     const later = records.slice(index + 1, returned && holds.indexOf(returned));
     return later
-      .filter(({ kind, startedAt }) => kind === "hold" && mayOverlap(hold, startedAt))
+      .filter(
+        (second) => second.kind === "hold" && (mayOverlap(hold, second.startedAt) || isPublished?.(first, second)),
+      )
       .map((second) => ({
         first,
         second,
-        until: Math.min(findReliedUntil(first), findReliedUntil(second)),
+        until: Math.min(findReliedUntil(first), holds[records.indexOf(second)]?.finishedAt ?? findReliedUntil(second)),
         activeAt: findActivity(hold, second.startedAt + TIMING_ERROR_MS),
         actions: listTakeAways(first, records),
       }));
   });
+}
+
+/** A replica or a snapshot can bring back the keys of a released hold. Nobody relies on those. */
+function isStaleCopy({ record, namesHolder }: HoldState, { record: earlier }: HoldState): boolean {
+  const isSameKey = namesHolder && !record.isStartExact && record.fingerprint === earlier.fingerprint;
+  return (
+    isSameKey && earlier.end === "released" && (record.expiresAt ?? 0) <= (earlier.expiresAt ?? 0) + TIMING_ERROR_MS
+  );
 }
 
 function findReliedUntil(record: HoldRecord): number {

@@ -35,6 +35,8 @@ export interface Draft {
   /** How many of its client's reports listed it after its end, and the time of the last. */
   claims: number;
   claimedAt: number | null;
+  /** When its client released it, also if that was in time and the keys stayed. */
+  finishedAt: number | null;
   /** When its token was last written after its end. */
   rewrittenAt: number | null;
   takeAways: readonly TakeAway[];
@@ -44,6 +46,8 @@ export interface Draft {
   renewalTimes: RenewalTimes | null;
   findHolder: Reading["findHolder"];
   namesHolder: boolean;
+  /** Its holder declared that. A stored hold does not tell it from an outage. */
+  isLeftToExpire: boolean;
   isConfirmed: boolean;
   isNotable: boolean;
   isCounted: boolean;
@@ -62,6 +66,7 @@ export function createState(record: HoldRecord): Draft {
     ending: null,
     claims: 0,
     claimedAt: null,
+    finishedAt: null,
     rewrittenAt: null,
     takeAways: NONE,
     verdict: record.verdicts.at(-1)?.verdict ?? record.firstVerdict,
@@ -70,6 +75,7 @@ export function createState(record: HoldRecord): Draft {
     renewalTimes: null,
     findHolder: null,
     namesHolder: record.client !== null,
+    isLeftToExpire: record.isExcused,
     isConfirmed: false,
     isNotable: false,
     isCounted: false,

@@ -1,4 +1,4 @@
-import { type DoubleHolder, isExpectedOverlap } from "@/lib/contract";
+import { type DoubleHolder, type HoldRecord, isExpectedOverlap } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
 import type { Overlap } from "../holds/overlaps";
@@ -14,6 +14,8 @@ const PER_HOLD_MAX = 10;
 /** Work that outlasts its TTL tends to do so every time, so few cases per pattern and minute become incidents. */
 const OUTLASTED_PER_MINUTE_MAX = 3;
 const OUTLASTED_PATTERNS_MAX = 1000;
+/** A client that released a lost lock in time reports that within this time. Its lock is looked at again when the second hold settles. */
+const REPORT_MS = 2000;
 
 interface Entry {
   incident: DoubleHolder;
@@ -50,14 +52,15 @@ export class IncidentLog {
     return () => this.#listeners.delete(listener);
   }
 
+  readonly has = (first: HoldRecord, second: HoldRecord): boolean => this.#entries.has(toKey(first, second));
+
   /** @param now monotonic milliseconds @param epochOffsetMs see `ViewContext` */
   note(overlap: Overlap, now: number, epochOffsetMs: number): void {
     const { first, second } = overlap;
-    const firstKey = `${first.firstSeenAt} ${first.resource}`;
-    const key = `${second.firstSeenAt} ${firstKey}`;
+    const key = toKey(first, second);
     const entry = this.#entries.get(key);
     if (entry !== undefined) this.#revise(entry, overlap, now);
-    else if (this.#admit(firstKey, overlap, now)) {
+    else if (this.#admit(toKey(first), overlap, now)) {
       const report = describeOverlap(overlap, epochOffsetMs);
       const id = `${report.at}-${fingerprintOf(`${report.first.heldFrom} ${first.resource}`)}`;
       const incident = { ...report, id, updatedAt: Math.round(now + epochOffsetMs) };
@@ -77,6 +80,8 @@ export class IncidentLog {
   }
 
   #admit(firstKey: string, { first, second, activeAt }: Overlap, now: number): boolean {
+    const mayHaveReleased = first.end === "lost" && first.client !== null && activeAt === null;
+    if (mayHaveReleased && now - second.firstSeenAt < REPORT_MS) return false;
     const { count = 0, until = Number.NEGATIVE_INFINITY } = this.#considered.get(firstKey) ?? {};
     // Operators mostly remove the locks of dead holders.
     const max = first.end !== "lost" && activeAt === null ? 1 : PER_HOLD_MAX;
@@ -97,4 +102,8 @@ export class IncidentLog {
       this.#entries.delete(key);
     }
   }
+}
+
+function toKey(first: HoldRecord, second?: HoldRecord): string {
+  return `${second?.firstSeenAt} ${first.firstSeenAt} ${first.resource}`;
 }

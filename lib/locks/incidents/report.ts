@@ -54,6 +54,10 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
   const loss = first.loss ?? { cause: "forced", event: null, nodes: [], earlyMs: null };
   const kind = loss.cause;
   const byOperator = kind === "forced" ? actions.map((action) => describeAction(action, THROUGH)).join(" ") : undefined;
+  if (first.releasedAt !== null && first.releasedAt <= overlap.second.startedAt) {
+    const text = `${describeLoss(loss, byOperator)} The first holder later reported that it had released before the second acquired.`;
+    return { kind, text, nextStep: LOSS_WORDS[kind].cure };
+  }
   const check =
     activeAt === null ? "If the first holder was still running, check what both clients did to the resource." : CHECK;
   const cure =
