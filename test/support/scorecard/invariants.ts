@@ -6,6 +6,7 @@ const ISSUE_KINDS: Partial<Record<string, readonly Issue["kind"][]>> = {
   stuck: ["stuck", "client", "deadlock", "crash_loop"],
   blocking: ["stuck", "crash_loop"],
   suspect: ["stuck", "crash_loop"],
+  lost: ["lost"],
   no_expiry: ["no_expiry"],
 };
 
@@ -52,7 +53,7 @@ function* compareWithIssues(detail: Detail, issues: readonly Issue[]): Generator
     yield `status is ${status}, but its issue is ${issue?.kind ?? "missing"}`;
   if (issue === undefined || isAboutNodes(issue)) return;
   // These also last while the lock is free or held normally.
-  if (issue.kind === "expiring" || issue.kind === "crash_loop") return;
+  if (issue.kind === "expiring" || (issue.kind === "lost" && status !== "lost") || issue.kind === "crash_loop") return;
   const needsStatus = Object.values(ISSUE_KINDS).some((each) => each?.includes(issue.kind));
   if (!kinds && (needsStatus || status === "free")) yield `its issue is ${issue.kind}, but its status is ${status}`;
   if ((status === "blocking" || status === "suspect") && issue.locks === 1 && issue.severity !== "warning")

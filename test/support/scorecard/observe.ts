@@ -1,4 +1,13 @@
-import type { Cause, LockDetail, LockState } from "@/lib/contract";
+import { twoHolders } from "@/lib/alerts/holder-rule";
+import type { Problem } from "@/lib/alerts/state";
+import {
+  type Cause,
+  type DoubleHolder,
+  type HoldRecord,
+  isPossibleOverlap,
+  type LockDetail,
+  type LockState,
+} from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
 import { clusterOf } from "@/lib/server/cluster-view";
 import type { Simulation } from "./simulation";
@@ -28,6 +37,30 @@ export function isAboutNodes({ kind }: Issue): boolean {
 export async function readIssues(simulation: Simulation, inventory: Inventory): Promise<readonly Issue[]> {
   const causes = await simulation.clock.until(inventory.causes(readCluster(simulation, inventory), false));
   return causes.list().causes;
+}
+
+export async function readHolderAlerts(simulation: Simulation, inventory: Inventory): Promise<readonly Problem[]> {
+  const cluster = readCluster(simulation, inventory);
+  const issues = (await simulation.clock.until(inventory.causes(cluster, false))).all();
+  const [now, incidents] = [simulation.wallClock(), simulation.incidents.list()];
+  const facts = { now, cluster, issues, incidents, areCausesWhole: true, lockOf: () => undefined };
+  return twoHolders.find(facts, { alerts: [], mutes: [], maintenance: [], seenHere: new Set() });
+}
+
+/** Oldest first. */
+export async function readHolds({ clock }: Simulation, inventory: Inventory, resource: string): Promise<HoldRecord[]> {
+  return (await clock.until(inventory.listHolds(resource))).holds.filter(({ kind }) => kind === "hold");
+}
+
+/** As in `held`, `expired`, `lost by flush` and `released or eviction`. */
+export function describeEnd({ end, lostBy, mayBeLostBy }: HoldRecord): string {
+  return `${end ?? "held"}${lostBy ? ` by ${lostBy}` : ""}${mayBeLostBy ? ` or ${mayBeLostBy}` : ""}`;
+}
+
+/** As in `flushed 5s` and `possible forced endless`. */
+export function describeIncident(incident: DoubleHolder): string {
+  const length = incident.overlapMs === null ? "endless" : `${Math.round(incident.overlapMs / 1000)}s`;
+  return `${isPossibleOverlap(incident) ? "possible " : ""}${incident.cause.kind} ${length}`;
 }
 
 /** @param names locks whose detail is read even if they are not listed */

@@ -1,7 +1,18 @@
 import { quorumOf } from "@/lib/engine/core";
 import type { Inventory } from "@/lib/locks";
 import { findDisagreements, findUnsafeAdvice } from "./invariants";
-import { type Detail, type Issue, isAboutNodes, type Pages, readIssues, readPages } from "./observe";
+import {
+  type Detail,
+  describeEnd,
+  describeIncident,
+  type Issue,
+  isAboutNodes,
+  type Pages,
+  readHolderAlerts,
+  readHolds,
+  readIssues,
+  readPages,
+} from "./observe";
 import { Simulation } from "./simulation";
 import { type Expectation, isOneOf, LOCK, matchesSetup, type OneOf, type Setup, type World } from "./world";
 
@@ -22,9 +33,9 @@ interface Moment {
 
 /** Plays a world. @returns each way in which the console's judgement was wrong, with its first time */
 export async function play(world: World, setup: Setup): Promise<string[]> {
-  const { maxTtl, rules, hasRunId } = world;
+  const { maxTtl, rules, hasRunId, isReadOnly } = world;
   const nodeCount = setup.nodes === "one server" ? 1 : 5;
-  const simulation = new Simulation({ maxTtl, rules, hasRunId, nodeCount, library: setup.library });
+  const simulation = new Simulation({ maxTtl, rules, hasRunId, isReadOnly, nodeCount, library: setup.library });
   if (setup.nodes === "two of five down") simulation.stopNodes("de");
   simulation.at(0, () => world.story(simulation));
   if (setup.start === "late") await simulation.advanceTo(world.lateStart ?? 0);
@@ -81,6 +92,16 @@ async function check(moment: Moment, simulation: Simulation, inventory: Inventor
   const issues = await readIssues(simulation, inventory);
   const errors = [...findUnsafeAdvice(issues), ...checkIssues(expectation, issues, simulation)];
   if (expectation.issues !== undefined) errors.push(...checkIds(issues, issueIds));
+  const alerts = expectation.alerts && (await readHolderAlerts(simulation, inventory));
+  errors.push(
+    ...compareLists("alerts", alerts?.map(({ id }) => id.replace("two_holders-", "")) ?? [], expectation.alerts),
+    ...compareLists("incidents", simulation.incidents.list().map(describeIncident).reverse(), expectation.incidents),
+    ...compareLists(
+      "events",
+      inventory.listServerEvents().map(({ kind, lost }) => `${kind} ${lost}`),
+      expectation.events,
+    ),
+  );
   if (!moment.readsPages) return errors;
 
   const names = expectation.locks ?? [LOCK];
@@ -89,6 +110,10 @@ async function check(moment: Moment, simulation: Simulation, inventory: Inventor
   errors.push(...checkIssues(expectation, pages.issues, simulation));
   for (const detail of pages.details.filter(({ resource }) => names.includes(resource)))
     errors.push(...checkLock(expectation, detail, pages, simulation));
+  for (const name of expectation.ends ? names : [])
+    errors.push(
+      ...compareLists("ends", (await readHolds(simulation, inventory, name)).map(describeEnd), expectation.ends),
+    );
 
   const disagreements = findDisagreements(pages);
   if (disagreements.length === 0) return errors;
@@ -140,6 +165,11 @@ function* checkLock(expected: Expectation, detail: Detail, pages: Pages, simulat
     const isFound = detail.evidence.some((each) => each.kind === kind);
     yield* compare(`evidence ${kind}`, isFound, isExpected);
   }
+  const validFor = Math.max(0, (expected.validUntil ?? 0) - simulation.now);
+  const shownFor = (detail.holderValidityMs ?? Number.POSITIVE_INFINITY) / 1000;
+  // One percent is allowed for clock drift.
+  if (expected.validUntil !== undefined && Math.abs(shownFor - validFor) > 0.5 + validFor / 100)
+    yield `validity: expected ${validFor}s, found ${shownFor}s`;
   if (expected.waiting === undefined) return;
   for (const { waiting } of [detail, ...pages.locks.filter(({ resource }) => resource === detail.resource)]) {
     yield* compare("waiting", waiting?.count, expected.waiting);
@@ -147,6 +177,10 @@ function* checkLock(expected: Expectation, detail: Detail, pages: Pages, simulat
     if (longestMs <= 0 || longestMs > simulation.longestWaitMs(detail.resource) + 1000)
       yield "waiting: the longest wait is impossible";
   }
+}
+
+function compareLists(what: string, found: readonly string[], expected?: readonly string[]): Generator<string> {
+  return compare(what, found.join(", "), expected?.join(", "));
 }
 
 function* compare<Value>(what: string, found: Value, expected: OneOf<Value> | undefined): Generator<string> {

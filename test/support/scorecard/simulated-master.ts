@@ -1,3 +1,4 @@
+import type { LossCause } from "@/lib/contract";
 import { nodeId } from "@/lib/engine/core";
 import type { MasterStatus } from "@/lib/engine/redis";
 import type { VirtualClock } from "@/lib/engine/testing";
@@ -22,11 +23,18 @@ const FIRST_UPTIME_MS = 86_400_000;
 /** A string, or a sorted set with its lowest score first. */
 type Value = string | ReadonlyMap<string, number>;
 
+export type Removal = LossCause | "released" | "expired" | "clock";
+
 interface Key {
   readonly value: Value;
   /** Monotonic milliseconds; infinite without a TTL. */
   readonly expiresAt: number;
   readonly cancelExpiry: (() => void) | null;
+}
+
+export interface Comeback {
+  readonly isEmpty?: boolean;
+  readonly isFailover?: boolean;
 }
 
 interface Feed {
@@ -39,7 +47,7 @@ interface MasterSetup {
   readonly hasRunId: boolean;
   /** The node's clock minus the console's, milliseconds. */
   readonly clockOffsetMs: () => number;
-  readonly onDelete: (key: string) => void;
+  readonly onDelete: (key: string, removal: Removal) => void;
 }
 
 /** A Redis server and the console's connection to it, on virtual time. It replies at once. */
@@ -61,10 +69,17 @@ export class SimulatedMaster implements Master {
   readonly #listeners = new Set<() => void>();
   #starts = 1;
   #startedAt = -FIRST_UPTIME_MS;
-  #stoppedAt = 0;
+  stoppedAt = 0;
   #commands = 0;
   #probeEveryMs = 1000;
   #probesCountedUntil = 0;
+  #probed: Partial<MasterStatus> = {};
+  #counters = { evictedKeys: 0, loadedKeys: 0, flushes: 0, deletes: 0, replicationOffset: 1, promotionOffset: 0 };
+  #flushes = 0;
+  #persistence = "aof always";
+  #clockJumpMs = 0;
+  /** What the replica had when its link was cut; null while it is in sync. */
+  #replica: { readonly keys: ReadonlyMap<string, Key>; readonly offset: number } | null = null;
 
   constructor(name: string, setup: MasterSetup) {
     this.id = nodeId(name);
@@ -103,9 +118,7 @@ export class SimulatedMaster implements Master {
   }
 
   set(key: string, value: Value, ttlMs: number): void {
-    this.#keys.get(key)?.cancelExpiry?.();
-    const cancelExpiry = Number.isFinite(ttlMs) ? this.#setup.clock.schedule(ttlMs, () => this.#remove(key)) : null;
-    this.#keys.set(key, { value, expiresAt: this.#now + ttlMs, cancelExpiry });
+    this.#put(key, value, ttlMs);
     this.touch(key);
     this.#notify(key);
   }
@@ -114,26 +127,72 @@ export class SimulatedMaster implements Master {
     this.#usedAt.set(key, this.#now);
   }
 
-  delete(key: string): void {
-    if (this.#remove(key)) this.#notify(key);
+  delete(key: string, removal: "released" | "deletion" | "eviction" = "released"): void {
+    if (!this.#remove(key, removal)) return;
+    this.#counters[removal === "eviction" ? "evictedKeys" : "deletes"] += 1;
+    this.#notify(key);
+  }
+
+  /** Tracking reports the flush of any database, and does not say which. */
+  flush(database: "this" | "another" | "all"): void {
+    this.#catchUpOnProbes();
+    if (database === "all") this.#counters.flushes += 1;
+    if (database !== "another") {
+      if (this.#keys.size > 0 || database === "all") this.#flushes += 1;
+      for (const key of [...this.#keys.keys()]) this.#remove(key, "flush");
+    }
+    for (const { listener } of this.#feeds) listener.changed(null);
+  }
+
+  jumpClock(ms: number): void {
+    this.#catchUpOnProbes();
+    this.#clockJumpMs += ms;
+    for (const [key, { value }] of [...this.#keys])
+      if (this.remainingMs(key) > ms) this.#put(key, value, this.remainingMs(key) - ms);
+      else if (this.#remove(key, "clock")) this.#notify(key);
+  }
+
+  cutReplication(): void {
+    this.#replica ??= { keys: new Map(this.#keys), offset: this.#counters.replicationOffset };
   }
 
   stop(): void {
     if (!this.isUp) return;
+    this.#catchUpOnProbes();
     this.isUp = false;
-    this.#stoppedAt = this.#now;
+    this.stoppedAt = this.#now;
     this.channels.dropSubscriptions();
     for (const { listener } of this.#feeds) listener.lost(DOWN.reason, false);
     for (const listener of this.#listeners) listener();
   }
 
-  /** Starts a stopped server, as a new process. */
-  start({ isEmpty }: { readonly isEmpty: boolean }): void {
+  /** Replaces a stopped server with a new process, or with its replica. */
+  start({ isEmpty = false, isFailover = false }: Comeback): void {
     if (this.isUp) return;
-    if (isEmpty) for (const key of [...this.#keys.keys()]) this.delete(key);
+    const replica = isFailover ? this.#replica : null;
+    const kept = new Map(
+      isEmpty ? [] : [...(replica?.keys ?? this.#keys)].filter(([, key]) => key.expiresAt > this.#now),
+    );
+    const offset = replica?.offset ?? this.#counters.replicationOffset;
+    for (const [key, { value }] of [...this.#keys])
+      if (kept.get(key)?.value !== value) this.#remove(key, isFailover ? "failover" : "restart");
+    for (const [key, { value, expiresAt }] of replica === null ? [] : kept)
+      this.#put(key, value, expiresAt - this.#now);
+    const promotionOffset = isFailover ? offset + 1 : 0;
+    this.#counters = {
+      evictedKeys: 0,
+      loadedKeys: kept.size,
+      flushes: 0,
+      deletes: 0,
+      replicationOffset: offset,
+      promotionOffset,
+    };
+    this.#persistence = isEmpty ? "none" : "aof always";
+    this.#replica = null;
     this.isUp = true;
     this.#starts += 1;
-    this.#startedAt = this.#now;
+    this.#startedAt = isFailover ? -FIRST_UPTIME_MS : this.#now;
+    this.#noteProbe(this.#now);
     for (const listener of this.#listeners) listener();
     for (const feed of this.#feeds) this.#arm(feed);
   }
@@ -146,6 +205,8 @@ export class SimulatedMaster implements Master {
 
   status(): MasterStatus {
     const { isUp } = this;
+    this.#catchUpOnProbes();
+    const { completeUntil = 0, clockOffsetMs, counters } = this.#probed;
     return {
       state: isUp ? "up" : "down",
       condition: isUp ? "admitted" : "unreachable",
@@ -156,26 +217,31 @@ export class SimulatedMaster implements Master {
       role: "master",
       version: "7.0.15",
       runId: this.runId,
-      uptimeMs: (isUp ? this.#now : this.#stoppedAt) - this.#startedAt,
+      uptimeMs: (isUp ? this.#now : this.stoppedAt) - this.#startedAt,
       roundTripMs: 0,
-      clockOffsetMs: this.#setup.clockOffsetMs(),
-      persistence: "aof always",
+      clockOffsetMs: this.#setup.clockOffsetMs() + (clockOffsetMs ?? 0),
+      persistence: this.#persistence,
       evictionPolicy: "noeviction",
       keys: this.#keys.size,
-      flushes: 0,
+      flushes: this.#flushes,
+      counters,
+      completeUntil,
+      replicationId: `${this.id}-${this.#starts}`,
+      formerReplicationId: counters?.promotionOffset ? `${this.id}-${this.#starts - 1}` : null,
       refusesGrants: this.isWritable ? null : "the disk is full",
       refusesWrites: !this.isWritable,
-      lastAnswerMsAgo: isUp ? 0 : this.#now - this.#stoppedAt,
+      lastAnswerMsAgo: isUp ? 0 : this.#now - this.stoppedAt,
       faults: isUp ? [] : [DOWN.reason],
     };
   }
 
   async probe(): Promise<MasterStatus> {
-    this.receive();
+    if (this.receive()) this.#noteProbe(this.#now);
     return this.status();
   }
 
-  setProbeInterval(everyMs: number): void {
+  setProbeInterval(intervalMs: number | null): void {
+    const everyMs = intervalMs ?? 1000;
     if (everyMs === this.#probeEveryMs) return;
     this.#commands = this.commands;
     this.#probesCountedUntil = this.#now;
@@ -254,11 +320,32 @@ export class SimulatedMaster implements Master {
     return this.#setup.clock.now();
   }
 
+  /** The figures of a status are as old as the last probe. Call it before they change. */
+  #catchUpOnProbes(): void {
+    const at = this.#now - (this.#now % this.#probeEveryMs);
+    if (this.isUp && at > (this.#probed.completeUntil ?? -1)) this.#noteProbe(at);
+  }
+
+  #noteProbe(completeUntil: number): void {
+    this.#probed = { completeUntil, counters: { ...this.#counters }, clockOffsetMs: this.#clockJumpMs };
+  }
+
+  #put(key: string, value: Value, ttlMs: number): void {
+    this.#catchUpOnProbes();
+    this.#keys.get(key)?.cancelExpiry?.();
+    const cancelExpiry = Number.isFinite(ttlMs)
+      ? this.#setup.clock.schedule(ttlMs, () => this.#remove(key, "expired"))
+      : null;
+    this.#keys.set(key, { value, expiresAt: this.#now + ttlMs, cancelExpiry });
+    this.#counters.replicationOffset += 1;
+  }
+
   /** An expiry is not reported: a server with many keys may take minutes to notice it. */
-  #remove(key: string): boolean {
+  #remove(key: string, removal: Removal): boolean {
+    this.#catchUpOnProbes();
     this.#keys.get(key)?.cancelExpiry?.();
     if (!this.#keys.delete(key)) return false;
-    this.#setup.onDelete(key);
+    this.#setup.onDelete(key, removal);
     return true;
   }
 

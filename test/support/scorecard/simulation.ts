@@ -1,11 +1,12 @@
 import type { AuditEntry, HoldRecord, Rule } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
 import { clientChannel, fingerprintOf, parseToken } from "@/lib/engine/redis";
 import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
 import { decodeHold, encodeHold } from "@/lib/history/holds/hold-rows";
 import { IncidentLog, Inventory, LockRules } from "@/lib/locks";
 import { KNOWN_LAYOUTS, revokedValue } from "@/lib/masters/layouts";
-import { SimulatedMaster } from "./simulated-master";
-import { type Library, Worker, type WorkerOptions } from "./worker";
+import { type Comeback, type Removal, SimulatedMaster } from "./simulated-master";
+import { type Library, type TrueHold, Worker, type WorkerOptions } from "./worker";
 
 const EPOCH_MS = Date.UTC(2030, 0, 1);
 /** A console that starts before the story has this long to read the empty nodes, seconds. */
@@ -18,6 +19,8 @@ export interface Settings {
   readonly rules?: Readonly<Record<string, number | "leader" | "expire">>;
   /** False for servers such as Dragonfly and Kvrocks. */
   readonly hasRunId?: boolean;
+  /** The console does not ask holders to verify their locks. */
+  readonly isReadOnly?: boolean;
 }
 
 interface SimulationSetup extends Settings {
@@ -35,6 +38,7 @@ export class Simulation {
   readonly clock = new VirtualClock((next) => queueMicrotask(() => process.nextTick(next)));
   readonly masters: readonly SimulatedMaster[];
   readonly incidents = new IncidentLog({ clock: this.clock, wallClock: () => EPOCH_MS });
+  readonly truth: TrueHold[] = [];
   readonly #setup: SimulationSetup;
   readonly #storedHolds = new Map<string, HoldRecord>();
   readonly #random: SeededRandom;
@@ -51,7 +55,10 @@ export class Simulation {
       clock: this.clock,
       hasRunId: setup.hasRunId ?? true,
       clockOffsetMs: () => -this.#wallClockStepMs,
-      onDelete: (key: string) => this.#wakeWaiters(key),
+      onDelete: (key: string, removal: Removal) => {
+        this.#noteRemoval(key, removal);
+        this.#wakeWaiters(key);
+      },
     };
     this.masters = [..."abcdefg".slice(0, setup.nodeCount)].map((name) => new SimulatedMaster(name, node));
   }
@@ -70,14 +77,14 @@ export class Simulation {
     const inventory = new Inventory({
       masters: this.masters,
       clock: this.clock,
-      wallClock: () => this.#wallClock(),
+      wallClock: () => this.wallClock(),
       patterns: ["*"],
       layouts: KNOWN_LAYOUTS,
       listsEverything: false,
       isShared: true,
       rules: new LockRules(Object.entries(rules).map(([pattern, hold]) => createRule(pattern, hold))),
       incidents: this.incidents,
-      notifiesHolders: true,
+      notifiesHolders: !this.#setup.isReadOnly,
       maxTtlMs: maxTtl === undefined ? null : 1000 * maxTtl,
       ownedByConsole: () => null,
     });
@@ -104,6 +111,7 @@ export class Simulation {
     const world = {
       clock: this.clock,
       masters: this.masters,
+      truth: this.truth,
       trueTime: () => EPOCH_MS + this.clock.now(),
       randomHex: (digits: number) => this.#randomHex(digits),
     };
@@ -117,11 +125,26 @@ export class Simulation {
   };
 
   /** They return with their data, unless `isEmpty`. */
-  readonly startNodes = (nodes: string, { isEmpty = false } = {}): void => {
+  readonly startNodes = (nodes: string, comeback: Comeback = {}): void => {
     for (const master of this.masters.filter(({ id, isUp }) => !isUp && nodes.includes(id))) {
-      master.start({ isEmpty });
+      master.start(comeback);
       for (const worker of this.#workers) worker.reconnect(master);
     }
+    for (const hold of this.truth)
+      hold.isRestored ||=
+        hold.endedAt !== null && this.#findKeys(hold.resource, hold.token).length >= quorumOf(this.masters.length);
+  };
+
+  /** Those that are running are down for this time. */
+  readonly restartNodes = (nodes: string, comeback: Comeback = {}, downFor = 0.5): void =>
+    this.onNodes(nodes, (master) => {
+      master.stop();
+      this.at(this.now + downFor, () => this.startNodes(master.id, comeback));
+    });
+
+  /** Skips those that are down. */
+  readonly onNodes = (nodes: string, change: (master: SimulatedMaster) => void): void => {
+    for (const master of this.masters) if (master.isUp && nodes.includes(master.id)) change(master);
   };
 
   readonly refuseWrites = (nodes: string): void => {
@@ -138,15 +161,21 @@ export class Simulation {
     if (token !== null) this.#notifyHolder(token, "release");
   };
 
-  readonly forceExpire = (resource: string): void => {
+  readonly forceExpire = (resource: string, actor?: string): void => {
     const token = this.#findToken(resource);
     if (token === null) return;
     const ttls = this.#findKeys(resource, token).map((master) => master.remainingMs(resource));
-    const expiresAt = this.#wallClock() + Math.max(...ttls);
+    const expiresAt = this.wallClock() + Math.max(...ttls);
     const nodes = this.#changeKeys(resource, token, "deleted", (master) => master.delete(resource));
     const outcome = this.masters.every(({ isUp }) => isUp) ? "expired" : "partial";
     const tokenExpiresAt = Number.isFinite(expiresAt) ? expiresAt : null;
-    this.#record("lock.force_expired", resource, outcome, { fingerprint: fingerprintOf(token), nodes, tokenExpiresAt });
+    this.#record(
+      "lock.force_expired",
+      resource,
+      outcome,
+      { fingerprint: fingerprintOf(token), nodes, tokenExpiresAt },
+      actor,
+    );
   };
 
   readonly revoke = (resource: string): void => {
@@ -154,7 +183,7 @@ export class Simulation {
     if (token === null) return;
     const value = revokedValue(this.#randomHex(40));
     const ttls = this.#findKeys(resource, token).map((master) => master.remainingMs(resource));
-    const tokenExpiresAt = this.#wallClock() + Math.max(...ttls);
+    const tokenExpiresAt = this.wallClock() + Math.max(...ttls);
     const replace = (master: SimulatedMaster) => master.set(resource, value, master.remainingMs(resource));
     const nodes = this.#changeKeys(resource, token, "revoked", replace);
     const details = { fingerprint: fingerprintOf(token), replacement: fingerprintOf(value), nodes, tokenExpiresAt };
@@ -169,7 +198,7 @@ export class Simulation {
 
   /** What a killed waiter of Redisson's fair lock leaves behind. */
   readonly leaveInFairQueue = (resource: string, timeout: number): void => {
-    const entries = new Map([["6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:1", this.#wallClock() + 1000 * timeout]]);
+    const entries = new Map([["6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:1", this.wallClock() + 1000 * timeout]]);
     for (const key of [`redisson_lock_queue:{${resource}}`, `redisson_lock_timeout:{${resource}}`])
       for (const master of this.masters) master.set(key, entries, Number.POSITIVE_INFINITY);
   };
@@ -197,12 +226,27 @@ export class Simulation {
     return Math.max(this.#tracedWaitMs, ...this.#workers.map((worker) => now - (worker.waitingSince(resource) ?? now)));
   }
 
-  #wallClock(): number {
+  wallClock(): number {
     return EPOCH_MS + this.clock.now() + this.#wallClockStepMs;
   }
 
   #randomHex(digits: number): string {
     return Array.from({ length: digits }, () => Math.floor(16 * this.#random.fraction()).toString(16)).join("");
+  }
+
+  #noteRemoval(resource: string, removal: Removal): void {
+    for (const hold of this.truth) {
+      if (hold.endedAt !== null || hold.resource !== resource) continue;
+      const keys = this.masters.filter((master) => master.getString(resource) === hold.token).length;
+      // A key expires early on a replica that missed a renewal.
+      const isEarly = removal === "expired" && EPOCH_MS + this.clock.now() < hold.expiresAt;
+      if (keys < hold.keys) hold.removals.push(isEarly ? "failover" : removal);
+      if (keys < quorumOf(this.masters.length)) hold.quorumTakenBy ??= hold.removals.at(-1) ?? removal;
+      hold.keys = keys;
+      // For all that anyone can tell, a node that was down from the start has the key.
+      const absent = this.masters.filter(({ isUp, stoppedAt }) => !isUp && stoppedAt === 0).length;
+      if (keys + absent < quorumOf(this.masters.length)) hold.endedAt = EPOCH_MS + this.clock.now();
+    }
   }
 
   /** The longest wait goes first. */
@@ -241,10 +285,10 @@ export class Simulation {
     for (const master of this.masters) master.channels.deliver(channel, message);
   }
 
-  #record(action: string, target: string, outcome: string, details: unknown): void {
+  #record(action: string, target: string, outcome: string, details: unknown, actor = "operator"): void {
     const id = this.#randomHex(16);
-    const author = { id, correlationId: id, actor: "operator", reason: "simulated", phase: "outcome" } as const;
-    const entry = { ...author, at: this.#wallClock(), action, target, outcome, details };
+    const author = { id, correlationId: id, actor, reason: "simulated", phase: "outcome" } as const;
+    const entry = { ...author, at: this.wallClock(), action, target, outcome, details };
     this.#actions.push(entry);
     const inventory = this.#inventory;
     void inventory?.refresh([target]).then(() => inventory.noteAction(entry));

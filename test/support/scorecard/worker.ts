@@ -15,7 +15,7 @@ import {
   tokenPrefix,
 } from "@/lib/engine/redis";
 import { PausableClock } from "@/lib/engine/testing";
-import type { SimulatedMaster } from "./simulated-master";
+import type { Removal, SimulatedMaster } from "./simulated-master";
 
 /** The engine's margin between the TTL of a lock and that of its client's record. */
 const RECORD_MARGIN_MS = 300_000;
@@ -38,6 +38,8 @@ export interface LockOptions {
   readonly releasesToTtl?: number;
   /** Renews with SET, whatever the key has, as RedLock.net does. */
   readonly rewrites?: boolean;
+  /** A constant instead of a random token. */
+  readonly value?: string;
   readonly intent?: "leader" | "expire";
   /** Without it, the holder cannot be asked. */
   readonly onReleaseRequest?: "release" | "ignore";
@@ -56,7 +58,27 @@ export interface Surroundings {
   readonly masters: readonly SimulatedMaster[];
   /** Unix time in milliseconds, on every clock but the console's. */
   trueTime(): number;
+  readonly truth: TrueHold[];
   randomHex(digits: number): string;
+}
+
+/** What really happened to a hold. Times are Unix time in milliseconds. */
+export interface TrueHold {
+  readonly resource: string;
+  readonly token: string;
+  readonly startedAt: number;
+  /** By its last acquire or renewal on a quorum. */
+  expiresAt: number;
+  /** By its last renewal on any node. */
+  keysExpireAt?: number;
+  releasedAt: number | null;
+  /** On how many nodes it has its key, why the others went, and when too few were left to keep others out. */
+  keys: number;
+  readonly removals: Removal[];
+  endedAt: number | null;
+  quorumTakenBy?: Removal;
+  /** A failover brought its keys back on a quorum. */
+  isRestored?: boolean;
 }
 
 interface Call {
@@ -65,6 +87,10 @@ interface Call {
   readonly options: LockOptions;
   /** The start of the wait or of the hold, monotonic milliseconds. */
   readonly since: number;
+}
+
+interface Holding extends Call {
+  readonly truth: TrueHold;
   releaseRequestedAt?: number;
 }
 
@@ -75,7 +101,7 @@ export class Worker {
   readonly #reconnectMs: number;
   readonly #world: Surroundings;
   readonly #clock: PausableClock;
-  readonly #holds = new Map<string, Call>();
+  readonly #holds = new Map<string, Holding>();
   readonly #waits = new Map<string, Call>();
   readonly #subscribers = new Map<SimulatedMaster, (message: string) => void>();
   readonly #lateReleases: Call[] = [];
@@ -120,13 +146,7 @@ export class Worker {
 
   release(resource: string): void {
     const hold = this.#holds.get(resource);
-    if (hold === undefined) return;
-    this.#holds.delete(resource);
-    const { releasesToTtl } = hold.options;
-    for (const master of this.#findKeys(hold))
-      if (releasesToTtl === undefined) master.delete(resource);
-      else master.set(resource, hold.token, 1000 * releasesToTtl);
-    if (hold.options.repeats) this.wait(resource, hold.options);
+    if (hold !== undefined) this.#release(hold);
   }
 
   kill(): void {
@@ -205,7 +225,12 @@ export class Worker {
   #createCall(resource: string, options: LockOptions): Call {
     this.#cover(options);
     const prefix = this.#isIdentified ? tokenPrefix(this.info.id, options.intent) : "";
-    return { resource, options, token: prefix + this.#world.randomHex(40 - prefix.length), since: this.#now };
+    return {
+      resource,
+      options,
+      token: options.value ?? prefix + this.#world.randomHex(40 - prefix.length),
+      since: this.#now,
+    };
   }
 
   #tryAcquire(call: Call): boolean {
@@ -213,31 +238,52 @@ export class Worker {
     const free = this.#writable.filter((master) => master.getString(resource) === null);
     if (this.#state !== "running" || !this.#isQuorum(free)) return false;
     for (const master of free) master.set(resource, token, 1000 * options.ttl);
-    const hold = { ...call, since: this.#now };
+    const startedAt = this.#world.trueTime();
+    const expiresAt = startedAt + 1000 * options.ttl;
+    const truth = {
+      resource,
+      token,
+      startedAt,
+      expiresAt,
+      releasedAt: null,
+      keys: free.length,
+      removals: [],
+      endedAt: null,
+    };
+    const hold = { ...call, since: this.#now, truth };
+    this.#world.truth.push(truth);
     this.#holds.set(resource, hold);
     this.#schedule(hold, options.renewEvery, () => this.#renew(hold));
-    this.#schedule(hold, options.releaseAfter, () => this.release(resource));
-    if (options.renewEvery === undefined) this.#schedule(hold, options.ttl, () => this.#expire(hold));
+    // The work goes on when its lock is lost.
+    if (options.releaseAfter !== undefined)
+      this.#clock.schedule(1000 * options.releaseAfter, () => this.#release(hold));
+    if (options.renewEvery === undefined) this.#schedule(hold, options.ttl, () => this.#holds.delete(resource));
     return true;
   }
 
-  #expire(hold: Call): void {
-    const { resource, options } = hold;
-    this.#holds.delete(resource);
-    if (options.releaseAfter === undefined) return;
-    this.#clock.schedule(1000 * (options.releaseAfter - options.ttl), () => {
-      this.#lateReleases.push({ ...hold, since: this.#now });
-      if (options.repeats) this.wait(resource, options);
-    });
+  #release(hold: Holding): void {
+    const { resource, token, options, truth } = hold;
+    if (this.#state === "ended" || truth.releasedAt !== null) return;
+    truth.releasedAt = this.#world.trueTime();
+    if (this.#holds.get(resource) === hold) this.#holds.delete(resource);
+    const masters = this.#findKeys(hold);
+    for (const master of masters)
+      if (options.releasesToTtl === undefined) master.delete(resource);
+      else master.set(resource, token, 1000 * options.releasesToTtl);
+    if (!this.#isQuorum(masters)) this.#lateReleases.push({ ...hold, since: this.#now });
+    if (options.repeats) this.wait(resource, options);
   }
 
   /** A renewal without a quorum still extends the keys that it reaches, and is the last one. */
-  #renew(hold: Call): void {
+  #renew(hold: Holding): void {
     const masters = hold.options.rewrites ? this.#writable : this.#findKeys(hold);
     this.#cover(hold.options);
     for (const master of masters) master.set(hold.resource, hold.token, 1000 * hold.options.ttl);
-    if (this.#isQuorum(masters)) this.#schedule(hold, hold.options.renewEvery, () => this.#renew(hold));
-    else this.#holds.delete(hold.resource);
+    if (masters.length > 0) hold.truth.keysExpireAt = this.#world.trueTime() + 1000 * hold.options.ttl;
+    if (this.#isQuorum(masters)) {
+      hold.truth.expiresAt = this.#world.trueTime() + 1000 * hold.options.ttl;
+      this.#schedule(hold, hold.options.renewEvery, () => this.#renew(hold));
+    } else this.#holds.delete(hold.resource);
   }
 
   #schedule(hold: Call, seconds: number | undefined, step: () => void): void {
@@ -305,13 +351,11 @@ export class Worker {
     if (request.kind === "report") return { kind: "report", ...envelope, ...this.#report(request.resource) };
     const hold = [...this.#holds.values()].find(({ token }) => fingerprintOf(token) === request.fingerprint);
     if (request.kind === "release") return { kind: "release", ...envelope, outcome: this.#requestRelease(hold) };
-    const isLost = hold !== undefined && !this.#isQuorum(this.#findKeys(hold));
-    // Work that outlasts the TTL goes on regardless.
-    if (isLost && (hold.options.releaseAfter ?? 0) <= hold.options.ttl) this.#holds.delete(hold.resource);
+    if (hold !== undefined && !this.#isQuorum(this.#findKeys(hold))) this.#holds.delete(hold.resource);
     return null;
   }
 
-  #requestRelease(hold: Call | undefined): "requested" | "not_listening" | "not_held" {
+  #requestRelease(hold: Holding | undefined): "requested" | "not_listening" | "not_held" {
     if (hold === undefined) return "not_held";
     if (hold.options.onReleaseRequest === undefined) return "not_listening";
     hold.releaseRequestedAt ??= this.#now;
@@ -320,7 +364,7 @@ export class Worker {
   }
 
   #report(only: string | undefined) {
-    const select = (calls: ReadonlyMap<string, Call>) =>
+    const select = <Each extends Call>(calls: ReadonlyMap<string, Each>) =>
       [...calls.values()].filter(({ resource }) => only === undefined || resource === only);
     const toEntry = ({ resource, options }: Call) => ({
       database: 0,
@@ -343,7 +387,7 @@ export class Worker {
     }));
     const keyspaces = [{ database: 0, keyPrefix: "" }];
     const lateReleases = this.#lateReleases
-      .filter(({ since }) => msAgo(since) < 60_000)
+      .filter(({ since }) => msAgo(since) < 90_000)
       .map((call) => ({ ...toEntry(call), fingerprint: fingerprintOf(call.token), releasedMsAgo: msAgo(call.since) }));
     return { keyspaces, holds, waits, lateReleases, holdCount: holds.length, waitCount: waits.length };
   }

@@ -34,6 +34,16 @@ export interface Expectation {
   readonly evidence?: Partial<Record<Evidence["kind"], boolean>>;
   readonly waiting?: number;
   readonly holder?: ClientStatus;
+  /** When `holderValidityMs` runs out. */
+  readonly validUntil?: number;
+  /** The ends of the lock's holds, oldest first: see `describeEnd`. */
+  readonly ends?: readonly string[];
+  /** Oldest first: see `describeIncident`. */
+  readonly incidents?: readonly string[];
+  /** The IDs of the `two_holders` alerts, after that prefix. */
+  readonly alerts?: readonly string[];
+  /** Server events, each with the number of locks lost in it, as in `flush 2`. */
+  readonly events?: readonly string[];
 }
 
 /** A story with known truth, and what the console must make of it. */

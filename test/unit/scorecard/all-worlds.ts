@@ -1,6 +1,14 @@
 import { EVIDENCE_WORLDS, PRESENCE_WORLDS } from "./evidence-worlds";
 import { LIBRARY_WORLDS } from "./library-worlds";
+import { LOST_WORLDS } from "./lost-worlds";
 import { SERIES_WORLDS } from "./series-worlds";
 import { SCORECARD } from "./worlds";
 
-export const WORLDS = [...SCORECARD, ...EVIDENCE_WORLDS, ...PRESENCE_WORLDS, ...SERIES_WORLDS, ...LIBRARY_WORLDS];
+export const WORLDS = [
+  ...SCORECARD,
+  ...EVIDENCE_WORLDS,
+  ...PRESENCE_WORLDS,
+  ...SERIES_WORLDS,
+  ...LIBRARY_WORLDS,
+  ...LOST_WORLDS,
+];

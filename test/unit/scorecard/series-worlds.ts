@@ -31,14 +31,17 @@ function crash(
 const expiring: World[] = [
   {
     row: 16,
-    name: "work that outlasts its TTL is one warning, also after a restart of the console",
+    name: "work that outlasts its TTL is one issue, critical where overlaps are a fact, also after a restart of the console",
     rules: CONFIRMED,
     restartAt: 60,
     story: (simulation) => outlastTtl(simulation),
     expected: [
-      { during: [1, 8], ...QUIET },
-      { during: [20, 55], ...EXPIRING },
-      { during: [66.5, 69], ...EXPIRING },
+      { during: [1, 4], ...QUIET },
+      { during: [4, 8], only: { library: "unidentified" }, ...QUIET },
+      { during: [20, 55], only: { library: "unidentified" }, ...EXPIRING },
+      { during: [66.5, 69], only: { library: "unidentified" }, ...EXPIRING },
+      { during: [20, 55], only: { library: "engine" }, ...EXPIRING, issues: ["critical expiring"] },
+      { during: [66.5, 69], only: { library: "engine" }, ...EXPIRING, issues: ["critical expiring"] },
     ],
   },
   {
