@@ -24,18 +24,21 @@ export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
 interface Observed {
   readonly verdict: string;
   readonly hasBaseline: boolean;
+  readonly holderValidityMs?: number | null;
   readonly holding?: { readonly intent?: string | null } | null;
   readonly rule?: { readonly intent?: string } | null;
 }
 
-/** Without a baseline, `none` for a held lock is not an all-clear. */
-export function labelAdvice({ action }: Advice, { verdict, hasBaseline, holding, rule }: Observed): string {
-  const isUnknown =
-    action === "none" &&
-    !hasBaseline &&
-    !(holding?.intent ?? rule?.intent) &&
-    (verdict === "held" || verdict === "at_risk");
-  return isUnknown ? "Unknown" : ADVICE_LABELS[action];
+/** Without a baseline, `none` for a held lock is not an all-clear. Neither is it for one whose last holder may remain. */
+export function labelAdvice(
+  { action }: Advice,
+  { verdict, hasBaseline, holding, rule, holderValidityMs }: Observed,
+): string {
+  const isHeld = verdict === "held" || verdict === "at_risk";
+  const isUnknown = isHeld
+    ? !hasBaseline && !(holding?.intent ?? rule?.intent)
+    : verdict !== "free" && holderValidityMs === null;
+  return action === "none" && isUnknown ? "Unknown" : ADVICE_LABELS[action];
 }
 
 /** How advice and alerts name a process. */

@@ -27,6 +27,8 @@ export const lockEventSchema = z.strictObject({
 
 /** What can be unusual about a lock. */
 export const EVIDENCE_KINDS = [
+  /** A holder's keys are gone, and it may still rely on the lock. */
+  "lost",
   /** Held much longer than is usual for the name. */
   "held_long",
   /** Held for long without an extension. */
@@ -62,8 +64,6 @@ export const EVIDENCE_KINDS = [
   "crash_loop",
   /** Several recent holds expired without a release. */
   "expiring",
-  /** A holder's keys are gone, and it may still rely on the lock. */
-  "lost",
 ] as const;
 
 /** One sign, with its numbers by name; those in milliseconds end in `Ms`. */

@@ -31,6 +31,7 @@ export const CLIENTS_MS_MAX = 300;
 const CLOCK_STEP_MS = 50;
 /** Holders that are asked at a time to verify their locks. The others are asked when they report them. */
 const NOTICES_MAX = 1000;
+const AFTER_EVENT_MS = 10_000;
 
 /** The one loop of a cluster: it reads what has changed, updates and assesses those locks, and publishes the difference. */
 export class Monitor {
@@ -97,12 +98,7 @@ export class Monitor {
       readLocks: (resources) => mirror.readNow(resources),
       onChange: (resource) => this.reassess(resource),
       onReport: (...report) => store.holds.noteReport(...report, clock.now()),
-      expectsReports: () =>
-        [...store.holds.listTaken()].some((resource) =>
-          listFormerHolders(store.holds.listStates(resource), clock.now()).some(
-            ({ record }) => this.clients.findById(record.client?.id ?? "")?.status === "responsive",
-          ),
-        ),
+      expectsReports: () => this.#expectsReports(),
     });
     this.publisher = new Publisher({
       clock,
@@ -169,6 +165,16 @@ export class Monitor {
       revisedFrom,
       now,
     );
+  }
+
+  /** A server event can also take the records by which clients are found. */
+  #expectsReports(): boolean {
+    const { clock, wallClock } = this.#options;
+    const { holds } = this.store;
+    if (this.serverEvents.list().some(({ at }) => Math.abs(wallClock() - at) < AFTER_EVENT_MS)) return true;
+    return [...holds.listTaken()]
+      .flatMap((resource) => listFormerHolders(holds.listStates(resource), clock.now()))
+      .some(({ record }) => this.clients.findById(record.client?.id ?? "")?.status === "responsive");
   }
 
   /** Acts on what has happened to the holds. */

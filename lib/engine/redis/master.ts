@@ -10,7 +10,7 @@ export interface KeyCounters {
   readonly evictedKeys: number | null;
   /** Keys in the snapshot that it loaded last. */
   readonly loadedKeys: number | null;
-  /** Calls of FLUSHALL. */
+  /** Calls of FLUSHALL, and in cluster mode of FLUSHDB too. */
   readonly flushes: number | null;
   /** Calls of the commands that release locks. */
   readonly deletes: number | null;

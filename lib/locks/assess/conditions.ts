@@ -4,6 +4,7 @@ import { describeClient, type Evidence, formatDuration, type IssueKind, readable
 import { quorumOf } from "@/lib/engine/core";
 import { ABSENT_MS } from "../clients/directory";
 import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../holds/loss-words";
+import { measureHolderValidityMs } from "../holds/validity";
 import {
   type Condition,
   type ConditionKind,
@@ -153,7 +154,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     },
     advice: (facts) =>
       investigate(
-        `The lock was lost before its holder was seen to release it. ${isKeptOut(facts) ? "The quarantine keeps out clients that use the restart guard, but no others." : "Nothing keeps a second client from doing the same work."} Check whether that holder is still working, and stop it if the work must not run twice. ${LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].cure}`,
+        `The lock was lost before its holder was seen to release it. ${describeRisk(facts)} Check whether the first holder is still working, and stop it if the work must not run twice. ${LOSS_WORDS[facts.lost?.loss.cause ?? "deleted"].cure}`,
       ),
   },
   {
@@ -175,11 +176,13 @@ export const CONDITIONS: readonly ConditionRow[] = [
     evidence: describeMinority,
     advice(facts) {
       if (facts.verdict.freeFromMs !== 0) return adviseOnMinority(facts) ?? adviseOnNodes(facts);
-      return none(
-        hasLastingKey(facts)
-          ? "The remaining keys block no client now. Until they expire, their nodes cannot grant this lock, so it tolerates fewer node failures."
-          : "The remaining keys block no client and will expire.",
-      );
+      const effect = hasLastingKey(facts)
+        ? "The remaining keys block no client now. Until they expire, their nodes cannot grant this lock, so it tolerates fewer node failures."
+        : "The remaining keys block no client and will expire.";
+      const isUnknown = measureHolderValidityMs(facts.holds, facts.verdict, facts.isRevoked, facts.now) === null;
+      const doubt =
+        " It is not known whether the token was released: if other nodes lost it, its holder may still be working.";
+      return none(isUnknown ? effect + doubt : effect);
     },
   },
   {
@@ -508,6 +511,11 @@ export const CONDITIONS: readonly ConditionRow[] = [
     advice: (facts) => adviseOnNodes(facts, true),
   },
 ];
+
+function describeRisk(facts: LockFacts): string {
+  if (isKeptOut(facts)) return "The quarantine keeps out clients that use the restart guard, but no others.";
+  return isHeld(facts) ? "A second client holds it now." : "A second client can acquire it and do the same work.";
+}
 
 /** Whether too few nodes are free of a quarantine and of the lost token to grant the lock. */
 function isKeptOut(facts: LockFacts): boolean {

@@ -226,7 +226,8 @@ export class ClientRegistry implements ClientDirectory {
     await records.readIndexes(this.#polls === 0 ? this.#nodes : rotate(this.#nodes, this.#polls, 1));
     await records.readUnread();
     if (this.#polls >= this.#nextPrefixPoll) await this.#findKeyPrefix();
-    if (records.clients.size === 0 || this.#isStopped) this.#messenger.stopListening();
+    if ((records.clients.size === 0 && !this.#setup.expectsReports()) || this.#isStopped)
+      this.#messenger.stopListening();
     else if (await this.#isRollCallDue(startedAt)) {
       const isAfterPause = startedAt - this.#rollCalledAt >= SLOW_POLLS * POLL_EVERY_MS;
       this.#rollCalledAt = startedAt;
@@ -373,19 +374,22 @@ export class ClientRegistry implements ClientDirectory {
     if (!client) return;
     const reportedAt = this.#setup.clock.now();
     client.noteReport(reportedAt);
+    const { id, name, host, pid } = client.view;
+    const identity = { id, name, host, pid };
     if (!isPartial && report.holdCount <= report.holds.length) client.holds.clear();
     for (const hold of report.holds) {
       if (hold.database !== database) continue;
       setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), reportedAt }, 2 * ENTRIES_MAX);
       if (askedAt === undefined) continue;
       for (const resource of hold.resources)
-        this.#setup.onReport(resource, hold.fingerprint, { kind: "claim", at: askedAt });
+        this.#setup.onReport(resource, hold.fingerprint, { kind: "claim", client: identity, at: askedAt });
     }
     for (const release of report.lateReleases ?? []) {
       if (askedAt === undefined || release.database !== database) continue;
       for (const resource of release.resources)
         this.#setup.onReport(resource, release.fingerprint, {
           kind: "late_release",
+          client: identity,
           at: askedAt - release.releasedMsAgo,
         });
     }

@@ -32,6 +32,7 @@ export type Observation =
 /** At this time or later, its client listed it as held, or released it without the nodes showing that. Each is reported several times. */
 export interface HoldReport {
   readonly kind: "claim" | "late_release";
+  readonly client: ClientIdentity;
   readonly at: number;
 }
 

@@ -53,6 +53,8 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
       explainEnd(hold, upsets);
       break;
     case "claim":
+      // The same event may have taken the record that names the client.
+      hold.record.client ??= observation.client;
       applyClaim(hold, observation.at);
       explainEnd(hold, upsets);
       break;

@@ -5,6 +5,7 @@ import type { MasterStatus } from "@/lib/engine/redis";
 /** A node's status, which was current at `checkedAt` or later. */
 export interface Checked {
   readonly status: MasterStatus;
+  readonly address: string;
   readonly checkedAt: number;
 }
 
@@ -15,15 +16,15 @@ export interface ReplicationMark {
 }
 
 export function findReplacement(
-  { status: before, checkedAt }: Checked,
-  status: MasterStatus,
+  { status: before, checkedAt, address: oldAddress }: Checked,
+  { status, address }: Checked,
   now: number,
 ): "restart" | "failover" | null {
   if (before.shards && status.shards) return findShardReplacement(before, status);
   if (before.shards || status.shards) return null;
   const wasRunning = (status.uptimeMs ?? 0) > now - checkedAt;
   if (before.runId !== null && status.runId !== null && before.runId !== status.runId)
-    return wasRunning ? "failover" : "restart";
+    return wasRunning || address !== oldAddress ? "failover" : "restart";
   if (status.runId === null && !wasRunning && (status.uptimeMs ?? Number.POSITIVE_INFINITY) < (before.uptimeMs ?? 0))
     return "restart";
   // A promotion changes the ID, and so does following another primary.
@@ -42,8 +43,7 @@ function findShardReplacement(before: MasterStatus, status: MasterStatus): "rest
 }
 
 /** Whether a server is known to have started without keys. */
-export function hasStartedEmpty({ persistence, keys, counters }: MasterStatus): boolean {
-  if (keys === 0 && counters?.deletes === 0) return true;
+export function hasStartedEmpty({ persistence, counters }: MasterStatus): boolean {
   const loadedKeys = counters?.loadedKeys ?? null;
   return loadedKeys === null || persistence?.startsWith("aof") ? persistence === "none" : loadedKeys === 0;
 }

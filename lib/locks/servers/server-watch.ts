@@ -47,7 +47,7 @@ export class ServerWatch {
   observe(now: number, epochOffsetMs: number): number {
     const status = this.#watch.column.master.status();
     this.#epochOffsetMs = epochOffsetMs;
-    this.#noteInterruption(status, now);
+    this.#noteInterruption(now);
     const step = this.#clockSteps.observe(status, now, epochOffsetMs);
     if (step !== null) this.#revise({ ...this.#create("clock", step.from, now), stepMs: step.stepMs });
     if (status.state !== "down" && status.state !== "loading") this.#compare(status, now);
@@ -57,7 +57,7 @@ export class ServerWatch {
     return revisedFrom;
   }
 
-  #noteInterruption({ shards }: MasterStatus, now: number): void {
+  #noteInterruption(now: number): void {
     const { interruption, column } = this.#watch;
     if (this.#unexplained !== null && (column.isSilent || column.scan.problem === "unreachable"))
       this.#unexplained.until = now;
@@ -71,8 +71,6 @@ export class ServerWatch {
     else {
       this.#put(upset);
       this.#unexplained = { upset, until: now };
-      // A Cluster has one database.
-      if (kind === "flush" && shards !== undefined) this.#confirm("flush", upset, NEVER);
     }
   }
 
@@ -80,9 +78,11 @@ export class ServerWatch {
     const { completeUntil = NEVER, counters } = status;
     const before = this.#before;
     const checkedAt = completeUntil === NEVER ? now - PROBE_MS - (status.lastAnswerMsAgo ?? 0) : completeUntil;
-    this.#before = { status, checkedAt };
+    // Sentinels name the new primary before it is probed.
+    const { address } = before?.status.runId === status.runId ? before : this.#watch.column.master;
+    this.#before = { status, checkedAt, address };
     if (before === null) return;
-    const replacement = findReplacement(before, status, now);
+    const replacement = findReplacement(before, this.#before, now);
     if (replacement !== null) this.#noteReplacement(replacement, before, status, now);
     else {
       const old = before.status;
@@ -99,7 +99,7 @@ export class ServerWatch {
     const { checkedAt } = before;
     if (this.#findUnexplained(checkedAt) === null) {
       this.#watch.interrupt();
-      this.#noteInterruption(status, now);
+      this.#noteInterruption(now);
     }
     const upset = this.#findUnexplained(checkedAt) ?? this.#create(kind, checkedAt, now);
     if (kind === "failover") this.#confirm(kind, upset, findReplicatedUntil(before.status, status, this.#marks));

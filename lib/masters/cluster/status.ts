@@ -36,6 +36,9 @@ export function describeCluster(
   const warnings = [...read.flatMap((status) => status.warnings ?? []), FAILOVER_WARNING];
   const isDown = read.length === 0;
   const health = problems.length > 0 ? "degraded" : "admitted";
+  // A sum that lacks a shard would jump when it returns.
+  const sum = (name: "evictedKeys" | "flushes"): number | null =>
+    problems.length > 0 ? null : read.reduce((total, { counters }) => total + (counters?.[name] ?? 0), 0);
   return {
     // A shard that refuses writes does not speak for the others.
     ...(read.find(({ refusesGrants }) => refusesGrants === null) ?? read[0] ?? seed),
@@ -55,11 +58,7 @@ export function describeCluster(
     keys: shards.every(({ keys }) => keys === null) ? null : shards.reduce((sum, { keys }) => sum + (keys ?? 0), 0),
     // A shard also becomes empty when its slots move away.
     flushes: null,
-    counters: {
-      // A sum that lacks a shard would jump when it returns.
-      evictedKeys:
-        problems.length > 0 ? null : read.reduce((sum, { counters }) => sum + (counters?.evictedKeys ?? 0), 0),
-    },
+    counters: { evictedKeys: sum("evictedKeys"), flushes: sum("flushes") },
     faults: [...problems, ...(unsafe === null ? [] : [unsafe])].map(
       (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`,
     ),

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { monotonicMs } from "@/lib/engine/core";
 import type { ViewContext } from "@/lib/locks/context";
 import { LockStore } from "@/lib/locks/lock-store";

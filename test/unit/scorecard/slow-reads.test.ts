@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import type { SimulatedMaster } from "@/test/support/scorecard/simulated-master";
 import { Simulation } from "@/test/support/scorecard/simulation";
 
 const LOCK = "lock:orders:1";
@@ -25,4 +26,24 @@ test("a renewed lock does not expire while its renewals wait to be read", async 
   const { timeline } = await simulation.clock.until(inventory.detail(LOCK));
   inventory.stop();
   expect([...new Set(timeline.map(({ kind }) => kind))]).toEqual(["seen", "renewed"]);
+});
+
+test("a polled node that hangs delays no other", async () => {
+  const simulation = new Simulation({ nodeCount: 5, library: "engine" });
+  const [polled, tracked] = simulation.masters as [SimulatedMaster, SimulatedMaster];
+  polled.follow = (_, listener) => {
+    queueMicrotask(() => listener.lost("CLIENT TRACKING is refused", true));
+    return { fence: async () => false, close: async () => {} };
+  };
+  const inventory = await simulation.startConsole();
+  inventory.subscribe(() => {});
+  await simulation.advanceTo(1);
+  polled.read = () => new Promise(() => {});
+  const read = vi.spyOn(tracked, "read");
+  for (let index = 1; index <= 4; index += 1) {
+    simulation.worker("billing").acquire(`lock:orders:${index}`, { ttl: 60 });
+    await simulation.advanceTo(1 + index / 2);
+    expect(read.mock.calls.flat(2)).toContain(`lock:orders:${index}`);
+  }
+  inventory.stop();
 });

@@ -206,7 +206,9 @@ export class Health {
 
   status(): MasterStatus {
     const outlook = this.#outlook();
-    const { evictedKeys, loadedKeys, flushes, deletes, replicationOffset, promotionOffset } = this.#facts;
+    const { evictedKeys, loadedKeys, deletes, replicationOffset, promotionOffset } = this.#facts;
+    const { isCluster, flushes: ofAll, databaseFlushes } = this.#facts;
+    const flushes = isCluster && ofAll !== null ? ofAll + (databaseFlushes ?? 0) : ofAll;
     // Node 20 is slow to add properties to an object that starts with a spread.
     return Object.assign(votingStatus(outlook), {
       role: this.#facts.role,
