@@ -22,7 +22,8 @@ export function findReplacement(
 ): "restart" | "failover" | null {
   if (before.shards && status.shards) return findShardReplacement(before, status);
   if (before.shards || status.shards) return null;
-  const wasRunning = (status.uptimeMs ?? 0) > now - checkedAt;
+  // An uptime is the difference of two times in whole seconds, so it can be a second too long.
+  const wasRunning = (status.uptimeMs ?? 0) - 1000 > now - checkedAt;
   if (before.runId !== null && status.runId !== null && before.runId !== status.runId)
     return wasRunning || address !== oldAddress ? "failover" : "restart";
   if (status.runId === null && !wasRunning && (status.uptimeMs ?? Number.POSITIVE_INFINITY) < (before.uptimeMs ?? 0))
