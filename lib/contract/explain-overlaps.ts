@@ -7,7 +7,7 @@ import { describeHolder } from "./validity";
 const INCIDENTS_MAX = 3;
 
 const CURES: Readonly<Record<LossCause, string>> = {
-  restart: "Turn on persistence with appendfsync always, or use the restart guard.",
+  restart: "Turn on persistence with appendonly yes and appendfsync always, or use the restart guard.",
   failover: "Use independent masters, or fencing tokens.",
   flush: "Keep locks in another database than the cache.",
   eviction: "Keep locks on a server with maxmemory-policy noeviction.",
@@ -30,7 +30,13 @@ export function explainOverlaps(
     if (first === undefined || first.startedAt < (incidents[0]?.at ?? 0)) return [];
     return first.end === "expired" && isLeftToExpire(first) ? [] : (explainPossibility(first, second) ?? []);
   });
-  return [...incidents.slice(0, INCIDENTS_MAX).map(explainIncident), ...possibilities.slice(0, 1)];
+  return [
+    ...incidents
+      .filter(({ overlapMs }) => overlapMs !== 0)
+      .slice(0, INCIDENTS_MAX)
+      .map(explainIncident),
+    ...possibilities.slice(0, 1),
+  ];
 }
 
 export function explainIncident(incident: DoubleHolder): OverlapAnswer {
@@ -38,9 +44,12 @@ export function explainIncident(incident: DoubleHolder): OverlapAnswer {
   const isPossible = isPossibleOverlap(incident);
   const bound = isReportedOverlap(incident) ? "" : "up to ";
   const length = overlapMs === null ? "with no known end" : `of ${bound}${formatDuration(overlapMs)}`;
-  const summary = isPossible
-    ? `Possible overlap ${length}: the first holder could still rely on the lock when the second acquired it. If it had already finished, there was none.`
-    : `Overlap ${length}: the first holder was still active after the second had acquired the lock.`;
+  const summary =
+    overlapMs === 0
+      ? "No overlap: the first holder reported later that it had released in time."
+      : isPossible
+        ? `Possible overlap ${length}: the first holder could still rely on the lock when the second acquired it. If it had already finished, there was none.`
+        : `Overlap ${length}: the first holder was still active after the second had acquired the lock.`;
   const certainty = isPossible ? "possible" : "fact";
   return { certainty, summary, first: fromClaim(first), second: fromClaim(second), overlapMs, cause };
 }

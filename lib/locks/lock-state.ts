@@ -52,7 +52,7 @@ export function toLockState(
     votes: verdict.votes,
     margin: verdict.margin,
     heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
-    holderValidityMs: measureHolderValidityMs(facts.holds, verdict, facts.isRevoked, facts.now),
+    holderValidityMs: measureHolderValidityMs(facts),
     formerHolder: describeFormerHolder(facts),
     freeFromMs: rounded(verdict.freeFromMs),
     noExpiry: verdict.noExpiry,

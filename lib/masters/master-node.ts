@@ -202,7 +202,7 @@ export class MasterNode extends VotingNode implements Master {
       armed: () => listener.armed(),
       changed(resources) {
         if (resources === null) losses.noteFlush();
-        else losses.forget(resources);
+        else losses.noteChanges(resources);
         listener.changed(resources);
       },
       lost: (reason, isRefused) => {

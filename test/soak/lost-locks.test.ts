@@ -169,10 +169,16 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
 
   test("the validity counts down without a quorum", async () => {
     const servers = await startServers(5);
-    const { detail } = await hold(servers);
+    const { detail, lock } = await hold(servers);
     await Promise.all(servers.slice(2).map((server) => server.kill()));
     await expect.poll(detail, PATIENT).toMatchObject({ verdict: "possibly_held" });
     expect((await detail()).holderValidityMs).toBeCloseTo(TTL_MS, -5);
+    // Only a client's report tells a failed renewal from one that the console is cut off from.
+    for (const { client } of servers.slice(0, 2)) await client.pexpire(LOCK, 2 * TTL_MS);
+    const expectedMs = isEngine ? lock.remaining() : 2 * TTL_MS;
+    await expect.poll(async () => (await detail()).holderValidityMs, PATIENT).toBeCloseTo(expectedMs, -5);
+    await servers[1]?.client.flushall();
+    await expect.poll(async () => (await detail()).advice.reason, PATIENT).toContain("Stop the holder");
   });
 
   test("a read-only console leaves the holder unaware, which is critical if it reports that", async () => {

@@ -48,6 +48,7 @@ export class EngineActivity implements Activity {
         intent: holding.settings.intent ?? null,
         fingerprint: this.#fingerprint(holding),
         heldMs: Math.round(now - holding.startedAt),
+        validMs: Math.ceil(holding.remaining()),
         canRequestRelease: holding.hasSignal,
         releaseRequestedMsAgo:
           holding.releaseRequestedAt === null ? null : Math.round(now - holding.releaseRequestedAt),

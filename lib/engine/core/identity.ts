@@ -47,6 +47,7 @@ interface CallReport {
 export interface HoldReport extends CallReport {
   readonly fingerprint: Fingerprint;
   readonly heldMs: number;
+  readonly validMs?: number;
   /** The holder has the lock's signal, so a release request reaches it. */
   readonly canRequestRelease: boolean;
   /** Time since the first release request; null without one. */

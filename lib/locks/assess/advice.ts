@@ -3,6 +3,7 @@
 
 import type { Advice } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { measureHolderValidityMs } from "../holds/validity";
 import { listActions } from "./actions";
 import { findRow } from "./assess";
 import { type Assessment, type Condition, has, isHeld, isSilent, type LockFacts, measureTimeLeft } from "./facts";
@@ -37,7 +38,7 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
     return wait(
       facts.nodeCount === 1
         ? "The server cannot be read, so the holder is unknown. Restore the connection first."
-        : "Too few nodes are available to tell who holds the lock. Restore the nodes first.",
+        : `Too few nodes are available to tell who holds the lock. ${adviseOnRestoring(facts)}`,
     );
   if (facts.fairQueue !== undefined)
     return wait(`No key, but the lock is not available. ${explainFairQueue(facts.fairQueue)}`);
@@ -116,6 +117,13 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
       ? ""
       : ` If clients are blocked, check whether ${nameHolder(facts)} is running. ${describeNextSteps(facts)}`;
   return none(`No baseline yet: too few holds were observed to tell whether this one is unusually long.${steps}`);
+}
+
+/** A holder's token that is missing from a node may have no quorum left, which only the outage hides from other clients. */
+function adviseOnRestoring(facts: LockFacts): string {
+  const empty = facts.nodes().flatMap(({ node, reading }) => (reading === "free" ? node : []));
+  if (empty.length === 0 || !measureHolderValidityMs(facts)) return "Restore the nodes first.";
+  return `Its holder may still rely on it, but has no key on ${empty.join(", ")}, so a second client may acquire it when the other nodes return. Stop the holder or let its validity end, then restore the nodes.`;
 }
 
 function isUndecided(facts: LockFacts): boolean {

@@ -179,7 +179,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const effect = hasLastingKey(facts)
         ? "The remaining keys block no client now. Until they expire, their nodes cannot grant this lock, so it tolerates fewer node failures."
         : "The remaining keys block no client and will expire.";
-      const isUnknown = measureHolderValidityMs(facts.holds, facts.verdict, facts.isRevoked, facts.now) === null;
+      const isUnknown = measureHolderValidityMs(facts) === null;
       const doubt =
         " It is not known whether the token was released: if other nodes lost it, its holder may still be working.";
       return none(isUnknown ? effect + doubt : effect);

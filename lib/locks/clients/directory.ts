@@ -12,6 +12,8 @@ export interface HolderFacts {
   readonly statusForMs: number;
   readonly heldMs: number | null;
   readonly releaseRequestedMsAgo: number | null;
+  /** The end of its validity by its own report, monotonic milliseconds. */
+  readonly validUntil?: number | undefined;
   /** Set if it is disconnected without having closed its connections: since when, and how long its process had run by then. */
   readonly loss: { readonly at: number; readonly processAgeMs: number } | null;
 }

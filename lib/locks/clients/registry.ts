@@ -128,7 +128,17 @@ export class ClientRegistry implements ClientDirectory {
       releaseRequestedAt: toTime(releaseRequestedMsAgo),
     };
     const statusForMs = now - (client.statusAt ?? now);
-    return { client: client.view, holding, statusForMs, heldMs, releaseRequestedMsAgo, loss: client.findLoss(now) };
+    const validUntil =
+      hold?.validMs && client.view.status === "responsive" ? hold.reportedAt + hold.validMs : undefined;
+    return {
+      client: client.view,
+      holding,
+      statusForMs,
+      heldMs,
+      validUntil,
+      releaseRequestedMsAgo,
+      loss: client.findLoss(now),
+    };
   }
 
   listWaiters(resource: string): readonly WaitingClient[] {

@@ -114,13 +114,13 @@ export function applyAbsence(
   if (!hold.isObserved || (!isDispossessed(record) && !hold.ending?.kept.length)) hold.keys = NONE;
 }
 
-/** Decides again how the hold ended. The upset that proved a loss may have been forgotten since, so only an action changes that. */
+/** Decides again how the hold ended. The upset that proved a loss may have been forgotten since, so only an action or another event changes that. */
 export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
   const { record, ending, departures } = hold;
   if (ending === null) return;
   const decided = decideEnd(hold, ending, upsets);
   const isKnown = (record.loss?.event ?? (record.loss === null ? record.releasedAt : null)) !== null;
-  if (!isKnown || decided.loss?.cause === "forced") {
+  if (!isKnown || decided.loss?.cause === "forced" || decided.loss?.event) {
     Object.assign(record, decided);
     record.seenAt = decided.endedAt;
   }

@@ -94,6 +94,9 @@ function applyHolder(hold: Draft, holder: HolderFacts, isAbsent: boolean, at: nu
   if (record.client?.id !== id) record.client = { id, name, host, pid };
   hold.isLeftToExpire ||= holder.holding.intent === "expire";
   record.isExcused ||= hold.isLeftToExpire;
+  // Without a quorum, the keys do not show whether a renewal has succeeded.
+  if (record.end === null && hold.verdict === "possibly_held" && holder.validUntil !== undefined)
+    record.expiresAt = Math.round(holder.validUntil + driftMs(record.ttlMs ?? 0));
   hold.areWaitersKnown ||= status === "responsive";
   if (status === "responsive" && hold.watched?.absence) hold.watched = { ...hold.watched, absence: null };
   if (!record.isStartExact && holder.heldMs !== null) record.startedAt = Math.min(record.startedAt, at - holder.heldMs);

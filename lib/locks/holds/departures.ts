@@ -45,7 +45,7 @@ export function trackDepartures(
     const key = hasToken(state, fingerprint, sight.at) ? state.key : null;
     let departure = known;
     if (old !== null && (key === null || (isTakenAgain && isRenewed(old, key))))
-      departure = depart(known ?? describeKey(state.node, old), sight, before.silent !== null);
+      departure = depart(known ?? describeKey(state.node, old), old, sight, before.silent !== null);
     else if (key !== null) departure = old === null ? undefined : findShortening(state.node, old, key, known);
     if (departure !== known) all = [...all.filter((each) => each !== known), ...(departure ? [departure] : [])];
   }
@@ -75,8 +75,15 @@ function findShortening(node: string, old: KeyState, key: KeyState, known?: Depa
   return { ...(known ?? describeKey(node, old)), readAt: key.sentAt, shortenedTo: earliestEnd(key) };
 }
 
-function depart(key: Departure, { at: now, changes, stall, readUntil }: Sight, wasSilent: boolean): Departure {
-  const change = changes.find(({ node }) => node === key.node);
+function depart(
+  key: Departure,
+  old: KeyState,
+  { at: now, changes, stall, readUntil }: Sight,
+  wasSilent: boolean,
+): Departure {
+  const change = changes.find(
+    ({ node, fingerprint }) => node === key.node && fingerprint === (old.ownFingerprint ?? old.fingerprint),
+  );
   const at = Math.min(now, change?.changedAt ?? now);
   const isReported = at === change?.changedAt;
   const readAt = Math.max(key.readAt, change?.readAt ?? key.readAt);

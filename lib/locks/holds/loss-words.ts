@@ -19,7 +19,7 @@ export const LOSS_WORDS: Readonly<Record<IncidentCause, Words>> = {
   restarted: {
     cause: (nodes) => `${nodes} restarted and lost the key.`,
     fate: "lost in a restart",
-    cure: "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendfsync always), or use a client with a restart guard (REDLOCK_GUARD=full here).",
+    cure: "A node that restarts empty must not grant locks for the longest TTL: persist locks (appendonly yes and appendfsync always), or turn on the restart guard in every application that takes them.",
   },
   failover: {
     cause: (nodes) => `${nodes} had a failover before the key was replicated.`,

@@ -2,6 +2,7 @@
 
 import { findValidUntil, type HoldRecord, type Loss } from "@/lib/contract";
 import { driftMs, type Verdict } from "@/lib/engine/core";
+import type { HolderFacts } from "../clients/directory";
 import { isHeld } from "./observation";
 import { type HoldState, isDispossessed, isLasting, toRecord } from "./state";
 
@@ -57,18 +58,22 @@ export function measureValidityMs(record: HoldRecord, now: number): number | nul
   return Number.isFinite(leftMs) ? Math.round(Math.max(0, leftMs - driftMs(leftMs))) : null;
 }
 
+interface HolderView {
+  readonly holds: readonly HoldState[];
+  readonly verdict: Verdict;
+  readonly isRevoked: boolean;
+  readonly holder: HolderFacts | null;
+  readonly now: number;
+}
+
 /** See `holderValidityMs` of a lock. */
-export function measureHolderValidityMs(
-  holds: readonly HoldState[],
-  verdict: Verdict,
-  isRevoked: boolean,
-  now: number,
-): number | null {
+export function measureHolderValidityMs({ holds, verdict, isRevoked, holder, now }: HolderView): number | null {
   const last = holds.findLast(({ record }) => record.kind === "hold");
   const times = listFormerHolders(holds, now).map(({ record }) => measureValidityMs(record, now));
   const isUnseen = verdict.kind === "possibly_held";
   // A revoke keeps the TTL, so its marker stands for a holder that the record lacks.
   if (isHeld(verdict.kind)) times.push(isRevoked && last?.record.end === "revoked" ? 0 : verdict.heldForAtLeastMs);
+  else if (isUnseen && holder?.validUntil !== undefined) times.push(holder.validUntil - now);
   else if (last?.record.end === null && (isLasting(last) || isUnseen)) times.push(measureValidityMs(last.record, now));
   if (times.includes(null)) return null;
   const longestMs = Math.round(Math.max(0, ...times.map(Number)));

@@ -40,6 +40,8 @@ export type ColumnScan = Pick<Scan["nodes"][number], "state" | "reason" | "probl
 /** The times of a key's change on one node, monotonic milliseconds. */
 export interface KeyChange {
   readonly node: string;
+  /** Of the earlier key. */
+  readonly fingerprint: string | null;
   /** When the earlier key was last read; negative infinity without one. */
   readonly readAt: number;
   /** When the node reported that the earlier key had changed, and that the present one was written; infinite without that key or a report. */
@@ -422,6 +424,7 @@ export class NodeColumn {
   #dateChange(before: StoredKey | null, key: StoredKey | null, reports?: Reports): KeyChange {
     return {
       node: this.master.id,
+      fingerprint: before?.fingerprint ?? null,
       readAt: before?.sentAt ?? Number.NEGATIVE_INFINITY,
       changedAt: before && reports ? reports.firstAt : Number.POSITIVE_INFINITY,
       writtenAt: key && reports ? reports.lastAt : Number.POSITIVE_INFINITY,

@@ -17,6 +17,8 @@ interface KnownKey {
   readonly readAt: number;
   /** Monotonic; infinite without an expiry. */
   readonly endAt: number;
+  /** A change was reported since it was read. */
+  isChanged?: boolean;
 }
 
 interface Suspicion {
@@ -34,6 +36,7 @@ export class KeyLosses extends Losses {
   #read: ((resources: readonly string[]) => Promise<ReadAnswer>) | null = null;
   /** When the last two complete scans of the database ended, newest first; monotonic. */
   #readingsEndedAt = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY] as const;
+  #flushReportedAt = Number.NEGATIVE_INFINITY;
   #suspicion: Suspicion | null = null;
 
   /** Sets how keys are read. Every reply to the client is passed to `noteKeys`. */
@@ -57,12 +60,16 @@ export class KeyLosses extends Losses {
 
   /** The server has reported that a database was emptied. */
   noteFlush(): void {
-    this.#suspect("perhaps", performance.now(), this.completeUntil, true);
+    this.#flushReportedAt = performance.now();
+    this.#suspect("perhaps", this.#flushReportedAt, this.completeUntil, true);
   }
 
-  /** The server has reported that these keys changed, so their absence would prove nothing. */
-  forget(resources: readonly string[]): void {
-    for (const resource of resources) this.#keys.delete(resource);
+  /** The server has reported that these keys changed. */
+  noteChanges(resources: readonly string[]): void {
+    for (const resource of resources) {
+      const known = this.#keys.get(resource);
+      if (known !== undefined) known.isChanged = true;
+    }
   }
 
   protected override get isBlind(): boolean {
@@ -97,7 +104,11 @@ export class KeyLosses extends Losses {
 
   /** @param before keys first read after this time prove nothing, monotonic */
   #suspect(cause: LossCause, before: number, completeUntil: number, isTracked = false): void {
-    const keys = [...this.#keys].filter(([, { since }]) => cause === "emptied" || since < before);
+    // A reported flush is in order with the changes, so a key that had changed proves nothing. A swap is not reported.
+    const isReported = this.#flushReportedAt >= before;
+    const keys = [...this.#keys].filter(
+      ([, { since, isChanged }]) => (cause === "emptied" || since < before) && !(isReported && isChanged),
+    );
     // What an earlier suspicion rests on may have been replaced among the known keys since.
     const earlier = this.#suspicion?.keys ?? [];
     this.#suspicion = { cause, keys: new Map([...keys, ...earlier]), completeUntil, isTracked };

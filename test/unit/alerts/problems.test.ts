@@ -247,7 +247,7 @@ test("many second holders with one reason are one problem, until the time of the
     }),
   );
   const alert = alertIn(facts({ incidents }));
-  expect(alert.title).toBe("Two clients held each of 3 locks at the same time: a, b, c");
+  expect(alert.title).toBe("Two clients may have held each of 3 locks at the same time: a, b, c");
   // After a restart nothing is known of them but the alert.
   expect([isOver(alert, facts()), isOver(alert, facts({ now: NOW + 600_000 }))]).toEqual([false, true]);
   expect(problemsIn(facts({ incidents, now: NOW + 600_000 }))).toEqual([]);

@@ -65,7 +65,9 @@ function sight(text: string, more: Partial<Sight> = {}): Sight {
 }
 
 const gone = (more: Partial<Sight> = {}) => sight("-", more);
-const reported = (changedAt: number) => ({ changes: [{ node: "a", readAt: 0, changedAt, writtenAt: changedAt }] });
+const reported = (changedAt: number) => ({
+  changes: [{ node: "a", fingerprint: "aaaaaaaa", readAt: 0, changedAt, writtenAt: changedAt }],
+});
 
 function seen(more: Partial<Reading> = {}, changes: Partial<Sight> = {}): Reading {
   const { remainingMs = 9000, fingerprint = "aaaaaaaa", verdict = "held" } = more;

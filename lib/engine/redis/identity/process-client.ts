@@ -171,6 +171,7 @@ export class ProcessClient {
         ...describeCall(call, host),
         fingerprint: call.fingerprint,
         heldMs: Math.round(call.heldMs),
+        validMs: call.validMs,
         canRequestRelease: call.canRequestRelease,
         releaseRequestedMsAgo: call.releaseRequestedMsAgo && Math.round(call.releaseRequestedMsAgo),
       })),

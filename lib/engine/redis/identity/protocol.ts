@@ -101,6 +101,8 @@ export interface ReportedCall {
 export interface ReportedHold extends ReportedCall {
   readonly fingerprint: string;
   readonly heldMs: number;
+  /** What remains of its validity. Earlier versions leave it out. */
+  readonly validMs?: number | undefined;
   readonly canRequestRelease: boolean;
   readonly releaseRequestedMsAgo: number | null;
 }
@@ -110,7 +112,7 @@ export interface ReportedWait extends ReportedCall {
   readonly isFair: boolean;
 }
 
-/** A lock that its holder released, or stopped using, after its validity had ended. */
+/** A lock that its holder released, or stopped using, after it was lost or without a quorum. */
 export interface ReportedLateRelease extends ReportedCall {
   readonly fingerprint: string;
   readonly releasedMsAgo: number;
@@ -228,6 +230,7 @@ const HOLD = object<ReportedHold>({
   ...CALL,
   fingerprint: isFingerprint,
   heldMs: isCount,
+  validMs: optional(isCount),
   canRequestRelease: isBoolean,
   releaseRequestedMsAgo: nullable(isCount),
 });

@@ -151,7 +151,7 @@ describe("late releases", () => {
     expect([activity.overruns().length, late.length]).toEqual([0, 1]);
   });
 
-  it("ignores a repeated, a detached and a promptly released lost lock", async () => {
+  it("reports a release that the nodes do not show once, and none of a detached lock", async () => {
     const { redlock, activity, clock, servers, late } = setUpRecording();
     const repeated = await redlock.acquire(["repeated"], 1000);
     const detached = await redlock.acquire(["detached"], 1000);
@@ -164,7 +164,7 @@ describe("late releases", () => {
     expect((await repeated.release()).kind).toBe("unknown");
     await clock.advance(5000);
     for (const lock of [repeated, detached, lost]) await lock.release();
-    expect(late).toEqual([]);
+    expect(late).toMatchObject([{ resources: ["lost"] }, { resources: ["repeated"] }]);
   });
 });
 
