@@ -136,6 +136,8 @@ export const lockListSchema = z.strictObject({
 });
 
 export const lockDetailSchema = lockSchema.extend({
+  /** Its name with the varying parts masked. */
+  family: z.string().optional(),
   advice: adviceSchema,
   /** The rules are not loaded, so one may apply although `rule` is null. */
   rulesUnavailable: z.literal(true).optional(),

@@ -65,3 +65,6 @@ export type LockHolding = z.infer<typeof holdingSchema>;
 export type ClientSummary = z.infer<typeof clientSchema>;
 export type ClientList = z.infer<typeof clientListSchema>;
 export type ClientDetail = z.infer<typeof clientDetailSchema>;
+
+/** The client that holds what operators acquire on the pages. */
+export const CONSOLE_CLIENT_NAME = "redlock-console";

@@ -32,7 +32,7 @@ export interface HoldRecord extends Omit<Hold, "validUntil"> {
   resource: string;
   /** Only `hold` had a holder. `keys` never had a quorum, `marker` is what a revoke wrote, and `unseen` is only known from an action. */
   kind: "hold" | "keys" | "marker" | "unseen";
-  /** See `HoldPatterns`. Empty until the hold is counted or stored. */
+  /** Its family at that time. Empty until the hold is counted or stored. */
   pattern: string;
   /** When it was first assessed, which is up to one reading after its start. */
   firstSeenAt: number;
@@ -51,14 +51,14 @@ export interface HoldRecord extends Omit<Hold, "validUntil"> {
   verdicts: readonly VerdictChange[];
   /** The latest renewals, with the TTL that each set. */
   renewedAt: readonly { readonly at: number; readonly ttlMs: number | null }[];
-  /** How much of its TTL had passed at its first renewal. */
-  renewedAtPercent: number | null;
   /** It replaced another token, without a reading in between that found the lock free. */
   isHandedOver: boolean;
   /** It left the list because of a rule. */
   isHidden: boolean;
   /** Its holder declared an intent, or an outage kept it from renewing or releasing. */
   isExcused: boolean;
+  /** Its length says nothing about other holds: it has an intent, or an operator holds it in the console. */
+  isExempt: boolean;
   /** Its holder died soon after its process had started. */
   isCrash: boolean;
   /** Its pattern had the issue `expiring` when it ended. */
@@ -89,7 +89,6 @@ export function createHold(resource: string, fingerprint: string | null, at: num
     ttlMs: null,
     renewals: 0,
     renewedAt: NONE,
-    renewedAtPercent: null,
     releasedAt: null,
     holderLostAt: null,
     observedBy: null,
@@ -103,6 +102,7 @@ export function createHold(resource: string, fingerprint: string | null, at: num
     isHandedOver: false,
     isHidden: false,
     isExcused: false,
+    isExempt: false,
     isCrash: false,
     isInExpiringPattern: false,
   };
@@ -180,6 +180,14 @@ export function toApiHold(hold: HoldRecord): Hold {
   };
 }
 
+/** A hold that was too short to be read, as its tracking messages show it. */
+export interface InferredHold {
+  readonly resource: string;
+  readonly endedAt: number;
+  /** Null if the messages could not be timed. */
+  readonly heldMs: number | null;
+}
+
 /** What has happened to confirmed locks since the last call, with Unix times. */
 export interface HoldChanges {
   /** Every hold that has ended, once. */
@@ -188,6 +196,7 @@ export interface HoldChanges {
     readonly isStored: boolean;
     readonly areWaitersKnown: boolean;
   }[];
+  readonly inferred: readonly (InferredHold & { readonly pattern: string })[];
   /** Holds to store, or to store again. */
   readonly stored: readonly { readonly hold: HoldRecord; readonly isNotable: boolean }[];
   /** Known waiting by pattern. */

@@ -16,6 +16,7 @@ export * from "./endpoint";
 export * from "./errors";
 export * from "./events";
 export * from "./explain-overlaps";
+export * from "./family";
 export * from "./history";
 export * from "./hold-record";
 export * from "./holds";

@@ -31,7 +31,7 @@ export const EVIDENCE_KINDS = [
   "lost",
   /** Held much longer than is usual for the name. */
   "held_long",
-  /** Held for long without an extension. */
+  /** Held for long without an extension. Only in what earlier versions stored. */
   "never_renewed",
   /** Extended at intervals until now, and the next extension is overdue. */
   "stopped_renewing",
@@ -75,12 +75,14 @@ export const evidenceSchema = z.strictObject({
 
 const quantilesSchema = z.strictObject({ p50: z.number().nonnegative(), p99: z.number().nonnegative() });
 
-/** Typical times, from locks whose start and end the console has observed. */
+/** Typical times, from the latest normal holds. */
 export const usualSchema = z.strictObject({
   /** The resource, or a pattern of names such as `orders:*`. */
   name: z.string(),
   holds: z.number().int().positive(),
   holdMs: quantilesSchema,
+  /** The longest normal hold, which present holds are compared with. 0 if all were too short to be read. */
+  longestMs: z.number().nonnegative().optional(),
   renewals: quantilesSchema,
 });
 

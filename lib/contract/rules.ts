@@ -1,4 +1,5 @@
 import * as z from "zod";
+import { hasWord, maskIds } from "./family";
 import { count } from "./numbers";
 
 /** Per cluster. Every key name is compared with the rules. */
@@ -80,25 +81,11 @@ export type Rule = z.infer<typeof ruleSchema>;
 export type RuleList = z.infer<typeof ruleListSchema>;
 export type RulePreview = z.infer<typeof rulePreviewSchema>;
 
-const LOCK_WORD = /lock|mutex|semaphore|lease|leader/i;
-/** A number, or a longer word with a digit. `v2`, `2fa` and `oauth2` are names. */
-const ID = /(?:^|[^a-z\d])(?=[a-z]*\d)(?:\d+|[a-f\d]{4,}|[a-z\d]{8,})(?![a-z\d])/i;
-
-/** A pattern for names like this one. Lock words stay, because they often are all that tells a lock from the data beside it. */
-export function suggestPattern(resource: string): string {
-  const parts = resource.split(/[:/|#.]/.test(resource) ? /([:/|#.])/ : /([-_])/);
-  const hasId = parts.slice(1).some((part) => ID.test(part));
-  const pattern = parts.map((part, index) => {
-    const isVariable = index > 0 && (hasId ? ID.test(part) : index === parts.length - 1);
-    if (!isVariable) return escapeGlob(part);
-    const words = part.split(/(?=[-_])/);
-    const kept = words.map((word, position) => {
-      const isLabel = position === 0 && hasId && /[g-z]/i.test(word) && !/\d/.test(word) && !LOCK_WORD.test(part);
-      return isLabel || LOCK_WORD.test(word) ? escapeGlob(word).replace(/\d+/g, "*") : "*";
-    });
-    return kept.filter((word, position) => word !== "*" || kept[position - 1] !== "*").join("");
-  });
-  return pattern.join("");
+/** The family of a name as a glob pattern. Only the name itself if its family would match unrelated names. */
+export function suggestPattern(resource: string, family: string = maskIds(resource)): string {
+  return hasWord(family) && !resource.includes("*")
+    ? family.split("*").map(escapeGlob).join("*")
+    : escapeGlob(resource);
 }
 
 /** The pattern that matches only this text. */

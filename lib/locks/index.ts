@@ -8,7 +8,6 @@ export { boundValidityMs } from "./assess/actions";
 export { explainFairQueue } from "./assess/phrases";
 export { Discovery } from "./discovery/discovery";
 export { entriesByLock } from "./holds/operator-actions";
-export { maskIds } from "./holds/patterns";
 export { IncidentLog } from "./incidents/incident-log";
 export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./inventory-options";

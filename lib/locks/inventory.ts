@@ -8,6 +8,7 @@ import {
   type IssuePeriod,
   type KeyFilter,
   type KeyStanding,
+  type Learned,
   type LockDetail,
   type LockList,
   type LockState,
@@ -344,7 +345,28 @@ export class Inventory {
     if (this.#monitor.isOpen) await this.#freshen();
     else this.#resumeStoredHold(resource, await this.#readLock(resource));
     const holds = this.#store.listHolds(resource, this.#monitor.context(), true);
-    return { holds, pattern: holds.at(-1)?.pattern || this.#store.holds.patterns.find(resource) };
+    return { holds, pattern: this.familyOf(holds.at(-1)?.pattern || resource) };
+  }
+
+  /** The family of a name, or the present family of a stored pattern. */
+  readonly familyOf = (name: string): string => this.#store.holds.families.find(name);
+
+  /** Adds the families that another console has learned. */
+  addFamilies(families: Learned["families"]): void {
+    this.#store.holds.families.add(families);
+  }
+
+  /** Null if nothing was learned since the last call. Only the families of confirmed locks are stored. */
+  takeLearned(): Learned | null {
+    const context = this.#monitor.context();
+    const { families, expectations: all } = this.#store.holds;
+    const expectations = all.take(epochOffsetOf(context));
+    return expectations && { at: context.readAt, families: families.listConfirmed(), expectations };
+  }
+
+  /** Whether the short holds of a family cannot be counted now. */
+  isPartial(_pattern: string): boolean {
+    return this.scan().nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
   }
 
   /** See `ServerEvents.list`. */
@@ -371,11 +393,15 @@ export class Inventory {
     return holds.ledger.takePeriods(current, epochOffsetOf(this.#monitor.context()));
   }
 
-  /** Continues from stored holds: their ages, baselines and series. @param holds oldest first */
-  restoreHolds(holds: readonly HoldRecord[]): void {
+  /** Continues from stored holds: their ages, expectations and series. @param holds oldest first */
+  restoreHolds(holds: readonly HoldRecord[], learned: Learned | null = null): void {
     const context = this.#monitor.context();
+    this.addFamilies(learned?.families ?? []);
+    this.#store.holds.expectations.restore(learned?.expectations ?? [], epochOffsetOf(context));
+    const learnedAt = learned === null ? undefined : learned.at - epochOffsetOf(context);
     const monotonic = holds.map((hold) => shiftHold(hold, -epochOffsetOf(context)));
-    for (const resource of this.#store.holds.restore(monotonic, context.now)) this.#monitor.reassess(resource);
+    for (const resource of this.#store.holds.restore(monotonic, context.now, learnedAt))
+      this.#monitor.reassess(resource);
   }
 
   /** Adds an action of an operator to the holds of its locks. @param isStored see `Holds.noteAction`; call `restoreHolds` first */

@@ -1,9 +1,17 @@
-import { type HoldRecord, type LockState, type Reader, type Reading, shiftHold, type Waiting } from "@/lib/contract";
+import {
+  CONSOLE_CLIENT_NAME,
+  type HoldRecord,
+  type LockState,
+  type Reader,
+  type Reading,
+  shiftHold,
+  type Waiting,
+} from "@/lib/contract";
 import { nodeId, quorumOf, type Verdict } from "@/lib/engine/core";
 import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import { assess, findRow, listEvidenceKinds } from "./assess/assess";
 import { type Assessment, has, type LockFacts } from "./assess/facts";
-import { isUneven, summarizeExpectation } from "./assess/limits";
+import { hashLimits, isUneven } from "./assess/limits";
 import { Confirmations, type Proof } from "./confirmations";
 import { epochOffsetOf, type ViewContext } from "./context";
 import {
@@ -118,7 +126,7 @@ export class LockStore {
     const { claims } = counted.known;
     const row = new LockRow({ states, facts, assessment: assess(facts), proof, claims, uneven }, context);
     this.holds.noteAssessment(resource, summarizeForHold(facts, row.assessment, proof));
-    this.#placements.observe(resource, before, row);
+    this.#placements.observe(facts.hold.family, before, row);
     const isSame = before !== undefined && !hasOtherCountdown(before.states, states) && row.isShownLike(before);
     this.rows.put(row, !isSame);
     return { kind: isSame ? "same" : "changed" };
@@ -142,8 +150,9 @@ export class LockStore {
         this.#reviewed = this.rows.all.values();
         break;
       }
-      const isPlacedAnew = this.#options.isShared === true && this.#placements.isOutdated(row.resource, row);
-      if (!isPlacedAnew && row.expectation === summarizeExpectation(this.holds.factsOf(row.resource))) continue;
+      const hold = this.holds.factsOf(row.resource);
+      const isPlacedAnew = this.#options.isShared === true && this.#placements.isOutdated(hold.family, row);
+      if (!isPlacedAnew && row.expectation === hashLimits(hold)) continue;
       row.isOutdated = true;
       due.push(row);
     }
@@ -288,6 +297,7 @@ export class LockStore {
       unevenForMs: uneven && uneven.until - uneven.since,
       maxTtlMs,
       holder,
+      isManual: proof.observedBy === "console" || holder?.client.name === CONSOLE_CLIENT_NAME,
       intent: holder?.holding.intent ?? rule?.intent ?? null,
       series: rule?.kind === "not_locks" ? null : this.holds.series.find(resource),
       waiting: this.#measureWaiting(resource, { fingerprint, firstSeenAt }),
@@ -331,7 +341,7 @@ export class LockStore {
   }
 
   #known(resource: string, before: LockRow | undefined, claims: readonly Claim[]): Known {
-    const ruleOf = (layoutId: string) => this.#placements.ruleOf(resource, layoutId);
+    const ruleOf = (layoutId: string) => this.#placements.ruleOf(this.holds.families.find(resource), layoutId);
     return { claims, holder: before?.fingerprint ?? null, isShared: this.#options.isShared === true, ruleOf };
   }
 }
@@ -369,6 +379,8 @@ function summarizeForHold(facts: LockFacts, assessment: Assessment, { observedBy
     at: now,
     holder,
     isInOutage,
+    isExempt: facts.isManual || facts.intent !== null,
+    isOverdue: has(conditions, "held_long"),
     observedBy,
     isConfirmed: facts.certainty === "confirmed",
     label: holderProcess || null,

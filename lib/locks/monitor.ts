@@ -32,6 +32,9 @@ const CLOCK_STEP_MS = 50;
 /** Holders that are asked at a time to verify their locks. The others are asked when they report them. */
 const NOTICES_MAX = 1000;
 const AFTER_EVENT_MS = 10_000;
+/** Waiters are sampled for this time after a lock was taken again at once. */
+const RETAKEN_FOR_MS = 10_000;
+const CLIENTS_PER_TURN = 10;
 
 /** The one loop of a cluster: it reads what has changed, updates and assesses those locks, and publishes the difference. */
 export class Monitor {
@@ -50,6 +53,7 @@ export class Monitor {
   #cancelTurn = (): void => undefined;
   #statusAt = Number.NEGATIVE_INFINITY;
   #statusRead: Promise<unknown> = Promise.resolve();
+  #nextSampleAt = Number.NEGATIVE_INFINITY;
   #nodeStates = "";
   #epochOffsetMs = Number.NEGATIVE_INFINITY;
   #hasListed = false;
@@ -199,7 +203,10 @@ export class Monitor {
   /** Reads the clients, the queues and the idle times, without holding up the loop. */
   #pollStatus(): void {
     const now = this.#options.clock.now();
-    if (now - this.#statusAt < this.pace.intervalMs("status") - TURN_MS / 2) return;
+    if (now - this.#statusAt < this.pace.intervalMs("status") - TURN_MS / 2) {
+      void this.#sampleShortWaits(now);
+      return;
+    }
     this.#statusAt = now;
     this.#statusRead = this.clients.poll().then(() => {
       this.#spreadNews();
@@ -211,6 +218,19 @@ export class Monitor {
     void this.store.accesses.poll(this.#options.masters, now).then((resources) => {
       for (const resource of resources) this.reassess(resource);
     });
+  }
+
+  /** Waits behind short holds come and go between two polls, and the console may be idle meanwhile. */
+  async #sampleShortWaits(now: number): Promise<void> {
+    const { clients, store } = this;
+    const count = clients.records.clients.size;
+    if (count === 0 || now < this.#nextSampleAt || now - store.holds.retakenAt > RETAKEN_FOR_MS) return;
+    this.#nextSampleAt = Number.POSITIVE_INFINITY;
+    await clients.pollWaiters();
+    store.sampleWaiters(this.context());
+    // Many clients give as many samples with fewer polls.
+    const turns = clients.isContended ? Math.min(4, Math.ceil(count / CLIENTS_PER_TURN)) : 4;
+    this.#nextSampleAt = now + (turns - 0.5) * TURN_MS;
   }
 
   async #pollQueues(): Promise<void> {

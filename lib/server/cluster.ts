@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { Alerts } from "@/lib/alerts";
 import { type ClusterServices, type ConsoleServices, Holdings } from "@/lib/api/actions";
-import { type Cluster, messageOf } from "@/lib/contract";
+import { type Cluster, CONSOLE_CLIENT_NAME, messageOf } from "@/lib/contract";
 import { Notes } from "@/lib/database";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
 import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
@@ -52,7 +52,7 @@ export function openCluster(
   console: ConsoleServices & { readonly tracing: Tracing; readonly clocks: Clocks },
   { config, store, audit, rules, storedRules }: OpenRecord,
   embedded: EmbeddedCluster | null,
-  { readsAll = true, measures = true, clientName = "redlock-console" }: ClusterOptions,
+  { readsAll = true, measures = true, clientName = CONSOLE_CLIENT_NAME }: ClusterOptions,
 ): ClusterRuntime {
   const { clocks } = console;
   const { clock, wallClock } = clocks;

@@ -23,6 +23,7 @@ import {
   lockDetailSchema,
   lockListSchema,
   locksQuerySchema,
+  maskIds,
   mayUse,
   momentQuerySchema,
   namePatternOf,
@@ -41,7 +42,6 @@ import {
   readMoment,
   readStats,
 } from "@/lib/history";
-import { maskIds } from "@/lib/locks";
 import { type ActionContext, type ConsoleContext, keyFilterOf } from "./context";
 import { lockParamsSchema } from "./input";
 

@@ -63,15 +63,26 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
     return investigate(
       `Rules are not loaded, and one may allow this hold or mark the key as not a lock. Check whether ${nameHolder(facts)} is making progress.`,
     );
-  return escalate(facts, conditions) ?? adviseOn(worst);
+  const advice = escalate(facts, conditions) ?? adviseOn(worst);
+  const mayBeNormal = worst.severity === "critical" && (worst.kind === "held_long" || worst.kind === "queue_stalled");
+  return mayBeNormal ? { ...advice, reason: advice.reason + suggestRule(facts) } : advice;
+}
+
+/** The rule that would answer a long hold. */
+function suggestRule({ hold }: LockFacts): string {
+  if (hold.expected !== undefined) return "";
+  return hold.renewals > 0 && hold.usual.own === null
+    ? " If it is a leader, add a Leader rule; if the job takes this long, a rule with its hold time."
+    : " If the job can take this long, add a rule with its hold time.";
 }
 
 /** Against a running holder that blocks others: first ask, then revoke. */
 function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvice | null {
+  const isOverdue = conditions.some(
+    ({ kind, status, explainedBy }) => kind === "held_long" && status === "stuck" && explainedBy === null,
+  );
   // A trace shows a few seconds, so it only counts against a holder that is overdue anyway.
-  const isBlocking =
-    has(conditions, "queue_stalled", "deadlock") ||
-    (has(conditions, "clients_refused") && has(conditions, "held_long"));
+  const isBlocking = has(conditions, "queue_stalled", "deadlock") || (has(conditions, "clients_refused") && isOverdue);
   if (!isBlocking || facts.verdict.noExpiry || has(conditions, "token_returned")) return null;
   const isDeadlock = has(conditions, "deadlock");
   const actions = listActions(facts);
@@ -90,9 +101,7 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
   if (askedMsAgo !== null) return revoke("The holder keeps renewing after a release request while other clients wait.");
   if (isDeadlock)
     return revoke("Possible deadlock, and the holder cannot be asked to release. Ending one lock breaks a cycle.");
-  return has(conditions, "held_long")
-    ? revoke("The lock has been renewed for unusually long while other clients wait.")
-    : null;
+  return isOverdue ? revoke("The lock has been renewed for unusually long while other clients wait.") : null;
 }
 
 function adviseWithoutIssue(facts: LockFacts): SafeAdvice {

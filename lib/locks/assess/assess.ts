@@ -1,4 +1,4 @@
-import { EVIDENCE_KINDS, type Evidence, type LockStatusKind, namePatternOf, OTHER_PATTERNS } from "@/lib/contract";
+import { EVIDENCE_KINDS, type Evidence, type LockStatusKind } from "@/lib/contract";
 import { isCause } from "../holds/loss-words";
 import { ABANDONED, CONDITIONS, type ConditionRow } from "./conditions";
 import { type Assessment, type Condition, type Explanation, has, type LockFacts, type LockIssue } from "./facts";
@@ -40,7 +40,9 @@ function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reas
       found.push({ kind: row.kind, explainedBy: row.explainedBy?.find((why) => explains(why, facts, found)) ?? null });
   }
   const conditions = found.map((condition): Condition => {
-    const { rating } = findRow(condition);
+    const { rating, worsensIn } = findRow(condition);
+    const worsensInMs = worsensIn?.(facts);
+    if (typeof worsensInMs === "number") dueInMs = Math.min(dueInMs, worsensInMs);
     const since = facts.previous?.conditions.find(({ kind }) => kind === condition.kind)?.since ?? facts.now;
     return { ...condition, ...(typeof rating === "function" ? rating(facts, found) : rating), since };
   });
@@ -73,6 +75,8 @@ function explains(
         (holder?.client.status ?? "responsive") === "responsive" && hold.renewals > 1 && !hasStopped;
       return intent === "expire" && !keepsRenewing;
     }
+    case "manual":
+      return facts.isManual && hold.expected === undefined;
     case "long_ttl":
       return hasLongTtl(hold);
     default:
@@ -102,6 +106,7 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
   return {
     kind,
     severity,
+    family: facts.hold.family,
     groupKey: findGroupKey({ kind, severity, isForceExpireUnfinished }, facts),
     since: lost?.record.seenAt ?? Math.min(...raised.map(({ since }) => since)),
     followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
@@ -116,33 +121,32 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
 
 function findGroupKey(
   { kind, severity, isForceExpireUnfinished }: Pick<LockIssue, "kind" | "severity" | "isForceExpireUnfinished">,
-  { resource, holder, layout, deadlock, verdict, series, lost }: LockFacts,
+  { hold: { family }, holder, layout, deadlock, verdict, lost }: LockFacts,
 ): string {
   if (kind === "lost") return `lost\0${lost?.loss.event ?? lost?.loss.cause}`;
-  if (kind === "expiring" || kind === "crash_loop") return `${kind}\0${describeSeries(resource, series)}`;
+  if (kind === "expiring" || kind === "crash_loop") return `${kind}\0${family}`;
   if (kind === "deadlock") return `deadlock\0${deadlock?.key}`;
   // A deployment ends many processes of one service, and is one warning.
   if (kind === "client")
     return severity === "critical" ? `client\0${holder?.client.id}` : `service\0${holder?.client.name}`;
+  // Holders of one family that hang together have one cause, whatever their process.
+  if (kind === "stuck" && !isForceExpireUnfinished) return `stuck\0${family}\0`;
   const { holderLabel, holderProcess = holderLabel } = (verdict.fingerprint === null ? null : layout) ?? {};
-  // A TTL or a missing key is a matter of the code or the nodes, not of one process.
-  const clientId = kind === "stuck" || isForceExpireUnfinished ? holder?.client.id : undefined;
-  return `${isForceExpireUnfinished ? "unfinished " : ""}${kind}\0${namePatternOf(resource) ?? resource}\0${clientId ?? holderProcess ?? ""}`;
-}
-
-/** The pattern by which the issues of a series are grouped. */
-function describeSeries(resource: string, series: LockFacts["series"]): string {
-  return series === null || series.pattern === OTHER_PATTERNS ? resource : series.pattern;
+  // A TTL or a missing key is a matter of the code or the nodes, not of one client.
+  const clientId = isForceExpireUnfinished ? holder?.client.id : undefined;
+  return `${isForceExpireUnfinished ? "unfinished " : ""}${kind}\0${family}\0${clientId ?? holderProcess ?? ""}`;
 }
 
 /** The conditions that a declared intent does not explain. */
 function listShownConditions({ conditions }: Assessment): readonly Condition[] {
-  return conditions.filter(({ explainedBy }) => explainedBy !== "leader" && explainedBy !== "expire");
+  return conditions.filter(
+    ({ explainedBy }) => explainedBy !== "leader" && explainedBy !== "expire" && explainedBy !== "manual",
+  );
 }
 
 /** The kinds that `describeEvidence` returns, without making the sentences. */
 export function listEvidenceKinds(assessment: Assessment, votes: number): Evidence["kind"][] {
-  const kinds = listShownConditions(assessment).map(({ kind }) =>
+  const kinds: readonly string[] = listShownConditions(assessment).map(({ kind }) =>
     votes > 0 && (kind === "split" || kind === "leftover") ? "minority" : kind,
   );
   return kinds.length === 0 ? [] : EVIDENCE_KINDS.filter((kind) => kinds.includes(kind));

@@ -3,6 +3,8 @@
 import { describeClient, type Evidence, formatDuration, type IssueKind, readableKey } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { ABSENT_MS } from "../clients/directory";
+import { hasBlocked } from "../families/expectations";
+import { BLOCKING_STUCK_MS } from "../families/hold-limits";
 import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../holds/loss-words";
 import { measureHolderValidityMs } from "../holds/validity";
 import {
@@ -16,7 +18,7 @@ import {
   measureTimeLeft,
   type Rating,
 } from "./facts";
-import { findBaseline, findFirstRenewalLimitMs, findHoldLimitMs, hasLongTtl, UNEVEN_MS } from "./limits";
+import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasLongTtl, UNEVEN_MS } from "./limits";
 import {
   adviseOnNodes,
   describeNextSteps,
@@ -37,8 +39,6 @@ const GONE_MS = 10_000;
 /** Waiting behind one holder is a warning after this time, or after the second if the holder is already overdue or absent. */
 const BLOCKING_MS = 20_000;
 const BLOCKING_WHEN_OVERDUE_MS = 2000;
-/** Without any expectation of the hold's length, it is stuck after blocking for this time. */
-const BLOCKING_STUCK_MS = 5 * 60_000;
 /** A TTL that is never renewed announces the hold's length, up to this. */
 const ANNOUNCED_MS_MAX = 60 * 60_000;
 /** A lock that nobody renews clears before anyone could act on an alert if it expires within this time. */
@@ -64,6 +64,8 @@ export interface ConditionRow {
   readonly summary: string;
   /** Whether it applies; or in how many milliseconds it will if nothing changes, with 0 or less for now. */
   detect(facts: LockFacts, found: Found): boolean | number;
+  /** As `detect`, for a rating that gets worse with time. */
+  worsensIn?(facts: LockFacts): boolean | number;
   readonly explainedBy?: readonly Explanation[];
   readonly rating: Rating | ((facts: LockFacts, found: Found) => Rating);
   readonly issue: IssueKind;
@@ -288,10 +290,15 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "held_long",
-    summary: "It is held beyond a rule's expected hold time, or else twice the baseline's p99.",
-    detect: (facts) => detectHeldFor(facts, findHoldLimitMs(facts.hold)),
-    explainedBy: ["outage", "leader", "expire", "long_ttl"],
-    rating: rateStuck,
+    summary:
+      "It is held beyond a rule's expected hold time, or for over 30s and three times the longest normal hold. [Critical](concepts.md#families-and-expectations) with a rule, waiting clients or an extreme length.",
+    detect: (facts) => detectHeldFor(facts, findOverdueMs(facts)),
+    worsensIn: (facts) => detectHeldFor(facts, findStuckLimitMs(facts.hold)),
+    explainedBy: ["outage", "leader", "expire", "long_ttl", "manual"],
+    rating: (facts, found) =>
+      isOverdueStuck(facts)
+        ? rateStuck(facts, found)
+        : { status: has(found, "queue_stalled", "clients_refused") ? null : "suspect", severity: "warning" },
     issue: "stuck",
     evidence({ hold, heldMs }): Evidence | null {
       const held = { heldMs: Math.round(heldMs ?? 0) };
@@ -302,45 +309,30 @@ export const CONDITIONS: readonly ConditionRow[] = [
       }
       const baseline = findBaseline(hold);
       if (baseline === null) return null;
-      const { name, holds, holdMs } = baseline;
-      const text = `Held over ${formatDuration(findHoldLimitMs(hold) ?? 0)}, p99 ${formatDuration(holdMs.p99)} (${holds} holds of ${readableKey(name)}).`;
-      return { kind: "held_long", text, numbers: { ...held, usualP99Ms: holdMs.p99, usualP50Ms: holdMs.p50, holds } };
-    },
-    advice: adviseOnSlowHolder,
-  },
-  {
-    kind: "never_renewed",
-    summary: "Similar locks are renewed, and its first renewal takes 1.5 times their p99.",
-    detect: (facts) => detectHeldFor(facts, findFirstRenewalLimitMs(facts.hold)),
-    explainedBy: ["outage", "leader", "expire", "long_ttl"],
-    rating: rateStuck,
-    issue: "stuck",
-    evidence({ hold, heldMs }) {
-      const { renewing, renewals, fullMs } = hold;
-      const limitMs = findFirstRenewalLimitMs(hold);
-      if (renewing === null || fullMs === null || limitMs === null) return null;
-      const { holds, name, atPercent } = renewing;
-      const text = `Not renewed for over ${formatDuration(limitMs)} (${Math.round((100 * limitMs) / fullMs)}% of TTL). First renewal p99: ${atPercent.p99}% of TTL (${holds} holds of ${readableKey(name)}).`;
-      const numbers = {
-        heldMs: Math.round(heldMs ?? 0),
-        fullMs,
-        renewals,
-        renewedHolds: holds,
-        usualAtPercentP99: atPercent.p99,
+      const { name, holds, holdMs, longestMs } = baseline;
+      const longest = longestMs < 1000 ? "under a second" : formatDuration(longestMs);
+      const text = `Held longer than every normal hold of ${readableKey(name)}. The longest took ${longest}.`;
+      return {
+        kind: "held_long",
+        text,
+        numbers: { ...held, longestMs, usualP99Ms: holdMs.p99, usualP50Ms: holdMs.p50, holds },
       };
-      return { kind: "never_renewed", text, numbers };
     },
     advice: adviseOnSlowHolder,
   },
   {
     kind: "queue_stalled",
-    summary: `Clients have waited ${formatDuration(BLOCKING_MS)} behind one holder, and no known hold time covers it. Critical after ${formatDuration(BLOCKING_STUCK_MS)}, if the lock is renewed or ${formatDuration(ANNOUNCED_MS_MAX)} old.`,
+    summary: `Clients have waited behind one holder for ${formatDuration(BLOCKING_MS)} and longer than 99% of the normal holds, and no rule covers that. Without an expectation, critical after ${formatDuration(BLOCKING_STUCK_MS)} if the lock is renewed or ${formatDuration(ANNOUNCED_MS_MAX)} old.`,
     detect: (facts, found) => facts.waiting !== null && facts.waiting.longestMs >= findWaitLimitMs(facts, found),
     explainedBy: ["outage", "leader", "expire"],
     rating(facts, found) {
-      if (has(found, ...ABANDONED, "held_long", "never_renewed")) return rateStuck(facts, found);
+      if (has(found, ...ABANDONED) || (has(found, "held_long") && isOverdueStuck(facts)))
+        return rateStuck(facts, found);
       const isAnnounced = facts.hold.renewals === 0 && (facts.holder?.heldMs ?? facts.heldMs ?? 0) < ANNOUNCED_MS_MAX;
-      const isStuck = !isAnnounced && (facts.waiting?.longestMs ?? 0) >= BLOCKING_STUCK_MS;
+      const isExpected = isCompared(facts)
+        ? !(facts.hold.usual.isTentative && has(found, "held_long"))
+        : followsLeader(facts);
+      const isStuck = !isAnnounced && !isExpected && (facts.waiting?.longestMs ?? 0) >= BLOCKING_STUCK_MS;
       return isStuck ? { status: "stuck", severity: "critical" } : { status: "blocking", severity: "warning" };
     },
     issue: "stuck",
@@ -360,7 +352,9 @@ export const CONDITIONS: readonly ConditionRow[] = [
     kind: "clients_refused",
     summary: "Clients were refused throughout a trace.",
     detect: (facts, found) =>
-      facts.trace?.isBlocking === true && facts.heldMs !== null && Number.isFinite(findWaitLimitMs(facts, found)),
+      facts.trace?.isBlocking === true &&
+      facts.heldMs !== null &&
+      (!isCompared(facts) || facts.heldMs >= findWaitLimitMs(facts, found)),
     explainedBy: ["outage", "leader", "expire"],
     rating: { status: "blocking", severity: "warning" },
     issue: "stuck",
@@ -463,7 +457,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       investigate(
         series?.expiries?.releasedLate
           ? "The TTL is too short: holders were still working when their locks expired. Raise it, or renew the lock while the work runs."
-          : "Either the TTL is too short for the work, so that two holders can overlap, or the lock is left to expire on purpose. Compare the TTL with the time that the work takes.",
+          : "The TTL may be too short for the work, so that two holders can overlap. Or the holders crash before they release, or leave the lock to expire on purpose. Compare the TTL with the time that the work takes, and look for crashes in the logs.",
       ),
   },
   {
@@ -536,11 +530,47 @@ function detectHeldFor({ heldMs, unreadMs }: LockFacts, limitMs: number | null):
   return heldMs - unreadMs >= limitMs || Math.max(UNPROVEN_MS, limitMs - heldMs);
 }
 
-/** Within a known hold time, waiting is normal however long it takes. */
-function findWaitLimitMs({ hold }: LockFacts, found: Found): number {
-  if (has(found, ...HOLDER_ABSENT, "held_long")) return BLOCKING_WHEN_OVERDUE_MS;
-  const isCovered = findHoldLimitMs(hold) !== null && !hasLongTtl(hold) && !has(found, ...ABANDONED);
-  return isCovered ? Number.POSITIVE_INFINITY : BLOCKING_MS;
+/** Clients that have waited for minutes make any hold beyond the longest normal one overdue. */
+function findOverdueMs({ hold, waiting, previous }: LockFacts): number | null {
+  const isHarmful = (waiting?.longestMs ?? 0) >= BLOCKING_STUCK_MS || wasOverdueStuck(previous);
+  return (isHarmful && !hold.expected ? findBaseline(hold)?.longestMs : null) ?? findHoldLimitMs(hold);
+}
+
+/** An outlier alone is a warning. Once it is stuck it stays so, also when its waiters give up or other holders recover. */
+function isOverdueStuck(facts: LockFacts): boolean {
+  const { hold, waiting, previous } = facts;
+  if (hold.wasCritical || wasOverdueStuck(previous) || detectHeldFor(facts, findStuckLimitMs(hold)) === true)
+    return true;
+  return !hold.usual.isTentative && (waiting?.longestMs ?? 0) >= BLOCKING_MS;
+}
+
+function wasOverdueStuck(previous: LockFacts["previous"]): boolean {
+  return (
+    previous?.conditions.some(
+      ({ kind, status, explainedBy }) => kind === "held_long" && status === "stuck" && explainedBy === null,
+    ) === true
+  );
+}
+
+/** Within the hold time of a rule, waiting is normal however long it takes. */
+function findWaitLimitMs(facts: LockFacts, found: Found): number {
+  const { hold } = facts;
+  if (has(found, ...HOLDER_ABSENT) || (has(found, "held_long") && isOverdueStuck(facts)))
+    return BLOCKING_WHEN_OVERDUE_MS;
+  if (!isCompared(facts) || has(found, ...ABANDONED, "held_long")) return BLOCKING_MS;
+  return hold.expected ? Number.POSITIVE_INFINITY : Math.max(BLOCKING_MS, findBaseline(hold)?.holdMs.p99 ?? 0);
+}
+
+/** Whether a rule or the normal holds say how long this hold may take. */
+function isCompared({ hold, isManual }: LockFacts): boolean {
+  return hold.expected !== undefined || (findBaseline(hold) !== null && !hasLongTtl(hold) && !isManual);
+}
+
+/** The hold before blocked a client for minutes too, and then handed over to it unasked. A hung job does not. */
+function followsLeader({ holds }: LockFacts): boolean {
+  const [before, current] = holds.flatMap(({ record }) => (record.kind === "hold" ? record : [])).slice(-2);
+  if (before?.end !== "released" || current === undefined || before.actions.length > 0) return false;
+  return hasBlocked(before) && current.startedAt - before.seenAt <= BLOCKING_MS;
 }
 
 /** A stuck lock is critical unless it clears by itself before it does much harm. It then stays critical, so that its alert lasts as long as it does. */
@@ -587,7 +617,7 @@ function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
   return (
     adviseOnUnidentified(facts) ??
     investigate(
-      `The lock was expected to be released or renewed sooner, but this may be a slow job. Check whether the holder is making progress. ${describeNextSteps(facts)}`,
+      `The lock was expected to be released sooner, but this may be a slow job. Check whether the holder is making progress. ${describeNextSteps(facts)}`,
     )
   );
 }

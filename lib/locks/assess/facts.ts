@@ -42,6 +42,8 @@ export interface LockFacts {
   readonly series: SeriesFacts | null;
   /** As its holder or a rule declares it. */
   readonly intent: "leader" | "expire" | null;
+  /** An operator holds it in a console. */
+  readonly isManual: boolean;
   /** Null unless the lock is or may be held by a client. */
   readonly heldMs: number | null;
   /** Age of the oldest change on a reachable node that may be unread. It could be a renewal or a release. */
@@ -74,7 +76,7 @@ export interface LockFacts {
 }
 
 /** What makes a condition expected, so that it raises no issue. */
-export type Explanation = "outage" | "leader" | "expire" | "long_ttl";
+export type Explanation = "outage" | "leader" | "expire" | "long_ttl" | "manual";
 
 /** What a condition means for its lock. Without a severity it raises no issue. */
 export interface Rating {
@@ -83,7 +85,7 @@ export interface Rating {
 }
 
 export type ConditionKind =
-  | Exclude<Evidence["kind"], "minority">
+  | Exclude<Evidence["kind"], "minority" | "never_renewed">
   | "force_expire_unfinished"
   | "split"
   | "leftover"
@@ -109,6 +111,7 @@ export interface Assessment {
 export interface LockIssue {
   readonly kind: IssueKind;
   readonly severity: Severity;
+  readonly family: string;
   /** The same for all locks with one cause. Alerts are stored under its hash. */
   readonly groupKey: string;
   readonly since: number;

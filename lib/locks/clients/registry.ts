@@ -77,6 +77,7 @@ export class ClientRegistry implements ClientDirectory {
   /** Since when the connection to each node is unbroken. */
   readonly #connectedAt = new Map<string, number>();
   #busyAt = Number.NEGATIVE_INFINITY;
+  #contendedAt = Number.NEGATIVE_INFINITY;
   #rollCalledAt = Number.NEGATIVE_INFINITY;
   #polls = 0;
   #nextPrefixPoll = 0;
@@ -213,6 +214,18 @@ export class ClientRegistry implements ClientDirectory {
       if (![...this.records.clients.values()].some((client) => client.isUndecided && isWanted(client))) return;
       await sleep(clock, PAUSE_MS_MIN);
     }
+  }
+
+  /** Whether some client had begun a wait shortly before one of the latest reports, as callers of a busy lock do. */
+  get isContended(): boolean {
+    return this.#setup.clock.now() - this.#contendedAt < BUSY_FOR_MS;
+  }
+
+  /** Asks only who waits. */
+  async pollWaiters(): Promise<void> {
+    if (this.#isStopped) return;
+    await this.#messenger.callRoll();
+    this.#indexWaiters();
   }
 
   poll(): Promise<void> {
@@ -410,6 +423,7 @@ export class ClientRegistry implements ClientDirectory {
       this.#indexWaiters();
       return;
     }
+    if (report.waits.some(({ waitingMs }) => waitingMs < POLL_EVERY_MS)) this.#contendedAt = reportedAt;
     client.omittedWaits = Math.max(0, report.waitCount - report.waits.length);
     client.waits = report.waits
       .filter((wait) => wait.database === database)

@@ -3,7 +3,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { boundValidityMs } from "../assess/actions";
 import { advise } from "../assess/advice";
 import { assess } from "../assess/assess";
-import { findHoldLimitMs } from "../assess/limits";
+import { findBaseline, findHoldLimitMs } from "../assess/limits";
 import { selectDeciding, toEpoch, type ViewContext } from "../context";
 import { describeTimeline } from "../holds/timeline";
 import type { InventoryOptions } from "../inventory-options";
@@ -52,7 +52,13 @@ export async function detailOf(
     quorum: quorumOf(deciding.nodes.length),
     n: deciding.nodes.length,
     timeline: describeTimeline(holds, context.readAt),
-    usual: { ...usual, expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) } },
+    family: hold.family,
+    usual: {
+      ...(usual.own?.name === resource
+        ? { resource: usual.own, pattern: usual.shared }
+        : { resource: null, pattern: findBaseline(hold) }),
+      expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) },
+    },
     waiters: fairQueue ? describeQueued(fairQueue) : await waitersOf(lock, { masters, layouts }),
     ownedByConsole: ownedByConsole(lock.resource),
   };

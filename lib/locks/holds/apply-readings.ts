@@ -50,7 +50,7 @@ export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset
   }
   if (seen.fingerprint !== null && record.fingerprint !== null && seen.fingerprint !== record.fingerprint) return false;
   if (!isHeld(seen.verdict)) return true;
-  if (record.end !== null) return false;
+  if (record.end !== null || (seen.isTakenAgain && seen.isRenewed)) return false;
   if (seen.isUnique || !seen.isRenewed) return true;
   const gone = trackDepartures(hold, record.fingerprint, seen.sight, true).filter((key) => {
     const { kind, upset } = findFate(key, record, upsets);
@@ -70,6 +70,7 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
   if (seen.fingerprint !== null) hold.namesHolder = seen.namesHolder;
   if (record.end === null) hold.findHolder ??= seen.findHolder;
   if (hasQuorum && record.kind === "keys") record.kind = "hold";
+  hold.releasesByTtl ||= seen.releasesByTtl === true;
   if (hasQuorum) hold.quorum = seen.quorum;
   if (record.end === null) followExpiry(hold, seen);
   followKeys(hold, sight, upsets);
@@ -169,8 +170,6 @@ function followExpiry(hold: Draft, seen: Reading): void {
   const hasQuorum = isHeld(seen.verdict);
   // A failed renewal still extends the keys on the minority that it reaches.
   const isRenewal = seen.isRenewed && hasQuorum && hold.keys.length > 0;
-  if (isRenewal && record.renewals === 0 && hold.fullMs)
-    record.renewedAtPercent = Math.round((100 * Math.max(0, at - record.firstSeenAt)) / hold.fullMs);
   if (isRenewal) record.renewals += 1;
   const ttlMs = remainingMs === null ? null : roundTtl(remainingMs + at - seen.writtenAt);
   if (isRenewal || (remainingMs === null && hold.fullMs !== null)) {

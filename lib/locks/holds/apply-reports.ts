@@ -23,6 +23,7 @@ export function applyAssessment(hold: Draft, assessed: Assessed): void {
   record.label = assessed.label ?? record.label;
   // Every other proof can be read from the keys again.
   if (assessed.observedBy === "behavior") record.observedBy = assessed.observedBy;
+  record.isExempt ||= assessed.isExempt;
   record.isExcused ||= assessed.isInOutage && record.end === null;
   if (holder !== null) applyHolder(hold, holder, assessed.isHolderAbsent && record.end === null, at);
   const last = record.conditions.at(-1);

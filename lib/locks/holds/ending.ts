@@ -21,7 +21,11 @@ const LOST_BY: Readonly<Record<IncidentCause, LossCause | null>> = {
 
 type End = Pick<HoldRecord, "end" | "lostBy" | "mayBeLostBy" | "loss" | "expiresAt"> & { readonly endedAt: number };
 
-export function decideEnd({ record, quorum, claims }: HoldState, ending: Ending, upsets: readonly Upset[]): End {
+export function decideEnd(
+  { record, quorum, claims, releasesByTtl }: HoldState,
+  ending: Ending,
+  upsets: readonly Upset[],
+): End {
   const { kept, silent, noticedAt, isRevoked } = ending;
   const fates = ending.departures
     .map((key) => applyClaims(findFate(key, record, upsets), claims))
@@ -60,7 +64,7 @@ export function decideEnd({ record, quorum, claims }: HoldState, ending: Ending,
   if (release !== undefined) return toEnd("released", release.at);
   const expiry = last.findLast(({ kind }) => kind === "expired");
   // A release may have missed the nodes on which the keys then expired.
-  const mayBeReleased = fates.filter(({ kind }) => kind === "released").length > spare;
+  const mayBeReleased = releasesByTtl || fates.filter(({ kind }) => kind === "released").length > spare;
   if (expiry !== undefined && !mayBeReleased && last.every(({ kind }) => kind !== "evicted"))
     return toEnd("expired", Math.min(expiry.at, record.expiresAt ?? expiry.at));
   const mayBeLostBy = causes.length > spare ? LOST_BY[findLeadingCause(causes)] : null;

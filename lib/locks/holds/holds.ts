@@ -1,16 +1,18 @@
-import { type AuditEntry, createHold, type HoldRecord, isSameHold } from "@/lib/contract";
+import { type AuditEntry, createHold, type HoldRecord, type InferredHold, isSameHold } from "@/lib/contract";
 import { ABSENT_MS, type HolderFacts } from "../clients/directory";
+import { type Expectation, Expectations } from "../families/expectations";
+import { Families } from "../families/families";
+import { type UsualTtl, UsualTtls } from "../families/usual-ttls";
 import type { NodeKeyState } from "../mirror/key-state";
+import { RecentMap } from "../recent-map";
 import type { LockRules } from "../rules";
 import type { Upset } from "../servers/upset";
 import { begin, continues } from "./apply-readings";
-import { Baselines, type UsualFor } from "./baseline";
 import { HoldTable, type Slot } from "./hold-table";
 import { HoldLedger } from "./ledger";
 import type { Assessed, HoldReport, Observation, Reading, Sight, Waiter } from "./observation";
 import { readAction } from "./operator-actions";
 import { listOverlaps, mayOverlap } from "./overlaps";
-import { HoldPatterns } from "./patterns";
 import { type Unrenewed, UsualIntervals } from "./renewal-times";
 import { Series } from "./series";
 import { createState, type HoldState, isLasting, restoreState, toRecord } from "./state";
@@ -18,14 +20,20 @@ import { type HoldEvent, step } from "./step";
 
 /** A hold is counted this long after its end, when an operator's action and the fate of its holder are known. One that lasts is stored then. */
 const SETTLE_MS = 2500;
-const RESUME_MS = 5000;
+/** A waiter acquires within this time of a release. */
+const RETRY_MS = 250;
 const SETTLING_MAX = 200_000;
 const SETTLED_AT_ONCE = 10_000;
 /** Waiters that are found within this time after a hold was resumed are taken to be those that were recorded. */
 const WAITERS_FOUND_MS = 15_000;
 
 /** What an assessment needs of the current hold. Times are monotonic milliseconds. */
-export interface ResourceFacts extends UsualFor {
+export interface ResourceFacts {
+  readonly family: string;
+  readonly usual: Expectation;
+  readonly length: UsualTtl | null;
+  /** The hold time that a rule expects. It replaces what is usual as the test of a long hold. */
+  readonly expected?: { readonly holdMs: number; readonly pattern: string } | undefined;
   /** When the present token was seen first. */
   readonly firstSeenAt: number | null;
   readonly renewals: number;
@@ -54,27 +62,44 @@ export interface HoldNews {
 export class Holds {
   readonly series = new Series();
   readonly ledger = new HoldLedger();
-  readonly patterns = new HoldPatterns();
+  readonly families = new Families();
+  readonly expectations = new Expectations(this.families);
+  /** When a short hold last followed another one of its lock so closely that its client may have waited. */
+  retakenAt = Number.NEGATIVE_INFINITY;
+  readonly #inferredEnds = new RecentMap<number>(2000);
   readonly #table = new HoldTable();
-  readonly #baselines: Baselines;
+  readonly #rules: LockRules | undefined;
+  readonly #ttls = new UsualTtls();
   readonly #intervals = new UsualIntervals();
-  /** Stored holds that lasted, and until when they are assumed to. */
-  readonly #unresumed = new Map<string, number>();
   readonly #settling: { readonly slot: Slot; readonly at: number }[] = [];
   #upsets: readonly Upset[] = [];
   #news = createNews();
 
   constructor(rules?: LockRules) {
-    this.#baselines = new Baselines(rules);
+    this.#rules = rules;
   }
 
   factsOf(resource: string): ResourceFacts {
     const { record, fullMs = null, renewalTimes = null, watched } = this.#table.current.get(resource)?.hold ?? {};
     const { firstSeenAt = null, renewals = 0 } = record ?? {};
     const lastRenewedAt = record?.renewedAt.findLast(({ ttlMs }) => ttlMs !== null)?.at ?? null;
-    const unrenewed = renewals === 0 ? null : this.#intervals.unrenewed(resource, renewalTimes);
+    const family = this.families.find(resource);
+    const unrenewed = renewals === 0 ? null : this.#intervals.unrenewed(family, renewalTimes);
     const wasCritical = watched?.wasCritical === true;
-    return { firstSeenAt, renewals, lastRenewedAt, fullMs, unrenewed, wasCritical, ...this.#baselines.of(resource) };
+    const { expectedHoldMs = null, pattern = "" } = this.#rules?.match(resource) ?? {};
+    return {
+      firstSeenAt,
+      renewals,
+      lastRenewedAt,
+      fullMs,
+      unrenewed,
+      wasCritical,
+      family,
+      usual: this.expectations.find(resource),
+      // The jobs of a learned family may each have their own TTL.
+      length: expectedHoldMs ? null : this.#ttls.find(this.families.mask(resource)),
+      expected: expectedHoldMs ? { holdMs: expectedHoldMs, pattern } : undefined,
+    };
   }
 
   findCurrent(resource: string): HoldRecord | undefined {
@@ -142,7 +167,7 @@ export class Holds {
     }
     const { renewalTimes } = slot.hold;
     this.#step(slot, seen, seen.at);
-    this.#intervals.noteRenewals(resource, renewalTimes, slot.hold.renewalTimes);
+    this.#intervals.noteRenewals(this.families.find(resource), renewalTimes, slot.hold.renewalTimes);
   }
 
   /** The lock has left the list. @returns how its hold ended */
@@ -158,12 +183,23 @@ export class Holds {
   noteAssessment(resource: string, assessed: Assessed): void {
     const slot = this.#table.current.get(resource);
     if (slot !== undefined) this.#step(slot, assessed, assessed.at);
+    this.expectations.noteOverdue(resource, assessed.isOverdue);
+  }
+
+  /** Adds a hold of a confirmed family that no reading has shown. It only feeds the statistics. */
+  noteInferred(hold: InferredHold, now: number): void {
+    this.ledger.countInferred(hold, this.families.assign(hold.resource, now));
+    if (hold.heldMs !== null) this.expectations.count(hold.resource, hold.heldMs);
+    const freeMs =
+      hold.endedAt - (hold.heldMs ?? 0) - (this.#inferredEnds.get(hold.resource) ?? Number.NEGATIVE_INFINITY);
+    if (freeMs < RETRY_MS) this.retakenAt = now;
+    this.#inferredEnds.set(hold.resource, hold.endedAt);
   }
 
   /** Adds a sample of those who wait for a confirmed lock. @param forMs the time that the sample stands for */
   noteWaiting(resource: string, waiters: readonly Waiter[], now: number, forMs: number): void {
     const count = waiters.reduce((sum, waiter) => sum + waiter.count, 0);
-    this.ledger.noteWaiting(this.patterns.assign(resource, now), count * forMs);
+    this.ledger.noteWaiting(this.families.assign(resource, now), count * forMs);
     const slot = this.#table.current.get(resource);
     if (slot !== undefined) this.#step(slot, { kind: "waiters", at: now, waiters }, now);
   }
@@ -213,8 +249,8 @@ export class Holds {
     for (const slot of ended) this.#step(slot, { kind: "upsets" }, now);
   }
 
-  /** Continues from stored holds. @param holds oldest first @returns the listed locks to assess again */
-  restore(holds: readonly HoldRecord[], now: number): string[] {
+  /** Continues from stored holds. @param holds oldest first @param learnedAt earlier ones are in the expectations @returns the listed locks to assess again */
+  restore(holds: readonly HoldRecord[], now: number, learnedAt = Number.NEGATIVE_INFINITY): string[] {
     const due: string[] = [];
     // Those that last come last, since they must stay in memory until their locks are read.
     for (const stored of holds.toSorted((a, b) => Number(a.end === null) - Number(b.end === null))) {
@@ -234,19 +270,13 @@ export class Holds {
       this.#table.close(slot);
       this.ledger.noteStored(slot);
       if (stored.isCrash) this.series.noteCrash(stored, now);
-      this.#intervals.learn(stored);
-      if (stored.end === null) {
-        // A baseline of short holds does not count while many long ones last, so these must be known from the first assessment on.
-        this.#baselines.begin(resource, stored.firstSeenAt);
-        this.#unresumed.set(resource, now + RESUME_MS);
-        continue;
-      }
-      this.#baselines.noteTtl(resource, stored.ttlMs, !stored.isStartExact);
-      this.#baselines.learn(stored);
+      this.#intervals.learn(this.families.note(resource), stored);
+      if (stored.end === null) continue;
+      this.#ttls.note(this.families.mask(resource), stored.ttlMs, !stored.isStartExact);
+      if (stored.seenAt > learnedAt - SETTLE_MS) this.expectations.learn(stored, true);
       this.series.noteEnd(stored, this.list(resource), now, true);
     }
     for (const { resource, releasedAt } of holds) if (releasedAt !== null) this.#noteOutlasted(resource, now);
-    this.#baselines.compare(now);
     return due;
   }
 
@@ -262,12 +292,6 @@ export class Holds {
       this.#offer(slot, now);
       this.#noteOverlapping(hold.record);
     }
-    for (const [resource, until] of this.#unresumed) {
-      if (until > now) break;
-      this.#unresumed.delete(resource);
-      if (this.findCurrent(resource)?.end !== null) this.#baselines.end(resource);
-    }
-    this.#baselines.compare(now);
   }
 
   #step(slot: Slot, observation: Observation, now: number): void {
@@ -289,8 +313,7 @@ export class Holds {
       case "confirmed":
       case "resumed":
       case "left":
-        if (event.kind === "resumed") this.#baselines.begin(resource, record.firstSeenAt);
-        if (event.kind === "left") this.#baselines.end(resource);
+        if (event.kind === "left") this.expectations.noteOverdue(resource, false);
         if (this.#settling.length < SETTLING_MAX) this.#settling.push({ slot, at: now + SETTLE_MS });
         break;
       case "lost":
@@ -310,7 +333,7 @@ export class Holds {
         this.series.noteCrash(this.#assignPattern(slot, now), now);
         break;
       case "counted":
-        this.#baselines.learn(record);
+        this.expectations.learn(record, isConfirmed);
         if (!isConfirmed) break;
         this.#addToSeries(slot, now);
         this.ledger.count(slot);
@@ -335,8 +358,8 @@ export class Holds {
   }
 
   #begin(resource: string, seen: Reading, before: HoldState | undefined): Slot {
-    this.#baselines.begin(resource, seen.at);
-    this.#baselines.noteTtl(resource, seen.remainingMs, seen.isFound);
+    this.families.note(resource);
+    this.#ttls.note(this.families.mask(resource), seen.remainingMs, seen.isFound);
     return { hold: begin(resource, seen, before) };
   }
 
@@ -370,7 +393,7 @@ export class Holds {
   }
 
   #assignPattern(slot: Slot, now: number): HoldRecord {
-    const pattern = this.patterns.assign(slot.hold.record.resource, now);
+    const pattern = this.families.assign(slot.hold.record.resource, now);
     if (pattern !== slot.hold.record.pattern) this.#step(slot, { kind: "family", fields: { pattern } }, now);
     return toRecord(slot.hold);
   }

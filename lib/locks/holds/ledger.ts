@@ -1,4 +1,11 @@
-import { type Hold, type HoldChanges, type HoldRecord, type IssuePeriod, shiftHold } from "@/lib/contract";
+import {
+  type Hold,
+  type HoldChanges,
+  type HoldRecord,
+  type InferredHold,
+  type IssuePeriod,
+  shiftHold,
+} from "@/lib/contract";
 import { HoldBudget, type HoldClass } from "./budget";
 import type { Slot } from "./hold-table";
 import { toRecord } from "./state";
@@ -22,6 +29,7 @@ export class HoldLedger {
   readonly #lasting = new Map<Slot, number>();
   readonly #changed = new Set<Slot>();
   #ended: Slot[] = [];
+  readonly #inferred: { readonly hold: InferredHold; readonly pattern: string }[] = [];
   #waitedMs = new Map<string, number>();
   /** Conditions that History has been given while they lasted. */
   readonly #told = new WeakSet<Condition>();
@@ -45,6 +53,10 @@ export class HoldLedger {
 
   count(slot: Slot): void {
     if (this.#ended.length < ENDED_MAX) this.#ended.push(slot);
+  }
+
+  countInferred(hold: InferredHold, pattern: string): void {
+    if (this.#inferred.length < ENDED_MAX) this.#inferred.push({ hold, pattern });
   }
 
   noteWaiting(pattern: string, ms: number): void {
@@ -81,7 +93,13 @@ export class HoldLedger {
     this.#changed.clear();
     this.#ended = [];
     this.#waitedMs = new Map();
-    return { ended, stored, waitedMs };
+    const inferred = this.#inferred.splice(0).map(({ hold: { resource, endedAt, heldMs }, pattern }) => ({
+      resource,
+      pattern,
+      endedAt: Math.round(endedAt + epochOffsetMs),
+      heldMs,
+    }));
+    return { ended, inferred, stored, waitedMs };
   }
 
   /** The conditions that have ended since the last call, and the lasting ones of these holds. */

@@ -2,7 +2,7 @@
 
 import type { ClientIdentity, Hold, HoldRecord } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
-import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
+import { mayReuseValue, REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
 import { selectDeciding, type ViewContext } from "../context";
 import type { KeyChange } from "../mirror/column";
@@ -11,6 +11,8 @@ import { hasSameKeys, isExtended } from "../verdict/compare";
 import { type Judged, longestRemaining } from "../verdict/view";
 import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
+
+const TWO_WRITES_MS = 300;
 
 export type Observation =
   /** The lock has the hold's token, or no single one. */
@@ -74,6 +76,10 @@ export interface Reading {
   readonly namesHolder: boolean;
   /** No other hold can have this value. */
   readonly isUnique: boolean;
+  /** Its value may be used again, and it was written twice within a moment, as by a release and an acquire. */
+  readonly isTakenAgain?: boolean;
+  /** See `Recognition`. */
+  readonly releasesByTtl?: boolean;
   /** Null when the token cannot name a client. A new client's record can be read after its lock, even after the release. */
   readonly findHolder: (() => HolderFacts | null) | null;
 }
@@ -88,6 +94,9 @@ export interface Assessed {
   readonly holder: HolderFacts | null;
   readonly isHolderAbsent: boolean;
   readonly isInOutage: boolean;
+  readonly isExempt: boolean;
+  /** It is held unusually long. */
+  readonly isOverdue: boolean;
   /** Null without an issue. */
   readonly condition: Omit<Hold["conditions"][number], "from" | "until"> | null;
   /** Its condition follows neither from the nodes nor from earlier holds. */
@@ -150,8 +159,15 @@ export function toReading(
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
     namesHolder,
     isUnique: namesHolder && recognition?.mayRepeat !== true,
+    isTakenAgain: isExpiryMoved && changes.some(isTwoWrites) && !keys[0]?.clientTag && mayReuseValue(recognition),
+    releasesByTtl: recognition?.releasesByTtl === true,
     findHolder: states.some(({ key }) => key?.clientTag) ? bindHolder(context, fingerprint, states) : null,
   };
+}
+
+/** No library renews that often. */
+function isTwoWrites({ changedAt, writtenAt }: KeyChange): boolean {
+  return changedAt < writtenAt && writtenAt - changedAt <= TWO_WRITES_MS;
 }
 
 /** The hold keeps this closure, which must not keep the rest of the reading. */

@@ -1,8 +1,8 @@
-import { type HoldRecord, namePatternOf } from "@/lib/contract";
+import type { HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { type Quantiles, Sample } from "../families/sample";
 import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../mirror/key-state";
 import { RecentMap } from "../recent-map";
-import { type Quantiles, Sample } from "./sample";
 
 /** Intervals between renewals that are kept per lock, and how many are needed to expect the next one. */
 const INTERVALS_MAX = 8;
@@ -121,22 +121,22 @@ export class UsualIntervals {
   readonly #patterns = new RecentMap<{ readonly everyMs: Sample; readonly leftMs: Sample }>(PATTERNS_MAX);
 
   /** Adds the intervals of a lock to its pattern, once it has enough of them. */
-  noteRenewals(resource: string, before: RenewalTimes | null, after: RenewalTimes | null): void {
+  noteRenewals(family: string, before: RenewalTimes | null, after: RenewalTimes | null): void {
     if (after?.intervalsMs.length === INTERVALS_MIN && before?.intervalsMs.length === INTERVALS_MIN - 1)
-      this.#note(resource, Math.max(...after.intervalsMs), after.leftMs);
+      this.#note(family, Math.max(...after.intervalsMs), after.leftMs);
   }
 
   /** Adds the intervals of a stored hold to its pattern. */
-  learn(hold: HoldRecord): void {
+  learn(family: string, hold: HoldRecord): void {
     const intervalsMs = listIntervals(hold);
-    if (intervalsMs.length >= INTERVALS_MIN) this.#note(hold.resource, Math.max(...intervalsMs), hold.ttlMs ?? 0);
+    if (intervalsMs.length >= INTERVALS_MIN) this.#note(family, Math.max(...intervalsMs), hold.ttlMs ?? 0);
   }
 
   /** Null when it is not known how often the lock is renewed. */
-  unrenewed(resource: string, times: RenewalTimes | null): Unrenewed | null {
+  unrenewed(family: string, times: RenewalTimes | null): Unrenewed | null {
     if (times === null) return null;
     const isOwn = times.intervalsMs.length >= INTERVALS_MIN;
-    const name = isOwn ? null : namePatternOf(resource);
+    const name = isOwn ? null : family;
     const usual = isOwn ? quantilesOf(times.intervalsMs) : this.#usualOf(name, times.leftMs);
     const limitMs = usual === null ? null : limitOf(usual, times.leftMs);
     if (usual === null || limitMs === null) return null;
@@ -150,9 +150,7 @@ export class UsualIntervals {
     return leftMs > LONGER * known.leftMs.quantile(0.5) ? null : known.everyMs.quantiles();
   }
 
-  #note(resource: string, everyMs: number, leftMs: number): void {
-    const pattern = namePatternOf(resource);
-    if (pattern === null) return;
+  #note(pattern: string, everyMs: number, leftMs: number): void {
     const known = this.#patterns.get(pattern) ?? {
       everyMs: new Sample(PATTERN_LOCKS_MAX),
       leftMs: new Sample(PATTERN_LOCKS_MAX),

@@ -46,6 +46,7 @@ export interface Draft {
   renewalTimes: RenewalTimes | null;
   findHolder: Reading["findHolder"];
   namesHolder: boolean;
+  releasesByTtl: boolean;
   /** Its holder declared that. A stored hold does not tell it from an outage. */
   isLeftToExpire: boolean;
   isConfirmed: boolean;
@@ -76,6 +77,7 @@ export function createState(record: HoldRecord): Draft {
     findHolder: null,
     namesHolder: record.client !== null,
     isLeftToExpire: record.isExcused,
+    releasesByTtl: false,
     isConfirmed: false,
     isNotable: false,
     isCounted: false,

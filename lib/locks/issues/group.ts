@@ -7,7 +7,6 @@ import {
   describeClient,
   EVIDENCE_KINDS,
   type Evidence,
-  namePatternOf,
   resourceIdOf,
   VERDICTS,
   type Waiting,
@@ -72,7 +71,7 @@ export function listIssues(locks: Iterable<LockRow>, cluster: Cluster, grouping:
     const { issue } = lock.assessment;
     if (issue === null) continue;
     const failure = findNodeFailure(lock, byNode);
-    const group = (issue.followsNodes ? failure : undefined) ?? groups.get(issue.groupKey) ?? createGroup(lock, issue);
+    const group = (issue.followsNodes ? failure : undefined) ?? groups.get(issue.groupKey) ?? createGroup(issue);
     groups.set(group.key, group);
     group.locks.push(lock);
     group.freeAt = Math.max(group.freeAt, issue.loss?.until ?? lock.at + (lock.freeFromMs ?? Number.POSITIVE_INFINITY));
@@ -96,12 +95,8 @@ export function listIssues(locks: Iterable<LockRow>, cluster: Cluster, grouping:
   }));
 }
 
-function createGroup(
-  { resource }: LockRow,
-  { kind, severity, groupKey, since, isForceExpireUnfinished }: LockIssue,
-): Group {
-  const ofSeries = kind === "expiring" || kind === "crash_loop" ? groupKey.slice(kind.length + 1) : null;
-  const pattern = kind in LEADING_ACTIONS || kind === "lost" ? null : (ofSeries ?? namePatternOf(resource) ?? resource);
+function createGroup({ kind, family, severity, groupKey, since, isForceExpireUnfinished }: LockIssue): Group {
+  const pattern = kind in LEADING_ACTIONS || kind === "lost" ? null : family;
   const forceExpireUnfinished = isForceExpireUnfinished || undefined;
   return {
     key: groupKey,
@@ -157,7 +152,7 @@ function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Caus
     locksListedSeparately: group.locksListedSeparately,
     counts,
     names: trouble === null ? names : null,
-    holder: client ? describeClient(client) : pattern === null ? null : (locks[0]?.holderProcess ?? null),
+    holder: client ? describeClient(client) : pattern === null ? null : findProcess(locks),
     client,
     service,
     nodes: group.nodes,
@@ -179,6 +174,11 @@ function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Caus
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
   };
+}
+
+function findProcess([first, ...others]: readonly LockRow[]): string | null {
+  const process = first?.holderProcess ?? null;
+  return others.every(({ holderProcess }) => holderProcess === process) ? process : null;
 }
 
 /** The holder that the issue is about. */
@@ -225,8 +225,9 @@ function pickByAdvice(
 
 /** "a, b", or with many locks their patterns: "orders:*, report, …". */
 function listNames(locks: readonly LockRow[]): string {
-  const shorten = (resource: string): string => (locks.length > NAMES_MAX ? namePatternOf(resource) : null) ?? resource;
-  const names = [...new Set(locks.map(({ resource }) => shorten(resource)))].sort();
+  const shorten = ({ resource, assessment }: LockRow): string =>
+    (locks.length > NAMES_MAX ? assessment.issue?.family : null) ?? resource;
+  const names = [...new Set(locks.map(shorten))].sort();
   return (names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names).join(", ");
 }
 

@@ -11,7 +11,7 @@ import {
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
 import { listEvidenceKinds } from "../assess/assess";
 import type { Assessment, LockFacts } from "../assess/facts";
-import { summarizeExpectation } from "../assess/limits";
+import { hashLimits } from "../assess/limits";
 import type { ClientDirectory } from "../clients/directory";
 import type { Proof } from "../confirmations";
 import { membershipOf, type ViewContext } from "../context";
@@ -53,7 +53,7 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly firstSeenAt: number | null;
   readonly renewals: number;
   readonly waiting: Waiting | null;
-  /** See `summarizeExpectation`. */
+  /** See `hashLimits`. */
   readonly expectation: number;
   readonly claims: readonly Claim[];
   /** When the expiries of its token were read to lie apart; null when they do not. */
@@ -98,7 +98,7 @@ export class LockRow implements Searched<Moment>, Proof {
     this.firstSeenAt = hold.firstSeenAt;
     this.renewals = hold.renewals;
     this.waiting = facts.waiting;
-    this.expectation = summarizeExpectation(hold);
+    this.expectation = hashLimits(hold);
     this.claims = claims;
     this.uneven = uneven;
     this.at = context.now;

@@ -270,6 +270,7 @@ const RECOGNITION_FIELDS = Object.keys({
   locksOn: 0,
   heldUntil: 0,
   mayRepeat: 0,
+  releasesByTtl: 0,
   isBrief: 0,
   isRevocable: 0,
   refusal: 0,

@@ -34,7 +34,8 @@ export class PossibleLocks {
   /** By pattern, so that a stream of one-time names does not push out a lock that is taken once a minute. */
   readonly #recent = new RecentMap<Map<string, Shape & { readonly goneAt: number }>>(RECENT_PATTERNS_MAX);
   /** Pages ask every few seconds, and most rows are the same then. */
-  readonly #names = new WeakMap<LockRow, { readonly pattern: string; readonly isData: boolean }>();
+  #names = new WeakMap<LockRow, { readonly pattern: string; readonly isData: boolean }>();
+  #namesVersion = 0;
 
   constructor(rows: ReadonlyMap<string, LockRow>, holds: Holds, rules: LockRules | undefined) {
     this.#rows = rows;
@@ -48,7 +49,7 @@ export class PossibleLocks {
     // Keys on a minority are what a failed attempt leaves, also of a lock that its masters confirm.
     if (confirmedBy !== null || verdict === "leftover" || verdict === "split") return;
     if (isDataName(row) && !hasLockWord(resource)) return;
-    const pattern = suggestPattern(resource);
+    const pattern = this.#suggest(resource);
     const names = this.#recent.get(pattern) ?? new Map();
     names.delete(resource);
     names.set(resource, { ...describeShape(row), goneAt: now });
@@ -56,7 +57,13 @@ export class PossibleLocks {
     this.#recent.set(pattern, names);
   }
 
+  #suggest(resource: string): string {
+    return suggestPattern(resource, this.#holds.families.find(resource));
+  }
+
   review(reader: Reader, now: number): Omit<Review, "readAt"> {
+    if (this.#namesVersion !== this.#holds.families.version) this.#names = new WeakMap();
+    this.#namesVersion = this.#holds.families.version;
     const groups = new Map<string, Group>();
     const groupOf = (pattern: string): Group => {
       const group = groups.get(pattern) ?? { keys: 0, recent: 0, dataNames: 0, candidates: [] };
@@ -66,7 +73,7 @@ export class PossibleLocks {
     for (const row of this.#rows.values()) {
       if (row.confirmedBy !== null || row.verdict === "free") continue;
       const { resource, noExpiry } = row;
-      const name = this.#names.get(row) ?? { pattern: suggestPattern(resource), isData: isDataName(row) };
+      const name = this.#names.get(row) ?? { pattern: this.#suggest(resource), isData: isDataName(row) };
       this.#names.set(row, name);
       if (!maySeeLock(reader, row)) continue;
       const group = groupOf(name.pattern);
@@ -76,7 +83,7 @@ export class PossibleLocks {
       if (group.candidates.length < (signs.length > 0 ? 2 : 1) * EXAMINED_MAX)
         group.candidates.push({ ...describeShape(row), noExpiry, signs, holds: this.#holds.list(resource) });
     }
-    for (const [pattern, names] of this.#recent.entries()) {
+    for (const [, names] of this.#recent.entries()) {
       for (const [resource, { goneAt, ...shape }] of names) {
         const holds = this.#holds.list(resource);
         // A later hold may have been confirmed, and have ended too.
@@ -84,7 +91,7 @@ export class PossibleLocks {
         if (now - goneAt > RECENT_MS || wasConfirmed) names.delete(resource);
         const isOpen = names.has(resource) && !this.#rows.has(resource) && !this.#rules?.match(resource);
         if (!isOpen || !maySeeLock(reader, { resource, certainty: "possible" })) continue;
-        const group = groupOf(pattern);
+        const group = groupOf(this.#suggest(resource));
         group.recent += 1;
         group.dataNames += Number(shape.isData);
         group.candidates.push({ ...shape, noExpiry: false, signs: [], holds });

@@ -1,4 +1,3 @@
-import { namePatternOf } from "@/lib/contract";
 import type { LockRow } from "../list/row";
 import { RecentMap } from "../recent-map";
 
@@ -26,14 +25,14 @@ export class Placements {
   readonly #counts = new RecentMap<Counts>(PATTERNS_MAX);
 
   /** Counts a lock by the number of its nodes. @param before as it was judged before */
-  observe(resource: string, before: Judged | undefined, now: Judged): void {
+  observe(family: string, before: Judged | undefined, now: Judged): void {
     const { fingerprint, recognition, votes, verdict } = now;
     if (fingerprint === null || recognition?.locksOn !== "either") return;
     const known = before?.fingerprint === fingerprint ? before : null;
     const isExtended = isProvedAlone(now) && (known === null || !isProvedAlone(known));
     const hasSpread = known !== null && known.votes === 1 && votes > 1;
     if (known !== null && !isExtended && !hasSpread) return;
-    const counts = this.#countsOf(nameOf(resource, recognition.id));
+    const counts = this.#countsOf(nameOf(family, recognition.id));
     if (hasSpread) counts.one = Math.max(0, counts.one - 1);
     if (isExtended) counts.extended += 1;
     if (votes > 1) counts.several += 1;
@@ -45,15 +44,15 @@ export class Placements {
   }
 
   /** Whether a lock on one node was judged before the rule for its name was known. */
-  isOutdated(resource: string, { verdict, votes, recognition, claims }: Judged): boolean {
+  isOutdated(family: string, { verdict, votes, recognition, claims }: Judged): boolean {
     if (votes !== 1 || recognition?.locksOn !== "either" || claims.length > 0) return false;
-    const isMajority = this.ruleOf(resource, recognition.id) === "majority";
+    const isMajority = this.ruleOf(family, recognition.id) === "majority";
     return isMajority ? verdict === "held" : verdict === "leftover";
   }
 
   /** Where locks with such names are acquired; null when too few were seen, or when they differ. */
-  ruleOf(resource: string, layoutId: string): "majority" | "one_server" | null {
-    const { several = 0, one = 0, extended = 0 } = this.#counts.get(nameOf(resource, layoutId)) ?? {};
+  ruleOf(family: string, layoutId: string): "majority" | "one_server" | null {
+    const { several = 0, one = 0, extended = 0 } = this.#counts.get(nameOf(family, layoutId)) ?? {};
     if (several + one < LOCKS_MIN) return null;
     if (several === 0) return "one_server";
     return extended === 0 && several >= LOCKS_MIN && several >= RULE_SHARE * (several + one) ? "majority" : null;
@@ -66,8 +65,8 @@ export class Placements {
   }
 }
 
-function nameOf(resource: string, layoutId: string): string {
-  return `${layoutId} ${namePatternOf(resource) ?? resource}`;
+function nameOf(family: string, layoutId: string): string {
+  return `${layoutId} ${family}`;
 }
 
 function isProvedAlone({ fingerprint: shown, claims }: Judged): boolean {

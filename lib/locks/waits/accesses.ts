@@ -1,3 +1,4 @@
+import { fingerprintOf } from "@/lib/engine/redis";
 import type { IdleTime, Master } from "@/lib/masters";
 import { isNamedLikeData } from "@/lib/masters/layouts";
 import type { LockRow } from "../list/row";
@@ -17,6 +18,8 @@ const SAMPLES_MIN = 4;
 const REPEATED_MS = 14_000;
 /** A key whose idle time was explained by renewals or reads for this long gives its place to another. */
 const UNDECIDED_MS = 30_000;
+/** Redis keeps one object, and so one idle time, for each integer below this. */
+const SHARED_INTEGERS = 10_000;
 
 /** Times are monotonic milliseconds. */
 interface Sampled extends Pick<LockRow, "fingerprint" | "firstSeenAt"> {
@@ -85,7 +88,8 @@ export class AccessWatch {
       now - (row.firstSeenAt ?? now) >= HELD_MS &&
       row.client === null &&
       row.intent === null &&
-      !row.revoked;
+      !row.revoked &&
+      !isSharedInteger(row);
     const kept = [...this.#sampled].flatMap(([resource, { fingerprint, firstSeenAt }]) => {
       const row = this.#rows.get(resource);
       if (row?.fingerprint === fingerprint && row.firstSeenAt === firstSeenAt && isCandidate(row)) return row;
@@ -131,4 +135,12 @@ export class AccessWatch {
 
 function isRepeated({ count, from, until }: Sampled): boolean {
   return count >= SAMPLES_MIN && until - from >= REPEATED_MS;
+}
+
+let sharedFingerprints: ReadonlySet<string> | undefined;
+
+function isSharedInteger({ fingerprint, states }: LockRow): boolean {
+  if (fingerprint === null || states.every(({ key }) => key?.valueKind !== "other")) return false;
+  sharedFingerprints ??= new Set(Array.from({ length: SHARED_INTEGERS }, (_, value) => fingerprintOf(String(value))));
+  return sharedFingerprints.has(fingerprint);
 }

@@ -1,4 +1,4 @@
-import type { Waiting, WaitingClient } from "@/lib/contract";
+import { groupedBy, type Waiting, type WaitingClient } from "@/lib/contract";
 import type { HolderFacts } from "../clients/directory";
 import type { ViewContext } from "../context";
 import type { LockRow } from "../list/row";
@@ -7,18 +7,25 @@ import type { FindWaitingSince } from "./queues";
 
 /** Every wait of a cycle must have lasted this long behind the same holder. */
 const DEADLOCK_MS = 5000;
+/** A cycle that a standby's wait closes is a deadlock only if the same holds form it for this long. */
+const STANDBY_MS = 5 * 60_000;
+/** The starts of a hold and a wait are known to about this. */
+const ORDER_ERROR_MS = 500;
 /** A client that gives up and tries again within this time has kept waiting. */
 const RETRY_GAP_MS = 2500;
 
 /** The calls of one client that wait behind one holder. Times are monotonic milliseconds. */
 interface Wait {
   readonly since: number;
+  /** The same, including the time behind earlier holders. */
+  readonly startedAt: number;
   readonly seenAt: number;
   readonly calls: number;
 }
 
 interface AwaitedHold extends Pick<LockRow, "fingerprint" | "firstSeenAt" | "intent"> {
   readonly holder: HolderFacts | null;
+  readonly acquiredAt: number;
   /** By client ID. */
   readonly waits: Map<string, Wait>;
 }
@@ -91,22 +98,26 @@ export class WaitGraph {
       // Time spent behind earlier holders does not count: that queue was moving.
       const since = Math.min(known?.since ?? recordedSince, now - Math.min(waitingMs, heldMs));
       calls.set(id, (calls.get(id) ?? 0) + 1);
-      waits.set(id, { since, seenAt: now, calls: calls.get(id) ?? 1 });
+      const startedAt = Math.min(known?.startedAt ?? since, now - waitingMs);
+      waits.set(id, { since, startedAt, seenAt: now, calls: calls.get(id) ?? 1 });
     }
     for (const [id, { seenAt }] of waits) if (now - seenAt > RETRY_GAP_MS) waits.delete(id);
-    return waits.size === 0 ? null : { fingerprint, firstSeenAt, intent: row.intent, holder, waits };
+    return waits.size === 0
+      ? null
+      : { fingerprint, firstSeenAt, intent: row.intent, holder, waits, acquiredAt: now - heldMs };
   }
 
   #findCycles(): void {
-    const edges = [...this.#holds].flatMap(([resource, { holder, waits, intent }]) => {
+    const waiting = [...this.#holds].flatMap(([resource, { holder, waits, intent, acquiredAt }]) => {
       // A standby expects to wait for its leader, and a lock that is left to expire ends without its holder.
       if (holder?.client.status !== "responsive" || intent !== null) return [];
       const to = holder.client.id;
       // A client that waits for its own lock has several tasks queueing for it.
       return [...waits]
         .filter(([from, { since, seenAt }]) => from !== to && seenAt - since >= DEADLOCK_MS)
-        .map(([from]) => ({ from, to, resource }));
+        .map(([from, wait]) => ({ from, to, resource, wait, acquiredAt }));
     });
+    const edges = selectBlocking(waiting);
     const components = findComponents(edges);
     const found = new Map<readonly string[], Deadlock>();
     this.#deadlocks.clear();
@@ -122,4 +133,28 @@ export class WaitGraph {
       this.#deadlocks.set(resource, deadlock);
     }
   }
+}
+
+/** The client `from` waits for the lock that the client `to` holds. */
+interface Edge {
+  readonly from: string;
+  readonly to: string;
+  readonly resource: string;
+  readonly wait: Wait;
+  readonly acquiredAt: number;
+}
+
+/** The waits for locks whose holders wait in a cycle. A process that took a lock while it was already waiting does not need that wait to end. */
+function selectBlocking(edges: readonly Edge[]): Edge[] {
+  const byWaiter = groupedBy(edges, ({ from }) => from);
+  const needs = [...groupedBy(edges, ({ resource }) => resource).values()].flatMap(([{ resource, to, acquiredAt }]) =>
+    (byWaiter.get(to) ?? [])
+      .filter(
+        ({ wait }) =>
+          wait.startedAt >= acquiredAt - ORDER_ERROR_MS || wait.seenAt - Math.max(wait.since, acquiredAt) >= STANDBY_MS,
+      )
+      .map((edge) => ({ from: resource, to: edge.resource, edge })),
+  );
+  const components = findComponents(needs);
+  return [...new Set(needs.flatMap(({ from, to, edge }) => (components.get(from) === components.get(to) ? edge : [])))];
 }

@@ -45,6 +45,8 @@ export interface Recognition {
   readonly heldUntil?: number;
   /** Different clients may write the same value, such as `1`, so equal values on several masters do not prove that one client wrote them. */
   readonly mayRepeat?: boolean;
+  /** Its clients may release by setting a last TTL, so an expiry can follow a release. */
+  readonly releasesByTtl?: boolean;
   /** Its clients set no TTL by default, and hold it only for a moment. */
   readonly isBrief?: boolean;
   /** As in `Identity`. Only the console's mirror sets this and `refusal`, and only where it is false. */
@@ -129,7 +131,7 @@ export interface Layout {
 
 /** The description of a layout with string keys. */
 export interface StringLayout
-  extends Pick<Recognition, "id" | "label" | "confidence" | "mayRepeat" | "isBrief">,
+  extends Pick<Recognition, "id" | "label" | "confidence" | "mayRepeat" | "releasesByTtl" | "isBrief">,
     Partial<Pick<Layout, "locksOn" | "mayReturn" | "ignoresToken" | "waiters">> {
   /** Must match the key when given. */
   readonly key?: Pick<RegExp, "test">;
@@ -176,6 +178,7 @@ export function stringLayout(layout: StringLayout): Layout {
         holderProcess: match === "key" ? undefined : layout.holderProcess?.(match),
         counts: isTelling ? undefined : layout.counts,
         mayRepeat: layout.mayRepeat,
+        releasesByTtl: layout.releasesByTtl,
         isBrief: layout.isBrief,
         heldUntil: match === "key" ? undefined : layout.heldUntil?.(match),
         owner: value,

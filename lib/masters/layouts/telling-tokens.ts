@@ -23,6 +23,7 @@ export const tellingTokens: readonly Layout[] = [
     id: "shedlock",
     locksOn: "one_server",
     label: "ShedLock",
+    releasesByTtl: true,
     ignoresToken: true,
     confidence: "certain",
     value: /^ADDED:([0-9T:.Z+-]+)@([^:]+):[0-9a-f-]{36}$/,

@@ -1,49 +1,11 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
-import { namePatternOf } from "@/lib/contract";
 import type { HolderFacts } from "@/lib/locks/clients/directory";
 import { HoldBudget } from "@/lib/locks/holds/budget";
 import { Holds } from "@/lib/locks/holds/holds";
 import type { Reading, Sight } from "@/lib/locks/holds/observation";
-import { HoldPatterns, maskIds } from "@/lib/locks/holds/patterns";
 import { describeTimeline } from "@/lib/locks/holds/timeline";
 import { statesAt } from "./lock-store-rig";
-
-test.each([
-  ["orders:42", "orders:*"],
-  ["shop:orders:2f1c-77ab", "shop:orders:*"],
-  ["/jobs/nightly/7", "/jobs/nightly/*"],
-  ["report.daily", "report.*"],
-  ["lock-17", "lock-*"],
-  ["nightly_job", "nightly_*"],
-  ["nightly", null],
-  [":42", null],
-  ["orders:", "orders:*"],
-])("%s is one of %s", (name, pattern) => {
-  expect(namePatternOf(name)).toBe(pattern);
-});
-
-test.each([
-  ["orders:42", "orders:*"],
-  ["order:42:lock", "order:*:lock"],
-  ["job:0b1f7c52-9a3e-4d6b-8c1d-aaaaaaaaaaaa:run", "job:*:run"],
-  ["report:2030-01-31", "report:*"],
-  ["{tenant-7}:sync/v2", "{tenant-*}:sync/v2"],
-  ["lock:settle", "lock:settle"],
-])("%s is counted as %s", (name, pattern) => {
-  expect(maskIds(name)).toBe(pattern);
-});
-
-test("names without digits become one pattern when there are many, and patterns are bounded", () => {
-  const word = (index: number) => [...String(index)].map((digit) => "ghijklmnop"[Number(digit)]).join("");
-  const patterns = new HoldPatterns();
-  const users = Array.from({ length: 100 }, (_, index) => patterns.assign(`user:${word(index)}`, 0));
-  expect(new Set(users.slice(20))).toEqual(new Set(["user:*"]));
-  const others = Array.from({ length: 500 }, (_, index) => patterns.assign(word(index), 0));
-  expect(new Set([...users, ...others]).size).toBe(201);
-  expect(others.at(-1)).toBe("*");
-  expect(patterns.assign("later", 2 * 3_600_000)).toBe("later");
-});
 
 test("a busy pattern gets a small share of the stored holds, and leaves room for a quiet one and for its own notable ones", () => {
   const budget = new HoldBudget();
@@ -132,48 +94,6 @@ describe("how a hold ends", () => {
 });
 
 describe("what is usual", () => {
-  test("per name and per pattern of names, with renewals", () => {
-    for (let index = 0; index < 10; index += 1) hold(`orders:${index}`, 100 + index, 2);
-    for (let index = 0; index < 5; index += 1) hold("orders:7", 1000, 1);
-    const { usual } = settled("orders:7");
-    expect(usual.resource).toEqual({
-      name: "orders:7",
-      holds: 6,
-      holdMs: { p50: 1000, p99: 1000 },
-      renewals: { p50: 1, p99: 2 },
-    });
-    expect(usual.pattern).toMatchObject({ name: "orders:*", holds: 15, holdMs: { p50: 107, p99: 1000 } });
-    expect(settled("orders:new").usual).toMatchObject({ resource: null, pattern: { holds: 15 } });
-    expect(settled("other:7").usual).toEqual({ resource: null, pattern: null });
-  });
-
-  test("not known before five holds were seen", () => {
-    for (let index = 0; index < 4; index += 1) hold("orders:7", 1000);
-    expect(settled("orders:7").usual).toEqual({ resource: null, pattern: null });
-  });
-
-  test("and when the first renewal comes, where half of the holds are renewed", () => {
-    for (const ms of [9000, 10_000, 10_000, 10_000, 12_000]) {
-      expect(settled("jobs:2").renewing).toBeNull();
-      holds.observe("jobs:1", seen({ remainingMs: 30_000 }));
-      for (const afterMs of [ms, 9000]) {
-        at += afterMs;
-        holds.observe("jobs:1", seen({ remainingMs: 30_000, isRenewed: true }));
-      }
-      holds.remove("jobs:1", gone(), false);
-    }
-    expect(settled("jobs:2").renewing).toEqual({ name: "jobs:*", holds: 5, atPercent: { p50: 33, p99: 40 } });
-    for (let index = 0; index < 5; index += 1) hold("jobs:3", 100);
-    expect(settled("jobs:2").renewing).toBeNull();
-    expect(settled("jobs:1").renewing).toMatchObject({ name: "jobs:1", holds: 5 });
-  });
-
-  test("patterns are bounded", () => {
-    for (let index = 0; index < 5; index += 1) hold("first:1", 10);
-    for (let index = 0; index < 500; index += 1) hold(`p${index}:1`, 10);
-    expect(settled("first:2").usual.pattern).toBeNull();
-  });
-
   test("holds that expired, were force-expired or were revoked do not count", () => {
     for (let index = 0; index < 5; index += 1) hold("r", 10);
     hold("r", 9500);
@@ -188,7 +108,7 @@ describe("what is usual", () => {
         .slice(5, 8)
         .map(({ end }) => end),
     ).toEqual(["expired", "force_expired", "revoked"]);
-    expect(settled("r").usual.resource).toMatchObject({ holds: 5, holdMs: { p99: 10 } });
+    expect(settled("r").usual.own).toMatchObject({ holds: 5, holdMs: { p99: 10 } });
   });
 });
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Sample } from "@/lib/locks/holds/sample";
+import { Sample } from "@/lib/locks/families/sample";
 
 test("says what sorting the latest values says, whatever came and went", () => {
   const steps = fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 200 });

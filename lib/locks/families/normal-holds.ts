@@ -1,0 +1,112 @@
+import type { Learned, Usual } from "@/lib/contract";
+import { Sample } from "./sample";
+
+/** With fewer holds nothing is expected. */
+export const HOLDS_MIN = 5;
+/** The longest hold is that of this time, or of this many holds if those reach further back. */
+const WEEK_MS = 7 * 24 * 3_600_000;
+const LATEST_HOLDS = 20;
+/** So many unusual holds, one after another, show that the work can take that long. */
+const UNUSUAL_MIN = 3;
+const LONGEST_MAX = 20;
+const SAMPLED_MAX = 300;
+const STORED_QUANTILES = 20;
+
+type Stored = Learned["expectations"][number];
+type Entry = Stored["longest"][number];
+
+export type Normal = Usual & { readonly longestMs: number };
+
+/** The normal holds of one name or family. Times are monotonic milliseconds. */
+export class NormalHolds {
+  /** Only then is it stored: the name of a possible lock can be a secret. */
+  isConfirmed = false;
+  readonly #name: string;
+  #holds = 0;
+  /** The holds that no later one has exceeded, oldest and so longest first. */
+  #longest: Entry[] = [];
+  #unusual: Entry[] = [];
+  readonly #heldMs = new Sample(SAMPLED_MAX);
+  readonly #renewals = new Sample(SAMPLED_MAX);
+  #summary: Normal | null = null;
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  /** Null while there are too few. */
+  summarize(): Normal | null {
+    if (this.#holds < HOLDS_MIN) return null;
+    this.#summary ??= {
+      name: this.#name,
+      holds: this.#holds,
+      longestMs: this.#longest[0]?.[1] ?? 0,
+      holdMs: this.#heldMs.quantiles(),
+      renewals: this.#renewals.quantiles(),
+    };
+    return this.#summary;
+  }
+
+  /** Counts a hold that must not become the longest. */
+  count(heldMs: number, renewals = 0): void {
+    this.#summary = null;
+    this.#holds += 1;
+    this.#heldMs.add(Math.round(heldMs));
+    this.#renewals.add(renewals);
+  }
+
+  add(endedAt: number, heldMs: number, renewals: number): void {
+    this.count(heldMs, renewals);
+    this.#addLongest([endedAt, heldMs, this.#holds]);
+  }
+
+  /** One incident makes many holds long at the same time, so those count once. */
+  addUnusual(endedAt: number, heldMs: number, renewals: number): void {
+    const earlier = this.#unusual.filter((entry) => this.#isRecent(entry, endedAt));
+    if (earlier.some(([at]) => at > endedAt - heldMs)) return;
+    this.#unusual = [...earlier, [endedAt, heldMs, this.#holds]];
+    if (this.#unusual.length >= UNUSUAL_MIN)
+      this.add(endedAt, Math.min(...this.#unusual.splice(0).map(([, ms]) => ms)), renewals);
+  }
+
+  /** @param byMs added to its times */
+  store(byMs: number): Stored {
+    const count = Math.min(STORED_QUANTILES, this.#heldMs.size);
+    const thin = (sample: Sample): number[] =>
+      Array.from({ length: count }, (_, index) => sample.quantile((index + 1) / count));
+    return {
+      name: this.#name,
+      holds: this.#holds,
+      longest: shift(this.#longest, byMs, 0),
+      unusual: shift(this.#unusual, byMs, 0),
+      typicalMs: thin(this.#heldMs),
+      renewals: thin(this.#renewals),
+    };
+  }
+
+  /** Adds stored holds, or those of a name that has joined the family. @param byMs added to their times */
+  merge({ holds, longest, unusual, typicalMs, renewals }: Stored, byMs: number, isConfirmed: boolean): void {
+    this.isConfirmed ||= isConfirmed;
+    const all = [...shift(this.#longest.splice(0), 0, holds), ...shift(longest, byMs, this.#holds)];
+    if (this.#unusual.length === 0) this.#unusual = shift(unusual, byMs, this.#holds);
+    this.#summary = null;
+    this.#holds += holds;
+    for (const ms of typicalMs) this.#heldMs.add(ms);
+    for (const count of renewals) this.#renewals.add(count);
+    for (const entry of all.sort(([a], [b]) => a - b)) this.#addLongest(entry);
+  }
+
+  #addLongest(entry: Entry): void {
+    const [endedAt, heldMs] = entry;
+    const longer = this.#longest.filter((each) => each[1] > heldMs && this.#isRecent(each, endedAt));
+    this.#longest = [...longer.slice(0, LONGEST_MAX - 1), entry];
+  }
+
+  #isRecent([at, , number]: Entry, now: number): boolean {
+    return now - at <= WEEK_MS || this.#holds - number < LATEST_HOLDS;
+  }
+}
+
+function shift(entries: readonly Entry[], byMs: number, byHolds: number): Entry[] {
+  return entries.map(([at, heldMs, number]) => [Math.round(at + byMs), heldMs, number + byHolds]);
+}
