@@ -1,0 +1,53 @@
+// What happens around the jobs of lib/lab/workload.ts. Times are milliseconds from the start of the traffic.
+
+import { SeededRandom } from "@/lib/engine/testing";
+import { REPLICAS } from "@/lib/lab/workload";
+
+const MINUTE_MS = 60_000;
+const RESTART_STEP_MS = 15_000;
+
+/** A process takes jobs from `at` to `until`. Then its successor does, and it exits when its own have finished. */
+export interface Lifetime {
+  readonly replica: number;
+  readonly at: number;
+  readonly until: number;
+}
+
+export interface DataWrite {
+  readonly at: number;
+  readonly key: string;
+  readonly value: string;
+  readonly ttlMs: number;
+}
+
+/** Endless. The first rolling restart comes within two minutes, so that short runs have one; then one every 5 to 25 minutes. */
+export function* generateLifetimes(seed: number): Generator<Lifetime> {
+  const random = new SeededRandom(seed + 2000);
+  const starts = new Map<number, number>();
+  for (let minute = 1.2 + random.fraction() / 2; ; minute += 5 + 20 * random.fraction()) {
+    for (let replica = 0; replica < REPLICAS; replica += 1) {
+      const until = Math.round(minute * MINUTE_MS) + replica * RESTART_STEP_MS;
+      yield { replica, at: starts.get(replica) ?? 0, until };
+      starts.set(replica, until);
+    }
+  }
+}
+
+/** Endless. At the rate 1, there are 3,000 sessions and cache entries from the start, and ten writes a second. */
+export function* generateDataWrites(seed: number, rate: number): Generator<DataWrite> {
+  const random = new SeededRandom(seed + 3000);
+  const drawHex = (): string =>
+    Array.from({ length: 32 }, () => Math.floor(16 * random.fraction()).toString(16)).join("");
+  const kinds = [
+    (id: number) => ({ key: `sess:${drawHex()}`, value: JSON.stringify({ userId: id }), ttlMs: 30 * MINUTE_MS }),
+    (id: number) => ({ key: `cache:product:${id}`, value: JSON.stringify({ id, price: 12 }), ttlMs: 5 * MINUTE_MS }),
+    // Its value looks like the token of a lock.
+    (id: number) => ({ key: `cache:etag:${id}`, value: drawHex(), ttlMs: 10 * MINUTE_MS }),
+  ];
+  const entries = kinds.flatMap((create) => Array.from({ length: Math.ceil(1000 * rate) }, (_, id) => create(id)));
+  for (const entry of entries) yield { ...entry, at: 0 };
+  for (let at = 0; ; at += Math.ceil((200 * random.fraction()) / rate)) {
+    const entry = entries[Math.floor(entries.length * random.fraction())];
+    if (entry !== undefined) yield { ...entry, at };
+  }
+}
