@@ -18,6 +18,7 @@ const LENGTH_MAX = 200;
 export function maskIds(name: string): string {
   let masked = shorten(name, 4 * LENGTH_MAX);
   if (/[@%/]/.test(masked)) masked = masked.replace(URL, "*").replace(EMAIL, "*");
+  if (/[A-Z]/.test(masked)) masked = masked.replace(/[\w-]{16,}/g, (run) => (isBase64(run) ? "*" : run));
   return shorten(joinMasks(masked.replace(ID, "*")), LENGTH_MAX) || "*";
 }
 
@@ -53,6 +54,17 @@ export function listTemplates(family: string): string[] {
 /** A family without one would cover unrelated names. */
 export function hasWord(family: string): boolean {
   return /\p{L}/u.test(family);
+}
+
+/** Unlike in camel case, about half of its characters are capitals or digits. */
+function isBase64(run: string): boolean {
+  const count = (form: RegExp): number => run.match(form)?.length ?? 0;
+  return (
+    count(/[a-z][A-Z]/g) >= 2 &&
+    count(/[A-Z\d]/g) >= 0.4 * run.length &&
+    !/^[a-z]{4,}[-_]/.test(run) &&
+    !LOCK_WORD.test(run)
+  );
 }
 
 function joinMasks(text: string): string {

@@ -165,7 +165,7 @@ test("keys that expire one node after another are an expiry, not a release", asy
   expect(ends).toContain("expired");
 });
 
-test("work that outlasts its TTL is an overlap and one warning, which outlives the console", async () => {
+test("work that outlasts its TTL is an overlap and one critical issue, which outlives the console", async () => {
   const { servers, start } = await setUp(1);
   const running = await start();
   await Promise.all(
@@ -178,12 +178,12 @@ test("work that outlasts its TTL is an overlap and one warning, which outlives t
     (await of.get<CauseList>("/api/v1/causes")).causes.map(
       ({ kind, severity, names }) => `${severity} ${kind} ${names}`,
     );
-  await expect.poll(() => readIssues(running), { timeout: 30_000 }).toEqual(["warning expiring settle"]);
+  await expect.poll(() => readIssues(running), { timeout: 30_000 }).toEqual(["critical expiring settle"]);
   const { incidents } = await running.get<IncidentList>("/api/v1/incidents");
   expect(incidents[0]).toMatchObject({ kind: "double_holder", cause: { kind: "outlasted_ttl" } });
   running.process.kill("SIGTERM");
   await until(() => running.process.exitCode !== null, "the console to stop");
-  expect(await readIssues(await start())).toEqual(["warning expiring settle"]);
+  expect(await readIssues(await start())).toEqual(["critical expiring settle"]);
 });
 
 test("holds and their statistics survive a stop of the console during a database outage", async () => {

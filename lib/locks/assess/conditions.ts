@@ -248,7 +248,8 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "deadlock",
-    summary: "Responsive clients have waited for each other's locks for 5s.",
+    summary:
+      "Responsive clients have waited for each other's locks for 5s; for five minutes if one was waiting before it took its own.",
     detect: ({ deadlock }) => deadlock !== null,
     explainedBy: ["outage"],
     rating: { status: "stuck", severity: "critical" },
@@ -508,7 +509,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
 
 function describeRisk(facts: LockFacts): string {
   if (isKeptOut(facts)) return "The quarantine keeps out clients that use the restart guard, but no others.";
-  return isHeld(facts) ? "A second client holds it now." : "A second client can acquire it and do the same work.";
+  return isHeld(facts) ? "A second client holds it now." : "A second client may acquire it and do the same work.";
 }
 
 /** Whether too few nodes are free of a quarantine and of the lost token to grant the lock. */

@@ -67,13 +67,13 @@ function findWipe(key: Departure, { resource, firstSeenAt }: HoldRecord, upsets:
   return { key, kind, at: Math.min(key.at, to), upset, isDoubtful: mayBeReleased || firstSeenAt < keptUntil };
 }
 
-function findEarlyExpiry(key: Departure, { firstSeenAt }: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
+function findEarlyExpiry(key: Departure, hold: HoldRecord, upsets: readonly Upset[]): Fate | undefined {
   const { shortenedTo, endAt } = key;
   if (shortenedTo === null ? key.at >= endAt - EARLY_MS : key.at < shortenedTo - 4 * EARLY_MS) return undefined;
   const at = Math.min(key.at, shortenedTo ?? key.at);
   const upset = upsets.find(
     ({ kind, from, stepMs = 0 }) =>
-      kind === "clock" && firstSeenAt <= from && from <= at && endAt - at <= stepMs + STEP_SLACK_MS,
+      kind === "clock" && hold.firstSeenAt <= from && from <= at && endAt - at <= stepMs + STEP_SLACK_MS,
   );
   if (upset !== undefined) return { key, kind: "clock", at, upset };
   if (shortenedTo === null) return undefined;
@@ -82,7 +82,7 @@ function findEarlyExpiry(key: Departure, { firstSeenAt }: HoldRecord, upsets: re
   if (rollback !== undefined)
     return { key, kind: WIPES[rollback.kind] ?? "unknown", at, upset: rollback, isDoubtful: true };
   // That is how some libraries release.
-  return { key, kind: "shortened", at, isDoubtful: true };
+  return hold.kind === "hold" ? { key, kind: "shortened", at, isDoubtful: true } : { key, kind: "expired", at };
 }
 
 function findExpiry(key: Departure): Fate | undefined {

@@ -349,7 +349,7 @@ export class Holds {
   /** A holder that has lost its quorum may still renew or release its other keys. */
   #stepPast(resource: string, observation: Observation, now: number): void {
     for (const slot of this.#table.listPast(resource))
-      if (slot.hold.keys.length > 0 && mayOverlap(slot.hold, now)) this.#step(slot, observation, now);
+      if (mayOverlap(slot.hold, now)) this.#step(slot, observation, now);
   }
 
   #close(slot: Slot, observation: Observation, now: number): void {

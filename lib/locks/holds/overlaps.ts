@@ -52,7 +52,7 @@ export function listOverlaps(
         first,
         second,
         until: Math.min(findReliedUntil(first), holds[records.indexOf(second)]?.finishedAt ?? findReliedUntil(second)),
-        activeAt: findActivity(hold, second.startedAt + TIMING_ERROR_MS),
+        activeAt: findActivity(hold, second),
         actions: listTakeAways(first, records),
       }));
   });
@@ -70,10 +70,10 @@ function findReliedUntil(record: HoldRecord): number {
   return record.releasedAt ?? findValidUntil(record);
 }
 
-function findActivity({ record, claimedAt, rewrittenAt }: HoldState, after: number): number | null {
+function findActivity({ record, claimedAt, rewrittenAt }: HoldState, second: HoldRecord): number | null {
   const never = Number.NEGATIVE_INFINITY;
   const reportedAt = record.releasedAt ?? claimedAt ?? never;
   const isPrompt = record.loss?.cause === "forced" && reportedAt < record.seenAt + NOTICE_MS;
-  const activeAt = Math.max(rewrittenAt ?? never, isPrompt ? never : reportedAt);
-  return activeAt >= after ? activeAt : null;
+  if (!isPrompt && reportedAt >= second.startedAt + TIMING_ERROR_MS) return Math.max(reportedAt, rewrittenAt ?? never);
+  return rewrittenAt !== null && rewrittenAt > second.firstSeenAt ? rewrittenAt : null;
 }

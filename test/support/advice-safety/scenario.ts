@@ -14,8 +14,8 @@ import { findOverlaps, hasEntered, hasLeft, type Job, startDeadlock, Worker } fr
 const USUAL_TTL_MS = 30_000;
 const LONG_TTL_MS = 1_800_000;
 const RENEWED_TTL_MS = 8000;
-/** Per group of names. The console drops a baseline when more than a tenth of the holds outlast it. */
-const SHORT_JOBS = 50;
+/** Per family. */
+const SHORT_JOBS = 10;
 const ROUND_PAUSE_MS = 500;
 const TIMEOUT_MS = 110_000;
 

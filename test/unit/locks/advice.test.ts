@@ -167,21 +167,20 @@ test("nodes that agree are not said to disagree when some of their votes do not 
   );
 });
 
-const USUAL = { name: "orders:*", holds: 40, holdMs: { p50: 900, p99: 4100 }, renewals: { p50: 0, p99: 1 } };
-const RENEWING = { name: "jobs:*", holds: 12, atPercent: { p50: 33, p99: 40 } };
+const USUAL = {
+  name: "orders:*",
+  holds: 40,
+  longestMs: 4500,
+  holdMs: { p50: 900, p99: 4100 },
+  renewals: { p50: 0, p99: 1 },
+};
 
 test.each<[string, string, FactChanges, string]>([
   [
     "held_long",
     HELD,
-    { heldMs: 8300, hold: { usual: { resource: null, pattern: USUAL } } },
-    "Held over 8.2s, p99 4.1s (40 holds of orders:*).",
-  ],
-  [
-    "never_renewed",
-    HELD,
-    { heldMs: 18_100, hold: { fullMs: 30_000, renewing: RENEWING } },
-    "Not renewed for over 18s (60% of TTL). First renewal p99: 40% of TTL (12 holds of jobs:*).",
+    { heldMs: 31_000, hold: { usual: { own: USUAL, shared: null, isTentative: false } } },
+    "Held longer than every normal hold of orders:*. The longest took 4.5s.",
   ],
   ["no_expiry", "a@9000 a a@9000 a@9000 a@9000", {}, "No TTL on b: the key never expires."],
   ["minority", "A A - - -", {}, "Token on 2 of 5 nodes, 3 needed: not held, can be acquired."],

@@ -56,15 +56,15 @@ function grouped(
 const brief = (locks: readonly LockRow[], cluster?: Cluster) =>
   grouped(locks, cluster).map(({ kind, names, holder, locks: count }) => [kind, names, holder, count]);
 
-test("locks of one pattern, problem and process are one cause, whatever their tokens and times", () => {
+test("stuck locks of one family are one cause, which names a holder only if it has them all", () => {
   const shipments = Array.from({ length: 40 }, (_, index) =>
     stuck(`shipment:${index}`, HELD, heldBy("worker-07, pid 3")),
   );
   const others = [stuck("shipment:99", HELD, heldBy("worker-08, pid 9")), stuck("order:1")];
+  expect(brief(shipments)).toEqual([["stuck", "shipment:*", "worker-07, pid 3", 40]]);
   expect(brief([...shipments, ...others])).toEqual(
     expect.arrayContaining([
-      ["stuck", "shipment:*", "worker-07, pid 3", 40],
-      ["stuck", "shipment:99", "worker-08, pid 9", 1],
+      ["stuck", "shipment:*", null, 41],
       ["stuck", "order:1", null, 1],
     ]),
   );

@@ -1,3 +1,4 @@
+import { maskIds } from "@/lib/contract";
 import type { LockFacts } from "@/lib/locks/assess/facts";
 import { contextAt, newLockStore, statesAt } from "./lock-store-rig";
 
@@ -22,6 +23,6 @@ export function factsOf(text: string, changes: FactChanges = {}): LockFacts {
     intent: changes.holder?.holding.intent ?? null,
     ...changes,
     heldMs: facts.heldMs === null || changes.isRevoked ? null : (changes.heldMs ?? 0),
-    hold: { ...facts.hold, ...changes.hold },
+    hold: { ...facts.hold, family: maskIds(changes.resource ?? "r"), ...changes.hold },
   };
 }

@@ -12,6 +12,8 @@ test.each([
   ["job:0b1f7c52-9a3e-4d6b-8c1d-aaaaaaaaaaaa:run", "job:*:run"],
   ["report:2030-01-31", "report:*"],
   ["{tenant-7}:sync/v2", "{tenant-*}:sync/v2"],
+  ["sess:Xk_aQ-rTzLm_WvB-pYhN", "sess:*"],
+  ["job:SendDailyReportEmails", "job:SendDailyReportEmails"],
   ["lock:settle", "lock:settle"],
   ["signup:ann@example.com", "signup:*"],
   ["user:o'neil+news%40example.co.uk:lock", "user:*:lock"],

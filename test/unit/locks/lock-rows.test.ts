@@ -98,10 +98,9 @@ test("a lock becomes a problem by waiting alone, in its own list and in the coun
     reassessAll(store, contextAt(now));
     return pageOf(store, locksQuerySchema.parse({ q }), contextAt(now));
   };
-  // A second more than the longest hold before.
-  expect(page(2099, "is:problem")).toMatchObject({ total: 0, problems: 0 });
-  expect(page(2101, "is:problem")).toMatchObject({ total: 1, problems: 1 });
-  expect(page(2101, "evidence:held")).toMatchObject({ total: 1 });
+  expect(page(30_999, "is:problem")).toMatchObject({ total: 0, problems: 0 });
+  expect(page(31_001, "is:problem")).toMatchObject({ total: 1, problems: 1 });
+  expect(page(31_001, "evidence:held")).toMatchObject({ total: 1 });
 });
 
 test("a list stays right when half of the locks change between two questions", () => {

@@ -202,7 +202,7 @@ describe("what nobody touched", () => {
     store.holds.settle(now, true);
     const long = statesAt(now, onAll("u@900000"));
     judgeAgain(long, {}, true, "r:1");
-    now += 1100;
+    now += 30_000;
     const judged = judgeAgain(long, {}, true, "r:1");
     expect(judged).toMatchObject({ kind: "changed", view: { evidence: [{ kind: "held_long" }] } });
   });

@@ -68,7 +68,7 @@ test.each([
 });
 
 test("a holder that extends once by a long time and works on raises nothing, also beside others that renew often", () => {
-  for (const name of ["a", "b", "c", "d", "e"]) renew([10_000, 10_000, 10_000], 30_000, `jobs:${name}`);
+  for (const name of [2, 3, 4, 5, 6]) renew([10_000, 10_000, 10_000], 30_000, `jobs:${name}`);
   renew([10_000, 10_000, 10_000, 10_000]);
   now += 10_000;
   const long = onAll(`jobs:1@${now + 600_000}`);

@@ -77,7 +77,7 @@ test("a pattern stays between holds, until a rule decides or nothing was seen fo
 
 test("a viewer learns nothing of hidden names, and one of them keeps its pattern from being selected", () => {
   const { set, review } = watchServer();
-  for (const name of ["job:print", "job:secret", "session:7"]) set(0, name, token(1));
+  for (const name of ["job:1", "job:secret42", "session:7"]) set(0, name, token(1));
   set(0, "cache:7:lock", "1");
   set(1, "cache:7:lock", null);
   expect(review(1).filter(({ likelihood }) => likelihood === "likely")).toEqual([]);

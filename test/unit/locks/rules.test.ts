@@ -35,15 +35,15 @@ test.each([
 });
 
 test.each([
-  ["session:abc", "session:*"],
+  ["session:9f3a", "session:*"],
   ["team:7:leader", "team:*:leader"],
-  ["PHPREDIS_SESSION:abc_LOCK", "PHPREDIS_SESSION:*_LOCK"],
+  ["PHPREDIS_SESSION:9f3a_LOCK", "PHPREDIS_SESSION:*_LOCK"],
   ["app:jobs:gc:lock", "app:jobs:gc:lock"],
-  ["cache:framework/schedule-9f3a", "cache:framework/schedule*"],
+  ["cache:framework/schedule-9f3a", "cache:framework/schedule-*"],
   ["shop_cache:2fa_secret:7", "shop_cache:2fa_secret:*"],
-  ["app:v2:session:abc", "app:v2:session:*"],
-  ["app:lock42", "app:lock*"],
-  ["a[1]:2", "a\\[1\\]:*"],
+  ["app:v2:session:9f3a", "app:v2:session:*"],
+  ["app:report", "app:report"],
+  ["a[b]:2", "a\\[b\\]:*"],
   ["deploy", "deploy"],
 ])("%s suggests %s", (resource, pattern) => {
   expect(suggestPattern(resource)).toBe(pattern);

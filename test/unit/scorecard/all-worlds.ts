@@ -2,6 +2,7 @@ import { EVIDENCE_WORLDS, PRESENCE_WORLDS } from "./evidence-worlds";
 import { LIBRARY_WORLDS } from "./library-worlds";
 import { LOST_WORLDS } from "./lost-worlds";
 import { SERIES_WORLDS } from "./series-worlds";
+import { TRAFFIC_WORLDS } from "./traffic-worlds";
 import { SCORECARD } from "./worlds";
 
 export const WORLDS = [
@@ -11,4 +12,5 @@ export const WORLDS = [
   ...SERIES_WORLDS,
   ...LIBRARY_WORLDS,
   ...LOST_WORLDS,
+  ...TRAFFIC_WORLDS,
 ];

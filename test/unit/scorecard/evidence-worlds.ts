@@ -1,5 +1,5 @@
 import { LOCK, type World } from "@/test/support/scorecard/world";
-import { BLOCKING, buildBaseline, formCycle, NO_ISSUE, RENEWING, STUCK } from "./worlds";
+import { BLOCKING, buildBaseline, formCycle, NO_ISSUE, RENEWING, STUCK, UNUSUAL } from "./worlds";
 
 /** Thresholds are exact only while a page is open. */
 const WATCHED = { page: "open" } as const;
@@ -10,15 +10,15 @@ const UNUSUAL_TTL = { issues: ["warning expiry"], status: "expiry", advice: "inv
 /** Each kind of evidence, on both sides of its threshold. */
 export const EVIDENCE_WORLDS: readonly World[] = [
   {
-    name: "a hold is long from twice the usual time on",
+    name: "a hold is unusual from three times the longest on",
     story(simulation) {
-      buildBaseline(simulation, { ttl: 120, releaseAfter: 10 });
+      buildBaseline(simulation, { ttl: 120, releaseAfter: 12 });
       simulation.at(15, () => simulation.worker("billing").acquire(LOCK, { ttl: 120 }));
     },
     expected: [
-      { during: [16, 34], only: WATCHED, ...NO_ISSUE, evidence: { held_long: false } },
-      { during: [37, 44], only: WATCHED, ...STUCK, evidence: { held_long: true } },
-      { during: [45, 52], ...STUCK, evidence: { held_long: true }, advice: "investigate" },
+      { during: [16, 50], only: WATCHED, ...NO_ISSUE, evidence: { held_long: false } },
+      { during: [53, 58], only: WATCHED, ...UNUSUAL, evidence: { held_long: true } },
+      { during: [59, 66], ...UNUSUAL, evidence: { held_long: true }, advice: "investigate" },
     ],
   },
   {
@@ -28,22 +28,6 @@ export const EVIDENCE_WORLDS: readonly World[] = [
     story: ({ worker }) => worker("billing").acquire(LOCK, { ttl: 35 }),
     expected: [{ during: [14, 34], ...STUCK_WARNING, evidence: { held_long: true } }],
   },
-  ...[
-    { ttl: 120, judgement: STUCK, name: "a first renewal is missed at 1.5 times the usual time" },
-    { ttl: 40, judgement: STUCK_WARNING, name: "a missed first renewal is a warning if the lock expires within 30s" },
-  ].map(
-    ({ ttl, judgement, name }): World => ({
-      name,
-      story(simulation) {
-        buildBaseline(simulation, { ttl, renewEvery: 10, releaseAfter: 18 });
-        simulation.at(20, () => simulation.worker("billing").acquire(LOCK, { ttl }));
-      },
-      expected: [
-        { during: [21, 33], only: WATCHED, ...NO_ISSUE, evidence: { never_renewed: false } },
-        { during: [37, 47], ...judgement, evidence: { never_renewed: true } },
-      ],
-    }),
-  ),
   {
     name: "renewals have stopped when one is half an interval late",
     only: { library: "unidentified" },

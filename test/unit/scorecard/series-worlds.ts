@@ -1,7 +1,7 @@
 import type { Simulation } from "@/test/support/scorecard/simulation";
 import type { LockOptions } from "@/test/support/scorecard/worker";
 import { LOCK, type World } from "@/test/support/scorecard/world";
-import { buildBaseline, listLocks, NO_ISSUE, RENEWING, STUCK } from "./worlds";
+import { buildBaseline, listLocks, NO_ISSUE, RENEWING, STUCK, UNUSUAL } from "./worlds";
 
 const ENGINE = { library: "engine" } as const;
 const EXPIRING = { issues: ["warning expiring"], evidence: { expiring: true }, advice: "investigate" } as const;
@@ -191,8 +191,9 @@ const baselines: World[] = [
     only: ENGINE,
     restartAt: 50,
     story(simulation) {
-      buildBaseline(simulation, { ttl: 15, releaseAfter: 12 });
-      simulation.at(14, () => simulation.worker("billing").acquire(LOCK, { ttl: 15, renewEvery: 5 }));
+      buildBaseline(simulation, { ttl: 15, releaseAfter: 4 });
+      simulation.at(7, () => simulation.worker("mail").wait(LOCK));
+      simulation.at(6, () => simulation.worker("billing").acquire(LOCK, { ttl: 15, renewEvery: 5 }));
     },
     expected: [
       { during: [42, 49], ...STUCK, evidence: { held_long: true } },
@@ -210,7 +211,7 @@ const baselines: World[] = [
       at(50, () => forceExpire("lock:orders:8"));
       at(70, () => worker("billing").acquire(LOCK, { ttl: 15, renewEvery: 5 }));
     },
-    expected: [{ during: [80, 90], ...STUCK, evidence: { held_long: true } }],
+    expected: [{ during: [102, 110], ...UNUSUAL, evidence: { held_long: true } }],
   },
 ];
 

@@ -6,6 +6,7 @@ export const RENEWING = { ttl: 30, renewEvery: 10 };
 export const NO_ISSUE = { issues: [], status: "held" } as const;
 export const BLOCKING = { issues: ["warning stuck"], status: "blocking" } as const;
 export const STUCK = { issues: ["critical stuck"], status: "stuck" } as const;
+export const UNUSUAL = { issues: ["warning stuck"], status: "suspect" } as const;
 const GONE = { issues: [], status: "free" } as const;
 const ENGINE = { library: "engine" } as const;
 const UNIDENTIFIED = { library: "unidentified" } as const;
@@ -173,7 +174,7 @@ const blocking: World[] = [
     },
     expected: [
       { during: [17, 24], ...NO_ISSUE },
-      { during: [45, 55], ...STUCK, waiting: 1, advice: "revoke" },
+      { during: [48, 58], ...STUCK, waiting: 1, advice: "revoke" },
     ],
   },
   {
@@ -196,7 +197,10 @@ const blocking: World[] = [
       at(32, () => worker("billing").acquire(LOCK, RENEWING));
       at(33, () => worker("mail").wait(LOCK));
     },
-    expected: [{ during: [48, 72], ...NO_ISSUE, waiting: 1, advice: "none" }],
+    expected: [
+      { during: [48, 61], ...NO_ISSUE, waiting: 1, advice: "none" },
+      { during: [72, 80], ...BLOCKING },
+    ],
   },
 ];
 
