@@ -12,7 +12,8 @@ type Props = { readonly alert: Alert; readonly size?: "small" | "medium" };
 export function SilenceButton({ alert, size }: Props): ReactNode {
   const resources = alert.resources ?? [];
   const blocked = useBlockedReason(resources.length > 1 ? undefined : (resources[0] ?? null));
-  const open = (): void => openOverlay(<SilenceDialog resources={resources} alertId={alert.id} />);
+  const open = (): void =>
+    openOverlay(<SilenceDialog resources={resources} family={alert.family} alertId={alert.id} />);
   return (
     <Button size={size} disabledReason={blocked} onClick={open}>
       <BellOff aria-hidden className="size-4" />

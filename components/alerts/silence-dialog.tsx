@@ -26,6 +26,8 @@ interface Scope {
 interface Props {
   /** Locks to offer. Without it, every scope is offered. */
   readonly resources?: readonly string[];
+  /** Of the first of them. */
+  readonly family?: string;
   readonly alertId?: string;
 }
 
@@ -53,11 +55,11 @@ function useScopes(resources: Props["resources"], alertId: Props["alertId"]): re
   return [...(resources.length > 1 && patterns === null ? [group] : []), ...locks, PATTERN];
 }
 
-export function SilenceDialog({ resources, alertId }: Props): ReactNode {
+export function SilenceDialog({ resources, family, alertId }: Props): ReactNode {
   const scopes = useScopes(resources, alertId);
   const list = useAlerts().data;
   const [label, setLabel] = useState("");
-  const [name, setName] = useState(resources?.[0] === undefined ? "" : suggestPattern(resources[0]));
+  const [name, setName] = useState(resources?.[0] === undefined ? "" : suggestPattern(resources[0], family));
   const [durationMs, setDurationMs] = useState(2 * HOUR_MS);
   const [reason, setReason] = useState("");
   const { isBusy, problem, act } = useAct();

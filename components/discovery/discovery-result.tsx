@@ -1,5 +1,5 @@
 import { CircleCheck, CircleDashed, CircleOff, KeyRound, ServerOff } from "lucide-react";
-import { type DiscoveryAnswer, suggestPattern } from "@/lib/contract";
+import { type DiscoveryAnswer, globMatcher } from "@/lib/contract";
 import { useForbiddenReason, useReview } from "@/lib/web";
 import { TimeAgo } from "../ui/clock-time";
 import { ButtonLink } from "../ui/link";
@@ -12,10 +12,10 @@ type Props = { readonly answer: DiscoveryAnswer };
 
 export function DiscoveryResult({ answer }: Props) {
   const { moreGroups } = answer;
-  const reviewed = useReview().data?.groups.map(({ pattern }) => pattern);
+  const reviewed = useReview().data?.groups.map(({ pattern }) => globMatcher(pattern));
   const groups = answer.groups.filter(
     ({ examples, certainty }) =>
-      certainty !== "possible" || !examples.some((name) => reviewed?.includes(suggestPattern(name))),
+      certainty !== "possible" || !examples.some((name) => reviewed?.some((matches) => matches(name))),
   );
   return (
     <>

@@ -1,4 +1,4 @@
-import { describeClient, groupedBy, type HistoryMoment, namePatternOf, resourceIdOf } from "@/lib/contract";
+import { describeClient, groupedBy, type HistoryMoment, resourceIdOf } from "@/lib/contract";
 import { useMoment } from "@/lib/web";
 import { EVIDENCE_WORDS } from "../locks/detail/evidence-words";
 import { getLockLook } from "../locks/verdicts";
@@ -103,7 +103,7 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
               prefetch={false}
               className="font-mono underline-offset-4 hover:underline"
             >
-              <ResourceName name={group.length > 1 ? (namePatternOf(lock.resource) ?? lock.resource) : lock.resource} />
+              <ResourceName name={group.length > 1 ? (lock.family ?? lock.resource) : lock.resource} />
             </Link>{" "}
             <span className="text-mute">
               {lock.client && group.every(({ client }) => client?.id === lock.client?.id) && (
@@ -121,7 +121,7 @@ function ProblemLocks({ moment: { at, problems, locks, doubleHolders } }: { read
   );
 }
 
-/** Locks with the same name pattern and the same issue share a line. */
-function describeKind({ resource, status, severity, evidence }: HistoryMoment["locks"][number]): string {
-  return [namePatternOf(resource) ?? resource, status, severity, ...evidence].join(" ");
+/** Locks with the same family and the same issue share a line. */
+function describeKind({ resource, family, status, severity, evidence }: HistoryMoment["locks"][number]): string {
+  return [family ?? resource, status, severity, ...evidence].join(" ");
 }

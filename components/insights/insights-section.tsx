@@ -16,8 +16,10 @@ import { formatPattern, METRIC_NAMES, METRICS, type MetricName } from "./metrics
 import { getInsightsPath, INSIGHTS_PARAMETERS } from "./paths";
 import { PatternDetails } from "./pattern-details";
 import { PatternTable } from "./pattern-table";
+import { PercentileChart } from "./percentile-chart";
 
 const CARD = "rounded-xl border border-line bg-panel";
+const LEGEND = "Busy is the share of the observed time for which the busiest lock was held. ~ marks an estimate.";
 const METRIC_LABELS = Object.fromEntries(METRIC_NAMES.map((name) => [name, METRICS[name].label]));
 
 /** Which locks cost time, and whether their TTLs fit: all patterns, or the one in the URL. */
@@ -41,7 +43,7 @@ function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
       <div className="relative flex flex-wrap items-center gap-2">
         <h1 className="wrap-anywhere mr-auto line-clamp-3 font-semibold text-[20px]">
           <span className={isName ? "font-mono" : undefined}>
-            {pattern === null ? "Insights" : formatPattern(pattern)}
+            {pattern === null ? "Insights" : formatPattern(state.data?.patterns[0]?.pattern ?? pattern)}
           </span>
         </h1>
         <RangeButtons labels={{ auto: "1h", "8h": "8h", "24h": "24h", "7d": "7d" }} />
@@ -51,7 +53,9 @@ function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
         {(stats) => (
           <>
             {stats.patterns.length === 0 ? <Empty stats={stats} /> : <Figures stats={stats} isOne={pattern !== null} />}
-            {stats.notes.length > 0 && <p className="text-[13px] text-mute">{stats.notes.join(" ")}</p>}
+            <p className="text-[13px] text-mute">
+              {stats.patterns.length > 0 && LEGEND} {stats.notes.join(" ")}
+            </p>
           </>
         )}
       </Loaded>
@@ -75,6 +79,7 @@ function Figures({ stats, isOne }: { readonly stats: Stats; readonly isOne: bool
           </span>
         </div>
         <LoadChart stats={stats} metric={metric} />
+        {isOne && patterns[0] !== undefined && <PercentileChart stats={stats} pattern={patterns[0]} />}
       </section>
       {isOne && patterns[0] !== undefined ? (
         <PatternDetails stats={patterns[0]} />

@@ -12,25 +12,25 @@ import { ResourceName } from "../ui/resource-name";
 import { Duration } from "../ui/time-left";
 import { HoldTimes } from "./hold-times";
 import { type Example, getHoldPath } from "./paths";
-import { getPatternFacts, HolderShare } from "./pattern-facts";
+import { getPatternFacts, HolderTime } from "./pattern-facts";
 
 /** One pattern: its hold times, holders, rule, and holds worth opening. */
 export function PatternDetails({ stats }: { readonly stats: PatternStats }): ReactNode {
   const { "Top holder": _, ...facts } = getPatternFacts(stats);
-  const { pattern, holders, holds, expired, examples } = stats;
+  const { pattern, holders, expired, examples } = stats;
   // A search has no wildcards, and no escape for quotes.
   const prefix = pattern.replace(/[*"].*/s, "");
   return (
     <div className="grid grid-cols-1 gap-3 md:grid-cols-2">
       <Panel title="Hold time against TTL">
-        <div className="grid gap-x-6 gap-y-2 sm:grid-cols-[minmax(0,1fr)_11rem]">
+        <div className="grid gap-x-6 gap-y-2 sm:grid-cols-[minmax(0,1fr)_12rem]">
           <HoldTimes stats={stats} isLarge />
           <Facts facts={facts} />
         </div>
       </Panel>
       <div className="grid min-w-0 grid-cols-1 gap-3">
         <Panel
-          title="Holders"
+          title="Holders by time held"
           aside={
             prefix !== "" && <PanelLink href={`/locks?q=${encodeURIComponent(`"${prefix}"`)}`}>Current locks</PanelLink>
           }
@@ -39,7 +39,7 @@ export function PatternDetails({ stats }: { readonly stats: PatternStats }): Rea
           <ol>
             {holders.map((holder) => (
               <li key={holder.name}>
-                <HolderShare holder={holder} holds={holds} />
+                <HolderTime holder={holder} />
               </li>
             ))}
           </ol>

@@ -10,15 +10,35 @@ function formatTime(ms: number | null): ReactNode {
   return ms === 0 ? "0s" : <Duration ms={ms} />;
 }
 
+export function formatHoldTime(ms: number | null, { estimated }: PatternStats): ReactNode {
+  return estimated && ms !== null ? <span title="Estimated">~{formatTime(ms)}</span> : formatTime(ms);
+}
+
+function formatBusy({ busyShare, saturated, estimated, partial }: PatternStats): ReactNode {
+  if (busyShare === null || (partial && busyShare < 0.01)) return UNKNOWN;
+  const share = `${partial ? "≥" : estimated && busyShare >= 0.01 ? "~" : ""}${formatShare(busyShare, 1)}`;
+  return saturated ? <b className="font-semibold text-risk">{share} saturated</b> : share;
+}
+
 /** A pattern's figures by their labels, for its row, its card and its page. */
-export function getPatternFacts({ holds, expired, holdMs, ttlMs, waitMs, holders: [top] }: PatternStats) {
+export function getPatternFacts(stats: PatternStats) {
+  const { holds, expired, holdMs, ttlMs, waitMs, estimated, partial, holders } = stats;
+  const [top] = holders;
+  const count = holds.toLocaleString("en-US");
   // Not unknown: without an ended hold, there is nothing to measure.
   const ofHolds = (figure: ReactNode): ReactNode => (holds === 0 ? <span className="text-mute">–</span> : figure);
   return {
-    Holds: holds.toLocaleString("en-US"),
-    p50: ofHolds(formatTime(holdMs.p50)),
-    p99: ofHolds(formatTime(holdMs.p99)),
-    TTL: ofHolds(ttlMs === null ? "none" : formatTime(ttlMs)),
+    Holds: partial ? (
+      <>
+        {count} <span className="text-mute">partial</span>
+      </>
+    ) : (
+      `${estimated ? "~" : ""}${count}`
+    ),
+    p50: ofHolds(formatHoldTime(holdMs.p50, stats)),
+    p99: ofHolds(formatHoldTime(holdMs.p99, stats)),
+    // Tracking messages do not show a TTL.
+    TTL: ofHolds(ttlMs === null && !estimated ? "none" : formatTime(ttlMs)),
     Expired:
       expired === 0 ? (
         ofHolds(<span className="text-mute">0%</span>)
@@ -29,19 +49,18 @@ export function getPatternFacts({ holds, expired, holdMs, ttlMs, waitMs, holders
         </>
       ),
     Waiting: formatTime(waitMs),
-    "Top holder": top === undefined ? ofHolds(UNKNOWN) : <HolderShare holder={top} holds={holds} />,
+    Busy: formatBusy(stats),
+    "Top holder": top === undefined ? ofHolds(UNKNOWN) : <HolderTime holder={top} />,
   } satisfies Record<string, ReactNode>;
 }
 
-type ShareProps = { readonly holder: PatternStats["holders"][number]; readonly holds: number };
-
-export function HolderShare({ holder, holds }: ShareProps): ReactNode {
+export function HolderTime({ holder }: { readonly holder: PatternStats["holders"][number] }): ReactNode {
   return (
     <span className="flex gap-1.5">
       <bdi title={holder.name} className="truncate">
         {escapeInvisible(holder.name)}
       </bdi>{" "}
-      <span className="shrink-0 text-mute">{formatShare(holder.holds, holds)}</span>
+      <span className="shrink-0 text-mute">{formatTime(holder.heldMs)}</span>
     </span>
   );
 }

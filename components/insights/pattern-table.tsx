@@ -66,7 +66,7 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
         <th scope="row" className="px-2.5 py-1.5 text-left">
           {renderName(stats)}
         </th>
-        <Cell>{facts.Holds}</Cell>
+        <Cell isWrapping>{facts.Holds}</Cell>
         <Cell className="max-lg:hidden">
           <HoldTimes stats={stats} />
         </Cell>
@@ -75,6 +75,7 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
         <Cell>{facts.TTL}</Cell>
         <Cell isWrapping>{facts.Expired}</Cell>
         <Cell>{facts.Waiting}</Cell>
+        <Cell isWrapping>{facts.Busy}</Cell>
         <Cell className="normal-nums max-xl:hidden">{facts["Top holder"]}</Cell>
       </tr>
     );
@@ -96,9 +97,10 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
                 <ColumnHead className="w-21">p50</ColumnHead>
                 <ColumnHead className="w-21">p99</ColumnHead>
                 <ColumnHead className="w-21">TTL</ColumnHead>
-                {renderHead("expired", "Expired", "w-32")}
+                {renderHead("expired", "Expired", "w-26")}
                 {renderHead("waiting", "Waiting", "w-24")}
-                <ColumnHead className="w-52 max-xl:hidden">Top holder</ColumnHead>
+                <ColumnHead className="w-22 xl:w-34">Busy</ColumnHead>
+                <ColumnHead className="w-44 max-xl:hidden">Top holder</ColumnHead>
               </tr>
             </thead>
             <tbody>{page.map(renderRow)}</tbody>

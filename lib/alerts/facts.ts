@@ -1,9 +1,11 @@
-import type { Cause, Cluster, ClusterNode, DoubleHolder, LockState } from "@/lib/contract";
+import type { Cause, Cluster, ClusterNode, DoubleHolder, FamilyOf, LockState } from "@/lib/contract";
 import type { AlertState, Problem, StoredAlert } from "./state";
 
 /** Locks or nodes with one cause. */
 export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
   readonly locks: readonly { readonly resource: string; readonly severity?: LockState["severity"] }[];
+  /** Its own ID, where `id` is that of the alert that it continues. */
+  readonly issueId?: string;
   /** Costly, so it is called only for issues that get an alert. */
   describe(itemsMax: number): Cause;
   /** Also for a lock that is free. */
@@ -36,6 +38,7 @@ export interface Facts {
   readonly reread?: ReadonlyMap<string, LockState>;
   /** A "not locks" rule matches the name. */
   readonly isRuledOut?: (resource: string) => boolean;
+  readonly familyOf?: FamilyOf;
   readonly findRunbook?: (locks: Problem["locks"]) => string | undefined;
   /** Second holders since the start of this process. */
   readonly incidents: readonly DoubleHolder[];

@@ -5,11 +5,12 @@ import {
   formatAdvice,
   groupedBy,
   type LockState,
+  maskIds,
   matchSilencedLocks,
-  namePatternOf,
   readableKey,
 } from "@/lib/contract";
 import { admitIssues } from "./admission";
+import { continueAlerts } from "./continuation";
 import {
   type Before,
   type Facts,
@@ -73,17 +74,19 @@ export function lockRule(kind: Kind): Rule {
 function findProblems(kind: Kind, facts: Facts, before: Before): Finding[] {
   const isCovered = matchSilencedLocks(before.mutes);
   const overflowId = `${kind}-overflow`;
-  const { own, overflow, hasGrown } = admitIssues(
-    listAlertingIssues(facts).filter((issue) => CAUSE_KINDS[kind].includes(issue.kind)),
-    { ...before, alerts: before.alerts.filter(({ cause }) => cause === kind) },
-    { overflowId, isCovered },
-  );
+  const issues = listAlertingIssues(facts).filter((issue) => CAUSE_KINDS[kind].includes(issue.kind));
+  const ofKind = { ...before, alerts: before.alerts.filter(({ cause }) => cause === kind) };
+  const { own, overflow, hasGrown } = admitIssues(continueAlerts(issues, ofKind), ofKind, { overflowId, isCovered });
   const problems = own.map((issue) => problemOf(kind, issue, facts, isCovered));
   if (overflow.length === 0) return problems;
   const names = overflow.flatMap(listResources);
   const items = overflow.slice(0, FOLLOWED_MAX).flatMap((issue) => describeCritical(issue, 1).items);
   const rest: Finding = {
-    ...describeStorm(kind, overflow.length, names),
+    ...describeStorm(
+      kind,
+      overflow.length,
+      names.map((resource) => ({ resource, family: facts.familyOf?.(resource) })),
+    ),
     ...followLocks(kind, items, names.length, facts),
     id: overflowId,
     scope: describeScope(names, isCovered),
@@ -93,19 +96,17 @@ function findProblems(kind: Kind, facts: Facts, before: Before): Finding[] {
   return [...problems, rest];
 }
 
-/** The words for many issues in one message. Rare name patterns come first, so that a storm does not bury them. */
+/** The words for many issues in one message. Rare families come first, so that a storm does not bury them. */
 export function describeStorm(
   cause: Kind,
   issues: number,
-  names: readonly string[],
+  locks: readonly Pick<AlertLock, "resource" | "family">[],
 ): Pick<Problem, "cause" | "title" | "text" | "nextStep" | "page"> {
-  const groups = groupedBy(names, (name) => {
-    return namePatternOf(name.replace(/(?<=[:/|#._-])\d.*/s, "")) ?? name;
-  });
+  const groups = groupedBy(locks, ({ resource, family }) => family ?? maskIds(resource));
   const named = [...groups]
     .sort(([, a], [, b]) => a.length - b.length)
     .slice(0, PATTERNS_MAX)
-    .map(([pattern, group]) => shownName(group.length === 1 ? group[0] : pattern));
+    .map(([pattern, group]) => shownName(group.length === 1 ? group[0].resource : pattern));
   return {
     cause,
     title: `${issues} ${issues === 1 ? "issue" : "issues"} with ${WORDS[cause].subject}`,
@@ -159,7 +160,8 @@ function problemOf(kind: Kind, issue: Issue, facts: Facts, isCovered: (name: str
       ({ text }) => text,
     ) ?? [];
   return {
-    id,
+    id: issue.id,
+    issueId: issue.issueId,
     cause: kind,
     issueKind: cause.kind,
     nextStep: advice === null ? "Open the issue in the console." : formatAdvice(advice),
@@ -183,6 +185,7 @@ function followLocks(kind: Kind, items: Cause["items"], count: number, facts: Fa
         resource,
         fingerprint,
         nodes: state === undefined ? [] : nodesWith(state, kind, fingerprint),
+        family: facts.familyOf?.(resource),
         confirmedBy: state?.confirmedBy ?? undefined,
       };
     }),

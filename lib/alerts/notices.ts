@@ -53,10 +53,10 @@ export function summarize(due: readonly StoredAlert[], waiting: number): Pick<To
 }
 
 function describeMembers(members: readonly StoredAlert[]): Omit<Notice, "id" | "since" | "members"> {
-  const names = members.flatMap(({ locks }) => locks.map(({ resource }) => resource));
+  const locks = members.flatMap((alert) => alert.locks);
   const runbooks = [...new Set(members.map(({ runbookUrl }) => runbookUrl))];
   return {
-    ...describeStorm(members[0]?.cause === "stuck" ? "stuck" : "no_expiry", members.length, names),
+    ...describeStorm(members[0]?.cause === "stuck" ? "stuck" : "no_expiry", members.length, locks),
     runbookUrl: runbooks.length === 1 ? runbooks[0] : undefined,
   };
 }

@@ -11,6 +11,8 @@ const problemSchema = z.object({
   cause: z.enum(ALERT_CAUSES),
   /** The kind of the issue behind a lock alert. Missing in overflow alerts and in those of earlier versions. */
   issueKind: z.string().optional(),
+  /** The issue that the alert has taken over: see `continueAlerts`. */
+  issueId: z.string().optional(),
   title: z.string(),
   text: z.string(),
   nextStep: z.string(),
@@ -25,7 +27,8 @@ const problemSchema = z.object({
       resource: z.string(),
       fingerprint: z.string().nullable(),
       nodes: z.array(z.string()),
-      /** Missing in alerts of earlier versions. */
+      /** Both are missing in alerts of earlier versions. */
+      family: z.string().optional(),
       confirmedBy: z.string().optional(),
     }),
   ),
@@ -62,7 +65,7 @@ const alertSchema = problemSchema.extend({
 });
 
 const messageSchema = problemSchema
-  .omit({ issueKind: true, nodes: true, locks: true, scope: true, until: true })
+  .omit({ issueKind: true, issueId: true, nodes: true, locks: true, scope: true, until: true })
   .extend({
     /** Of the message; receivers can recognise a second one by it. */
     id: z.string(),

@@ -35,6 +35,8 @@ const alertSchema = z.strictObject({
   isSilenced: z.boolean().optional(),
   /** The first of its locks. */
   resources: z.array(z.string()).optional(),
+  /** Of the first of `resources`. */
+  family: z.string().optional(),
 });
 
 /** A silence, as stored. */

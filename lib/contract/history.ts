@@ -148,6 +148,7 @@ export const historyMomentSchema = z.strictObject({
   locks: z.array(
     z.strictObject({
       resource: z.string(),
+      family: z.string().optional(),
       fingerprint: z.string().nullable(),
       client: clientIdentitySchema.optional(),
       verdict: z.enum(VERDICTS),

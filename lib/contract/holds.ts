@@ -95,10 +95,14 @@ const coverageFields = {
   notes: z.array(z.string()),
 };
 
+const shareSchema = z.number().min(0).max(1);
+
 export const holdListSchema = z.strictObject({
   readAt: epochMs,
   /** The lock's row in `GET /stats`. */
   pattern: z.string(),
+  /** Set if changing holders have held the lock over 80 % of the last minutes, whatever the range. */
+  saturation: z.strictObject({ busyShare: shareSchema, holds: count, observedMs: count }).optional(),
   /** Those that overlap the range, newest first. */
   holds: z.array(holdSchema),
   /** Why a job may have run twice in the range: the latest incidents first. */
@@ -121,24 +125,45 @@ export const PATTERNS_MAX = 200;
 
 const exampleSchema = z.strictObject({ id: z.string(), resource: z.string(), startedAt: epochMs, heldMs: count });
 
+/** The family of a name, or the present family of a stored pattern. */
+export type FamilyOf = (name: string) => string;
+
+/** Null unless the start and end of some hold were observed. */
+const holdMsSchema = z.strictObject({ p50: count.nullable(), p99: count.nullable() });
+
 const patternStatsSchema = z.strictObject({
-  /** The locks' names with their IDs masked, such as `order:*:lock`. */
+  /** The locks' family, such as `order:*:lock`. */
   pattern: z.string(),
   /** Holds that ended in the range. */
   holds: count,
   expired: count,
-  /** Null unless the start and end of some hold were observed. */
-  holdMs: z.strictObject({ p50: count.nullable(), p99: count.nullable() }),
+  holdMs: holdMsSchema,
+  /** The figures include short holds that were inferred from tracking messages, or are partial. */
+  estimated: z.boolean(),
+  /** Short holds could not be counted for some of the range: `holds` and `busyShare` may be too low, and `holdMs` too high. */
+  partial: z.boolean(),
+  /** The share of the observed time for which its busiest lock was held; null if that was not measured. */
+  busyShare: shareSchema.nullable(),
+  /** That share is over 80 %, and the lock kept changing hands. */
+  saturated: z.boolean(),
   /** The most common TTL; null without one. */
   ttlMs: count.nullable(),
   /** The total of known waiting; null where waiters are unknown. */
   waitMs: count.nullable(),
   /** Holds by duration, shortest first, without empty ranges. Each range ends about 9 % above its start. */
   durations: z.array(z.strictObject({ upToMs: count, holds: count })),
-  /** Known holders by client name, most holds first. */
-  holders: z.array(z.strictObject({ name: z.string(), holds: count })),
-  /** Steps of `stepMs` in which something was observed, oldest first. */
-  steps: z.array(z.strictObject({ at: epochMs, holds: count, expired: count, waitMs: count.nullable() })),
+  /** Known holders by client name, longest total time first. Inferred holds have no holder. */
+  holders: z.array(z.strictObject({ name: z.string(), holds: count, heldMs: count })),
+  /** Steps of `stepMs` in which something was observed, oldest first. `holdMs` only for a requested pattern. */
+  steps: z.array(
+    z.strictObject({
+      at: epochMs,
+      holds: count,
+      expired: count,
+      waitMs: count.nullable(),
+      holdMs: holdMsSchema.optional(),
+    }),
+  ),
   /** Only for a requested pattern. */
   examples: z.strictObject({ longest: z.array(exampleSchema), expired: z.array(exampleSchema) }).optional(),
 });

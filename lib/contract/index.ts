@@ -1,5 +1,6 @@
 // lib/contract: the HTTP API: schemas of input and answers, error codes, events, resource ids. Also imported by the browser, so nothing here needs Node.
 
+export { globMatcher } from "@/lib/masters/layouts";
 export * from "./action-results";
 export * from "./advice";
 export * from "./alerts";
@@ -34,7 +35,6 @@ export * from "./lock-status";
 export * from "./login";
 export * from "./maps";
 export * from "./moment";
-export * from "./name-pattern";
 export * from "./notes";
 export * from "./openapi";
 export * from "./overlap-answer";

@@ -9,7 +9,7 @@ import { readValue, type ValueRow } from "./values";
 /** Converts a cluster's stored name in the backup to its stored name in the database. */
 type RenameCluster = (name: string) => string;
 
-const CLUSTER_ROW = /^(alerts|advice|holds|rule) ([^/]+)(.*)$/;
+const CLUSTER_ROW = /^(alerts|advice|holds|learned|rule) ([^/]+)(.*)$/;
 
 const identifiedSchema = z.looseObject({ id: z.string() });
 /** The part of the alert state that a restore needs. Other fields pass through. */

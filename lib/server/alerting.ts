@@ -58,7 +58,9 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
       const areRulesMissing = clock.now() < rulesApplyAt;
       const facts = await factsOf(parts);
       const current = new Set(listAlertingIssues(facts).map(({ id }) => id));
-      const ending = stored.filter(({ id, goneAt }) => goneAt === null && !current.has(id));
+      const ending = stored.filter(
+        ({ id, issueId = id, goneAt }) => goneAt === null && !current.has(id) && !current.has(issueId),
+      );
       const names = new Set(
         ending.flatMap(({ cause, locks }) => (cause === "two_holders" ? [] : locks.map(({ resource }) => resource))),
       );
@@ -95,6 +97,7 @@ async function factsOf({ cluster, inventory, rules, wallClock }: AlertingParts):
     areCausesWhole: inventory.scan().unjudged === undefined,
     lacksOnlyPossibleLocks: (node) => inventory.lacksOnlyPossibleLocks(node),
     lockOf: (resource) => lockIn(inventory, resource),
+    familyOf: inventory.familyOf,
     isRuledOut: (resource) => rules.match(resource)?.kind === "not_locks",
     findRunbook: (locks) => rules.findRunbook(locks),
   };

@@ -60,7 +60,7 @@ export function openCluster(
   const { masters, guard } = connect(urls, config, embedded);
   announceAddresses(masters);
   const maxTtlMs = config.refusesLongerTtl ? config.maxTtlMs : TTL_MS_MAX;
-  const [incidents, recorder] = [incidentsOf(clocks), new HoldRecorder(store, wallClock)];
+  const incidents = incidentsOf(clocks);
   const tally = new Tally(incidents);
   const identity = new EngineIdentity(clientName);
   const engine = console.tracing.engineOf(masters, {
@@ -80,6 +80,7 @@ export function openCluster(
     rules,
     waitsForStatus: !measures,
   });
+  const recorder = new HoldRecorder(store, wallClock, inventory);
   const cluster = (): Cluster => ({
     ...clusterOf({ config, guard, masters, embedded, demonstration, scan: inventory.scan() }, wallClock()),
     ...(store.failure && { databaseOutage: { message: store.failure.message, rulesLoaded: rules.isLoaded } }),

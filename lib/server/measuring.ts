@@ -1,6 +1,14 @@
 import { assessAvailability } from "@/lib/contract";
 import { type Clocks, repeat } from "@/lib/engine/core";
-import { BUCKET_MS, HistorySpool, Measurements, RetentionClock, trimHistory, trimStore } from "@/lib/history";
+import {
+  BUCKET_MS,
+  HistorySpool,
+  LearnedSync,
+  Measurements,
+  RetentionClock,
+  trimHistory,
+  trimStore,
+} from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
 import { storePlaceOf } from "./record";
 import { log } from "./telemetry/log";
@@ -35,6 +43,7 @@ interface MeasuringParts
 export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   const { clock, wallClock } = parts;
   const measurements = new Measurements(parts.store);
+  const learned = new LearnedSync(parts.store, parts.inventory, clock.now());
   const spool = new HistorySpool(parts.store, parts.config.id, {
     dataDir: parts.config.dataDir,
     place: storePlaceOf(parts.config),
@@ -79,6 +88,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
       await measurements.flush();
       await parts.recorder.flush();
       await spool.flush();
+      await learned.sync(clock.now());
     });
   };
   const collectEvents = (): void => {
@@ -147,7 +157,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
     collectHolds(true);
     collectEvents();
     await saveUnlessWritten(measurements.end(wallClock()));
-    attempt(() => parts.recorder.flush(true));
+    attempt(() => parts.recorder.flush(true).then(() => learned.sync(clock.now(), true)));
     await saveUnlessWritten(writing);
   };
 }

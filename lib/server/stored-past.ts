@@ -1,5 +1,5 @@
 import type { Clocks } from "@/lib/engine/core";
-import { readRecentHolds } from "@/lib/history";
+import { readLearned, readRecentHolds } from "@/lib/history";
 import { type Inventory, waitAtMost } from "@/lib/locks";
 import type { OpenRecord } from "./record";
 import { log } from "./telemetry/log";
@@ -9,7 +9,7 @@ const PERIOD_MS = 7 * 24 * 3_600_000;
 const ENTRIES_MAX = 500;
 const WAIT_MS_MAX = 1500;
 
-/** Tells the inventory of the holds and actions from before this process started. With a slow or unavailable database, they follow later. */
+/** Tells the inventory of the holds, families, expectations and actions from before this process started. With a slow or unavailable database, they follow later. */
 export async function loadStoredPast(
   { store, audit }: Pick<OpenRecord, "store" | "audit">,
   inventory: Inventory,
@@ -18,7 +18,7 @@ export async function loadStoredPast(
   const load = async (): Promise<void> => {
     if (!store.isAvailable) return;
     try {
-      inventory.restoreHolds(await readRecentHolds(store));
+      inventory.restoreHolds(await readRecentHolds(store), await readLearned(store));
       for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
         const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
         for (const entry of entries.toReversed()) inventory.noteAction(entry, true);

@@ -37,7 +37,7 @@ export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): Rea
   const silence = {
     label: "Silence",
     disabledReason: blocked,
-    open: () => openOverlay(<SilenceDialog resources={[lock.resource]} />),
+    open: () => openOverlay(<SilenceDialog resources={[lock.resource]} family={lock.family} />),
   };
   return (
     <div className="flex flex-wrap items-center gap-2 max-sm:gap-x-1">

@@ -9,7 +9,7 @@ export function LockCertainty({ lock }: { readonly lock: LockDetail }) {
   const { rule, confirmedBy, resource, nodes } = lock;
   const hasKey = nodes.some(({ reading }) => reading === "token" || reading === "foreign");
   if (!hasKey && rule == null) return null;
-  const pattern = suggestPattern(resource);
+  const pattern = suggestPattern(resource, lock.family);
   return (
     <section
       aria-label="Classification"

@@ -49,10 +49,15 @@ export function HoldFacts({ lock }: Props): ReactNode {
   );
 }
 
-function HoldTimes({ usual: { holds, holdMs, renewals } }: { readonly usual: Usual }): ReactNode {
+function HoldTimes({ usual: { holds, holdMs, longestMs = 0, renewals } }: { readonly usual: Usual }): ReactNode {
   return (
     <>
-      p50 <Duration ms={holdMs.p50} />, p99 <Duration ms={holdMs.p99} />{" "}
+      p50 <Duration ms={holdMs.p50} />, p99 <Duration ms={holdMs.p99} />
+      {longestMs > 0 && (
+        <>
+          , longest normal <Duration ms={longestMs} />
+        </>
+      )}{" "}
       <span className="text-mute">
         ({holds.toLocaleString("en-US")} holds, {renewals.p99 === 0 ? "no renewals" : `renewals p50 ${renewals.p50}`})
       </span>
@@ -62,7 +67,7 @@ function HoldTimes({ usual: { holds, holdMs, renewals } }: { readonly usual: Usu
 
 /** Findings about a running time are built from their numbers: the server's text omits that time, or every list row would change each second. */
 function Finding({ lock, evidence: { kind, numbers, text } }: Props & { readonly evidence: Evidence }): ReactNode {
-  const { expectedHoldMs, usualP99Ms, usualAtPercentP99, fullMs, forMs, everyMs, stalledMs, limitMs } = numbers;
+  const { expectedHoldMs, longestMs, forMs, everyMs, stalledMs, limitMs } = numbers;
   const sentence = <TextWithDurations>{text}</TextWithDurations>;
   const compare = (label: string, ms?: number): ReactNode =>
     ms !== undefined && (
@@ -84,13 +89,10 @@ function Finding({ lock, evidence: { kind, numbers, text } }: Props & { readonly
     );
   switch (kind) {
     case "held_long":
-      return render("Held", seenForMs(lock), compare("expected", expectedHoldMs) || compare("p99", usualP99Ms));
-    case "never_renewed":
       return render(
-        "Not renewed for",
+        "Held",
         seenForMs(lock),
-        compare("TTL", fullMs),
-        `first renewal p99: ${usualAtPercentP99}% of TTL`,
+        compare("expected", expectedHoldMs) || compare("longest normal", longestMs || undefined),
       );
     case "stopped_renewing":
       return render("Not renewed for", forMs, compare("usual interval", everyMs));

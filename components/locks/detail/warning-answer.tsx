@@ -7,7 +7,7 @@ import { mayExpireOnPurpose, toRulePattern } from "../../rules/rule-form";
 
 type Props = { readonly lock: LockDetail };
 
-const MAY_BE_NORMAL: readonly string[] = ["queue_stalled", "clients_refused", "accessed", "renewed_long"];
+const MAY_BE_NORMAL: readonly string[] = ["queue_stalled", "clients_refused", "accessed", "renewed_long", "held_long"];
 
 /** Offers the rule that would explain the lock's issue. */
 export function WarningAnswer({ lock }: Props): ReactNode {

@@ -1,10 +1,11 @@
 import { ChevronLeft, ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { countOf, type HoldList } from "@/lib/contract";
+import { countOf, formatDuration, type HoldList } from "@/lib/contract";
 import { useHolds } from "@/lib/web";
 import type { TimeRange } from "../../history/range";
 import { RangeButtons, TimeForm, ZoomButtons } from "../../history/range-choice";
 import { rangeAround, useRange, useRangeRequest } from "../../history/use-range";
+import { formatShare } from "../../insights/metrics";
 import { getInsightsPath } from "../../insights/paths";
 import { Button } from "../../ui/button";
 import { ClockTime } from "../../ui/clock-time";
@@ -22,9 +23,17 @@ export function LockHolds({ id }: { readonly id: string }): ReactNode {
   const { name } = useRange();
   const state = useHolds(id, useRangeRequest());
   const range = state.kind === "ready" ? getDrawnRange(state.data, state.data.range, name !== null) : null;
+  const saturation = state.data?.saturation;
   const isEmpty = state.data?.range === null && state.data.holds.length === 0;
   return (
     <>
+      {saturation !== undefined && (
+        <p className="border-line border-t px-4 py-3">
+          <b className="font-semibold text-risk">Saturated:</b> held about {formatShare(saturation.busyShare, 1)} of the
+          last {formatDuration(saturation.observedMs)}, in {countOf(saturation.holds, "hold")}. More workers would only
+          wait longer. Shorten the work under the lock, or split the resource.
+        </p>
+      )}
       <OverlapAnswers overlaps={state.data?.overlaps ?? []} />
       <section aria-label="Holds" className="grid grid-cols-1 gap-1.5 border-line border-t px-4 py-3">
         <div className="relative flex flex-wrap items-center gap-x-2 gap-y-1.5">

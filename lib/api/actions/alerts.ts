@@ -164,7 +164,10 @@ async function alertsNow(context: ActionContext): Promise<AlertList> {
   const titles = new Set(alerts.map(({ title }) => title));
   return {
     ...list,
-    alerts,
+    alerts: alerts.map((alert) => ({
+      ...alert,
+      family: alert.resources?.[0] && cluster.inventory.familyOf(alert.resources[0]),
+    })),
     mutes: list.mutes.filter(({ resource }) => resource === undefined || maySee(resource)),
     deliveries: list.deliveries.map((each) =>
       hidesKeys && each.event !== "test" && !titles.has(each.title) ? { ...each, title: "Alert" } : each,

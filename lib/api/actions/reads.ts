@@ -26,7 +26,6 @@ import {
   maskIds,
   mayUse,
   momentQuerySchema,
-  namePatternOf,
   reviewSchema,
   statsQuerySchema,
   statsSchema,
@@ -91,7 +90,7 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
   query: holdsQuerySchema,
   answer: holdListSchema,
   async run({ params: { resource }, query }, context: ActionContext) {
-    const { inventory, incidents, rules, store, wallClock } = context.cluster;
+    const { inventory, incidents, recorder, rules, store, wallClock } = context.cluster;
     const recent = await inventory.listHolds(resource);
     if (!keyFilterOf(context)(resource)) {
       const notes = ["You do not have permission to see the holds of this key."];
@@ -107,13 +106,17 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
     }
     const now = Math.round(wallClock());
     const [list, found] = await Promise.all([
-      readHolds(store, { ...query, ...recent, resource }, now),
+      readHolds(store, { ...query, ...recent, resource }, now, inventory.familyOf),
       readIncidentsOf(store, incidents.list(), resource, { from: query.from ?? 0, to: query.to ?? now }),
     ]);
     const isLeftToExpire = ({ client }: Hold): boolean =>
       rules.match(resource)?.intent === "expire" ||
       (client !== null && recent.holds.some((hold) => hold.isExcused && hold.client?.name === client.name));
-    return { ...list, overlaps: explainOverlaps(found, list.holds, isLeftToExpire) };
+    return {
+      ...list,
+      saturation: recorder.busy.findSaturation(resource),
+      overlaps: explainOverlaps(found, list.holds, isLeftToExpire),
+    };
   },
 });
 
@@ -122,13 +125,13 @@ export const listStats = endpoint("GET /stats", {
   query: statsQuerySchema,
   answer: statsSchema,
   async run({ query }, context: ActionContext) {
-    const { store, recorder, wallClock } = context.cluster;
+    const { inventory, store, recorder, wallClock } = context.cluster;
     // A database that refuses writes can still be read.
     await recorder.flush().catch(() => undefined);
     const now = Math.round(wallClock());
     const { to = now } = query;
     const from = Math.min(query.from ?? Math.max(0, to - HOUR_MS), to);
-    return readStats(store, { from, to }, now, query.pattern, keyFilterOf(context));
+    return readStats(store, { from, to }, now, query.pattern, keyFilterOf(context), inventory.familyOf);
   },
 });
 
@@ -158,9 +161,9 @@ export const readHoldTimes = endpoint("GET /locks/{id}/hold-times", {
   params: lockParamsSchema,
   answer: holdTrendSchema,
   async run({ params: { resource } }, context: ActionContext) {
-    const { store, wallClock } = context.cluster;
+    const { inventory, store, wallClock } = context.cluster;
     if (!keyFilterOf(context)(resource)) return { name: null, times: [] };
-    return readHoldTrend(store, maskIds(resource), namePatternOf(resource), Math.round(wallClock()));
+    return readHoldTrend(store, resource, Math.round(wallClock()), inventory.familyOf);
   },
 });
 
@@ -221,7 +224,7 @@ export const listHistory = endpoint("GET /history", {
   query: historyQuerySchema,
   answer: historySchema,
   async run({ query }, context: ActionContext) {
-    const { store, wallClock } = context.cluster;
+    const { inventory, store, wallClock } = context.cluster;
     const now = Math.round(wallClock());
     const to = query.to ?? now;
     return readHistory(
@@ -229,6 +232,7 @@ export const listHistory = endpoint("GET /history", {
       { ...query, from: Math.min(query.from ?? to - DAY_MS, to), to },
       now,
       keyFilterOf(context),
+      inventory.familyOf,
     );
   },
 });
@@ -242,7 +246,9 @@ export const readHistoryMoment = endpoint("GET /history/moment", {
     const maySee = keyFilterOf(context);
     return {
       ...moment,
-      locks: moment.locks.filter(({ resource }) => maySee(resource)),
+      locks: moment.locks
+        .filter(({ resource }) => maySee(resource))
+        .map((lock) => ({ ...lock, family: context.cluster.inventory.familyOf(lock.resource) })),
       doubleHolders: moment.doubleHolders.filter(({ lock }) => maySee(lock.resource)),
     };
   },

@@ -8,20 +8,21 @@ import { formatMoment, rangeOptions, readRange } from "../time-range";
 const SORTS = new Map<unknown, (row: PatternStats) => number>([
   ["waiting", ({ waitMs }) => waitMs ?? -1],
   ["holds", ({ holds }) => holds],
+  ["busy", ({ busyShare }) => busyShare ?? -1],
   ["expired", ({ expired }) => expired],
 ]);
 
 export const stats: Command = {
   isRead: true,
-  summary: "Rank name patterns by waiting, holds or expiries, as a console has recorded them.",
+  summary: "Rank name patterns by waiting, holds, busy time or expiries, as a console has recorded them.",
   options: {
     ...rangeOptions("1h"),
     pattern: { type: "string", takes: "PATTERN", help: "one pattern of the table, with its holders and examples" },
-    sort: { type: "string", takes: "COLUMN", help: "waiting, holds or expired (default: waiting)" },
+    sort: { type: "string", takes: "COLUMN", help: "waiting, holds, busy or expired (default: waiting)" },
   },
   async run({ values, output }, session) {
     const rank = SORTS.get(values.sort ?? "waiting");
-    if (rank === undefined) throw new UsageError("--sort must be waiting, holds or expired.");
+    if (rank === undefined) throw new UsageError("--sort must be waiting, holds, busy or expired.");
     const pattern = typeof values.pattern === "string" ? values.pattern : undefined;
     const found = await session.call("GET /stats", { query: { ...readRange(values), pattern } });
     const answer = { ...found, patterns: found.patterns.toSorted((a, b) => rank(b) - rank(a)) };
@@ -32,21 +33,15 @@ export const stats: Command = {
 };
 
 function printStats({ from, to, observed, patterns }: Stats, pattern: string | undefined, output: Output): void {
-  const rows = patterns.map(({ pattern, waitMs, holds, expired, holdMs, ttlMs, holders }) => [
-    readableKey(pattern),
-    time(waitMs),
-    `${holds}`,
-    `${expired}`,
-    time(holdMs.p50),
-    time(holdMs.p99),
-    ttlMs === null ? "-" : time(ttlMs),
-    holders[0]?.name ?? "unknown",
-  ]);
-  printTable(["PATTERN", "WAITING", "HOLDS", "EXPIRED", "P50", "P99", "TTL", "TOP HOLDER"], rows, output);
+  const rows = patterns.map(formatRow);
+  printTable(["PATTERN", "WAITING", "HOLDS", "EXPIRED", "P50", "P99", "TTL", "TOP HOLDER", "BUSY"], rows, output);
   for (const { holders, examples } of patterns) {
     if (examples === undefined) continue;
     const tables = [
-      { header: ["HOLDER", "HOLDS"], rows: holders.map(({ name, holds }) => [name, `${holds}`]) },
+      {
+        header: ["HOLDER", "HOLDS", "HELD"],
+        rows: holders.map(({ name, holds, heldMs }) => [name, `${holds}`, time(heldMs)]),
+      },
       { header: ["LONGEST", "STARTED", "HELD"], rows: examples.longest.map(formatExample) },
       { header: ["EXPIRED", "STARTED", "HELD"], rows: examples.expired.map(formatExample) },
     ];
@@ -57,12 +52,31 @@ function printStats({ from, to, observed, patterns }: Stats, pattern: string | u
   }
   const observedMs = observed.reduce((sum, { ms }) => sum + ms, 0);
   output.note(`Observed for ${time(observedMs)} between ${formatMoment(from)} and ${formatMoment(to)}.`);
+  if (rows.length > 0)
+    output.note("BUSY is the share of that time for which the busiest lock was held. ~ marks an estimate.");
   if (rows.length > 0 || observed.length === 0) return;
   output.note(
     pattern === undefined
       ? "No holds of confirmed locks were recorded."
       : "Nothing was recorded for this pattern. Write it exactly as stats lists it.",
   );
+}
+
+function formatRow(row: PatternStats): string[] {
+  const { holds, holdMs, ttlMs, busyShare } = row;
+  const mark = row.estimated ? "~" : "";
+  return [
+    readableKey(row.pattern),
+    time(row.waitMs),
+    row.partial ? `${holds} (partial)` : `${mark}${holds}`,
+    `${row.expired}`,
+    ...[holdMs.p50, holdMs.p99].map((ms) => `${ms === null ? "" : mark}${time(ms)}`),
+    ttlMs === null ? "-" : time(ttlMs),
+    row.holders[0]?.name ?? "unknown",
+    busyShare === null
+      ? "unknown"
+      : `${row.partial ? ">=" : mark}${Math.round(100 * busyShare)}%${row.saturated ? " saturated" : ""}`,
+  ];
 }
 
 function formatExample({

@@ -10,6 +10,8 @@ import { writeSlices } from "./stats-rows";
 
 /** Per transaction, which may only take a few seconds. */
 const ENTRIES_PER_WRITE = 500;
+/** They take about as much memory as the other figures of a pattern. */
+const BUSY_LOCKS_PER_ENTRY = 16;
 const number = z.number();
 
 const figuresByPattern = z.array(z.tuple([z.string(), figuresSchema])).transform((entries) => new Map(entries));
@@ -36,7 +38,11 @@ export function encodeBatch({ from, until, slices, holds }: Batch): z.input<type
 }
 
 export function countEntries({ slices, holds }: Batch): number {
-  return slices.reduce((sum, { figures }) => sum + 1 + figures.size, holds.length);
+  const all = slices.flatMap(({ figures }) => [...figures.values()]);
+  return all.reduce(
+    (sum, { busy }) => sum + 1 + Math.floor(busy.length / BUSY_LOCKS_PER_ENTRY),
+    holds.length + slices.length,
+  );
 }
 
 /** The first batches that fit in one transaction; at least one. */

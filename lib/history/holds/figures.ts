@@ -1,11 +1,13 @@
 import * as z from "zod";
-import type { HoldRecord, KeyFilter } from "@/lib/contract";
+import type { HoldRecord, InferredHold, KeyFilter, PatternStats } from "@/lib/contract";
+import { busyLockSchema } from "./busy-locks";
 
-/** Each doubling of a duration has this many ranges, so a percentile is at most 9 % too high. */
+/** Each doubling of a duration has this many ranges, so each is 9 % wide. */
 const RANGES_PER_DOUBLING = 8;
-/** The most frequent entries are kept, so a rare one may be missing or too low. */
+/** The leading entries are kept, so a rare one may be missing or too low. */
 const HOLDERS_MAX = 10;
 const TTLS_MAX = 3;
+const EXAMPLES_MAX = 10;
 const EXAMPLE_NAME_MAX = 256;
 
 type Counts<Key> = [key: Key, count: number][];
@@ -18,7 +20,11 @@ type Example = z.infer<typeof exampleSchema>;
 export const figuresSchema = z.object({
   holds: number,
   expired: number,
-  /** Holds that are not stored one by one. */
+  /** Those of `holds` that are only known from tracking messages. */
+  inferred: number.default(0),
+  /** Short holds may be missing, as in everything that earlier versions stored. */
+  isPartial: z.boolean().default(true),
+  /** Holds that were read, but are not stored one by one. */
   skipped: number,
   /** Null where waiters are unknown. */
   waitMs: number.nullable(),
@@ -27,15 +33,36 @@ export const figuresSchema = z.object({
   /** By the index of a range: see `findRangeEndMs`. */
   durations: z.record(z.string(), number),
   ttls: z.array(z.tuple([number, number])),
-  holders: z.array(z.tuple([z.string(), number])),
+  /** A name, its holds, and their total time, which earlier versions did not store. */
+  holders: z.array(z.tuple([z.string(), number, number.optional()])),
+  /** Only meaningful within one step, so `addFigures` leaves it out. */
+  busy: z.array(busyLockSchema).default(() => []),
+  /** The Unix time up to which `busy` has counted a lock as held. */
+  busyUntil: number.default(0),
   longest: z.array(exampleSchema),
   lastExpired: z.array(exampleSchema),
 });
 export type Figures = z.infer<typeof figuresSchema>;
 
 export function createFigures(): Figures {
-  const lists = { ttls: [], holders: [], longest: [], lastExpired: [] };
-  return { holds: 0, expired: 0, skipped: 0, waitMs: null, heldMs: 0, durations: {}, ...lists };
+  const lists = { ttls: [], holders: [], busy: [], longest: [], lastExpired: [] };
+  return {
+    holds: 0,
+    expired: 0,
+    inferred: 0,
+    isPartial: false,
+    busyUntil: 0,
+    skipped: 0,
+    waitMs: null,
+    heldMs: 0,
+    durations: {},
+    ...lists,
+  };
+}
+
+/** Without the schema, which is too slow for thousands of rows. */
+export function decodeFigures(text: string): Figures {
+  return { inferred: 0, isPartial: true, busy: [], busyUntil: 0, ...JSON.parse(text) };
 }
 
 export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): void {
@@ -45,30 +72,58 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
   if (!isStored) figures.skipped += 1;
   if (ttlMs !== null && hold.isStartExact) addCount(figures.ttls, ttlMs, 1);
   const holder = hold.client?.name ?? hold.label;
-  if (holder !== null) addCount(figures.holders, holder, 1);
+  if (holder !== null) addHolder(figures, holder, 1, heldMs);
   const examples: Example[] = resource.length <= EXAMPLE_NAME_MAX ? [[resource, startedAt, heldMs]] : [];
   if (end === "expired") {
     figures.expired += 1;
     figures.lastExpired.push(...examples);
   }
   if (!hold.isStartExact || end === "unknown") return;
-  const range = Math.ceil(RANGES_PER_DOUBLING * Math.log2(Math.max(1, heldMs)));
+  addDuration(figures, heldMs);
+  figures.longest.push(...examples);
+}
+
+export function addInferredHold(figures: Figures, { resource, endedAt, heldMs }: InferredHold): void {
+  figures.holds += 1;
+  figures.inferred += 1;
+  if (heldMs === null) return;
+  const ms = Math.round(heldMs);
+  addDuration(figures, ms);
+  if (resource.length <= EXAMPLE_NAME_MAX && ms > (figures.longest.at(-1)?.[2] ?? -1))
+    figures.longest.push([resource, endedAt - ms, ms]);
+}
+
+function addDuration(figures: Figures, heldMs: number): void {
+  const range = findRange(heldMs);
   figures.durations[range] = (figures.durations[range] ?? 0) + 1;
   figures.heldMs += heldMs;
-  figures.longest.push(...examples);
+}
+
+function addHolder({ holders }: Figures, name: string, holds: number, heldMs: number): void {
+  const entry = holders.find(([other]) => other === name);
+  if (entry === undefined) holders.push([name, holds, heldMs]);
+  else [entry[1], entry[2]] = [entry[1] + holds, (entry[2] ?? 0) + heldMs];
+  if (holders.length > 10 * HOLDERS_MAX) holders.sort((a, b) => (b[2] ?? 0) - (a[2] ?? 0)).splice(5 * HOLDERS_MAX);
+}
+
+export function sumFigures(all: readonly Figures[]): Figures {
+  return all.reduce((sum, each) => addFigures(sum, each, EXAMPLES_MAX), createFigures());
 }
 
 /** Adds `other` to `figures`, and shortens the lists. */
 export function addFigures(figures: Figures, other: Figures, examplesMax: number): Figures {
-  for (const name of ["holds", "expired", "skipped", "heldMs"] as const) figures[name] += other[name];
+  for (const name of ["holds", "expired", "inferred", "skipped", "heldMs"] as const) figures[name] += other[name];
+  figures.busyUntil = Math.max(figures.busyUntil, other.busyUntil);
+  figures.isPartial ||= other.isPartial;
   if (other.waitMs !== null) figures.waitMs = (figures.waitMs ?? 0) + other.waitMs;
   for (const [range, count] of listDurations(other)) figures.durations[range] = (figures.durations[range] ?? 0) + count;
   for (const [ttlMs, count] of other.ttls) addCount(figures.ttls, ttlMs, count);
-  for (const [name, count] of other.holders) addCount(figures.holders, name, count);
+  for (const [name, holds, heldMs] of other.holders)
+    addHolder(figures, name, holds, heldMs ?? Math.round((holds * other.heldMs) / other.holds));
   const top = <Entry extends readonly unknown[]>(entries: Entry[], by: 1 | 2, max: number): Entry[] =>
     entries.sort((a, b) => Number(b[by]) - Number(a[by])).slice(0, max);
   figures.ttls = top(figures.ttls, 1, TTLS_MAX);
-  figures.holders = top(figures.holders, 1, HOLDERS_MAX);
+  figures.holders = top(figures.holders, 2, HOLDERS_MAX);
   figures.longest = top([...figures.longest, ...other.longest], 2, examplesMax);
   figures.lastExpired = top([...figures.lastExpired, ...other.lastExpired], 1, examplesMax);
   return figures;
@@ -79,18 +134,28 @@ export function listDurations({ durations }: Figures): Counts<number> {
   return Object.entries(durations).map(([range, count]) => [Number(range), count]);
 }
 
+export function findRange(ms: number): number {
+  return Math.ceil(RANGES_PER_DOUBLING * Math.log2(Math.max(1, ms)));
+}
+
 export function findRangeEndMs(range: number): number {
   return Math.round(2 ** (range / RANGES_PER_DOUBLING));
 }
 
+export function findHoldMs(figures: Figures): PatternStats["holdMs"] {
+  return { p50: findQuantileMs(figures, 0.5), p99: findQuantileMs(figures, 0.99) };
+}
+
 /** Null without a hold of known duration. */
-export function findQuantileMs(figures: Figures, share: number): number | null {
+function findQuantileMs(figures: Figures, share: number): number | null {
   const durations = listDurations(figures);
   let left = share * durations.reduce((sum, [, count]) => sum + count, 0);
   for (const [range, count] of durations) {
     left -= count;
-    // The end of a range may lie beyond the TTL.
-    if (left <= 0) return Math.min(findRangeEndMs(range), figures.longest[0]?.[2] ?? Number.POSITIVE_INFINITY);
+    if (left > 0) continue;
+    const longestMs = figures.longest[0]?.[2];
+    // The middle of the last range may lie beyond the TTL.
+    return longestMs !== undefined && findRange(longestMs) === range ? longestMs : findRangeEndMs(range - 0.5);
   }
   return null;
 }

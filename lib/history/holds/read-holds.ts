@@ -1,4 +1,4 @@
-import { type HoldList, type HoldRecord, mergeHolds, toApiHold } from "@/lib/contract";
+import { type FamilyOf, type HoldList, type HoldRecord, maskIds, mergeHolds, toApiHold } from "@/lib/contract";
 import { isDatabaseFailure, type Store } from "@/lib/database";
 import { type Range, runsIn } from "../past/timelines";
 import { type Period, readUncounted } from "./counted-time";
@@ -19,7 +19,12 @@ interface Asked {
 }
 
 /** A lock's holds. Without the database, only those in memory. */
-export async function readHolds(store: Store, asked: Asked, now: number): Promise<HoldList> {
+export async function readHolds(
+  store: Store,
+  asked: Asked,
+  now: number,
+  familyOf: FamilyOf = maskIds,
+): Promise<HoldList> {
   const { resource, pattern, from = 0, to = now, limit } = asked;
   const select = (stored: readonly HoldRecord[]) => {
     const all = mergeHolds(stored, asked.holds).filter(
@@ -31,7 +36,11 @@ export async function readHolds(store: Store, asked: Asked, now: number): Promis
     const list = select(await readHoldsOf(store, resource, { from, to, limit: limit + 1 }));
     const oldestAt = list.holds.at(-1)?.startedAt ?? to;
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
-    return { ...list, gaps: await findGaps(store, range, now), ...(await readCoverage(store, range, pattern)) };
+    return {
+      ...list,
+      gaps: await findGaps(store, range, now),
+      ...(await readCoverage(store, range, { family: pattern, familyOf })),
+    };
   } catch (error) {
     if (!isDatabaseFailure(error)) throw error;
     const notes = ["The database cannot be read, so only the latest holds that this console has observed are listed."];

@@ -1,9 +1,10 @@
 import {
   EVERY_KEY,
+  type FamilyOf,
   formatDuration,
   groupedBy,
-  type HoldTrend,
   type KeyFilter,
+  maskIds,
   OTHER_PATTERNS,
   PATTERNS_MAX,
   type PatternStats,
@@ -12,51 +13,25 @@ import {
 } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import type { Range } from "../past/timelines";
-import {
-  addFigures,
-  createFigures,
-  type Figures,
-  findQuantileMs,
-  findRangeEndMs,
-  listDurations,
-  selectVisibleFigures,
-} from "./figures";
-import { COVERAGE, decodeStep, MINUTES_KEPT_MS, type Slice, STEPS_MS } from "./stats-rows";
+import { findBusiest, findBusyShare, findReportedMs, isSaturated, sumBusyLocks } from "./busy-locks";
+import { type Figures, findHoldMs, findRangeEndMs, listDurations, selectVisibleFigures, sumFigures } from "./figures";
+import { type FamilyFilter, MINUTES_KEPT_MS, readSteps, type Slice, STEPS_MS } from "./stats-rows";
 
 /** The shortest step is chosen that gives at most this many. */
 const STEPS_MAX = 75;
-const EXAMPLES_MAX = 10;
-const TREND_MS = 7 * 24 * 60 * 60_000;
 /** Starting and stopping take a moment, and the latest seconds are not written yet. */
 const UNOBSERVED_MS_MIN = 20_000;
 
-/** @param pattern only this one */
-async function readSteps(
-  { database, owner }: Store,
-  { from, to }: Range,
-  stepMs: number,
-  pattern?: string,
-): Promise<Slice[]> {
-  const rows = await database
-    .selectFrom("hold_stats")
-    .select(["at", "pattern", "figures"])
-    .where("cluster", "=", owner.cluster)
-    .where("step", "=", stepMs)
-    .where("at", ">", from - stepMs)
-    .where("at", "<=", to)
-    .$if(pattern !== undefined, (query) => query.where("pattern", "in", [COVERAGE, pattern ?? COVERAGE]))
-    .orderBy("at")
-    .execute();
-  return [...groupedBy(rows, ({ at }) => at)].map(([at, ofStep]) => decodeStep(at, ofStep));
-}
+type Entry = { readonly at: number; readonly figures: Figures };
 
-/** The figures of each pattern in a range. */
+/** The figures of each family in a range. @param only a family, or a pattern that has merged into one */
 export async function readStats(
   store: Store,
   range: Range,
   now: number,
   only?: string,
   maySee: KeyFilter = EVERY_KEY,
+  familyOf: FamilyOf = maskIds,
 ): Promise<Stats> {
   const fits = (step: number, index: number): boolean =>
     (range.to - range.from) / step <= STEPS_MAX && (index > 0 || now - range.from < MINUTES_KEPT_MS);
@@ -65,12 +40,19 @@ export async function readStats(
     Math.floor(range.from / stepMs) * stepMs,
     Math.max(Math.floor(range.from / stepMs) + 1, Math.ceil(range.to / stepMs)) * stepMs,
   ];
-  const steps = await readSteps(store, { from, to: to - 1 }, stepMs, only);
+  const steps = await readSteps(
+    store,
+    { from, to: to - 1 },
+    stepMs,
+    only === undefined ? undefined : { family: only && familyOf(only), familyOf },
+  );
+  const stored = new Set(steps.flatMap(({ figures }) => [...figures.keys()]));
+  const families = new Map([...stored].map((pattern) => [pattern, familyOf(pattern)]));
   const entries = steps.flatMap(({ at, figures }) =>
     [...selectVisibleFigures(figures, maySee)].map(([pattern, each]) => ({ at, pattern, figures: each })),
   );
-  const ranked = [...groupedBy(entries, ({ pattern }) => pattern)]
-    .map(([pattern, own]) => ({ own, stats: summarize(pattern, own, only !== undefined) }))
+  const ranked = [...groupedBy(entries, ({ pattern }) => families.get(pattern) ?? pattern)]
+    .map(([pattern, own]) => ({ own, stats: summarize(pattern, own, steps, now, only !== undefined) }))
     .sort(
       ({ stats: a }, { stats: b }) =>
         (b.waitMs ?? 0) - (a.waitMs ?? 0) || b.holds - a.holds || (a.pattern < b.pattern ? -1 : 1),
@@ -83,36 +65,60 @@ export async function readStats(
     observed: steps.flatMap(({ at, observedMs }) =>
       observedMs > 0 ? { at, ms: Math.min(stepMs, Math.round(observedMs)) } : [],
     ),
-    patterns: rest.length === 0 ? patterns : [...patterns, summarize(OTHER_PATTERNS, rest, only !== undefined)],
+    patterns:
+      rest.length === 0 ? patterns : [...patterns, summarize(OTHER_PATTERNS, rest, steps, now, only !== undefined)],
     ...describeCoverage(steps, Math.min(to, now) - from),
   };
 }
 
 function summarize(
   pattern: string,
-  entries: readonly { readonly at: number; readonly figures: Figures }[],
-  hasExamples: boolean,
+  entries: readonly Entry[],
+  observed: readonly Slice[],
+  now: number,
+  isDetailed: boolean,
 ): PatternStats {
-  const add = (sum: Figures, { figures }: (typeof entries)[number]): Figures => addFigures(sum, figures, EXAMPLES_MAX);
-  const sum = entries.reduce(add, createFigures());
+  const sum = sumFigures(entries.map(({ figures }) => figures));
+  const byStep = groupedBy(entries, ({ at }) => at);
   const toExamples = (examples: Figures["longest"]) =>
     examples.map(([resource, startedAt, heldMs]) => ({ id: resourceIdOf(resource), resource, startedAt, heldMs }));
-  const steps = [...groupedBy(entries, ({ at }) => at)].map(([at, own]) => {
-    const { holds, expired, waitMs } = (own.length === 1 && own[0]?.figures) || own.reduce(add, createFigures());
-    return { at, holds, expired, waitMs };
+  const steps = [...byStep].map(([at, own]) => {
+    const step = own.length === 1 ? own[0].figures : sumFigures(own.map(({ figures }) => figures));
+    const { holds, expired, waitMs } = step;
+    return { at, holds, expired, waitMs, holdMs: isDetailed ? findHoldMs(step) : undefined };
   });
   return {
     pattern,
     holds: sum.holds,
     expired: sum.expired,
-    holdMs: { p50: findQuantileMs(sum, 0.5), p99: findQuantileMs(sum, 0.99) },
+    holdMs: findHoldMs(sum),
+    estimated: sum.inferred > 0 || sum.isPartial,
+    partial: sum.isPartial,
+    ...measureBusiest(byStep, observed, now - sum.busyUntil),
     ttlMs: sum.ttls[0]?.[0] ?? null,
     waitMs: sum.waitMs,
     durations: listDurations(sum).map(([range, holds]) => ({ upToMs: findRangeEndMs(range), holds })),
-    holders: sum.holders.map(([name, holds]) => ({ name, holds })),
+    holders: sum.holders.map(([name, holds, heldMs = 0]) => ({ name, holds, heldMs })),
     steps: steps.sort((a, b) => a.at - b.at),
-    examples: hasExamples ? { longest: toExamples(sum.longest), expired: toExamples(sum.lastExpired) } : undefined,
+    examples: isDetailed ? { longest: toExamples(sum.longest), expired: toExamples(sum.lastExpired) } : undefined,
   };
+}
+
+/** A step that has figures but no busy locks, as earlier versions wrote it, was not measured. */
+function measureBusiest(
+  byStep: ReadonlyMap<number, readonly Entry[]>,
+  steps: readonly Slice[],
+  quietMs: number,
+): Pick<PatternStats, "busyShare" | "saturated"> {
+  const busy = new Map([...byStep].map(([at, own]) => [at, sumBusyLocks(own.flatMap(({ figures }) => figures.busy))]));
+  const measured = steps.filter(({ at, observedMs }) => observedMs > 0 && busy.get(at)?.length !== 0);
+  if (!measured.some(({ at }) => busy.has(at))) return { busyShare: null, saturated: false };
+  const observedMs = findReportedMs(
+    measured.reduce((sum, step) => sum + step.observedMs, 0),
+    quietMs,
+  );
+  const busiest = findBusiest(measured.map(({ at }) => busy.get(at) ?? []));
+  return { busyShare: findBusyShare(busiest, observedMs), saturated: isSaturated(busiest, observedMs) };
 }
 
 /** @param rangeMs the time that should have been observed; 0 where gaps are listed separately */
@@ -120,15 +126,20 @@ function describeCoverage(steps: readonly Slice[], rangeMs: number): Pick<Stats,
   const total = (count: (step: Slice) => number): number => steps.reduce((sum, step) => sum + count(step), 0);
   const unobservedMs = rangeMs - total(({ observedMs }) => observedMs);
   const polledMs = total((step) => step.polledMs);
-  const skipped = total(({ figures }) => [...figures.values()].reduce((sum, each) => sum + each.skipped, 0));
+  const all = steps.flatMap(({ figures }) => [...figures.values()]);
+  const skipped = all.reduce((sum, each) => sum + each.skipped, 0);
+  const isPartial = all.some((each) => each.isPartial);
   const notes = [
-    "Only confirmed locks are recorded. Holds shorter than half a second are often missed.",
+    "Only confirmed locks are recorded.",
+    all.some(({ inferred }) => inferred > 0) &&
+      "Short holds are estimated from the servers' change notifications. They count in the statistics, but have no holder and are not listed.",
+    isPartial &&
+      "Short holds could not always be counted. Partial figures have too few holds, and hold times that are too long.",
     unobservedMs >= UNOBSERVED_MS_MIN && `No console was recording for ${formatDuration(unobservedMs)} of this range.`,
-    polledMs > 0 &&
-      `A server was polled for ${formatDuration(polledMs)}, so holds of several seconds may be missing too.`,
+    polledMs > 0 && `For ${formatDuration(polledMs)}, a server was polled: holds between two scans may be missing.`,
     skipped > 0 && `${skipped.toLocaleString("en-US")} holds of busy patterns are counted, but not stored one by one.`,
   ];
-  return { sampled: polledMs > 0 || skipped > 0, notes: notes.filter((note) => note !== false) };
+  return { sampled: polledMs > 0 || isPartial || skipped > 0, notes: notes.filter((note) => note !== false) };
 }
 
 /** The start of the oldest step; null without one. Before it, a console may have run that recorded no holds. */
@@ -150,38 +161,8 @@ export async function findRecordStart({ database, owner }: Store): Promise<numbe
 export async function readCoverage(
   store: Store,
   range: Range,
-  pattern: string,
+  only: FamilyFilter,
 ): Promise<Pick<Stats, "sampled" | "notes">> {
   const stepMs = STEPS_MS.find((step, index) => index > 0 && (range.to - range.from) / step <= STEPS_MAX);
-  return describeCoverage(await readSteps(store, range, stepMs ?? Math.max(...STEPS_MS), pattern), 0);
-}
-
-/** Hold times over the last seven days. @param oldName the lock's pattern in `hold_times`, which earlier versions wrote */
-export async function readHoldTrend(
-  store: Store,
-  pattern: string,
-  oldName: string | null,
-  now: number,
-): Promise<HoldTrend> {
-  const from = now - TREND_MS;
-  const old = await store.database
-    .selectFrom("hold_times")
-    // Of several consoles the longer times: each may have missed some holds.
-    .select(({ fn }) => ["at", fn.sum<number>("holds").as("holds"), fn.max("p50").as("p50"), fn.max("p99").as("p99")])
-    .where("cluster", "=", store.owner.cluster)
-    .where("name", "=", oldName ?? "")
-    .where("at", ">=", from)
-    .groupBy("at")
-    .orderBy("at")
-    .execute();
-  const times = (await readSteps(store, { from, to: now }, STEPS_MS[1], pattern)).flatMap(({ at, figures }) => {
-    const own = figures.get(pattern) ?? createFigures();
-    const [p50, p99] = [findQuantileMs(own, 0.5), findQuantileMs(own, 0.99)];
-    return p50 === null || p99 === null ? [] : { at, holds: own.holds, p50, p99 };
-  });
-  const name = times.length > 0 ? pattern : oldName;
-  return {
-    name,
-    times: [...(name === oldName ? old : []).map((row) => ({ ...row, holds: Number(row.holds) })), ...times],
-  };
+  return describeCoverage(await readSteps(store, range, stepMs ?? Math.max(...STEPS_MS), only), 0);
 }

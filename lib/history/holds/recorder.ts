@@ -1,17 +1,27 @@
 import { randomUUID } from "node:crypto";
-import { type HoldChanges, OTHER_PATTERNS } from "@/lib/contract";
+import { type FamilyOf, type HoldChanges, maskIds } from "@/lib/contract";
 import { isCausedByRow, type Store } from "@/lib/database";
 import { type Batch, countEntries, lockWriter, selectNextWrite, writeBatches } from "./batches";
-import { addFigures, addHold, createFigures, type Figures } from "./figures";
+import { sumBusyLocks, toBusyLock } from "./busy-locks";
+import { BusyMeter } from "./busy-meter";
+import { addHold, addInferredHold, createFigures, type Figures } from "./figures";
 import { encodeHold } from "./hold-rows";
 import { addSlice, createSlice, type Slice } from "./stats-rows";
+import { HoldTotals } from "./totals";
 
 /** Another console takes over when the one that counts has not written for this long. */
 const TAKE_OVER_MS = 15_000;
 /** During an outage, later batches are added to one another by the minute. The oldest go when they hold too many patterns and holds. */
 const BATCHES_APART_MAX = 60;
 const PENDING_MAX = 50_000;
-const TOTALS_MAX = 50;
+
+interface Families {
+  readonly familyOf: FamilyOf;
+  /** Whether its short holds cannot be counted now. */
+  isPartial(pattern: string): boolean;
+}
+
+const BY_FORM: Families = { familyOf: maskIds, isPartial: () => false };
 
 /** What one call of `add` brought. */
 type NumberedBatch = Batch & { readonly number: number };
@@ -21,8 +31,9 @@ type NumberedBatch = Batch & { readonly number: number };
  * observed until that one has written the same time, and take over when it stops.
  */
 export class HoldRecorder {
-  /** What this process has observed, by pattern. A pattern never leaves, and later ones count as `OTHER_PATTERNS`. */
-  readonly totals = new Map<string, Figures>();
+  readonly totals: HoldTotals;
+  readonly busy = new BusyMeter();
+  readonly #families: Families;
   readonly #store: Store;
   readonly #wallClock: () => number;
   readonly #id = randomUUID();
@@ -33,7 +44,9 @@ export class HoldRecorder {
   #sent = 0;
   #flushing: Promise<unknown> = Promise.resolve();
 
-  constructor(store: Store, wallClock: () => number) {
+  constructor(store: Store, wallClock: () => number, families: Families = BY_FORM) {
+    this.totals = new HoldTotals(families.familyOf);
+    this.#families = families;
     this.#store = store;
     this.#wallClock = wallClock;
   }
@@ -43,7 +56,8 @@ export class HoldRecorder {
   }
 
   /** @param coverage since the last call, which was at most a few seconds ago */
-  add({ ended, stored, waitedMs }: HoldChanges, now: number, coverage: Pick<Slice, "observedMs" | "polledMs">): void {
+  add(changes: HoldChanges, now: number, coverage: Pick<Slice, "observedMs" | "polledMs">): void {
+    const { ended, inferred, stored, waitedMs } = changes;
     const slices = new Map<number, Slice>();
     const sliceAt = (at: number): Slice => {
       const minute = Math.floor(at / 60_000) * 60_000;
@@ -63,7 +77,17 @@ export class HoldRecorder {
       addHold(figures, hold, isStored);
       if (areWaitersKnown) figures.waitMs ??= 0;
     }
-    for (const { figures } of slices.values()) for (const [pattern, each] of figures) this.#addToTotals(pattern, each);
+    for (const hold of inferred) addInferredHold(figuresAt(hold.endedAt, hold.pattern), hold);
+    for (const { figures } of slices.values()) for (const [pattern, each] of figures) this.totals.add(pattern, each);
+    for (const portion of this.busy.add(changes, now, coverage.observedMs)) {
+      const figures = figuresAt(portion.at, portion.pattern);
+      figures.busy.push(toBusyLock(portion.resource, portion));
+      figures.busyUntil = Math.max(figures.busyUntil, Math.round(portion.until));
+    }
+    for (const [pattern, each] of [...slices.values()].flatMap(({ figures }) => [...figures])) {
+      each.busy = sumBusyLocks(each.busy);
+      each.isPartial = this.#families.isPartial(pattern);
+    }
     this.#added += 1;
     const holds = stored.flatMap(({ hold, isNotable }) => (isNotable ? [] : encodeHold(hold)));
     const until = Math.round(now);
@@ -131,10 +155,5 @@ export class HoldRecorder {
     }
     let size = this.#pending.reduce((sum, each) => sum + countEntries(each), 0);
     while (size > PENDING_MAX) size -= countEntries(this.#pending.shift() as Batch);
-  }
-
-  #addToTotals(pattern: string, figures: Figures): void {
-    const label = this.totals.has(pattern) || this.totals.size < TOTALS_MAX ? pattern : OTHER_PATTERNS;
-    this.totals.set(label, addFigures(this.totals.get(label) ?? createFigures(), figures, 1));
   }
 }

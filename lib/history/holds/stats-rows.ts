@@ -1,17 +1,21 @@
 // The table `hold_stats`: the figures of each pattern, in steps of several lengths, so that a week is read as quickly as an hour.
 
 import type { Transaction } from "kysely";
-import { groupedBy } from "@/lib/contract";
-import { addRows, type Tables } from "@/lib/database";
-import { addFigures, createFigures, type Figures } from "./figures";
+import { type FamilyOf, groupedBy } from "@/lib/contract";
+import { addRows, type Store, type Tables } from "@/lib/database";
+import type { Range } from "../past/timelines";
+import { selectStoredLocks, sumBusyLocks } from "./busy-locks";
+import { addFigures, createFigures, decodeFigures, type Figures } from "./figures";
 
 const MINUTE_MS = 60_000;
 export const STEPS_MS = [MINUTE_MS, 10 * MINUTE_MS, 30 * MINUTE_MS, 180 * MINUTE_MS] as const;
 /** The shortest steps are deleted after this time. */
 export const MINUTES_KEPT_MS = 26 * 60 * MINUTE_MS;
 /** In place of a pattern, for the row that says how a step was observed. */
-export const COVERAGE = "";
+const COVERAGE = "";
 const EXAMPLES_PER_ROW = 3;
+/** Of one family, within the limit of parameters in a query. */
+const MERGED_PATTERNS_MAX = 20_000;
 
 /** How long a console was reading the nodes, and for how much of that it polled one of them. */
 export interface Coverage {
@@ -29,8 +33,11 @@ export interface Slice extends Coverage {
 export function addSlice(slice: Slice, other: Slice): Slice {
   slice.observedMs += other.observedMs;
   slice.polledMs += other.polledMs;
-  for (const [pattern, figures] of other.figures)
-    slice.figures.set(pattern, addFigures(slice.figures.get(pattern) ?? createFigures(), figures, EXAMPLES_PER_ROW));
+  for (const [pattern, figures] of other.figures) {
+    const sum = addFigures(slice.figures.get(pattern) ?? createFigures(), figures, EXAMPLES_PER_ROW);
+    sum.busy = sumBusyLocks([...sum.busy, ...figures.busy]);
+    slice.figures.set(pattern, sum);
+  }
   return slice;
 }
 
@@ -53,7 +60,9 @@ export async function writeSlices(
         .where("pattern", "in", [COVERAGE, ...sum.figures.keys()])
         .returning(["pattern", "figures"])
         .execute();
-      const { observedMs, polledMs, figures } = addSlice(sum, decodeStep(at, stored));
+      const { observedMs, polledMs, figures } = [sum, decodeStep(at, stored)].reduce(addSlice, createSlice(at));
+      for (const [pattern, each] of figures)
+        each.busy = selectStoredLocks(each.busy, sum.figures.get(pattern)?.busy ?? []);
       const rows = [[COVERAGE, { observedMs, polledMs }] as const, ...figures];
       await addRows(
         transaction,
@@ -64,11 +73,44 @@ export async function writeSlices(
   }
 }
 
-export function decodeStep(at: number, rows: readonly { readonly pattern: string; readonly figures: string }[]): Slice {
+/** One family, with the stored patterns that have since merged into it. */
+export interface FamilyFilter {
+  readonly family: string;
+  readonly familyOf: FamilyOf;
+}
+
+/** The steps that overlap a range, oldest first, with their patterns as they were stored. */
+export async function readSteps(
+  { database, owner }: Store,
+  { from, to }: Range,
+  stepMs: number,
+  only?: FamilyFilter,
+): Promise<Slice[]> {
+  const selectSteps = (step: number) =>
+    database
+      .selectFrom("hold_stats")
+      .where("cluster", "=", owner.cluster)
+      .where("step", "=", step)
+      .where("at", ">", from - step)
+      .where("at", "<=", to);
+  let query = selectSteps(stepMs).select(["at", "pattern", "figures"]).orderBy("at");
+  if (only !== undefined) {
+    // The longest steps have the same patterns in the fewest rows.
+    const stored = await selectSteps(Math.max(...STEPS_MS))
+      .select("pattern")
+      .distinct()
+      .execute();
+    const merged = stored.map(({ pattern }) => pattern).filter((pattern) => only.familyOf(pattern) === only.family);
+    query = query.where("pattern", "in", [COVERAGE, only.family, ...merged.slice(0, MERGED_PATTERNS_MAX)]);
+  }
+  return [...groupedBy(await query.execute(), ({ at }) => at)].map(([at, rows]) => decodeStep(at, rows));
+}
+
+function decodeStep(at: number, rows: readonly { readonly pattern: string; readonly figures: string }[]): Slice {
   const slice = createSlice(at);
   for (const { pattern, figures } of rows) {
     if (pattern === COVERAGE) Object.assign(slice, JSON.parse(figures));
-    else slice.figures.set(pattern, JSON.parse(figures));
+    else slice.figures.set(pattern, decodeFigures(figures));
   }
   return slice;
 }

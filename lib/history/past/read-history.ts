@@ -1,5 +1,5 @@
 import { sql } from "kysely";
-import { EVERY_KEY, type History, type HistoryKind, type KeyFilter } from "@/lib/contract";
+import { EVERY_KEY, type FamilyOf, type History, type HistoryKind, type KeyFilter, maskIds } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import type { ActionFilter } from "../audit/action-filter";
 import { BUCKET_MS } from "../recording/measurements";
@@ -29,6 +29,7 @@ export async function readHistory(
   asked: HistoryAsked,
   now: number,
   maySee: KeyFilter = EVERY_KEY,
+  familyOf: FamilyOf = maskIds,
 ): Promise<History> {
   const { from, to, tz } = asked;
   const stepMs = Math.max(1, Math.ceil((to - from) / STEPS_MAX / BUCKET_MS)) * BUCKET_MS;
@@ -37,7 +38,7 @@ export async function readHistory(
   const outages = outagesIn(lanes);
   const gaps = gapsIn(lanes, now);
   const doubleHolders = (await doubleHoldersIn(store, { from, to })).filter(({ lock }) => maySee(lock.resource));
-  const stuck = await stuckIn(store, runs, asked, outages, maySee);
+  const stuck = await stuckIn(store, runs, asked, outages, maySee, familyOf);
   const serverEvents = await readServerEvents(store, asked, maySee);
   const events = await eventsIn(store, asked, { lanes, stuck, outages, gaps, doubleHolders, serverEvents });
   const freed = await freedIn(store, { from, to });

@@ -1,4 +1,4 @@
-import { groupedBy, type HistoryEvent, type KeyFilter, namePatternOf } from "@/lib/contract";
+import { type FamilyOf, groupedBy, type HistoryEvent, type KeyFilter } from "@/lib/contract";
 import type { Store } from "@/lib/database";
 import { decodeProblem, type RecordedState } from "../problem-rows";
 import type { Run } from "./combined";
@@ -21,6 +21,7 @@ export interface Stuck {
 
 interface Hold extends Range, RecordedState {
   readonly resource: string;
+  readonly family: string;
   readonly fingerprint: string;
 }
 
@@ -37,6 +38,7 @@ export async function stuckIn(
   range: Range,
   outages: readonly { readonly at: number; readonly until: number | null }[],
   maySee: KeyFilter,
+  familyOf: FamilyOf,
 ): Promise<readonly Stuck[]> {
   const { database, owner } = store;
   const rows = await database
@@ -65,7 +67,7 @@ export async function stuckIn(
   const holds: readonly Hold[] = rows
     .filter(({ resource }) => maySee(resource))
     .toReversed()
-    .map(decodeProblem);
+    .map((row) => ({ ...decodeProblem(row), family: familyOf(row.resource) }));
   const stuck = holds.filter((hold) => hold.status === "stuck" && !isConsequence(hold));
   // Uneven TTLs follow from a node's failure, which is an event already.
   const unusualTtls = holds.filter(
@@ -107,12 +109,12 @@ function findWorstSeverity(holds: readonly Hold[]): Hold["severity"] {
   return holds.some(({ severity }) => severity === "critical") ? "critical" : "warning";
 }
 
-/** Holds of similar names that began to look stuck at about the same time. @param holds oldest first */
+/** Holds of one family that began to look stuck at about the same time. @param holds oldest first */
 function together(holds: readonly Hold[]): readonly (readonly Hold[])[] {
   const groups: Hold[][] = [];
   const latest = new Map<string, Hold[]>();
   for (const hold of holds) {
-    const name = `${findAbsence(hold)} ${namePatternOf(hold.resource) ?? hold.resource}`;
+    const name = `${findAbsence(hold)} ${hold.family}`;
     const group = latest.get(name);
     if (group !== undefined && hold.from - (group[0]?.from ?? 0) <= TOGETHER_MS) {
       group.push(hold);
@@ -134,7 +136,7 @@ function eventOf(kind: Stuck["event"]["kind"], holds: readonly Hold[], { from, t
     kind,
     at: Math.max(from, Math.min(...holds.map((hold) => hold.from))),
     until: end >= lastAt ? null : end,
-    name: resources.length === 1 ? name : (namePatternOf(name) ?? name),
+    name: resources.length === 1 ? name : (holds[0]?.family ?? name),
     locks: resources.length,
     severity: findWorstSeverity(holds),
     evidence: [...new Set(holds.flatMap(({ evidence }) => evidence))],

@@ -1,10 +1,10 @@
 import { readableKey } from "@/lib/contract";
-import { type Figures, findRangeEndMs, listDurations } from "@/lib/history";
+import { type Figures, findRange, listDurations } from "@/lib/history";
 import type { Family, Series } from "./exposition";
 
 const MS_PER_S = 1000;
-/** From 256ms to 70 minutes. Powers of two are ends of the ranges in `Figures`, so each bucket's count is exact. */
-const BUCKETS_MS = [8, 10, 11, 12, 13, 14, 16, 18, 20, 22].map((exponent) => 2 ** exponent);
+/** From 4ms to 70 minutes. Powers of two are ends of the ranges in `Figures`, so each bucket's count is exact. */
+const BUCKETS_MS = [2, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 16, 18, 20, 22].map((exponent) => 2 ** exponent);
 
 type Sample = Omit<Series, "labels"> & Partial<Series>;
 
@@ -20,9 +20,12 @@ export function holdFamilies(totals: ReadonlyMap<string, Figures>): Family[] {
     ),
   });
   return [
-    family("redlock_holds_total", "counter", "Observed holds of confirmed locks that have ended.", ({ holds }) => [
-      { value: holds },
-    ]),
+    family(
+      "redlock_holds_total",
+      "counter",
+      "Ended holds of confirmed locks; short ones are estimated.",
+      ({ holds }) => [{ value: holds }],
+    ),
     family("redlock_holds_expired_total", "counter", "Holds that expired without a release.", ({ expired }) => [
       { value: expired },
     ]),
@@ -46,7 +49,7 @@ function toSeconds(ms: number | null): Sample[] {
 function toHistogram(figures: Figures): Sample[] {
   const durations = listDurations(figures);
   const countUpTo = (ms: number): number =>
-    durations.reduce((sum, [range, count]) => (findRangeEndMs(range) <= ms ? sum + count : sum), 0);
+    durations.reduce((sum, [range, count]) => (range <= findRange(ms) ? sum + count : sum), 0);
   const count = countUpTo(Number.POSITIVE_INFINITY);
   return [
     ...BUCKETS_MS.map((ms) => ({ suffix: "_bucket", labels: { le: `${ms / MS_PER_S}` }, value: countUpTo(ms) })),

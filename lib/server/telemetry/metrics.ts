@@ -51,7 +51,7 @@ function familiesOf({ status, inventory, tally, config, alerts, recorder }: Metr
     ...lockFamilies(inventory),
     ...alertFamilies(alerts.counts()),
     ...countedFamilies(tally),
-    ...holdFamilies(selectVisibleFigures(recorder.totals, inventory.createKeyFilter(reader))),
+    ...holdFamilies(selectVisibleFigures(recorder.totals.byLabel, inventory.createKeyFilter(reader))),
   ];
   if (config.clusters === null) return families;
   const named = (series: Series): Series => ({ ...series, labels: { cluster: config.id, ...series.labels } });

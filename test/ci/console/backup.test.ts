@@ -14,7 +14,7 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
 import { expect, test } from "vitest";
-import { createHold, type DoubleHolder, type HoldRecord, type PatternStats, type Rule } from "@/lib/contract";
+import { createHold, type DoubleHolder, type HoldRecord, maskIds, type PatternStats, type Rule } from "@/lib/contract";
 import { createBackup, Notes, restoreBackup, Sessions, Store, StoredRules, type StorePlace } from "@/lib/database";
 import { withConnection } from "@/lib/database/database";
 import { readSchemaVersion } from "@/lib/database/migrator";
@@ -27,7 +27,6 @@ import {
   readMoment,
   readStats,
 } from "@/lib/history";
-import { maskIds } from "@/lib/locks";
 import { writeMeasurement } from "../../support/fakes/made-history";
 import { describeStores, entry, filePlace, measurement, NOW, OWNER, stuck } from "../../support/servers/both-stores";
 import { findPsql } from "../../support/servers/postgres";
@@ -86,7 +85,7 @@ async function fill(store: Store, audit: ActionRecord): Promise<void> {
       seenAt: NOW,
     } as const;
     const changes = { ended: [{ hold, isStored: true, areWaitersKnown: false }], stored: [{ hold, isNotable: false }] };
-    recorder.add({ ...changes, waitedMs: new Map() }, NOW, { observedMs: 1000, polledMs: 0 });
+    recorder.add({ ...changes, inferred: [], waitedMs: new Map() }, NOW, { observedMs: 1000, polledMs: 0 });
   }
   await recorder.flush();
   const periods = NAMES.map((resource) => ({ ...stuck, resource }));
@@ -211,7 +210,7 @@ describeStores("stored data", (newPlace) => {
       expect((await readMoment(store, NOW + 5000, Date.now())).locks).toMatchObject([
         { resource: "job", status: "blocking", severity: "warning", evidence: ["queue_stalled"] },
       ]);
-      expect(await readHoldTrend(store, "orders:*", "orders:*", NOW)).toEqual({
+      expect(await readHoldTrend(store, "orders:1", NOW)).toEqual({
         name: "orders:*",
         times: [{ at: NOW, holds: 100, p50: 50, p99: 99 }],
       });

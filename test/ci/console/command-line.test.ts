@@ -88,6 +88,7 @@ describe("recorded holds", () => {
     const changes = {
       ended: ended.map((hold) => ({ hold, isStored: true, areWaitersKnown: false })),
       stored: [...ended, current].map((hold) => ({ hold, isNotable: false })),
+      inferred: [],
       waitedMs: new Map(),
     };
     recorder.add(changes, now, { observedMs: 1000, polledMs: 0 });
@@ -129,7 +130,7 @@ describe("recorded holds", () => {
     const store = await Store.open({ kind: "file", path }, { cluster: "main", console: "test" });
     onTestFinished(() => store.close());
     const recorder = new HoldRecorder(store, Date.now);
-    const changes = { ended: [], stored: [{ hold, isNotable: false }], waitedMs: new Map() };
+    const changes = { ended: [], inferred: [], stored: [{ hold, isNotable: false }], waitedMs: new Map() };
     recorder.add(changes, Date.now(), { observedMs: 0, polledMs: 0 });
     await recorder.flush(true);
   }

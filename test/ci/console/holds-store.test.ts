@@ -31,7 +31,7 @@ function add(recorder: HoldRecorder, now: number, holds: readonly HoldRecord[], 
     .filter(({ end }) => end !== null)
     .map((hold) => ({ hold, isStored: true, areWaitersKnown: false }));
   const stored = holds.map((hold) => ({ hold, isNotable: false }));
-  recorder.add({ ended: counted, stored, waitedMs }, now, { observedMs: 1000, polledMs: 0 });
+  recorder.add({ ended: counted, inferred: [], stored, waitedMs }, now, { observedMs: 1000, polledMs: 0 });
 }
 
 async function open(place: StorePlace): Promise<Store> {
@@ -74,7 +74,7 @@ describeStores("holds", (newPlace) => {
     }
     const { patterns } = await readStats(store, { from: now - HOUR_MS, to: now }, now, "orders:*");
     expect(patterns).toMatchObject([{ examples: { expired: [{ resource: "orders:slow", heldMs: 30_000 }] } }]);
-    expect((await readHoldTrend(store, "report", null, now)).times).toMatchObject([{ holds: 1, p50: 10 }]);
+    expect((await readHoldTrend(store, "report", now)).times).toMatchObject([{ holds: 1, p50: 10 }]);
   });
 
   test("a range has at most 200 patterns, and one for the rest", async () => {
@@ -88,7 +88,6 @@ describeStores("holds", (newPlace) => {
     await recorder.flush();
     const { patterns } = await readStats(store, { from: now - HOUR_MS, to: now }, now);
     expect([patterns.length, patterns.at(-1)]).toMatchObject([201, { pattern: "*", holds: 30 }]);
-    expect(recorder.totals.size).toBe(51);
   });
 
   test.each(["stops", "crashes"])("two consoles count once, also when the one that counts %s", async (fate) => {

@@ -46,7 +46,7 @@ async function seriesNow(): Promise<ReadonlyMap<string, readonly Readonly<Record
 
 test.each([RULES, DASHBOARD])("%s names only metrics, labels and values that there are", async (path) => {
   await acquire("orders:42");
-  (await getCluster()).recorder.totals.set("orders:*", { ...createFigures(), waitMs: 0 });
+  (await getCluster()).recorder.totals.byLabel.set("orders:*", { ...createFigures(), waitMs: 0 });
   const series = await seriesNow();
   const expressions = expressionsIn(path);
   expect(expressions.length).toBeGreaterThan(8);
@@ -73,7 +73,7 @@ test.each([RULES, DASHBOARD])("%s names only metrics, labels and values that the
 
 test("docs/monitoring.md has the current table of metrics; `--update` writes it", async () => {
   await acquire("orders:43");
-  (await getCluster()).recorder.totals.set("orders:*", { ...createFigures(), waitMs: 0, ttls: [[1000, 1]] });
+  (await getCluster()).recorder.totals.byLabel.set("orders:*", { ...createFigures(), waitMs: 0, ttls: [[1000, 1]] });
   const families = Array.from((await scrape()).matchAll(/^# HELP (\w+) (.+)$/gm), ([, name = "", help]) => ({
     name,
     help,

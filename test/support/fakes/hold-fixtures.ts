@@ -36,6 +36,7 @@ export function patternOf(pattern: string, over: Partial<PatternStats> = {}): Pa
   return {
     ...{ pattern, holds: 100, expired: 0, holdMs: { p50: 1000, p99: 2000 }, ttlMs: 12_000, waitMs: null },
     ...{ durations: [{ upToMs: 1000, holds: 100 }], holders: [], steps: [] },
+    ...{ estimated: false, partial: false, busyShare: 0.1, saturated: false },
     ...over,
   };
 }

@@ -3,6 +3,8 @@ import type { Before, Facts } from "@/lib/alerts/facts";
 import { recheckAlerts } from "@/lib/alerts/list";
 import { maintenanceIn } from "@/lib/alerts/node-rules";
 import { sightOf } from "@/lib/alerts/problems";
+import { progress } from "@/lib/alerts/progress";
+import { isAlertSilenced } from "@/lib/alerts/silences";
 import { type Mute, readState, type StoredAlert } from "@/lib/alerts/state";
 import type { Cause, Cluster, ClusterNode, LockState } from "@/lib/contract";
 import {
@@ -49,6 +51,46 @@ const isOver = (alert: StoredAlert, now: Facts, before: Partial<Before> = {}) =>
 
 const muteOf = (node: string): Mute => ({
   ...{ id: "1", at: NOW, until: NOW + 1, person: "ann", reason: null, cause: null, node },
+});
+
+describe("when issues merge", () => {
+  /** @returns evaluates the locks by issue ID, and gives the messages */
+  function watch(mutes: Mute[] = []): (issues: Record<string, string[]>) => string[] {
+    let alerts: StoredAlert[] = [];
+    return (issues) => {
+      const causes = Object.entries(issues).map(([id, names]) => {
+        const items = names.map((resource) => ({ id: resource, resource, fingerprint: "0a1b2c3d" }));
+        return causeOf({ id: `stuck-${id}`, kind: "stuck", severity: "critical", locks: items.length, items });
+      });
+      const next = progress(alerts, sightOf(facts({ causes }), { ...NOTHING, alerts, mutes }), {
+        channels: [{ id: "chat", causes: ["stuck"], afterMs: 0 }],
+        isMuted: (alert) => isAlertSilenced(alert, mutes),
+        now: NOW,
+      });
+      alerts = readState(JSON.stringify({ ...readState(null), alerts: next.alerts })).alerts;
+      return next.news.map(({ event, alert }) => `${event} ${alert.id}`);
+    };
+  }
+
+  test("their alerts continue, and one of them lasts as long as the merged issue", () => {
+    const see = watch();
+    expect(see({ a: ["a"], b: ["b"] })).toEqual(["began stuck-a", "began stuck-b"]);
+    expect(see({ all: ["a", "b", "c"] })).toEqual([]);
+    expect(see({ all: ["b", "c"] })).toEqual([]);
+    expect(see({ all: ["d"] })).toEqual(["ended stuck-b"]);
+    expect(see({})).toEqual(["ended stuck-a"]);
+  });
+
+  test.each(["stuck-a", "lock:a"])("the silence of %s covers its lock and no other", (cause) => {
+    const mutes: Mute[] = [];
+    const see = watch(mutes);
+    see({ a: ["a"] });
+    mutes.push({ ...muteOf(""), node: null, cause });
+    see({ a: ["a"] });
+    expect(see({ all: ["a"] })).toEqual([]);
+    expect(see({ all: ["a", "b"] })).toEqual(["began stuck-all"]);
+    expect(see({ all: ["a"] })).toEqual(["ended stuck-all"]);
+  });
 });
 
 describe("the quorum", () => {

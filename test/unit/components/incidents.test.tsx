@@ -67,10 +67,10 @@ describe("a lock's page", () => {
       readAt: SINCE,
       firstSeenAt: SINCE - 185_000,
       usual: { resource: null, pattern },
-      evidence: [{ kind: "held_long", text, numbers: { heldMs: 9000, usualP99Ms: 4100 } }],
+      evidence: [{ kind: "held_long", text, numbers: { heldMs: 9000, longestMs: 4100 } }],
     });
     const reasons = within(screen.getByRole("region", { name: "Evidence" }));
-    expect(reasons.getByRole("listitem").textContent).toBe("Held 3m 5s, p99 4.1s");
+    expect(reasons.getByRole("listitem").textContent).toBe("Held 3m 5s, longest normal 4.1s");
     expect(document.body.textContent).toContain("p50 900ms, p99 4.1s (40 holds, renewals p50 1)");
   });
 

@@ -75,11 +75,15 @@ describe("the Insights page", () => {
   const listPatterns = (): unknown[] => screen.getAllByRole("rowheader").map(({ textContent }) => textContent);
 
   it("ranks by waiting or another column, and shows unknown waiting as unknown", async () => {
-    const invoices = patternOf("invoice:*", { expired: 11, waitMs: 5000, holders: [{ name: "billing", holds: 79 }] });
+    const invoices = patternOf("invoice:*", {
+      expired: 11,
+      waitMs: 5000,
+      holders: [{ name: "billing", holds: 79, heldMs: 42_000 }],
+    });
     open(statsOf([patternOf("*", { holds: 500 }), patternOf("orders:*", { waitMs: 0 }), invoices]), "?range=8h");
     const row = await screen.findByRole("row", { name: /invoice/ });
     expect(listPatterns()).toEqual(["invoice:*", "orders:*", "Other patterns"]);
-    expect(row.textContent).toMatch(/11% \(11\)5sbilling 79%/);
+    expect(row.textContent).toMatch(/11% \(11\)5s10%billing 42s/);
     expect(within(row).getByRole("link").getAttribute("href")).toBe("/insights?pattern=invoice:*&range=8h");
     expect(within(screen.getByRole("row", { name: /Other/ })).getAllByRole("cell")[6]?.textContent).toBe("unknown");
     await userEvent.click(screen.getByRole("button", { name: "Holds" }));
@@ -95,6 +99,23 @@ describe("the Insights page", () => {
     expect([pathname, Date.parse(searchParams.get("at") ?? "")]).toEqual(["/locks/invoice%3A7", minute(5) + 1500]);
     expect(requests.find(({ path }) => path === "/stats")?.query.get("pattern")).toBe("invoice:*");
     await within(screen.getByRole("region", { name: "Rule" })).findByText("Left to expire on purpose");
+  });
+
+  it("labels saturation, estimates and partial figures in their rows", async () => {
+    const hot = patternOf("sku:*", { estimated: true, busyShare: 0.93, saturated: true, ttlMs: null });
+    open(
+      statsOf([hot, patternOf("polled:*", { estimated: true, partial: true }), patternOf("leader", { busyShare: 1 })]),
+    );
+    expect((await screen.findByRole("row", { name: /sku/ })).textContent).toMatch(/~100~1s~2sunknown.*~93% saturated/);
+    expect(screen.getByRole("row", { name: /polled/ }).textContent).toMatch(/100 partial.*≥10%/);
+    expect(screen.getByRole("row", { name: /leader/ }).textContent).not.toMatch(/saturated|~/);
+  });
+
+  it("opens a merged pattern as its family, with the percentiles of the chosen step", async () => {
+    const steps = [{ at: minute(1), holds: 9, expired: 0, waitMs: null, holdMs: { p50: 3000, p99: 7000 } }];
+    open(statsOf([patternOf("user:*", { steps })]), `?pattern=user:ann&at=${new Date(minute(0.5)).toISOString()}`);
+    expect((await screen.findByRole("region", { name: "Percentiles" })).textContent).toMatch(/p99 7sp50 3s/);
+    expect(screen.getByRole("heading", { level: 1 }).textContent).toBe("user:*");
   });
 
   it("says how to confirm locks when nothing was counted", async () => {

@@ -69,6 +69,11 @@ describe("the holds on a lock's page", () => {
     return () => Object.fromEntries(requests.findLast(({ path }) => path.endsWith("/holds"))?.query ?? []);
   }
 
+  it("say that the lock is saturated, even if all were too short to be listed", async () => {
+    open(holdListOf([], { saturation: { busyShare: 0.9, holds: 700, observedMs: 30_000 } }));
+    await screen.findByText(/held about 90% of the last 30s, in 700 holds/);
+  });
+
   it("are all available as text, and lead to their pattern in Insights", async () => {
     open(OVERLAPPING);
     await userEvent.click(await screen.findByRole("button", { name: "2 holds, 1 expired" }));

@@ -1,0 +1,81 @@
+// How long each lock of a pattern was held. A pattern can have any number of names, so only the busiest are kept.
+
+import { crc32 } from "node:zlib";
+import * as z from "zod";
+
+/** The end of a hold is reported up to about this much later. */
+export const END_DELAY_MS = 3000;
+const PENDING_MAX = 256;
+/** A stored step keeps the leading locks, and some that are still in use: one that becomes busy late must be able to catch up. */
+const LEADING_MAX = 4;
+const RISING_MAX = 2;
+const SATURATED_ABOVE = 0.8;
+const SATURATED_HOLDS_MIN = 3;
+/** A lock that changes hands less often is taken for a leader's. */
+const SATURATED_HOLD_MS_MAX = 5 * 60_000;
+
+/** A checksum of a lock's name, the time held, and the ended holds without an intent. This is a stored format. */
+export const busyLockSchema = z.tuple([z.number(), z.number(), z.number()]);
+export type BusyLock = z.infer<typeof busyLockSchema>;
+
+export interface Usage {
+  heldMs: number;
+  holds: number;
+}
+
+export function toBusyLock(resource: string, { heldMs, holds }: Usage): BusyLock {
+  return [crc32(resource), Math.round(heldMs), holds];
+}
+
+/** One entry for each lock, busiest first. */
+export function sumBusyLocks(locks: readonly BusyLock[]): BusyLock[] {
+  const sums = new Map<number, BusyLock>();
+  for (const lock of locks) {
+    const sum = sums.get(lock[0]);
+    sums.set(lock[0], sum === undefined ? lock : [lock[0], sum[1] + lock[1], sum[2] + lock[2]]);
+  }
+  return [...sums.values()].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, PENDING_MAX);
+}
+
+/** @param all busiest first @param added the part of it that is new */
+export function selectStoredLocks(all: readonly BusyLock[], added: readonly BusyLock[]): BusyLock[] {
+  const inUse = new Set(added.map(([id]) => id));
+  const isIdle = ([id]: BusyLock): number => Number(!inUse.has(id));
+  const others = all.slice(LEADING_MAX).sort((a, b) => isIdle(a) - isIdle(b));
+  return [...all.slice(0, LEADING_MAX), ...others.slice(0, RISING_MAX)];
+}
+
+/**
+ * The lock that was held longest over several steps. Of many equally busy locks each step keeps different ones, so a lock that is missing from a full
+ * step counts like the last leading one, if that was taken repeatedly.
+ */
+export function findBusiest(steps: readonly (readonly BusyLock[])[]): Usage {
+  const base: Usage = { heldMs: 0, holds: 0 };
+  const leads = steps.flatMap((locks) => {
+    const last = locks.length >= LEADING_MAX + RISING_MAX ? locks[LEADING_MAX - 1] : undefined;
+    const [, baseMs, baseHolds] = last !== undefined && last[2] > 1 ? last : [0, 0, 0];
+    base.heldMs += baseMs;
+    base.holds += baseHolds;
+    return locks.map(([id, heldMs, holds]): BusyLock => [id, heldMs - baseMs, holds - baseHolds]);
+  });
+  const [, heldMs, holds] = sumBusyLocks(leads)[0] ?? [0, 0, 0];
+  return { heldMs: base.heldMs + heldMs, holds: base.holds + holds };
+}
+
+/** The observed time without its last seconds, whose holds are still to be reported if the lock is in use. @param quietMs since the last counted use */
+export function findReportedMs(observedMs: number, quietMs: number): number {
+  return quietMs < 0 || quietMs > 2 * END_DELAY_MS
+    ? observedMs
+    : observedMs - Math.min(quietMs, END_DELAY_MS, observedMs / 2);
+}
+
+export function findBusyShare({ heldMs }: Usage, observedMs: number): number {
+  return Math.min(1, Number((heldMs / observedMs).toPrecision(3)));
+}
+
+/** Held nearly all the time, by changing holders. */
+export function isSaturated({ heldMs, holds }: Usage, observedMs: number): boolean {
+  return (
+    heldMs > SATURATED_ABOVE * observedMs && holds >= Math.max(SATURATED_HOLDS_MIN, heldMs / SATURATED_HOLD_MS_MAX)
+  );
+}

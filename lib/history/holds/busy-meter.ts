@@ -1,0 +1,134 @@
+import { append, type HoldChanges, type HoldList, type HoldRecord, isSameHold } from "@/lib/contract";
+import { END_DELAY_MS, findBusyShare, findReportedMs, isSaturated, type Usage } from "./busy-locks";
+
+const MINUTE_MS = 60_000;
+/** A stored hold is reported every minute while it lasts. */
+const UNREPORTED_MS_MAX = 75_000;
+/** Bounds the rows that one hold changes. */
+const BACKDATED_MS_MAX = 60 * MINUTE_MS;
+/** A larger difference between the clock and the observed time is a sleep or a clock step. */
+const BREAK_MS = 5000;
+const UNTIMED_MS_MAX = 250;
+const RECENT_MINUTES = 6;
+const RECENT_LOCKS_MAX = 2000;
+
+/** The use of a lock within the minute that begins at `at`. */
+interface Portion extends Usage {
+  readonly at: number;
+  readonly until: number;
+  readonly resource: string;
+  readonly pattern: string;
+}
+
+interface LastingHold {
+  readonly hold: HoldRecord;
+  countedUntil: number;
+}
+
+type RecentUse = Usage & Pick<Portion, "until">;
+type Lock = Pick<Portion, "resource" | "pattern">;
+
+/** Divides the time for which locks are held among the observed minutes. All times are Unix times. */
+export class BusyMeter {
+  /** By resource, until their ends are reported, which can be after the next hold has begun. */
+  readonly #lasting = new Map<string, LastingHold[]>();
+  /** By minute and resource. */
+  readonly #recent = new Map<number, Map<string, RecentUse>>();
+  /** The latest period of unbroken observation. */
+  #from = 0;
+  #until = Number.NEGATIVE_INFINITY;
+
+  /** @param observedMs since the last call @returns the use that was not counted before */
+  add({ ended, inferred, stored }: HoldChanges, now: number, observedMs: number): Portion[] {
+    if (Math.abs(now - observedMs - this.#until) > BREAK_MS) {
+      this.#from = now - observedMs;
+      this.#recent.clear();
+      for (const lasting of [...this.#lasting.values()].flat()) lasting.countedUntil = this.#from;
+    }
+    this.#until = now;
+    const portions: Portion[] = [];
+    const count = ({ resource, pattern }: Lock, start: number, until: number, holds: number): void => {
+      const from = Math.min(until, Math.max(start, this.#from, until - BACKDATED_MS_MAX));
+      for (let at = floorToMinute(from); at <= until; at += MINUTE_MS) {
+        const end = at + MINUTE_MS;
+        const heldMs = Math.min(until, end) - Math.max(from, at);
+        portions.push({ at, until: Math.min(until, end), resource, pattern, heldMs, holds: until < end ? holds : 0 });
+      }
+    };
+    for (const { hold } of ended) count(hold, this.#close(hold) ?? hold.startedAt, hold.seenAt, hold.isExempt ? 0 : 1);
+    for (const hold of inferred) count(hold, hold.endedAt - (hold.heldMs ?? this.#guessMs(hold)), hold.endedAt, 1);
+    for (const { hold } of stored) {
+      const countedUntil = this.#close(hold);
+      if (countedUntil !== undefined || (hold.end === null && hold.kind === "hold"))
+        append(this.#lasting, hold.resource, { hold, countedUntil: countedUntil ?? hold.startedAt });
+    }
+    for (const lasting of [...this.#lasting.values()].flat()) {
+      const { hold, countedUntil } = lasting;
+      const until = hold.end === null ? now - END_DELAY_MS : hold.seenAt;
+      if (now - hold.seenAt > UNREPORTED_MS_MAX) this.#close(hold);
+      else if (until > Math.max(countedUntil, this.#from)) {
+        count(hold, countedUntil, until, 0);
+        lasting.countedUntil = until;
+      }
+    }
+    this.#remember(portions);
+    return portions;
+  }
+
+  /** Over the shortest recent period in which the lock was saturated, of at least a minute if that much was observed. */
+  findSaturation(resource: string): HoldList["saturation"] {
+    const usage: Usage = { heldMs: 0, holds: 0 };
+    let usedUntil = 0;
+    for (let age = 0; age < RECENT_MINUTES; age += 1) {
+      const at = floorToMinute(this.#until) - age * MINUTE_MS;
+      const own = this.#recent.get(at)?.get(resource);
+      usage.heldMs += own?.heldMs ?? 0;
+      usage.holds += own?.holds ?? 0;
+      usedUntil = Math.max(usedUntil, own?.until ?? 0);
+      const observedMs = Math.round(findReportedMs(this.#until - Math.max(at, this.#from), this.#until - usedUntil));
+      if (age > 0 && observedMs > END_DELAY_MS && isSaturated(usage, observedMs))
+        return { busyShare: findBusyShare(usage, observedMs), holds: usage.holds, observedMs };
+    }
+    return undefined;
+  }
+
+  /** Stops following a hold. @returns up to when it was counted */
+  #close(hold: HoldRecord): number | undefined {
+    const all = this.#lasting.get(hold.resource) ?? [];
+    const index = all.findIndex((lasting) => lasting.hold === hold || isSameHold(lasting.hold, hold));
+    if (index < 0) return undefined;
+    if (all.length === 1) this.#lasting.delete(hold.resource);
+    return all.splice(index, 1)[0]?.countedUntil;
+  }
+
+  /** A short hold that could not be timed counts like the lock's others. */
+  #guessMs({ resource }: Lock): number {
+    const usage = [...this.#recent.values()].findLast((locks) => locks.has(resource))?.get(resource);
+    return usage?.holds ? Math.min(UNTIMED_MS_MAX, usage.heldMs / usage.holds) : 0;
+  }
+
+  #remember(portions: readonly Portion[]): void {
+    for (const { at, until, resource, heldMs, holds } of portions) {
+      const locks = this.#recent.get(at) ?? new Map<string, RecentUse>();
+      const before = locks.get(resource);
+      locks.set(resource, {
+        until: Math.max(until, before?.until ?? 0),
+        heldMs: heldMs + (before?.heldMs ?? 0),
+        holds: holds + (before?.holds ?? 0),
+      });
+      this.#recent.set(at, locks);
+    }
+    for (const [at, locks] of this.#recent) {
+      if (this.#until - at > RECENT_MINUTES * MINUTE_MS) this.#recent.delete(at);
+      else if (locks.size > RECENT_LOCKS_MAX)
+        this.#recent.set(
+          at,
+          new Map([...locks].sort((a, b) => b[1].heldMs - a[1].heldMs).slice(0, RECENT_LOCKS_MAX / 4)),
+        );
+    }
+  }
+}
+
+function floorToMinute(at: number): number {
+  return Math.floor(at / MINUTE_MS) * MINUTE_MS;
+}

@@ -1,0 +1,68 @@
+// The families and expectations of a cluster, as one row of `store_values`.
+
+import { type Learned, learnedSchema } from "@/lib/contract";
+import { readValue, type Store, writeValue } from "@/lib/database";
+import { lockHolds } from "./hold-rows";
+
+const CHECK_EVERY_MS = 10_000;
+const SYNC_EVERY_MS = 3 * 60_000;
+const FAMILIES_MAX = 2000;
+
+interface Learner {
+  /** Null if nothing was learned since the last call. */
+  takeLearned(): Learned | null;
+  addFamilies(families: Learned["families"]): void;
+}
+
+/** Null if nothing readable is stored: it is then learned again. */
+export async function readLearned({ database, owner }: Pick<Store, "database" | "owner">): Promise<Learned | null> {
+  const text = await readValue(database, `learned ${owner.cluster}`);
+  try {
+    return text === null ? null : learnedSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+/** Stores what a console learns, and gives it the families of the others. All consoles see the same holds, so the latest expectations win. */
+export class LearnedSync {
+  readonly #store: Store;
+  readonly #learner: Learner;
+  #unsaved: Learned | null = null;
+  #saved: ReadonlySet<string> = new Set();
+  #checkedAt: number;
+  #syncedAt: number;
+
+  /** @param now monotonic milliseconds */
+  constructor(store: Store, learner: Learner, now: number) {
+    this.#store = store;
+    this.#learner = learner;
+    this.#checkedAt = now;
+    this.#syncedAt = now;
+  }
+
+  /** Does what is due. @throws if the database fails; a later call then tries again */
+  async sync(now: number, isLast = false): Promise<void> {
+    if (!isLast && now - this.#checkedAt < CHECK_EVERY_MS) return;
+    this.#checkedAt = now;
+    const own = this.#learner.takeLearned() ?? this.#unsaved;
+    this.#unsaved = own;
+    const isUrgent = own !== null && (isLast || own.families.some((family) => !this.#saved.has(family)));
+    if (!isUrgent && now - this.#syncedAt < SYNC_EVERY_MS) return;
+    if (own !== null) await this.#write(own);
+    this.#learner.addFamilies((await readLearned(this.#store))?.families ?? []);
+    this.#syncedAt = now;
+  }
+
+  async #write(own: Learned): Promise<void> {
+    const { owner } = this.#store;
+    await this.#store.write(async (database) => {
+      await lockHolds(database, owner.cluster);
+      const stored = await readLearned({ database, owner });
+      const families = [...new Set([...(stored?.families ?? []), ...own.families])].slice(0, FAMILIES_MAX);
+      await writeValue(database, { name: `learned ${owner.cluster}`, value: JSON.stringify({ ...own, families }) });
+    });
+    this.#unsaved = null;
+    this.#saved = new Set(own.families);
+  }
+}
