@@ -17,7 +17,11 @@ test("following all advice does no harm, while advice guessed from TTLs gives tw
       [...resources.abandoned, ...resources.cooperative].every(isServed) &&
       resources.hung.every((resource) => operator.performed.has(`revoke ${resource}`)) &&
       resources.busy.every((resource) => operator.declined.has(`revoke ${resource}`)) &&
-      resources.reliedOn.every((resource) => operator.lastSeen.get(resource)?.includes("[lost")),
+      // It is lost if the console saw it with a quorum.
+      resources.reliedOn.every(
+        (resource) =>
+          operator.declined.has(`force_expire ${resource}`) || operator.lastSeen.get(resource)?.includes("[lost"),
+      ),
   );
   expect(await findHarm()).toEqual({ overlaps: [], changedKeys: [] });
 

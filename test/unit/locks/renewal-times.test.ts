@@ -101,7 +101,7 @@ test("a holder that gives its lock less time from now on is measured anew", () =
 });
 
 test("a lock with few renewals of its own is measured by the locks named like it", () => {
-  for (const name of ["a", "b", "c", "d", "e"]) renew([10_000, 10_000, 10_000], 30_000, `jobs:${name}`);
+  for (const name of [2, 3, 4, 5, 6]) renew([10_000, 10_000, 10_000], 30_000, `jobs:${name}`);
   const token = renew([10_000]);
   now += 14_900;
   expect(read(token)).toEqual([]);
