@@ -365,8 +365,8 @@ export class Inventory {
   }
 
   /** Whether the short holds of a family cannot be counted now. */
-  isPartial(_pattern: string): boolean {
-    return this.scan().nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
+  isPartial(pattern: string): boolean {
+    return this.#monitor.shortHolds.isPartial(pattern, this.#options.clock.now());
   }
 
   /** See `ServerEvents.list`. */
@@ -382,6 +382,7 @@ export class Inventory {
   /** See `HoldLedger.take`. */
   takeHolds(isLast = false): HoldChanges {
     const context = this.#monitor.context();
+    if (isLast) this.#monitor.shortHolds.settle(context.now, context.stall, true);
     if (isLast) this.#store.holds.settle(context.now, true);
     return this.#store.holds.ledger.take(context.now, epochOffsetOf(context), isLast);
   }

@@ -14,6 +14,7 @@ import { IDLE_CHECK_MS, Pace } from "./pace";
 import { Publisher } from "./publisher";
 import { ServerEvents } from "./servers/server-events";
 import { ServerWatch } from "./servers/server-watch";
+import { ShortHolds } from "./short-holds/short-holds";
 import { coalesce, sleep, waitAtMost } from "./timing";
 import type { QueueReader } from "./waits/queues";
 
@@ -43,6 +44,7 @@ export class Monitor {
   readonly clients: ClientRegistry;
   readonly publisher: Publisher;
   readonly pace: Pace;
+  readonly shortHolds: ShortHolds;
   readonly serverEvents = new ServerEvents();
   readonly #options: InventoryOptions;
   readonly #backlog: Backlog;
@@ -69,6 +71,7 @@ export class Monitor {
     this.pace = new Pace(clock, options.idleCheckMs ?? IDLE_CHECK_MS, () => this.#applyPace());
     const rows = this.store.rows.all;
     const add = (resource: string): void => this.#backlog.add(resource);
+    const isClient = (clientId: string): boolean => this.clients.records.clients.has(clientId);
     this.mirror = new Mirror({
       ...options,
       pace: this.pace,
@@ -77,6 +80,9 @@ export class Monitor {
           this.publisher.noteChange(resource, change);
           add(resource);
         },
+        keyReported: (resource, node, at) => this.shortHolds.noteMessage(resource, node, at),
+        keyRead: (resource, node, key, { sentAt, receivedAt }) =>
+          this.shortHolds.noteReading(resource, node, { key, sentAt, receivedAt }),
         keySkipped: (key) => this.clients.records.noteKey(key),
         reachabilityChanged: () => this.#backlog.addAll(),
       },
@@ -84,9 +90,11 @@ export class Monitor {
       findCertainty: (resource) => rows.get(resource)?.certainty,
       isLockToken: (resource, fingerprint) =>
         this.clients.records.owners.has(fingerprint) || this.store.traces.confirms(resource, fingerprint),
-      isClient: (clientId) => this.clients.records.clients.has(clientId),
+      isClient,
+      listLockPrefixes: () => this.shortHolds.families.listPrefixes(),
     });
     const { mirror, store } = this;
+    this.shortHolds = new ShortHolds({ mirror, holds: store.holds, isClient });
     this.#servers = mirror.watches.map((watch) => new ServerWatch(watch, this.serverEvents));
     this.#backlog = new Backlog(
       function* () {
@@ -112,11 +120,13 @@ export class Monitor {
       checkServers: () => this.#checkServers(),
       scan: () => this.scan(),
       postpone: add,
+      onChanged: (row) => this.shortHolds.noteLock(row),
     });
     if (options.rules !== undefined) this.#unsubscribes.push(options.rules.onChange(() => this.#applyRules()));
   }
 
   async #turn(): Promise<void> {
+    this.shortHolds.settle(this.#options.clock.now(), this.#stall);
     await this.mirror.collect();
     await this.#assessBacklog();
     if (!this.isOpen) return;

@@ -1,6 +1,7 @@
 import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { ViewContext } from "./context";
+import type { LockRow } from "./list/row";
 import type { LockStore } from "./lock-store";
 import type { KeyChange } from "./mirror/column";
 import type { Mirror } from "./mirror/mirror";
@@ -25,6 +26,7 @@ interface PublisherSetup {
   scan(): Scan;
   /** Some node must be read before the resource can be assessed. */
   postpone(resource: string): void;
+  onChanged(row: LockRow): void;
 }
 
 /** Passes the mirrored keys to the store, and tells the listeners what has changed. Nodes disagree only once two readings say so. */
@@ -87,6 +89,8 @@ export class Publisher {
       const states = mirror.columns.map((column, index) => column.stateOf(resource, roundTripsMs[index] ?? null));
       const judgement = store.judge(resource, states, context, confirm(resource), this.#changes.get(resource));
       mirror.admission.review(resource);
+      const row = judgement.kind === "changed" ? store.rows.all.get(resource) : undefined;
+      if (row !== undefined) this.#setup.onChanged(row);
       if (judgement.kind === "changed") changed.push(resource);
       else if (judgement.kind === "removed") removed.push(resourceIdOf(resource));
       if (judgement.kind === "unconfirmed") {

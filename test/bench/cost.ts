@@ -54,7 +54,7 @@ async function withConsole<Result>(
   );
 }
 
-/** Without patterns the console would stop tracking at about 1,000 locks a second. If it stops nevertheless, a row says so. */
+/** If the console stops tracking, a row says so. */
 function withPage(
   setup: Setup,
   work: (running: RunningConsole, servers: readonly TestServer[], page: OpenPage) => Promise<readonly BenchRow[]>,
@@ -65,7 +65,7 @@ function withPage(
     const polled = scan.nodes.find(({ mode }) => mode !== "tracking");
     return polled === undefined ? rows : [...rows, { stoppedTracking: polled.modeReason }];
   };
-  return withConsole(setup, tracked, { REDLOCK_KEY_PATTERNS: "lock:*" });
+  return withConsole(setup, tracked);
 }
 
 /** The console and the watcher follow the same load at the same time. */
@@ -74,7 +74,7 @@ function cpu(setup: Setup): Promise<readonly BenchRow[]> {
     during(startWatcher(servers), async (watcher) => {
       const rows: BenchRow[] = [];
       // The higher rate first, so that the code of both is compiled.
-      for (const locksPerSecond of [1000, 100]) {
+      for (const locksPerSecond of [1000, 200]) {
         await during(startLoad(servers, locksPerSecond, setup.holdMs), async () => {
           await sleep(setup.forMs * (rows.length === 0 ? 1 : 0.3));
           const [before, startedAt] = [await Promise.all([running, watcher].map(readUsage)), performance.now()];

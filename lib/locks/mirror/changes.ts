@@ -23,6 +23,8 @@ export interface Reports {
   lastAt: number;
   /** There is an even number of them, as for a short lock. */
   isPaired: boolean;
+  /** It is not put off, even if it looks like a short lock. */
+  isHurried: boolean;
 }
 
 export interface ChangeQueueSetup {
@@ -56,7 +58,8 @@ export class ChangeQueue {
     const now = this.#setup.clock.now();
     for (const resource of resources) {
       const reports = this.#waiting.get(resource);
-      if (reports === undefined) this.#waiting.set(resource, { firstAt: now, lastAt: now, isPaired: false });
+      if (reports === undefined)
+        this.#waiting.set(resource, { firstAt: now, lastAt: now, isPaired: false, isHurried: false });
       else {
         reports.lastAt = now;
         reports.isPaired = !reports.isPaired;
@@ -65,6 +68,12 @@ export class ChangeQueue {
     if (this.#waiting.size <= (this.#setup.waitingMax ?? WAITING_MAX)) return;
     this.clear();
     this.#setup.onOverflow();
+  }
+
+  /** Includes a key in the next reading, if it has changed. */
+  hurry(resource: string): void {
+    const reports = this.#waiting.get(resource);
+    if (reports !== undefined) reports.isHurried = true;
   }
 
   /** Keys that were asked for and are not read yet. */
@@ -133,7 +142,9 @@ export class ChangeQueue {
   });
 
   async #dropGone(wanted: Map<string, Reports>, pairedMin: number): Promise<void> {
-    const paired = [...wanted.keys()].filter((name) => wanted.get(name)?.isPaired && !this.#setup.isStored(name));
+    const paired: string[] = [];
+    for (const [name, { isPaired, isHurried }] of wanted)
+      if (isPaired && !isHurried && !this.#setup.isStored(name)) paired.push(name);
     while (paired.length >= pairedMin) {
       const batch = paired.splice(0, PUT_OFF_MAX);
       if (!(await this.#setup.areGone(batch))) return;
@@ -154,7 +165,7 @@ export class ChangeQueue {
     const wanted = new Map<string, Reports>();
     for (const [resource, reports] of waiting) {
       const isDue = reports.isPaired ? wantsPaired : reports.lastAt <= reportedBefore;
-      if (!isDue && !this.#setup.isStored(resource)) continue;
+      if (!isDue && !reports.isHurried && !this.#setup.isStored(resource)) continue;
       wanted.set(resource, reports);
       waiting.delete(resource);
     }

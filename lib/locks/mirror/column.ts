@@ -53,6 +53,10 @@ export interface KeyChange {
 export interface ColumnListener {
   /** A key that is not mirrored was found or has changed. */
   keySkipped?(key: string): void;
+  /** Tracking reported a change. @returns whether the name is known to be a lock's */
+  keyReported?(resource: string, nodeIndex: number, at: number): boolean;
+  /** A key was read by name. */
+  keyRead?(resource: string, nodeIndex: number, key: StoredKey | null, times: ReplyTimes): void;
   /** The key differs from the last reading by more than the time that passed. */
   keyChanged(resource: string, change: KeyChange): void;
   /** The node became unreachable or reachable. */
@@ -336,7 +340,7 @@ export class NodeColumn {
   }
 
   async #readOnce(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
-    const { clock, table, layouts } = this.#setup;
+    const { clock, table, layouts, listener, nodeIndex } = this.#setup;
     const sentAt = clock.now();
     const overtaken = this.#overtaken;
     this.#readsUnderWay += 1;
@@ -352,13 +356,24 @@ export class NodeColumn {
       const { resource, type } = reading;
       overtaken?.add(resource);
       const row = table.find(resource);
+      if (type === "none") listener.keyRead?.(resource, nodeIndex, null, times);
       if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
       if (this.#belongs(resource, type, row)) {
         const key = storedKeyOf(reading, times, layouts, row?.content, this.#setup.admission.mayBeConfirmed);
+        if (key !== null) listener.keyRead?.(resource, nodeIndex, key, times);
         this.#put(reading, row, key, reports?.get(resource));
       } else if (row !== undefined) this.#put(reading, row, null);
     }
     return answer;
+  }
+
+  /** Reads a key without storing it. @returns null if it is missing, or after a failure */
+  async peek(resource: string): Promise<StoredKey | null> {
+    const sentAt = this.#setup.clock.now();
+    const answer = await this.master.read([resource]);
+    const [reading] = answer.kind === "readings" ? answer.readings : [];
+    if (reading === undefined || isHelperKey(resource, reading.type)) return null;
+    return storedKeyOf(reading, this.#timesSince(sentAt), this.#setup.layouts);
   }
 
   /** See `Master.areGone`. False while a read or a scan step is under way, which may still store one of them. */

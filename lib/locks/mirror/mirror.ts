@@ -28,6 +28,7 @@ interface MirrorSetup extends InventoryOptions, AdmissionHints {
   readonly listener: ColumnListener;
   /** Whether any lock was listed since the start. */
   hasListed(): boolean;
+  listLockPrefixes(): readonly string[];
 }
 
 /** A local copy of the keys of all nodes. It reads and stores, and decides nothing about a lock. */

@@ -35,6 +35,8 @@ export interface WatchSetup extends ColumnSetup, ElsewhereSetup {
   /** Between two scans for missed changes, milliseconds. */
   readonly verifyEveryMs: number;
   readonly pace: Pace;
+  /** What stays tracked on a server whose other keys change too often. */
+  listLockPrefixes?(): readonly string[];
 }
 
 /** A moment after which keys may be gone without a report: the tracking connection ended, or some database of the server was flushed. */
@@ -116,6 +118,16 @@ export class NodeWatch {
     return this.#follower.isFollowing;
   }
 
+  /** Whether tracking reports the changes of a name, or of a family of names. */
+  isReported(name: string): boolean {
+    return this.#follower.isReported(name);
+  }
+
+  /** See `ChangeQueue.hurry`. */
+  hurry(resource: string): void {
+    this.#follower.queue.hurry(resource);
+  }
+
   /** Whether stored keys are current but for changes under way. Otherwise they are as old as the last scan. */
   get isCurrent(): boolean {
     return this.isFollowing && this.#isRead;
@@ -184,6 +196,7 @@ export class NodeWatch {
     const { clock, pace } = this.#setup;
     const now = clock.now();
     this.#follower.checkForSwap();
+    this.#follower.updatePrefixes();
     if (needsProof || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
       this.#proofAt = now;
       await this.#prove();
@@ -314,16 +327,20 @@ export class NodeWatch {
 
 /** From so many changes a second on, averaged over some seconds, polling costs less. */
 const CHANGES_PER_SECOND_MAX = 25_000;
-/** The same on a shared server that reports all of its keys: hardly any of them is a lock. */
+/** From so many changes of keys that are not locks, a shared server is polled, and only the known locks stay tracked. */
 const OTHERS_PER_SECOND_MAX = 2000;
 /** Then, and after a change that was not reported, tracking is tried again after so long, milliseconds. */
 const TRY_AGAIN_MS = 5 * 60_000;
+/** New families of locks are added to narrowed tracking at this interval, milliseconds. */
+const PREFIXES_EVERY_MS = 2000;
 /** When the tracking connection does not answer within this time, the node is polled, milliseconds. */
 const PROOF_WITHIN_MS = 1000;
 /** Replies that arrived before a time limit are processed within this time after it, milliseconds. */
 const GRACE_MS = 5;
 
-interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax" | "isStored"> {
+interface FollowerSetup
+  extends Pick<ChangeQueueSetup, "waitingMax" | "isStored">,
+    Pick<WatchSetup, "listener" | "nodeIndex" | "listLockPrefixes"> {
   readonly pace: Pace;
   readonly clock: Clock;
   readonly column: NodeColumn;
@@ -357,6 +374,9 @@ export class Follower {
   #swapCheckAt = Number.NEGATIVE_INFINITY;
   #cancelRetry: () => void = () => undefined;
   #rate = new AverageRate(0);
+  #othersRate = new AverageRate(0);
+  /** Set while only these prefixes are tracked. The node counts as polled then, since silence proves nothing about other keys. */
+  #narrowed: { readonly why: string; prefixes: readonly string[]; checkedAt: number } | null = null;
   #toldAt = Number.NEGATIVE_INFINITY;
   #swaps: number | null = null;
   /** Keys that a scan found changed and that were not reported so far. */
@@ -384,12 +404,40 @@ export class Follower {
     return this.#reason === null;
   }
 
+  isReported(name: string): boolean {
+    if (this.#narrowed === null) return this.isFollowing;
+    return this.#isArmed && this.#narrowed.prefixes.some((prefix) => name.startsWith(prefix));
+  }
+
   open(): void {
-    if (this.#isStopped) return;
+    this.#narrowed = null;
+    this.#follow(prefixesOf(this.#setup.patterns.all));
+  }
+
+  /** Keeps narrowed tracking on the families that are known to be locks. */
+  updatePrefixes(): void {
+    const [narrowed, now] = [this.#narrowed, this.#setup.clock.now()];
+    if (narrowed === null || now - narrowed.checkedAt < PREFIXES_EVERY_MS) return;
+    narrowed.checkedAt = now;
+    const prefixes = this.#setup.listLockPrefixes?.() ?? [];
+    if (prefixes.every((prefix) => narrowed.prefixes.includes(prefix))) return;
+    narrowed.prefixes = prefixes;
+    this.#follow(prefixes);
+  }
+
+  #close(): void {
     this.#epoch += 1;
+    this.#isArmed = false;
+    void this.#feed?.close();
+    this.#feed = null;
+  }
+
+  #follow(prefixes: readonly string[]): void {
+    if (this.#isStopped) return;
+    this.#close();
     const epoch = this.#epoch;
     const isPresent = () => epoch === this.#epoch && !this.#isStopped;
-    this.#feed = this.#master.follow(prefixesOf(this.#setup.patterns.all), {
+    this.#feed = this.#master.follow(prefixes, {
       armed: () => isPresent() && this.#armed(),
       changed: (resources) => isPresent() && this.#changed(resources),
       lost: (reason, isRefused) => isPresent() && this.#lost(reason, isRefused),
@@ -421,7 +469,8 @@ export class Follower {
   }
 
   noteInterruption(kind: Interruption["kind"]): void {
-    if (this.#isArmed) this.interruption = { kind, at: this.#setup.clock.now(), unread: this.queue.listUnread() };
+    if (this.#isArmed && this.#narrowed === null)
+      this.interruption = { kind, at: this.#setup.clock.now(), unread: this.queue.listUnread() };
   }
 
   /** SWAPDB is not reported. */
@@ -471,10 +520,16 @@ export class Follower {
   #armed(): void {
     this.#isArmed = true;
     this.#swaps = null;
-    this.queue.clear();
     this.#rate = new AverageRate(this.#setup.clock.now());
-    this.#setReason(null);
+    this.#othersRate = new AverageRate(this.#setup.clock.now());
+    this.#noteWorking();
+    if (this.#narrowed !== null) return;
+    this.queue.clear();
     this.#setup.onStale("the tracking connection is new", "now");
+  }
+
+  #noteWorking(): void {
+    this.#setReason(this.#narrowed && `${this.#narrowed.why}; confirmed locks with a literal prefix are still tracked`);
   }
 
   #changed(resources: readonly string[] | null): void {
@@ -484,17 +539,20 @@ export class Follower {
       return;
     }
     this.#toldAt = this.#setup.clock.now();
-    this.#count(resources.length);
+    const { listener, nodeIndex } = this.#setup;
     if (this.#missed.size > 0) for (const resource of resources) this.#missed.delete(resource);
     const kept: string[] = [];
     let isUrgent = false;
     for (const resource of resources) {
-      if (this.continuity.noteReport(resource)) isUrgent = true;
+      if (this.#narrowed === null && this.continuity.noteReport(resource)) isUrgent = true;
       if (this.#setup.patterns.keeps(resource, false)) kept.push(resource);
       else this.#setup.column.noteSkipped(resource);
     }
     this.queue.add(kept);
     if (isUrgent) void this.queue.readLasting();
+    let others = resources.length;
+    for (const resource of kept) if (listener.keyReported?.(resource, nodeIndex, this.#toldAt)) others -= 1;
+    this.#count(resources.length, others);
   }
 
   #lost(reason: string, isRefused: boolean): void {
@@ -509,10 +567,9 @@ export class Follower {
 
   /** Closes the tracking connection although it works. */
   #giveUp(reason: string): void {
-    this.#epoch += 1;
-    this.#isArmed = false;
+    this.#close();
+    this.#narrowed = null;
     this.queue.clear();
-    void this.#feed?.close();
     this.#setReason(reason);
     this.#openIn(TRY_AGAIN_MS);
   }
@@ -524,14 +581,18 @@ export class Follower {
     this.#cancelRetry = clock.schedule(Math.max(delayMs, idleMs), () => this.open());
   }
 
-  #count(changes: number): void {
-    const perSecond = this.#rate.note(this.#setup.clock.now(), changes);
+  #count(changes: number, others: number): void {
+    const perSecond = this.#rate.note(this.#toldAt, changes);
+    const othersPerSecond = this.#othersRate.note(this.#toldAt, others);
     if (perSecond <= OTHERS_PER_SECOND_MAX) return;
     const { isShared, patterns } = this.#setup;
-    const tellsOthers = isShared && prefixesOf(patterns.all).length === 0;
-    if (!tellsOthers && perSecond <= CHANGES_PER_SECOND_MAX) return;
-    const remedy = tellsOthers ? "; tracking can be narrowed if all REDLOCK_KEY_PATTERNS have a literal prefix" : "";
-    this.#giveUp(`${perSecond} changes per second: polling is cheaper${remedy}`);
+    const why = `${perSecond} changes per second: polling is cheaper`;
+    const tellsOthers = isShared && this.#narrowed === null && prefixesOf(patterns.all).length === 0;
+    if (tellsOthers && othersPerSecond > OTHERS_PER_SECOND_MAX) {
+      this.#giveUp(`${why}; tracking can be narrowed if all REDLOCK_KEY_PATTERNS have a literal prefix`);
+      this.#narrowed = { why, prefixes: [], checkedAt: Number.NEGATIVE_INFINITY };
+      this.updatePrefixes();
+    } else if (perSecond > CHANGES_PER_SECOND_MAX) this.#giveUp(why);
   }
 
   async #prove(): Promise<boolean> {
@@ -550,7 +611,7 @@ export class Follower {
     }
     const isCurrent = await fence;
     if (!isCurrent || feed !== this.#feed || !this.#isArmed) return false;
-    this.#setReason(null);
+    this.#noteWorking();
     const { isIdle } = this.#setup.pace;
     if (!(await (isIdle ? this.queue.readSettled() : this.queue.readAll()))) return false;
     this.#provedAt = isIdle ? monotonicMs(startedAt - MOMENT_MS) : startedAt;

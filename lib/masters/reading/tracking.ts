@@ -7,7 +7,6 @@ import {
   type TimeLimits,
 } from "@/lib/engine/redis/node-api";
 import type { ChangeFeed, ChangeListener } from "../master";
-import { ReadPause } from "./read-pause";
 
 export interface TrackingSetup {
   readonly createClient: ClientFactory;
@@ -31,8 +30,6 @@ const KEYS_PER_TURN = 1000;
 export class Tracking implements ChangeFeed {
   readonly #setup: TrackingSetup;
   readonly #connection: Connection;
-  readonly #pause = new ReadPause();
-  #fences = 0;
   #isArmed = false;
   #refusal: string | null = null;
   #isClosed = false;
@@ -48,10 +45,7 @@ export class Tracking implements ChangeFeed {
     this.#connection = new Connection({
       createClient: (safe) => {
         const client = setup.createClient(safe);
-        client.on("messageBuffer", (_channel: unknown, message: unknown) => {
-          this.#received(message);
-          if (this.#fences === 0) this.#pause.begin(client.stream);
-        });
+        client.on("messageBuffer", (_channel: unknown, message: unknown) => this.#received(message));
         return client;
       },
       silentAfterMs: () => setup.limits.readMs,
@@ -60,15 +54,7 @@ export class Tracking implements ChangeFeed {
     });
   }
 
-  fence(): Promise<boolean> {
-    this.#fences += 1;
-    this.#pause.end();
-    return this.#fence().finally(() => {
-      this.#fences -= 1;
-    });
-  }
-
-  async #fence(): Promise<boolean> {
+  async fence(): Promise<boolean> {
     const epoch = this.#epoch;
     // The server sends changes before it waits for the next requests, so perhaps just after the reply to the first PING.
     for (let ping = 0; ping < 2; ping += 1) {
@@ -85,7 +71,6 @@ export class Tracking implements ChangeFeed {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#pause.end();
     this.#isArmed = false;
     await this.#connection.close();
   }

@@ -1,0 +1,44 @@
+import type { Span } from "./decode";
+
+/** The messages of one acquire arrive from all nodes within this time. */
+const SKEW_MS = 100;
+/** The lengths of one hold on two nodes differ by at most this, plus half of the length. */
+const JITTER_MS = 8;
+
+export interface NodeSpan extends Span {
+  readonly node: number;
+}
+
+/** Finds the holds that a quorum of nodes had: a failed attempt also writes to some. @returns them oldest first, and the spans left over */
+export function agree(spans: readonly NodeSpan[], quorum: number): { holds: Span[]; rest: NodeSpan[] } {
+  const open: (NodeSpan | null)[] = spans.toSorted((a, b) => a.startedAt - b.startedAt);
+  const holds: Span[] = [];
+  const rest: NodeSpan[] = [];
+  for (const [index, first] of open.entries()) {
+    if (first === null) continue;
+    const group = [first];
+    const places: number[] = [];
+    for (let place = index + 1; place < open.length; place += 1) {
+      const other = open[place];
+      if (!other) continue;
+      if (other.startedAt - first.startedAt > SKEW_MS) break;
+      if (!isAlike(first, other) || group.some(({ node }) => node === other.node)) continue;
+      group.push(other);
+      places.push(place);
+    }
+    if (group.length < quorum) rest.push(first);
+    else {
+      for (const place of places) open[place] = null;
+      holds.push(group.sort((a, b) => measure(a) - measure(b))[group.length >> 1] ?? first);
+    }
+  }
+  return { holds, rest };
+}
+
+function isAlike(one: Span, other: Span): boolean {
+  return Math.abs(measure(one) - measure(other)) <= JITTER_MS + Math.max(measure(one), measure(other)) / 2;
+}
+
+function measure({ startedAt, endedAt }: Span): number {
+  return endedAt - startedAt;
+}

@@ -1,0 +1,115 @@
+import { hasLockWord, prefixesOf } from "@/lib/masters/layouts";
+import type { Families } from "../families/families";
+import type { Holds } from "../holds/holds";
+import { RecentMap } from "../recent-map";
+import { Rhythm } from "./rhythm";
+
+const CONFIRMED_MAX = 4000;
+const OTHERS_MAX = 4000;
+/** Holds of all families that wait for a confirmation. */
+const PENDING_MAX = 20_000;
+const PENDING_PER_FAMILY_MAX = 2000;
+/** A server compares each write with every tracked prefix. */
+const PREFIXES_MAX = 64;
+
+type InferredHold = Parameters<Holds["noteInferred"]>[0];
+
+/** Times are monotonic milliseconds. */
+export interface Family {
+  readonly name: string;
+  readonly rhythm: Rhythm;
+  /** One of its keys was a confirmed lock, whatever the rules say. */
+  isConfirmed: boolean;
+  isOnOneServer: boolean;
+  /** Its messages are ignored until then, because one of its keys held data. */
+  ignoredUntil: number;
+  /** The client that one of its tokens named. Its record may be read later. */
+  clientId: string | null;
+  /** Readings that were made only to learn about it. */
+  probes: number;
+  probedAt: number;
+  anchors: number;
+}
+
+/** Which families of names are locks. The holds of the others wait here, since a short lock is rarely read the first time. */
+export class LockFamilies {
+  readonly #names: Families;
+  readonly #locks = new RecentMap<Family>(CONFIRMED_MAX);
+  readonly #others = new RecentMap<Family>(OTHERS_MAX);
+  readonly #pending = new RecentMap<readonly InferredHold[]>(PENDING_MAX, ({ length }) => length + 10);
+  #version = 0;
+
+  constructor(names: Families) {
+    this.#names = names;
+  }
+
+  find(resource: string): Family | undefined {
+    if (this.#version !== this.#names.version) this.#followMerges();
+    const name = this.#names.find(resource);
+    return this.#locks.get(name) ?? this.#others.get(name);
+  }
+
+  /** @param isLock by any proof, also by a rule */
+  open(resource: string, isLock = false): Family {
+    const known = this.find(resource);
+    const family = known ?? createFamily(this.#names.find(resource));
+    if (isLock) this.#locks.set(family.name, family);
+    else if (known === undefined) this.#others.set(family.name, family);
+    return family;
+  }
+
+  defer(resource: string, holds: readonly InferredHold[]): void {
+    const name = this.#names.note(resource);
+    this.#pending.set(name, (this.#pending.get(name) ?? []).concat(holds).slice(-PENDING_PER_FAMILY_MAX));
+  }
+
+  hasPending({ name }: Family): boolean {
+    return this.#pending.get(name) !== undefined;
+  }
+
+  /** The deferred holds whose families have been confirmed. @param since those that ended before are dropped */
+  takeConfirmed(since: number, isClient: (clientId: string) => boolean): InferredHold[] {
+    return [...this.#pending.entries()].flatMap(([name, holds]) => {
+      const family = this.find(name);
+      if (family?.clientId && isClient(family.clientId)) this.open(name, true).isConfirmed = true;
+      if (family?.isConfirmed || (holds.at(-1)?.endedAt ?? 0) < since) this.#pending.delete(name);
+      return family?.isConfirmed ? holds.filter(({ endedAt }) => endedAt >= since) : [];
+    });
+  }
+
+  /** Literal prefixes that cover the families of locks, sorted. One that ends with a lock word also covers families to come. */
+  listPrefixes(): readonly string[] {
+    const prefixes = new Set<string>();
+    for (const [name] of this.#locks.entries()) {
+      const segments = name.replace(/(?:[*?[\\]|[^ -~]).*/s, "").split(/(?<=[:/|#.])/);
+      prefixes.add(segments.slice(0, segments.findIndex(hasLockWord) + 1 || undefined).join(""));
+    }
+    prefixes.delete("");
+    const shortest = [...prefixes].sort().sort((a, b) => a.length - b.length);
+    return prefixesOf(shortest.slice(0, PREFIXES_MAX));
+  }
+
+  #followMerges(): void {
+    this.#version = this.#names.version;
+    for (const [before, family] of [...this.#locks.entries()]) {
+      const name = this.#names.find(before);
+      if (name === before) continue;
+      this.#locks.delete(before);
+      if (!this.#locks.get(name)?.isConfirmed) this.#locks.set(name, { ...family, name });
+    }
+  }
+}
+
+function createFamily(name: string): Family {
+  return {
+    name,
+    rhythm: new Rhythm(),
+    isConfirmed: false,
+    isOnOneServer: false,
+    ignoredUntil: Number.NEGATIVE_INFINITY,
+    clientId: null,
+    probes: 0,
+    probedAt: Number.NEGATIVE_INFINITY,
+    anchors: 0,
+  };
+}

@@ -1,0 +1,217 @@
+import { quorumOf } from "@/lib/engine/core";
+import { confirmKey, hasLockWord, isBeyondNames, isConfirmedByAgreement, looksLikeLock } from "@/lib/masters/layouts";
+import type { ViewContext } from "../context";
+import type { Holds } from "../holds/holds";
+import type { LockRow } from "../list/row";
+import type { KeyState } from "../mirror/key-state";
+import type { Mirror } from "../mirror/mirror";
+import { agree, type NodeSpan } from "./agree";
+import { decode, type Span } from "./decode";
+import { ExtraReadings } from "./extra-readings";
+import { type Family, LockFamilies } from "./lock-families";
+import { createTrail, type Sighting, type Trail, takeStretch } from "./trail";
+
+/** Names that are followed at a time, those among them that are not known to be locks, and the messages of one on one node. */
+const NAMES_MAX = 30_000;
+const UNCONFIRMED_NAMES_MAX = 5000;
+const MESSAGES_MAX = 20_000;
+/** A key that is still there has been read by this time after its last message. */
+const QUIET_MS = 750;
+/** Messages wait this long for a reading, and spans for those of other nodes. A longer hold is left to the record. */
+const WAIT_MS = 3000;
+/** A name with more unread messages has changed hands. */
+const BUSY_MESSAGES = 2;
+const IGNORE_MS = 60_000;
+const PENDING_MS = 10 * 60_000;
+/** The error of a recorded time. */
+const SLACK_MS = 10;
+
+interface Activity {
+  family: Family;
+  readonly isDeclared: boolean;
+  /** By node. */
+  readonly trails: (Trail | undefined)[];
+  spans: NodeSpan[];
+  lastAt: number;
+  decodedAt: number;
+  /** The recorded holds that were first seen by then are matched with their messages. */
+  matchedUntil: number;
+}
+
+interface ShortHoldsSetup {
+  readonly mirror: Mirror;
+  readonly holds: Holds;
+  isClient(clientId: string): boolean;
+}
+
+/** Counts and times the holds that end before they are read, from the arrival of tracking messages. Times are monotonic milliseconds. */
+export class ShortHolds {
+  readonly families: LockFamilies;
+  readonly #setup: ShortHoldsSetup;
+  readonly #active = new Map<string, Activity>();
+  readonly #extra = new ExtraReadings();
+  #overflowAt = Number.NEGATIVE_INFINITY;
+
+  constructor(setup: ShortHoldsSetup) {
+    this.#setup = setup;
+    this.families = new LockFamilies(setup.holds.families);
+  }
+
+  /** @returns whether the name is known to be a lock's */
+  noteMessage(resource: string, node: number, now: number): boolean {
+    const activity = this.#active.get(resource) ?? this.#begin(resource, now);
+    if (activity === undefined) return false;
+    const { mirror } = this.#setup;
+    const { family, trails } = activity;
+    trails[node] ??= createTrail(mirror.table.find(resource)?.seen[node] ?? null);
+    const { times, phase } = trails[node];
+    if (times.length < MESSAGES_MAX) times.push(now);
+    activity.lastAt = now;
+    if (family.isConfirmed || activity.isDeclared) return true;
+    const mayBeAcquire =
+      (phase + times.length) % 2 === 1 && (this.families.hasPending(family) || hasLockWord(resource));
+    if (mayBeAcquire && this.#extra.admitProbe(family, now)) void this.#probe(resource);
+    return false;
+  }
+
+  noteReading(resource: string, node: number, sighting: Sighting): void {
+    const activity = this.#active.get(resource);
+    if (activity === undefined) return;
+    const { key, receivedAt } = sighting;
+    if (key === null || activity.isDeclared || key.valueKind !== "other" || looksLikeLock(resource, key))
+      activity.trails[node]?.sightings.push(sighting);
+    else {
+      activity.family.ignoredUntil = receivedAt + IGNORE_MS;
+      this.#active.delete(resource);
+    }
+  }
+
+  /** A lock was assessed. */
+  noteLock({ resource, confirmedBy, observedBy, states }: LockRow): void {
+    if (confirmedBy === null) return;
+    const family = this.families.open(resource, true);
+    family.isConfirmed ||= observedBy !== null;
+    const hold = this.#setup.holds.listStates(resource).at(-1);
+    if (states.length > 1 && hold?.record.kind === "hold") family.isOnOneServer = hold.quorum === 1;
+  }
+
+  /** Whether the short holds of a family cannot be counted now. */
+  isPartial(pattern: string, now: number): boolean {
+    const answering = this.#setup.mirror.watches.filter(({ column }) => !column.isSilent);
+    const needed = this.families.find(pattern)?.isOnOneServer ? Math.max(1, answering.length) : this.#quorum;
+    return answering.filter((watch) => watch.isReported(pattern)).length < needed || now - this.#overflowAt < WAIT_MS;
+  }
+
+  /** Counts the holds that have ended. Call it at intervals, when all readings are assessed. @param isLast without waiting for more readings */
+  settle(now: number, stall: ViewContext["stall"], isLast = false): void {
+    const { holds, mirror, isClient } = this.#setup;
+    for (const [resource, activity] of this.#active) {
+      const { family, trails, lastAt } = activity;
+      const isQuiet = isLast || now - lastAt >= QUIET_MS;
+      const isLock = family.isConfirmed || activity.isDeclared;
+      if (isLock && !isQuiet && trails.some(isBusy) && this.#extra.admitAnchor(family, now))
+        for (const watch of mirror.watches) watch.hurry(resource);
+      if (!isQuiet && (now - activity.decodedAt < QUIET_MS || trails.every(isPlain))) continue;
+      const inferred = this.#dropRecorded(resource, activity, this.#decode(activity, now, isQuiet)).map(
+        ({ startedAt, endedAt }) => {
+          const isLate = stall !== undefined && endedAt >= stall.from && startedAt <= stall.until + 10 * SLACK_MS;
+          return { resource, endedAt, heldMs: isLate ? null : endedAt - startedAt };
+        },
+      );
+      if (isLock) for (const hold of inferred) holds.noteInferred(hold, now);
+      else if (inferred.length > 0) this.families.defer(resource, inferred);
+      if (isQuiet && (now - lastAt > WAIT_MS || trails.every((trail) => !trail?.phase))) this.#active.delete(resource);
+      else activity.family = this.families.open(resource);
+    }
+    for (const hold of this.families.takeConfirmed(now - PENDING_MS, isClient)) holds.noteInferred(hold, now);
+  }
+
+  get #quorum(): number {
+    return quorumOf(this.#setup.mirror.watches.length);
+  }
+
+  #begin(resource: string, now: number): Activity | undefined {
+    if (isBeyondNames(resource)) return undefined;
+    const isDeclared = this.#setup.mirror.patterns.confirms(resource);
+    const family = this.families.open(resource, isDeclared);
+    const { size } = this.#active;
+    const isLock = isDeclared || family.isConfirmed;
+    if (!isLock && (now < family.ignoredUntil || (size >= UNCONFIRMED_NAMES_MAX && !hasLockWord(resource))))
+      return undefined;
+    if (size >= NAMES_MAX) {
+      this.#overflowAt = now;
+      return undefined;
+    }
+    const activity = { family, isDeclared, trails: [], spans: [], lastAt: now, decodedAt: now, matchedUntil: now - 1 };
+    this.#active.set(resource, activity);
+    return activity;
+  }
+
+  async #probe(resource: string): Promise<void> {
+    const masters = this.#setup.mirror.columns.filter(
+      ({ isSilent, master }) => !isSilent && master.status().role !== "replica",
+    );
+    const keys = (await Promise.all(masters.map((column) => column.peek(resource)))).filter((key) => key !== null);
+    const isAgreed = (key: KeyState): boolean =>
+      keys.some((other) => other !== key && other.fingerprint === key.fingerprint) &&
+      isConfirmedByAgreement(resource, key, key.remainingMs !== null);
+    for (const key of keys) {
+      const isLock = confirmKey(resource, key) !== null || isAgreed(key);
+      const family = this.families.open(resource, isLock);
+      family.isConfirmed ||= isLock;
+      family.isOnOneServer = keys.length === 1 && key.recognition?.locksOn === "one_server";
+      family.clientId = key.clientTag?.clientId ?? null;
+    }
+  }
+
+  #decode(activity: Activity, now: number, isQuiet: boolean): readonly Span[] {
+    const { family, trails, spans } = activity;
+    const { rhythm } = family;
+    activity.decodedAt = now;
+    let isCompared = false;
+    for (const [node, trail] of trails.entries()) {
+      const [startedAt, endedAt] = [trail?.times[0], trail?.times[1]];
+      if (trail === undefined) continue;
+      // Nearly every name has just an acquire and a release.
+      if (isQuiet && isPlain(trail) && startedAt !== undefined && endedAt !== undefined) {
+        if (!isCompared) rhythm.compare(2, false);
+        isCompared = true;
+        spans.push({ node, startedAt, endedAt });
+        trails[node] = undefined;
+        continue;
+      }
+      const stretch = takeStretch(trail, isQuiet || now - (startedAt ?? now) > WAIT_MS);
+      rhythm.learn(stretch);
+      const decoded = decode(stretch, rhythm);
+      trail.phase = decoded.phase;
+      trail.startedAt = decoded.startedAt;
+      for (const span of decoded.spans) if (span.endedAt - span.startedAt <= WAIT_MS) spans.push({ node, ...span });
+    }
+    const { holds, rest } = agree(spans, family.isOnOneServer ? 1 : this.#quorum);
+    activity.spans = rest.filter(({ endedAt }) => now - endedAt <= WAIT_MS + QUIET_MS);
+    return holds;
+  }
+
+  /** Each hold that the record counts takes the place of one span. */
+  #dropRecorded(resource: string, activity: Activity, spans: readonly Span[]): readonly Span[] {
+    let rest = spans;
+    for (const { record, isConfirmed } of spans.length === 0 ? [] : this.#setup.holds.listStates(resource)) {
+      if (!isConfirmed || record.kind !== "hold" || record.firstSeenAt <= activity.matchedUntil) continue;
+      const heldAt = Math.min(record.firstSeenAt, (record.startedAt + record.seenAt) / 2);
+      const index = rest.findIndex(({ endedAt }) => endedAt >= heldAt - 1);
+      if ((rest[index]?.startedAt ?? Number.POSITIVE_INFINITY) > record.firstSeenAt + SLACK_MS) continue;
+      activity.matchedUntil = record.firstSeenAt;
+      rest = rest.toSpliced(index, 1);
+    }
+    return rest;
+  }
+}
+
+function isBusy(trail: Trail | undefined): boolean {
+  return trail !== undefined && trail.phase + trail.times.length > BUSY_MESSAGES;
+}
+
+/** At most one hold, which no reading has found. */
+function isPlain(trail: Trail | undefined): boolean {
+  return !trail || (trail.phase === 0 && trail.times.length <= 2 && trail.sightings.every(({ key }) => key === null));
+}
