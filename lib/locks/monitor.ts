@@ -94,7 +94,12 @@ export class Monitor {
       listLockPrefixes: () => this.shortHolds.families.listPrefixes(),
     });
     const { mirror, store } = this;
-    this.shortHolds = new ShortHolds({ mirror, holds: store.holds, isClient });
+    this.shortHolds = new ShortHolds({
+      mirror,
+      holds: store.holds,
+      isClient,
+      readNewClients: () => this.#nameNewClients(),
+    });
     this.#servers = mirror.watches.map((watch) => new ServerWatch(watch, this.serverEvents));
     this.#backlog = new Backlog(
       function* () {

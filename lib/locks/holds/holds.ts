@@ -196,6 +196,16 @@ export class Holds {
     this.#inferredEnds.set(hold.resource, hold.endedAt);
   }
 
+  /** Corrects the times of a released hold, since a reading can overtake a message. The times that an overlap rests on stay as they were read. */
+  noteTiming(hold: HoldState, startedAt: number, endedAt: number): void {
+    const { resource, end, renewals, isStartExact } = hold.record;
+    if (end !== "released" || renewals > 0 || !isStartExact || hold.isCounted) return;
+    const slots = this.#table.list(resource);
+    const slot = slots.find((each) => each.hold === hold);
+    if (slot !== undefined && !slots.some((each) => mayOverlap(each.hold, startedAt)))
+      this.#step(slot, { kind: "timing", startedAt, endedAt }, endedAt);
+  }
+
   /** Adds a sample of those who wait for a confirmed lock. @param forMs the time that the sample stands for */
   noteWaiting(resource: string, waiters: readonly Waiter[], now: number, forMs: number): void {
     const count = waiters.reduce((sum, waiter) => sum + waiter.count, 0);

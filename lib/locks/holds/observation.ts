@@ -24,6 +24,8 @@ export type Observation =
   /** `action` is null for one that the stored hold has already. */
   | { readonly kind: "action"; readonly action: Action | null; readonly takeAway: TakeAway | null }
   | HoldReport
+  /** When the messages of its acquire and its release arrived. */
+  | { readonly kind: "timing"; readonly startedAt: number; readonly endedAt: number }
   /** More is known about what happened to the servers. */
   | { readonly kind: "upsets" }
   /** It ended long enough ago for the fate of its holder to be known. */

@@ -61,6 +61,11 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
     case "late_release":
       applyLateRelease(hold, observation.at);
       break;
+    case "timing":
+      hold.record.startedAt = Math.round(Math.min(observation.startedAt, hold.record.firstSeenAt));
+      hold.record.endedAt = Math.round(observation.endedAt);
+      hold.record.seenAt = hold.record.endedAt;
+      break;
     case "upsets":
       explainEnd(hold, upsets);
       break;

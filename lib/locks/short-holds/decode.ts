@@ -1,11 +1,12 @@
 // A message says that a key changed, but not how, and a server merges a release with the next acquire if both fall into one cycle of its event
-// loop. This finds the likeliest holds that agree with the readings, by the Viterbi algorithm.
+// loop. So the holds are the hidden states of a Markov model, and this draws one sequence of them that agrees with the readings. Always taking the
+// likeliest one would miscount a lock whose handovers are often merged.
 
 import { INSTANT_MS, type Rhythm } from "./rhythm";
 import type { Stretch } from "./trail";
 
 /** Of a message that belongs to no hold, in addition to that of any exception. */
-const STRAY_COST = 4;
+const STRAY_COST = 10;
 
 /** Monotonic milliseconds. The start is negative infinity if it is unknown. */
 export interface Span {
@@ -15,45 +16,59 @@ export interface Span {
 
 interface Decoded extends Pick<Stretch, "phase" | "startedAt"> {
   readonly spans: readonly Span[];
+  readonly exceptions: number;
 }
 
 /** One explanation of the messages so far. */
 interface Path extends Pick<Stretch, "phase" | "startedAt"> {
   readonly cost: number;
+  readonly exceptions: number;
   readonly last: (Span & { readonly before: Path["last"] }) | null;
 }
 
-export function decode(stretch: Stretch, rhythm: Rhythm): Decoded {
+/** @param seed nodes that have the same messages and seed get the same holds */
+export function decode(stretch: Stretch, rhythm: Rhythm, seed: number): Decoded {
   const { times, found } = stretch;
   const { messagesPerHold, exceptionCost } = rhythm;
-  let paths: Path[] = [{ phase: stretch.phase, startedAt: stretch.startedAt, cost: 0, last: null }];
+  let paths: Path[] = [{ phase: stretch.phase, startedAt: stretch.startedAt, cost: 0, exceptions: 0, last: null }];
   for (const [index, at] of times.entries()) {
     const nextAt = times[index + 1];
     const heldCost = nextAt === undefined ? 0 : rhythm.findHeldCost(nextAt - at);
-    const best: (Path | undefined)[] = [];
-    const offer = (phase: number, startedAt: number, base: number, last: Path["last"]): void => {
-      const cost = phase === 0 ? base : base + heldCost;
-      if (found[index] !== (phase === 0) && cost < (best[phase]?.cost ?? Number.POSITIVE_INFINITY))
-        best[phase] = { phase, startedAt, cost, last };
+    const byPhase: (Path | undefined)[] = [];
+    const offer = (from: Path, phase: number, last: Path["last"], isException: boolean, extraCost = 0): void => {
+      if (found[index] === (phase === 0)) return;
+      const cost = from.cost + extraCost + (isException ? exceptionCost : 0) + (phase === 0 ? 0 : heldCost);
+      const startedAt = from.phase === 0 || last !== from.last ? at : from.startedAt;
+      const path = { phase, startedAt, cost, exceptions: from.exceptions + Number(isException), last };
+      byPhase[phase] = byPhase[phase] ? choose(byPhase[phase], path, seed + index + phase / 8) : path;
     };
-    for (const { phase, startedAt, cost, last } of paths) {
+    for (const path of paths) {
+      const { phase, startedAt, last } = path;
       if (phase === 0) {
-        offer(1, at, cost, last);
-        offer(0, at, cost + exceptionCost + STRAY_COST, last);
+        offer(path, 1, last, false);
+        offer(path, 0, last, true, STRAY_COST);
         continue;
       }
       const ended = { startedAt, endedAt: at, before: last };
       const isComplete = phase + 1 >= messagesPerHold;
-      offer(0, at, isComplete ? cost : cost + exceptionCost, ended);
-      if (!isComplete) offer(phase + 1, startedAt, cost, last);
-      else if (at - startedAt < INSTANT_MS) offer(phase, startedAt, cost + exceptionCost, last);
-      else offer(1, at, cost + exceptionCost, ended);
+      offer(path, 0, ended, !isComplete);
+      if (!isComplete) offer(path, phase + 1, last, false);
+      else if (at - startedAt < INSTANT_MS) offer(path, phase, last, true);
+      else offer(path, 1, ended, true);
     }
-    paths = best.filter((path) => path !== undefined);
+    paths = byPhase.filter((path) => path !== undefined);
   }
-  const { phase, startedAt, last } = paths.reduce((one, other) => (other.cost < one.cost ? other : one));
+  const { phase, startedAt, exceptions, last } = paths.reduce((one, other) => (other.cost < one.cost ? other : one));
   const spans: Span[] = [];
   for (let span = last; span !== null; span = span.before)
     spans.push({ startedAt: span.startedAt, endedAt: span.endedAt });
-  return { phase, startedAt, spans: spans.reverse() };
+  return { phase, startedAt, exceptions, spans: spans.reverse() };
+}
+
+/** One of two paths, in proportion to their likelihoods, with the likelihood of both. */
+function choose(one: Path, other: Path, seed: number): Path {
+  const [likelier, rarer] = one.cost <= other.cost ? [one, other] : [other, one];
+  const odds = Math.exp(likelier.cost - rarer.cost);
+  const fraction = Math.abs(Math.sin(seed) * 1e6) % 1;
+  return { ...(fraction < odds / (1 + odds) ? rarer : likelier), cost: likelier.cost - Math.log1p(odds) };
 }

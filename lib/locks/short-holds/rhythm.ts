@@ -6,6 +6,12 @@ const COUNTS = [2, 3, 4, 5, 6];
 const DECAY = 0.995;
 /** Readings hardly ever fall into a shorter interval. Most of them are the pause before a waiter's acquire. */
 export const INSTANT_MS = 1.5;
+const INSTANT_COST = 4;
+/** The share of exceptions is that of about so many holds. */
+const LATEST_HOLDS = 20;
+/** The writes of one acquire follow each other within this time. */
+const ROUND_TRIP_MS = 4;
+const PRIOR_SAMPLES = 2;
 const SAMPLES_MAX = 500;
 
 /** What readings have shown about the messages of one family. */
@@ -16,8 +22,10 @@ export class Rhythm {
   #compared = 0;
   /** How often each of `COUNTS` predicted a reading wrongly. */
   readonly #errors = COUNTS.map(() => 0);
-  #surprises = 0;
-  #readings = 0;
+  #holds = 0;
+  #exceptions = 0;
+  #heldShare = 0.1;
+  #surpriseShare = 0;
   /** By the length of the interval between two messages: what the readings within such intervals found. */
   readonly #samples: { held: number; free: number }[] = [];
 
@@ -31,13 +39,21 @@ export class Rhythm {
       if (wasFree && count > 1) this.compare(count, isHeld);
       const isSurprise = count > 1 && (count % this.messagesPerHold !== 0) !== isHeld;
       if (isSurprise) this.surprisedAt = at;
-      this.#surprises = this.#surprises * DECAY + Number(isSurprise);
-      this.#readings = this.#readings * DECAY + 1;
+      this.#surpriseShare += (Number(isSurprise) - this.#surpriseShare) / LATEST_HOLDS;
+      this.#heldShare += (Number(isHeld) - this.#heldShare) / LATEST_HOLDS;
       const next = times[index + 1];
       if (next !== undefined) this.#sample(next - at, isHeld);
       count = isHeld ? count % this.messagesPerHold || 1 : 0;
       wasFree = !isHeld;
     }
+  }
+
+  /** Learns from all messages between two quiet times. No reading may fall between them, but a quick second write suggests one hold. */
+  learnBurst({ phase, times, found }: Stretch): void {
+    if (phase !== 0 || times.length % 2 === 1 || times.length === 0 || found.includes(true)) return;
+    const [first = 0, second = 0] = times;
+    if (found.length < times.length) this.compare(times.length, false);
+    if (COUNTS.includes(times.length, 1) && second - first < ROUND_TRIP_MS) this.compare(2, true);
   }
 
   /** A key was missing, and is held or not after this many messages. */
@@ -55,16 +71,30 @@ export class Rhythm {
     this.messagesPerHold = best;
   }
 
+  noteDecoded(holds: number, exceptions: number): void {
+    const weight = Math.exp(-holds / LATEST_HOLDS);
+    this.#holds = this.#holds * weight + holds;
+    this.#exceptions = this.#exceptions * weight + Math.min(holds, exceptions);
+  }
+
   /** Of a message that does not simply continue the count. Costs are negative logarithms of odds. */
   get exceptionCost(): number {
-    return Math.log((this.#readings + 10) / (this.#surprises + 0.1));
+    return -Math.log(this.#exceptionShare);
+  }
+
+  /** Without the bound, exceptions that were only drawn would make further ones likely. */
+  get #exceptionShare(): number {
+    return Math.min((this.#exceptions + 0.2) / (this.#holds + 1), 4 * this.#surpriseShare + 1e-9);
   }
 
   /** Of taking an interval between two messages for held rather than free. */
   findHeldCost(lengthMs: number): number {
-    if (lengthMs < INSTANT_MS) return this.messagesPerHold === 2 ? 2 : 0;
+    // The holds of a lock that is hardly ever found held are instants themselves.
+    if (lengthMs < INSTANT_MS)
+      return this.messagesPerHold === 2 ? INSTANT_COST * Math.min(1, 10 * this.#heldShare - 0.5) : -INSTANT_COST;
     const { held = 0, free = 0 } = this.#samples[toBucket(lengthMs)] ?? {};
-    return Math.log((free + 1) / (held + 1));
+    // Until readings tell more, there is one free interval for each hold that was not handed over.
+    return Math.log((free + PRIOR_SAMPLES * (1 - this.#exceptionShare)) / (held + PRIOR_SAMPLES));
   }
 
   #sample(lengthMs: number, isHeld: boolean): void {

@@ -42,6 +42,8 @@ interface ShortHoldsSetup {
   readonly mirror: Mirror;
   readonly holds: Holds;
   isClient(clientId: string): boolean;
+  /** Reads the records of the engine's new clients, which an idle console would put off. */
+  readNewClients(): Promise<void>;
 }
 
 /** Counts and times the holds that end before they are read, from the arrival of tracking messages. Times are monotonic milliseconds. */
@@ -155,6 +157,7 @@ export class ShortHolds {
     const isAgreed = (key: KeyState): boolean =>
       keys.some((other) => other !== key && other.fingerprint === key.fingerprint) &&
       isConfirmedByAgreement(resource, key, key.remainingMs !== null);
+    if (keys.some(({ clientTag }) => clientTag)) void this.#setup.readNewClients();
     for (const key of keys) {
       const isLock = confirmKey(resource, key) !== null || isAgreed(key);
       const family = this.families.open(resource, isLock);
@@ -182,7 +185,9 @@ export class ShortHolds {
       }
       const stretch = takeStretch(trail, isQuiet || now - (startedAt ?? now) > WAIT_MS);
       rhythm.learn(stretch);
-      const decoded = decode(stretch, rhythm);
+      if (isQuiet) rhythm.learnBurst(stretch);
+      const decoded = decode(stretch, rhythm, now);
+      rhythm.noteDecoded(decoded.spans.length, decoded.exceptions);
       trail.phase = decoded.phase;
       trail.startedAt = decoded.startedAt;
       for (const span of decoded.spans) if (span.endedAt - span.startedAt <= WAIT_MS) spans.push({ node, ...span });
@@ -195,11 +200,17 @@ export class ShortHolds {
   /** Each hold that the record counts takes the place of one span. */
   #dropRecorded(resource: string, activity: Activity, spans: readonly Span[]): readonly Span[] {
     let rest = spans;
-    for (const { record, isConfirmed } of spans.length === 0 ? [] : this.#setup.holds.listStates(resource)) {
+    const { holds } = this.#setup;
+    for (const hold of spans.length === 0 ? [] : holds.listStates(resource)) {
+      const { record } = hold;
+      // The record also counts a hold whose client was identified after its end.
+      const isConfirmed = hold.isConfirmed || Boolean(hold.findHolder?.());
       if (!isConfirmed || record.kind !== "hold" || record.firstSeenAt <= activity.matchedUntil) continue;
       const heldAt = Math.min(record.firstSeenAt, (record.startedAt + record.seenAt) / 2);
       const index = rest.findIndex(({ endedAt }) => endedAt >= heldAt - 1);
-      if ((rest[index]?.startedAt ?? Number.POSITIVE_INFINITY) > record.firstSeenAt + SLACK_MS) continue;
+      const span = rest[index];
+      if (span === undefined || span.startedAt > record.firstSeenAt + SLACK_MS) continue;
+      if (record.seenAt - span.endedAt < QUIET_MS) holds.noteTiming(hold, span.startedAt, span.endedAt);
       activity.matchedUntil = record.firstSeenAt;
       rest = rest.toSpliced(index, 1);
     }
