@@ -1,4 +1,4 @@
-import { append, type HoldChanges, type HoldList, type HoldRecord, isSameHold } from "@/lib/contract";
+import { append, groupedBy, type HoldChanges, type HoldList, type HoldRecord, isSameHold } from "@/lib/contract";
 import { END_DELAY_MS, findBusyShare, findReportedMs, isSaturated, type Usage } from "./busy-locks";
 
 const MINUTE_MS = 60_000;
@@ -9,6 +9,8 @@ const BACKDATED_MS_MAX = 60 * MINUTE_MS;
 /** A larger difference between the clock and the observed time is a sleep or a clock step. */
 const BREAK_MS = 5000;
 const UNTIMED_MS_MAX = 250;
+/** Of one pattern in one call. */
+const INFERRED_LOCKS_MAX = 64;
 const RECENT_MINUTES = 6;
 const RECENT_LOCKS_MAX = 2000;
 
@@ -56,7 +58,8 @@ export class BusyMeter {
       }
     };
     for (const { hold } of ended) count(hold, this.#close(hold) ?? hold.startedAt, hold.seenAt, hold.isExempt ? 0 : 1);
-    for (const hold of inferred) count(hold, hold.endedAt - (hold.heldMs ?? this.#guessMs(hold)), hold.endedAt, 1);
+    for (const hold of selectBusiest(inferred))
+      count(hold, hold.endedAt - (hold.heldMs ?? this.#guessMs(hold)), hold.endedAt, 1);
     for (const { hold } of stored) {
       const countedUntil = this.#close(hold);
       if (countedUntil !== undefined || (hold.end === null && hold.kind === "hold"))
@@ -127,6 +130,17 @@ export class BusyMeter {
         );
     }
   }
+}
+
+/** Leaves out the least used of many locks: following thousands of names a second would cost more than all other statistics. */
+function selectBusiest(inferred: HoldChanges["inferred"]): HoldChanges["inferred"] {
+  return [...groupedBy(inferred, ({ pattern }) => pattern).values()].flatMap((holds) => {
+    const times = new Map<string, number>();
+    for (const { resource, heldMs } of holds) times.set(resource, (times.get(resource) ?? 0) + (heldMs ?? 1));
+    // Half of each second keeps a lock, so that every saturated one is found.
+    const leastMs = Math.min(500, new Float64Array(times.values()).sort().at(-INFERRED_LOCKS_MAX) ?? 0);
+    return holds.filter(({ resource }) => (times.get(resource) ?? 0) >= leastMs);
+  });
 }
 
 function floorToMinute(at: number): number {

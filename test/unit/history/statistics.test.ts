@@ -84,11 +84,11 @@ async function startConsole() {
 }
 
 describe("the busiest lock's share", () => {
-  const others = repeat(3000, (index) => hold(`sku:${index + 2}`, 60 * index, 200));
+  const others = repeat(3000, (index) => hold(`sku:${index + 2}`, 10 * index, 150 + (index % 50)));
   test.each([
     ["short holds in the first seconds", 15, repeat(900, (index) => hold("sku:1", 20 * index, 18)), 0.9, true],
     ["longer holds in the first seconds", 15, repeat(20, (index) => hold("sku:1", 1000 * index, 900)), 0.9, true],
-    ["one among thousands", 180, [...others, ...repeat(900, (index) => hold("sku:1", 200 * index, 100))], 0.5, false],
+    ["one among thousands", 30, [...others, ...repeat(900, (index) => hold("sku:1", 200 * index, 100))], 0.5, false],
     ["holds that span steps", 280, repeat(4, (index) => hold("sku:1", 70_000 * index, 62_000)), 0.89, true],
     ["names that are used once", 300, repeat(60, (index) => hold(`sku:${index}`, 5000 * index, 60_000)), 0.2, false],
     ["a leader from before the start", 100, [hold("sku:1", -1e6, 1e8)], 1, false],
