@@ -30,13 +30,16 @@ export class Rhythm {
   readonly #samples: { held: number; free: number }[] = [];
 
   learn({ phase, times, found }: Stretch): void {
-    let [count, wasFree] = [phase, phase === 0];
+    let [count, wasFree, lastIndex] = [phase, phase === 0, -1];
     for (const [index, at] of times.entries()) {
       count += 1;
       const isHeld = found[index];
       if (isHeld === undefined) continue;
       // A single message about a missing key is that of an expiry.
       if (wasFree && count > 1) this.compare(count, isHeld);
+      // Readings fall into the long part of a hold, so whole holds lie between two that find one.
+      if (!wasFree && isHeld) this.compare(index - lastIndex, false);
+      lastIndex = index;
       const isSurprise = count > 1 && (count % this.messagesPerHold !== 0) !== isHeld;
       if (isSurprise) this.surprisedAt = at;
       this.#surpriseShare += (Number(isSurprise) - this.#surpriseShare) / LATEST_HOLDS;
