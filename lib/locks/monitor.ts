@@ -188,9 +188,10 @@ export class Monitor {
 
   /** A server event can also take the records by which clients are found. */
   #expectsReports(): boolean {
-    const { clock, wallClock } = this.#options;
+    const { clock, wallClock, notifiesHolders } = this.#options;
     const { holds } = this.store;
-    if (this.serverEvents.list().some(({ at }) => Math.abs(wallClock() - at) < AFTER_EVENT_MS)) return true;
+    if (notifiesHolders && this.serverEvents.list().some(({ at }) => Math.abs(wallClock() - at) < AFTER_EVENT_MS))
+      return true;
     return [...holds.listTaken()]
       .flatMap((resource) => listFormerHolders(holds.listStates(resource), clock.now()))
       .some(({ record }) => this.clients.findById(record.client?.id ?? "")?.status === "responsive");

@@ -184,6 +184,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
   test("a read-only console leaves the holder unaware, which is critical if it reports that", async () => {
     const [server] = await startServers(1);
     const { lock, detail } = await hold([server], { notifies: false });
+    if (isEngine) await expect.poll(async () => (await detail()).holder?.client?.status, PATIENT).toBe("responsive");
     await server.client.flushall();
     await expect.poll(detail, PATIENT).toMatchObject({ status: "lost", severity: isEngine ? "critical" : "warning" });
     expect(lock.signal?.aborted).toBeFalsy();

@@ -9,8 +9,6 @@ import { until } from "../../support/until";
 
 const [TOKEN, OTHER] = ["0123456789abcdef".repeat(2), "f".repeat(32)];
 const EVENTUALLY = { timeout: 30_000, interval: 100 };
-/** What is known of a node may be this old: a fault must come later than that after an acquire. */
-const KNOWN_WELL_MS = 2500;
 
 const read = (call: LocalCall, name: string) => call("GET /locks/{id}", { params: { id: resourceIdOf(name) } });
 const untilListed = (call: LocalCall, count: number, q = ""): Promise<void> =>
@@ -27,15 +25,10 @@ test("a stuck lock sends its advice and a message when it ends; a long TTL sends
   const world = await AlertWorld.start(3, ["stuck"]);
   const { call } = await world.startConsole();
   const names = Array.from({ length: 30 }, (_, index) => `order:${index}`);
-  // Holds that the first scan finds do not count for the baseline.
-  await until(async () => {
-    await world.everywhere((client) => Promise.all(names.map((name) => client.set(name, TOKEN, "PX", 60_000))));
-    await untilListed(call, names.length);
-    await world.everywhere((client) => client.del(names));
-    await untilListed(call, 0);
-    return ((await read(call, "order:stuck")).usual.pattern?.holds ?? 0) >= names.length;
-  }, "a baseline");
-  await world.everywhere((client) => client.set("order:long", TOKEN, "PX", 7_200_000));
+  await call("POST /rules", { body: { pattern: "order:stuck", kind: "locks", expectedHoldMs: 1000 } });
+  await world.everywhere((client) => Promise.all(names.map((name) => client.set(name, TOKEN, "PX", 60_000))));
+  await untilListed(call, names.length);
+  await world.everywhere((client) => client.set("order:99", TOKEN, "PX", 7_200_000));
   await world.everywhere((client) => client.set("order:stuck", OTHER, "PX", 60_000));
   await world.untilMessages(1);
   expect(world.messages).toMatchObject([{ nextStep: formatAdvice((await read(call, "order:stuck")).advice) }]);
@@ -52,8 +45,6 @@ test("a second holder is a message that names the lock", async () => {
   const { call } = await world.startConsole();
   await world.everywhere((client) => client.set("door", TOKEN, "PX", 60_000));
   await until(async () => (await read(call, "door")).votes === 3, "the first holder");
-  const seenAt = performance.now();
-  await until(() => performance.now() - seenAt > KNOWN_WELL_MS, "the first holder to be known for a while");
   await Promise.all(world.servers.slice(1).map(({ client }) => client.flushall()));
   await world.everywhere((client) => client.set("door", OTHER, "PX", 60_000, "NX"));
   await world.untilMessages(1);

@@ -54,9 +54,9 @@ test("an operator who takes the expiry away is no holder", async () => {
 test("one key of a client whose other locks of that name are on majorities is left over", async () => {
   await Promise.all(Array.from({ length: 6 }, (_, index) => setByHand(`cart:${index}`, "abc", randomUUID())));
   await until(async () => (await list()).total === 6, "the others to be listed");
-  await setByHand("cart:left", "b", randomUUID());
+  await setByHand("cart:99", "b", randomUUID());
   await setByHand("stock:1", "b", randomUUID());
   await until(async () => (await list()).total === 8, "both to be listed");
-  expect(await listed("cart:left")).toMatchObject({ verdict: "leftover", votes: 1 });
+  expect(await listed("cart:99")).toMatchObject({ verdict: "leftover", votes: 1 });
   expect(await listed("stock:1")).toMatchObject({ verdict: "held", votes: 1 });
 });

@@ -88,7 +88,14 @@ export function apiConsole(
   });
   beforeEach(async () => {
     await until(async () => (await cluster()).voting === count, "all nodes to vote");
-    await Promise.all(servers.servers.map(({ client }) => client.flushall()));
+    // After a flush alone, the locks of the test before would be lost, and stay an issue.
+    await Promise.all(
+      servers.servers.map(async ({ client }) => {
+        const keys = await client.keysBuffer("*");
+        if (keys.length > 0) await client.del(keys);
+        await client.flushall();
+      }),
+    );
   });
   afterEach(() => {
     for (const server of servers.servers) server.resume();
