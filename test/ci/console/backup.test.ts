@@ -182,7 +182,8 @@ describeStores("stored data", (newPlace) => {
       const holds: HoldRecord[] = [];
       for (const name of ["orders:1", "orders:2", "report", "Ärger🔒", "leader"])
         holds.push(...(await readHoldsOf(store, name, { from: 0, to: at, limit: 9 })));
-      expect(holds).toMatchObject(released.holds);
+      // Nothing reads that field any more, so it has no default.
+      expect(holds.map((hold) => ({ renewedAtPercent: null, ...hold }))).toMatchObject(released.holds);
       expect(holds).toMatchObject([
         { end: "expired", releasedAt: expect.any(Number) },
         { end: "released", client: { name: "billing" } },
