@@ -53,7 +53,7 @@ export interface KeyChange {
 export interface ColumnListener {
   /** A key that is not mirrored was found or has changed. */
   keySkipped?(key: string): void;
-  /** Tracking reported a change. @returns whether the name is known to be a lock's */
+  /** Tracking reported a change. @returns whether the name is probably a lock's */
   keyReported?(resource: string, nodeIndex: number, at: number): boolean;
   /** A key was read by name. */
   keyRead?(resource: string, nodeIndex: number, key: StoredKey | null, times: ReplyTimes): void;

@@ -29,10 +29,15 @@ export function agree(spans: readonly NodeSpan[], quorum: number): { holds: Span
     if (group.length < quorum) rest.push(first);
     else {
       for (const place of places) open[place] = null;
-      holds.push(group.sort((a, b) => measure(a) - measure(b))[group.length >> 1] ?? first);
+      holds.push(findMedian(group));
     }
   }
   return { holds, rest };
+}
+
+/** @param spans at least one */
+export function findMedian(spans: readonly Span[]): Span {
+  return spans.toSorted((a, b) => measure(a) - measure(b))[spans.length >> 1] as Span;
 }
 
 function isAlike(one: Span, other: Span): boolean {

@@ -33,11 +33,11 @@ export function decode(stretch: Stretch, rhythm: Rhythm, seed: number): Decoded 
   let paths: Path[] = [{ phase: stretch.phase, startedAt: stretch.startedAt, cost: 0, exceptions: 0, last: null }];
   for (const [index, at] of times.entries()) {
     const nextAt = times[index + 1];
-    const heldCost = nextAt === undefined ? 0 : rhythm.findHeldCost(nextAt - at);
     const byPhase: (Path | undefined)[] = [];
     const offer = (from: Path, phase: number, last: Path["last"], isException: boolean, extraCost = 0): void => {
       if (found[index] === (phase === 0)) return;
-      const cost = from.cost + extraCost + (isException ? exceptionCost : 0) + (phase === 0 ? 0 : heldCost);
+      const heldCost = phase === 0 || nextAt === undefined ? 0 : rhythm.findHeldCost(nextAt - at, phase);
+      const cost = from.cost + extraCost + (isException ? exceptionCost : 0) + heldCost;
       const startedAt = from.phase === 0 || last !== from.last ? at : from.startedAt;
       const path = { phase, startedAt, cost, exceptions: from.exceptions + Number(isException), last };
       byPhase[phase] = byPhase[phase] ? choose(byPhase[phase], path, seed + index + phase / 8) : path;

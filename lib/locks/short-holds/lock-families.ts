@@ -21,6 +21,8 @@ export interface Family {
   /** One of its keys was a confirmed lock, whatever the rules say. */
   isConfirmed: boolean;
   isOnOneServer: boolean;
+  /** One of its keys seems to have come and gone. */
+  isShortLived: boolean;
   /** Its messages are ignored until then, because one of its keys held data. */
   ignoredUntil: number;
   /** The client that one of its tokens named. Its record may be read later. */
@@ -63,10 +65,6 @@ export class LockFamilies {
     this.#pending.set(name, (this.#pending.get(name) ?? []).concat(holds).slice(-PENDING_PER_FAMILY_MAX));
   }
 
-  hasPending({ name }: Family): boolean {
-    return this.#pending.get(name) !== undefined;
-  }
-
   /** The deferred holds whose families have been confirmed. @param since those that ended before are dropped */
   takeConfirmed(since: number, isClient: (clientId: string) => boolean): InferredHold[] {
     return [...this.#pending.entries()].flatMap(([name, holds]) => {
@@ -106,6 +104,7 @@ function createFamily(name: string): Family {
     rhythm: new Rhythm(),
     isConfirmed: false,
     isOnOneServer: false,
+    isShortLived: false,
     ignoredUntil: Number.NEGATIVE_INFINITY,
     clientId: null,
     probes: 0,

@@ -90,11 +90,12 @@ export class Rhythm {
     return Math.min((this.#exceptions + 0.2) / (this.#holds + 1), 4 * this.#surpriseShare + 1e-9);
   }
 
-  /** Of taking an interval between two messages for held rather than free. */
-  findHeldCost(lengthMs: number): number {
+  /** Of taking an interval between two messages for held rather than free. @param phase the messages of the hold before it */
+  findHeldCost(lengthMs: number, phase: number): number {
+    if (phase === 1 && this.messagesPerHold > 2) return lengthMs < ROUND_TRIP_MS ? 0 : INSTANT_COST;
     // The holds of a lock that is hardly ever found held are instants themselves.
     if (lengthMs < INSTANT_MS)
-      return this.messagesPerHold === 2 ? INSTANT_COST * Math.min(1, 10 * this.#heldShare - 0.5) : -INSTANT_COST;
+      return this.messagesPerHold === 2 ? INSTANT_COST * Math.min(1, 10 * this.#heldShare - 0.5) : 0;
     const { held = 0, free = 0 } = this.#samples[toBucket(lengthMs)] ?? {};
     // Until readings tell more, there is one free interval for each hold that was not handed over.
     return Math.log((free + PRIOR_SAMPLES * (1 - this.#exceptionShare)) / (held + PRIOR_SAMPLES));

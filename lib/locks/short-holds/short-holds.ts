@@ -5,7 +5,7 @@ import type { Holds } from "../holds/holds";
 import type { LockRow } from "../list/row";
 import type { KeyState } from "../mirror/key-state";
 import type { Mirror } from "../mirror/mirror";
-import { agree, type NodeSpan } from "./agree";
+import { agree, findMedian, type NodeSpan } from "./agree";
 import { decode, type Span } from "./decode";
 import { ExtraReadings } from "./extra-readings";
 import { type Family, LockFamilies } from "./lock-families";
@@ -59,7 +59,7 @@ export class ShortHolds {
     this.families = new LockFamilies(setup.holds.families);
   }
 
-  /** @returns whether the name is known to be a lock's */
+  /** @returns whether the name is probably a lock's */
   noteMessage(resource: string, node: number, now: number): boolean {
     const activity = this.#active.get(resource) ?? this.#begin(resource, now);
     if (activity === undefined) return false;
@@ -70,10 +70,10 @@ export class ShortHolds {
     if (times.length < MESSAGES_MAX) times.push(now);
     activity.lastAt = now;
     if (family.isConfirmed || activity.isDeclared) return true;
-    const mayBeAcquire =
-      (phase + times.length) % 2 === 1 && (this.families.hasPending(family) || hasLockWord(resource));
+    const isNamedLock = hasLockWord(resource);
+    const mayBeAcquire = (phase + times.length) % 2 === 1 && (family.isShortLived || isNamedLock);
     if (mayBeAcquire && this.#extra.admitProbe(family, now)) void this.#probe(resource);
-    return false;
+    return isNamedLock;
   }
 
   noteReading(resource: string, node: number, sighting: Sighting): void {
@@ -121,7 +121,7 @@ export class ShortHolds {
         },
       );
       if (isLock) for (const hold of inferred) holds.noteInferred(hold, now);
-      else if (inferred.length > 0) this.families.defer(resource, inferred);
+      else if (inferred.length + activity.spans.length > 0) this.families.defer(resource, inferred);
       if (isQuiet && (now - lastAt > WAIT_MS || trails.every((trail) => !trail?.phase))) this.#active.delete(resource);
       else activity.family = this.families.open(resource);
     }
@@ -171,6 +171,7 @@ export class ShortHolds {
     const { family, trails, spans } = activity;
     const { rhythm } = family;
     activity.decodedAt = now;
+    const isOneHold = spans.length === 0 && trails.every(isPlain);
     let isCompared = false;
     for (const [node, trail] of trails.entries()) {
       const [startedAt, endedAt] = [trail?.times[0], trail?.times[1]];
@@ -192,7 +193,10 @@ export class ShortHolds {
       trail.startedAt = decoded.startedAt;
       for (const span of decoded.spans) if (span.endedAt - span.startedAt <= WAIT_MS) spans.push({ node, ...span });
     }
-    const { holds, rest } = agree(spans, family.isOnOneServer ? 1 : this.#quorum);
+    family.isShortLived ||= spans.length > 0;
+    const quorum = family.isOnOneServer ? 1 : this.#quorum;
+    if (isOneHold && spans.length >= quorum) return [findMedian(spans.splice(0))];
+    const { holds, rest } = agree(spans, quorum);
     activity.spans = rest.filter(({ endedAt }) => now - endedAt <= WAIT_MS + QUIET_MS);
     return holds;
   }
