@@ -1,8 +1,10 @@
-// One process of the demonstration. Like an application, it uses only the package's public entry.
+// One process of the demonstration. Like an application, it takes locks through the package's public entry.
 
 import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redlock, type RedlockSettings } from "@/lib/engine/package";
+import { systemClock } from "@/lib/engine/redis";
+import { createWorkload, generateJobs, playEvents, WORKLOAD_TTL_MS } from "./workload";
 
 export interface ServiceTask {
   readonly name:
@@ -21,6 +23,12 @@ export interface ServiceTask {
 const INVOICES = ["invoices:2041", "invoices:2042"];
 const REPORT = "reports:daily-sales";
 const WAIT = { retryCount: -1, retryDelay: 400 };
+/** It chooses the names of the healthy locks. */
+const WORKLOAD_SEED = 1;
+/** More jobs of one family would make the list flicker. */
+const JOBS_PER_SECOND_MAX = 1;
+/** A longer job could add a warning to the staged issues. */
+const JOB_MS_MAX = 15_000;
 
 const task: ServiceTask = JSON.parse(process.argv[2] ?? "");
 const ttlMs = Math.min(15_000, task.maxTtlMs);
@@ -34,21 +42,37 @@ async function repeat(job: () => Promise<unknown>): Promise<never> {
   }
 }
 
-function runJob(resource: string, label: string, durationMs: number, jobTtlMs = ttlMs): Promise<void> {
+function runJob(resource: string, label: string, durationMs: number): Promise<void> {
   const work = (signal: AbortSignal): Promise<void> => sleep(durationMs, undefined, { signal });
-  return redlock.using([resource], Math.min(jobTtlMs, ttlMs), { label }, work);
+  return redlock.using([resource], ttlMs, { label }, work);
 }
 
 function waitForAbort(signal: AbortSignal): Promise<unknown> {
   return new Promise((resolve) => signal.addEventListener("abort", resolve));
 }
 
+/** Plays one process's share of the healthy workload, with arrivals of its own. */
+function startHealthyJobs(): void {
+  const workload = createWorkload(WORKLOAD_SEED, 1);
+  const families = workload.families.flatMap(({ arrivals, ...family }) =>
+    "perSecond" in arrivals
+      ? { ...family, arrivals: { perSecond: Math.min(arrivals.perSecond, JOBS_PER_SECOND_MAX) } }
+      : [],
+  );
+  const jobs = generateJobs({ ...workload, families, seed: randomInt(2 ** 31) });
+  playEvents(jobs, systemClock, systemClock.now(), ({ replica, resource, family, holdMs }) => {
+    if (replica !== 0) return;
+    // Its retries are limited, so that jobs do not pile up while nodes are stopped.
+    const options = { label: family.label, retryCount: 10 };
+    const work = (signal: AbortSignal): Promise<void> => sleep(Math.min(holdMs, JOB_MS_MAX), undefined, { signal });
+    redlock.using([resource], Math.min(WORKLOAD_TTL_MS, ttlMs), options, work).catch(() => {});
+  });
+}
+
 /** Healthy, but needs the locks of the crashed and the hung process. */
 function serveCheckouts(): Promise<unknown> {
+  startHealthyJobs();
   return Promise.all([
-    repeat(() => runJob(`orders:${randomInt(1000, 1040)}`, "place order", randomInt(1500, 4500))),
-    repeat(() => runJob("stock:9981", "reserve stock", randomInt(500, 1500))),
-    repeat(() => runJob(`cart:${randomInt(10_000, 100_000)}:lock`, "update cart", randomInt(350, 700), 5000)),
     repeat(() => runJob(REPORT, "add sale", 400)),
     ...INVOICES.map((invoice) => repeat(() => runJob(invoice, "add line item", 400))),
   ]);
@@ -73,11 +97,6 @@ async function sendNewsletter(): Promise<void> {
   await lock.release();
 }
 
-/** Healthy. Several services share a few customers, so some of them wait. */
-function updateCustomers(label: string): Promise<never> {
-  return repeat(() => runJob(`customers:${randomInt(301, 307)}`, label, randomInt(400, 1600), 10_000));
-}
-
 /** Two transfers in opposite directions deadlock. */
 function transfer(from: string, to: string, label: string): Promise<unknown> {
   const work = async (signal: AbortSignal): Promise<void> => {
@@ -94,10 +113,9 @@ const SERVICES: Record<ServiceTask["name"], () => Promise<unknown>> = {
   "checkout-api": serveCheckouts,
   "invoice-worker": renderInvoices,
   "report-builder": buildReport,
-  "payment-service": () =>
-    Promise.all([transfer("accounts:1001", "accounts:1002", "payment 7731"), updateCustomers("save card")]),
+  "payment-service": () => transfer("accounts:1001", "accounts:1002", "payment 7731"),
   "refund-service": () => transfer("accounts:1002", "accounts:1001", "refund 518"),
-  "mail-worker": () => Promise.all([repeat(sendNewsletter), updateCustomers("record delivery")]),
+  "mail-worker": () => repeat(sendNewsletter),
 };
 
 // The only message is the request to stop.

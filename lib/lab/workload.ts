@@ -26,6 +26,7 @@ export interface Family {
 
 export interface Workload {
   readonly seed: number;
+  readonly rate: number;
   readonly service: string;
   readonly families: readonly Family[];
   /** One process holds this lock for as long as it runs, and the other waits for it. */
@@ -115,7 +116,7 @@ export function createWorkload(seed: number, rate: number): Workload {
     },
   ];
   const leader = `lock:${choose("scheduler dispatcher")}:leader`;
-  return { seed, service: choose("shop-api storefront backend"), families, leader };
+  return { seed, rate, service: choose("shop-api storefront backend"), families, leader };
 }
 
 /** Endless, in order of arrival. Every process that calls it gets the same jobs. */

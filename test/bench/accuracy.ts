@@ -32,7 +32,7 @@ function parseOptions(words: readonly string[]): z.output<typeof optionsSchema> 
   return parsed.data;
 }
 
-function compare(family: string, truth: Figures, shown?: PatternStats & { busyShare?: number | null }): BenchRow {
+function compare(family: string, truth: Figures, shown?: PatternStats): BenchRow {
   const percent = (share?: number | null): number | null => (typeof share === "number" ? rounded(100 * share) : null);
   return {
     family,

@@ -82,7 +82,7 @@ test("the short TTL is an issue and an overlap, and healthy work fills the stati
   };
   await expect
     .poll(listHealthy, POLL)
-    .toEqual(expect.arrayContaining(["orders:*", "stock:*", "cart:*:lock", "customers:*"]));
+    .toEqual(expect.arrayContaining(["cart:*:lock", "lock:profile:*", "lock:job:*", "lock:sync:*"]));
 });
 
 test("stopping leaves no process and no lock, including those of the crashed holder", { timeout: 60_000 }, async () => {

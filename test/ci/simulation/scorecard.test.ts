@@ -1,19 +1,18 @@
 import { describe, expect, test } from "vitest";
+import { createWorkload } from "@/lib/lab/workload";
 import { play } from "@/test/support/scorecard/play";
-import { describeSetup, listSetups, type Setup } from "@/test/support/scorecard/world";
+import { describeSetup, rotateSetups } from "@/test/support/scorecard/world";
 import { WORLDS } from "@/test/unit/scorecard/all-worlds";
 
-// Every world on every topology with every library. The console's start and the open page take turns: test/soak plays all their combinations.
+/** A hung holder, a killed one, a deadlock and a short TTL. */
+const IN_TRAFFIC = [5, 6, 9, 16].map((row) => WORLDS.find((world) => world.row === row));
+
+// test/soak plays all set-ups, and all worlds inside healthy traffic.
 for (const [index, world] of WORLDS.entries()) {
-  const groups = new Map<string, Setup[]>();
-  for (const setup of listSetups(world)) {
-    const key = `${setup.nodes} ${setup.library}`;
-    groups.set(key, [...(groups.get(key) ?? []), setup]);
-  }
   describe(world.name, () => {
-    for (const [turn, setups] of [...groups.values()].entries()) {
-      const setup = setups[(index + turn) % setups.length] as Setup;
-      test(describeSetup(setup), async () => expect(await play(world, setup)).toEqual([]));
-    }
+    const setups = rotateSetups(world, index);
+    for (const setup of setups) test(describeSetup(setup), async () => expect(await play(world, setup)).toEqual([]));
+    for (const setup of IN_TRAFFIC.includes(world) ? setups.slice(0, 1) : [])
+      test("inside healthy traffic", async () => expect(await play(world, setup, createWorkload(1, 0.1))).toEqual([]));
   });
 }

@@ -39,10 +39,22 @@ export async function readIssues(simulation: Simulation, inventory: Inventory): 
   return causes.list().causes;
 }
 
+/** Without the warnings about the traffic around the story, which has slow jobs and shares the nodes' faults. Critical issues all count. */
+export function listStoryIssues(issues: readonly Issue[], { isBackground }: Simulation): Issue[] {
+  return issues.flatMap((issue) => {
+    const locks = issue.locks - issue.items.filter(({ resource }) => isBackground(resource)).length;
+    return locks === 0 && issue.severity === "warning" && !isAboutNodes(issue) ? [] : { ...issue, locks };
+  });
+}
+
+export function listStoryIncidents({ incidents, isBackground }: Simulation): DoubleHolder[] {
+  return incidents.list().filter(({ lock }) => !isBackground(lock.resource));
+}
+
 export async function readHolderAlerts(simulation: Simulation, inventory: Inventory): Promise<readonly Problem[]> {
   const cluster = readCluster(simulation, inventory);
   const issues = (await simulation.clock.until(inventory.causes(cluster, false))).all();
-  const [now, incidents] = [simulation.wallClock(), simulation.incidents.list()];
+  const [now, incidents] = [simulation.wallClock(), listStoryIncidents(simulation)];
   const facts = { now, cluster, issues, incidents, areCausesWhole: true, lockOf: () => undefined };
   return twoHolders.find(facts, { alerts: [], mutes: [], maintenance: [], seenHere: new Set() });
 }

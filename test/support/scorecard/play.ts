@@ -1,5 +1,7 @@
 import { quorumOf } from "@/lib/engine/core";
+import type { Workload } from "@/lib/lab/workload";
 import type { Inventory } from "@/lib/locks";
+import { startWorkload } from "../workload/simulated";
 import { findDisagreements, findUnsafeAdvice } from "./invariants";
 import {
   type Detail,
@@ -7,6 +9,8 @@ import {
   describeIncident,
   type Issue,
   isAboutNodes,
+  listStoryIncidents,
+  listStoryIssues,
   type Pages,
   readHolderAlerts,
   readHolds,
@@ -24,6 +28,8 @@ const FIRST_LOOK = 1;
 const LIST_LAG = 0.3;
 /** Issues are read at these shares of an expectation's period. An open page is read at every third. */
 const SAMPLES = [0, 1 / 6, 2 / 6, 3 / 6, 4 / 6, 5 / 6, 1];
+/** A workload runs for this long before the story, seconds. Its first rolling restart then falls into the story. */
+const WARM_UP = 60;
 
 interface Moment {
   readonly time: number;
@@ -31,12 +37,22 @@ interface Moment {
   readonly readsPages: boolean;
 }
 
-/** Plays a world. @returns each way in which the console's judgement was wrong, with its first time */
-export async function play(world: World, setup: Setup): Promise<string[]> {
-  const { maxTtl, rules, hasRunId, isReadOnly } = world;
+/** Plays a world, alone or inside a healthy workload. @returns each way in which the console's judgement was wrong, with its first time */
+export async function play(world: World, setup: Setup, workload?: Workload): Promise<string[]> {
+  const { maxTtl, hasRunId, isReadOnly } = world;
+  const rules: World["rules"] = { ...world.rules, ...(workload && { [workload.leader]: "leader" }) };
   const nodeCount = setup.nodes === "one server" ? 1 : 5;
-  const simulation = new Simulation({ maxTtl, rules, hasRunId, isReadOnly, nodeCount, library: setup.library });
+  const simulation = new Simulation({
+    maxTtl,
+    rules,
+    hasRunId,
+    isReadOnly,
+    nodeCount,
+    library: setup.library,
+    warmUp: workload && WARM_UP,
+  });
   if (setup.nodes === "two of five down") simulation.stopNodes("de");
+  if (workload) startWorkload(simulation, workload);
   simulation.at(0, () => world.story(simulation));
   if (setup.start === "late") await simulation.advanceTo(world.lateStart ?? 0);
   const start = async (): Promise<Inventory> => {
@@ -49,7 +65,7 @@ export async function play(world: World, setup: Setup): Promise<string[]> {
   const errors = new Map<string, number>();
   const issueIds = new Map<string, string>();
   try {
-    for (const moment of listMoments(world, setup, simulation.now)) {
+    for (const moment of listMoments(workload ? omitLossCounts(world) : world, setup, simulation.now)) {
       const { restartAt = Number.POSITIVE_INFINITY } = world;
       if (simulation.now < restartAt && restartAt < moment.time) {
         await simulation.advanceTo(restartAt);
@@ -65,6 +81,14 @@ export async function play(world: World, setup: Setup): Promise<string[]> {
     inventory.stop();
   }
   return [...errors].map(([error, time]) => `at ${time.toFixed(1)}s, ${error}`);
+}
+
+/** A server event that loses the story's locks also loses some of the workload's. */
+function omitLossCounts(world: World): World {
+  const expected = world.expected.map((each) =>
+    each.events?.every((event) => event.endsWith(" 0")) ? each : { ...each, events: undefined },
+  );
+  return { ...world, expected };
 }
 
 /** Without a page, the only request is at the last moment: an earlier one would wake the console. */
@@ -89,13 +113,13 @@ function listMoments({ name, expected }: World, setup: Setup, startedAt: number)
 
 async function check(moment: Moment, simulation: Simulation, inventory: Inventory, issueIds: Map<string, string>) {
   const { expectation } = moment;
-  const issues = await readIssues(simulation, inventory);
+  const issues = listStoryIssues(await readIssues(simulation, inventory), simulation);
   const errors = [...findUnsafeAdvice(issues), ...checkIssues(expectation, issues, simulation)];
   if (expectation.issues !== undefined) errors.push(...checkIds(issues, issueIds));
   const alerts = expectation.alerts && (await readHolderAlerts(simulation, inventory));
   errors.push(
     ...compareLists("alerts", alerts?.map(({ id }) => id.replace("two_holders-", "")) ?? [], expectation.alerts),
-    ...compareLists("incidents", simulation.incidents.list().map(describeIncident).reverse(), expectation.incidents),
+    ...compareLists("incidents", listStoryIncidents(simulation).map(describeIncident).reverse(), expectation.incidents),
     ...compareLists(
       "events",
       inventory.listServerEvents().map(({ kind, lost }) => `${kind} ${lost}`),
@@ -107,7 +131,7 @@ async function check(moment: Moment, simulation: Simulation, inventory: Inventor
   const names = expectation.locks ?? [LOCK];
   const pages = await readPages(simulation, inventory, names);
   errors.push(...findUnsafeAdvice([...pages.issues, ...pages.details]));
-  errors.push(...checkIssues(expectation, pages.issues, simulation));
+  errors.push(...checkIssues(expectation, listStoryIssues(pages.issues, simulation), simulation));
   for (const detail of pages.details.filter(({ resource }) => names.includes(resource)))
     errors.push(...checkLock(expectation, detail, pages, simulation));
   for (const name of expectation.ends ? names : [])

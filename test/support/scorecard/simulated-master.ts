@@ -345,6 +345,7 @@ export class SimulatedMaster implements Master {
     this.#catchUpOnProbes();
     this.#keys.get(key)?.cancelExpiry?.();
     if (!this.#keys.delete(key)) return false;
+    this.#usedAt.delete(key);
     this.#setup.onDelete(key, removal);
     return true;
   }

@@ -10,7 +10,7 @@ import { type Library, type TrueHold, Worker, type WorkerOptions } from "./worke
 
 const EPOCH_MS = Date.UTC(2030, 0, 1);
 /** A console that starts before the story has this long to read the empty nodes, seconds. */
-export const LEAD_TIME = 2;
+const LEAD_TIME = 2;
 
 /** Times are seconds. */
 export interface Settings {
@@ -27,6 +27,8 @@ interface SimulationSetup extends Settings {
   readonly nodeCount: number;
   readonly library: Library;
   readonly seed?: number;
+  /** Further seconds before the story. */
+  readonly warmUp?: number;
 }
 
 /**
@@ -39,10 +41,13 @@ export class Simulation {
   readonly masters: readonly SimulatedMaster[];
   readonly incidents = new IncidentLog({ clock: this.clock, wallClock: () => EPOCH_MS });
   readonly truth: TrueHold[] = [];
+  /** Whether a lock belongs to the traffic around the story. */
+  isBackground: (resource: string) => boolean = () => false;
   readonly #setup: SimulationSetup;
   readonly #storedHolds = new Map<string, HoldRecord>();
   readonly #random: SeededRandom;
-  readonly #workers: Worker[] = [];
+  #workers: Worker[] = [];
+  #nextPid = 1000;
   readonly #actions: AuditEntry[] = [];
   #inventory: Inventory | null = null;
   #wallClockStepMs = 0;
@@ -63,8 +68,12 @@ export class Simulation {
     this.masters = [..."abcdefg".slice(0, setup.nodeCount)].map((name) => new SimulatedMaster(name, node));
   }
 
+  get library(): Library {
+    return this.#setup.library;
+  }
+
   get now(): number {
-    return this.clock.now() / 1000 - LEAD_TIME;
+    return this.clock.now() / 1000 - LEAD_TIME - (this.#setup.warmUp ?? 0);
   }
 
   advanceTo(time: number): Promise<void> {
@@ -107,16 +116,17 @@ export class Simulation {
   };
 
   readonly worker = (name: string, options: WorkerOptions & { readonly library?: Library } = {}): Worker => {
-    const { library = this.#setup.library, pid = 1000 + this.#workers.length } = options;
+    const { library = this.#setup.library, pid = this.#nextPid } = options;
+    if (!options.isBackground) this.#nextPid += 1;
     const world = {
       clock: this.clock,
       masters: this.masters,
-      truth: this.truth,
+      truth: options.isBackground ? [] : this.truth,
       trueTime: () => EPOCH_MS + this.clock.now(),
       randomHex: (digits: number) => this.#randomHex(digits),
     };
     const worker = new Worker(name, library, { ...options, pid }, world);
-    this.#workers.push(worker);
+    this.#workers = [...this.#workers.filter(({ hasEnded }) => !hasEnded), worker];
     return worker;
   };
 
@@ -231,7 +241,9 @@ export class Simulation {
   }
 
   #randomHex(digits: number): string {
-    return Array.from({ length: digits }, () => Math.floor(16 * this.#random.fraction()).toString(16)).join("");
+    const text = Buffer.allocUnsafe(digits);
+    for (let at = 0; at < digits; at += 1) text[at] = "0123456789abcdef".charCodeAt(16 * this.#random.fraction());
+    return text.toString("latin1");
   }
 
   #noteRemoval(resource: string, removal: Removal): void {

@@ -34,6 +34,7 @@ export interface LockOptions {
   readonly releaseAfter?: number;
   /** Waits for the lock again after each release. */
   readonly repeats?: boolean;
+  readonly onRelease?: () => void;
   /** Sets the remaining TTL to this instead of deleting the key, as ShedLock does. */
   readonly releasesToTtl?: number;
   /** Renews with SET, whatever the key has, as RedLock.net does. */
@@ -49,6 +50,8 @@ export interface WorkerOptions {
   readonly pid?: number;
   /** Its process starts now. */
   readonly isNew?: boolean;
+  /** Its holds are no part of the story's truth. */
+  readonly isBackground?: boolean;
   /** Seconds from the start of a node to the worker's new subscription. */
   readonly reconnectAfter?: number;
 }
@@ -132,6 +135,15 @@ export class Worker {
     this.#setQueued(call, true);
     this.#clock.schedule(5, () => this.retry(resource));
     return this;
+  }
+
+  /** Waits only if the lock is not available now. */
+  take(resource: string, options: LockOptions): void {
+    if (!this.#tryAcquire(this.#createCall(resource, options))) this.wait(resource, options);
+  }
+
+  get hasEnded(): boolean {
+    return this.#state === "ended";
   }
 
   /** Leaves the keys of a failed acquire on the nodes with these letters. */
@@ -272,6 +284,7 @@ export class Worker {
       else master.set(resource, token, 1000 * options.releasesToTtl);
     if (!this.#isQuorum(masters)) this.#lateReleases.push({ ...hold, since: this.#now });
     if (options.repeats) this.wait(resource, options);
+    options.onRelease?.();
   }
 
   /** A renewal without a quorum still extends the keys that it reaches, and is the last one. */

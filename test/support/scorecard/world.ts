@@ -81,3 +81,13 @@ export function listSetups({ only, lateStart }: World): Setup[] {
 export function describeSetup({ nodes, library, start, page }: Setup): string {
   return `${nodes}, ${library}, ${start} start, page ${page}`;
 }
+
+/** Every topology with every library. The console's start and the open page take turns, from `offset` on. */
+export function rotateSetups(world: World, offset: number): Setup[] {
+  const groups = new Map<string, Setup[]>();
+  for (const setup of listSetups(world)) {
+    const key = `${setup.nodes} ${setup.library}`;
+    groups.set(key, [...(groups.get(key) ?? []), setup]);
+  }
+  return [...groups.values()].map((setups, turn) => setups[(offset + turn) % setups.length] as Setup);
+}

@@ -38,13 +38,13 @@ export function* generateDataWrites(seed: number, rate: number): Generator<DataW
   const random = new SeededRandom(seed + 3000);
   const drawHex = (): string =>
     Array.from({ length: 32 }, () => Math.floor(16 * random.fraction()).toString(16)).join("");
-  const kinds = [
-    (id: number) => ({ key: `sess:${drawHex()}`, value: JSON.stringify({ userId: id }), ttlMs: 30 * MINUTE_MS }),
-    (id: number) => ({ key: `cache:product:${id}`, value: JSON.stringify({ id, price: 12 }), ttlMs: 5 * MINUTE_MS }),
-    // Its value looks like the token of a lock.
-    (id: number) => ({ key: `cache:etag:${id}`, value: drawHex(), ttlMs: 10 * MINUTE_MS }),
-  ];
-  const entries = kinds.flatMap((create) => Array.from({ length: Math.ceil(1000 * rate) }, (_, id) => create(id)));
+  const entries = Array.from({ length: Math.ceil(3000 * rate) }, (_, id) => {
+    // A few values look like the token of a lock.
+    if (id % 50 === 0) return { key: `cache:etag:${id}`, value: drawHex(), ttlMs: 10 * MINUTE_MS };
+    return id % 2 === 0
+      ? { key: `sess:${drawHex()}`, value: JSON.stringify({ userId: id }), ttlMs: 30 * MINUTE_MS }
+      : { key: `cache:product:${id}`, value: JSON.stringify({ id, price: 12 }), ttlMs: 5 * MINUTE_MS };
+  });
   for (const entry of entries) yield { ...entry, at: 0 };
   for (let at = 0; ; at += Math.ceil((200 * random.fraction()) / rate)) {
     const entry = entries[Math.floor(entries.length * random.fraction())];
