@@ -12,6 +12,8 @@ const BATCH_MIN = 10;
 const WAITING_MAX = 250_000;
 /** The two reports of a short lock, its acquire and its release, arrive within this time. */
 export const MOMENT_MS = 250;
+/** Nobody can follow more short locks a second than this on a page. Reading the few that happen to be held would double the CPU time. */
+const CROWD_PER_SECOND = 120;
 /** Keys that look like short locks are not put off beyond this number, and as many are checked by one command. */
 const PUT_OFF_MAX = 10_000;
 /** When someone waits, fewer short locks than this do not pay for the round trip that shows them to be gone. */
@@ -49,13 +51,22 @@ export class ChangeQueue {
   #wantsAll = false;
   #wantsPaired = false;
   #batchMax = BATCH_MAX;
+  readonly #pairRate: AverageRate;
+  #crowdedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(setup: ChangeQueueSetup) {
     this.#setup = setup;
+    this.#pairRate = new AverageRate(setup.clock.now());
+  }
+
+  /** There are so many short locks that even an active console should put them off. */
+  get isCrowded(): boolean {
+    return this.#setup.clock.now() < this.#crowdedUntil;
   }
 
   add(resources: readonly string[]): void {
     const now = this.#setup.clock.now();
+    let pairs = 0;
     for (const resource of resources) {
       const reports = this.#waiting.get(resource);
       if (reports === undefined)
@@ -63,8 +74,10 @@ export class ChangeQueue {
       else {
         reports.lastAt = now;
         reports.isPaired = !reports.isPaired;
+        if (reports.isPaired) pairs += 1;
       }
     }
+    if (this.#pairRate.note(now, pairs) > CROWD_PER_SECOND) this.#crowdedUntil = now + 1.5 * AVERAGE_OVER_MS;
     if (this.#waiting.size <= (this.#setup.waitingMax ?? WAITING_MAX)) return;
     this.clear();
     this.#setup.onOverflow();

@@ -197,14 +197,15 @@ export class NodeWatch {
     const now = clock.now();
     this.#follower.checkForSwap();
     this.#follower.updatePrefixes();
+    const putsOff = pace.isIdle || this.#follower.queue.isCrowded;
     if (needsProof || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
       this.#proofAt = now;
-      await this.#prove();
-    } else await (pace.isIdle ? this.#follower.queue.readLasting() : this.#follower.queue.readAll());
+      await this.#prove(putsOff);
+    } else await (putsOff ? this.#follower.queue.readLasting() : this.#follower.queue.readAll());
   }
 
-  async #prove(): Promise<void> {
-    await this.#follower.prove();
+  async #prove(putsOff?: boolean): Promise<void> {
+    await this.#follower.prove(putsOff);
     this.#confirm();
   }
 
@@ -452,12 +453,13 @@ export class Follower {
   }
 
   /**
-   * Reads every key that changed before the call; while the console is idle, not those of the last moment.
+   * Reads every key that changed before the call.
+   * @param putsOff not the new keys of the last moment
    * @returns false when that cannot be known now
    */
-  prove(): Promise<boolean> {
+  prove(putsOff: boolean = this.#setup.pace.isIdle): Promise<boolean> {
     // One at a time: a node that hangs must not find many pings when it resumes.
-    this.#proving ??= this.#prove().finally(() => {
+    this.#proving ??= this.#prove(putsOff).finally(() => {
       this.#proving = null;
     });
     return within(this.#setup.clock, PROOF_WITHIN_MS, this.#proving);
@@ -595,7 +597,7 @@ export class Follower {
     } else if (perSecond > CHANGES_PER_SECOND_MAX) this.#giveUp(why);
   }
 
-  async #prove(): Promise<boolean> {
+  async #prove(putsOff: boolean): Promise<boolean> {
     const { clock } = this.#setup;
     const startedAt = clock.now();
     const feed = this.#feed;
@@ -612,9 +614,8 @@ export class Follower {
     const isCurrent = await fence;
     if (!isCurrent || feed !== this.#feed || !this.#isArmed) return false;
     this.#noteWorking();
-    const { isIdle } = this.#setup.pace;
-    if (!(await (isIdle ? this.queue.readSettled() : this.queue.readAll()))) return false;
-    this.#provedAt = isIdle ? monotonicMs(startedAt - MOMENT_MS) : startedAt;
+    if (!(await (putsOff ? this.queue.readSettled() : this.queue.readAll()))) return false;
+    this.#provedAt = putsOff ? monotonicMs(startedAt - MOMENT_MS) : startedAt;
     return true;
   }
 

@@ -162,7 +162,9 @@ export class ShortHolds {
       const isLock = confirmKey(resource, key) !== null || isAgreed(key);
       const family = this.families.open(resource, isLock);
       family.isConfirmed ||= isLock;
-      family.isOnOneServer = keys.length === 1 && key.recognition?.locksOn === "one_server";
+      family.isOnOneServer =
+        this.#active.get(resource)?.trails.filter(Boolean).length === 1 &&
+        (key.recognition?.locksOn ?? "majority") !== "majority";
       family.clientId = key.clientTag?.clientId ?? null;
     }
   }

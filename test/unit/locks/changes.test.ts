@@ -105,3 +105,16 @@ test("too many keys clear the queue, and the read under way proves nothing", asy
   expect(onOverflow).toHaveBeenCalledTimes(1);
   expect(queue.has("key:0")).toBe(false);
 });
+
+test("the queue is crowded only while short locks come by the hundreds", async () => {
+  const { clock, queue } = queueOver();
+  const crowded: boolean[] = [];
+  for (const perSecond of [50, 200, 50]) {
+    for (let second = 0; second < 15; second += 1) {
+      await clock.advance(1000);
+      queue.add([...names("short", perSecond), ...names("short", perSecond)]);
+    }
+    crowded.push(queue.isCrowded);
+  }
+  expect(crowded).toEqual([false, true, false]);
+});
