@@ -4,6 +4,7 @@ import type { Hold, HoldRecord } from "@/lib/contract";
 import type { Upset } from "../servers/upset";
 import { applyAbsence, applyReading, explainEnd } from "./apply-readings";
 import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply-reports";
+import { copyState } from "./copy";
 import type { Observation } from "./observation";
 import { append, type Draft, type HoldState, isLasting } from "./state";
 
@@ -19,12 +20,10 @@ export interface Step {
 
 /** @param upsets what is known to have happened to the servers */
 export function step(before: HoldState, observation: Observation, upsets: readonly Upset[]): Step {
-  // Lists are replaced and never changed, so a shallow copy leaves `before` as it is.
-  const hold: Draft = { ...before };
-  hold.record = { ...before.record };
+  const hold = copyState(before);
   apply(hold, observation, upsets);
   const events: HoldEvent[] = [];
-  for (const [event, hasHappened] of TESTS) if (hasHappened(before, hold)) events.push(event);
+  for (const { event, hasHappened } of TESTS) if (hasHappened(before, hold)) events.push(event);
   const open = before.record.conditions.at(-1);
   if (open?.until === null && hold.record.conditions.at(-1) !== open) {
     const until = hold.record.conditions.findLast((each) => each.until !== null)?.until ?? open.from;
@@ -103,7 +102,10 @@ const EVENTS = {
     ((before.end !== null || record.end === "lost") && !hasSameEnd(before, record)),
 } satisfies Record<string, Test>;
 
-const TESTS = Object.entries<Test>(EVENTS).map(([kind, test]) => [{ kind } as HoldEvent, test] as const);
+const TESTS = Object.entries<Test>(EVENTS).map(([kind, hasHappened]) => ({
+  event: { kind } as HoldEvent,
+  hasHappened,
+}));
 
 function isLost({ record: { kind, end }, isConfirmed }: HoldState): boolean {
   return end === "lost" && kind === "hold" && isConfirmed;

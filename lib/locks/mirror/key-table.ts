@@ -6,7 +6,7 @@ import { earliestEnd, type KeyContent, type StoredKey } from "./key-state";
 /** Locks that are kept, of all nodes together. `Admission` derives the other limits from it. */
 const ROWS_MAX = 250_000;
 /** Heap that a listed lock takes in all parts of the console, as measured: by itself, and for each node. */
-const ROW_BYTES = 1500;
+const ROW_BYTES = 1650;
 const NODE_KEY_BYTES = 300;
 /** The nodes' keys of one lock expire about together. The first one of them counts, or one that expires so much earlier, milliseconds. */
 const TOGETHER_MS = 50;

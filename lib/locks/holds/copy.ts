@@ -1,0 +1,71 @@
+import type { HoldRecord } from "@/lib/contract";
+import type { Draft, HoldState } from "./state";
+
+/** Lists are replaced and never changed, so they are shared. Written out, since a spread makes judging a lock about half as costly again. */
+export function copyState(hold: HoldState): Draft {
+  return {
+    record: copyRecord(hold.record),
+    isObserved: hold.isObserved,
+    keys: hold.keys,
+    departures: hold.departures,
+    ending: hold.ending,
+    claims: hold.claims,
+    claimedAt: hold.claimedAt,
+    finishedAt: hold.finishedAt,
+    rewrittenAt: hold.rewrittenAt,
+    takeAways: hold.takeAways,
+    verdict: hold.verdict,
+    quorum: hold.quorum,
+    fullMs: hold.fullMs,
+    renewalTimes: hold.renewalTimes,
+    findHolder: hold.findHolder,
+    namesHolder: hold.namesHolder,
+    isLeftToExpire: hold.isLeftToExpire,
+    releasesByTtl: hold.releasesByTtl,
+    isConfirmed: hold.isConfirmed,
+    isNotable: hold.isNotable,
+    isCounted: hold.isCounted,
+    areWaitersKnown: hold.areWaitersKnown,
+    watched: hold.watched,
+  };
+}
+
+function copyRecord(record: HoldRecord): HoldRecord {
+  return {
+    resource: record.resource,
+    fingerprint: record.fingerprint,
+    kind: record.kind,
+    pattern: record.pattern,
+    client: record.client,
+    label: record.label,
+    startedAt: record.startedAt,
+    isStartExact: record.isStartExact,
+    firstSeenAt: record.firstSeenAt,
+    seenAt: record.seenAt,
+    expiresAt: record.expiresAt,
+    endedAt: record.endedAt,
+    end: record.end,
+    lostBy: record.lostBy,
+    mayBeLostBy: record.mayBeLostBy,
+    loss: record.loss,
+    ttlMs: record.ttlMs,
+    renewals: record.renewals,
+    renewedAt: record.renewedAt,
+    releasedAt: record.releasedAt,
+    holderLostAt: record.holderLostAt,
+    observedBy: record.observedBy,
+    nodeCount: record.nodeCount,
+    firstVerdict: record.firstVerdict,
+    firstVotes: record.firstVotes,
+    verdicts: record.verdicts,
+    waits: record.waits,
+    conditions: record.conditions,
+    actions: record.actions,
+    isHandedOver: record.isHandedOver,
+    isHidden: record.isHidden,
+    isExcused: record.isExcused,
+    isExempt: record.isExempt,
+    isCrash: record.isCrash,
+    isInExpiringPattern: record.isInExpiringPattern,
+  };
+}
