@@ -1,7 +1,7 @@
 import type { Scan } from "@/lib/contract";
 import { type Clock, type MonotonicMs, monotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master, ReadAnswer } from "@/lib/masters";
-import { prefixesOf } from "@/lib/masters/layouts";
+import { hasLockWord, prefixesOf } from "@/lib/masters/layouts";
 import type { Pace } from "../pace";
 import { AverageRate, ChangeQueue, type ChangeQueueSetup, MOMENT_MS, type Reports } from "./changes";
 import { type ColumnSetup, NodeColumn } from "./column";
@@ -334,6 +334,7 @@ const OTHERS_PER_SECOND_MAX = 2000;
 const TRY_AGAIN_MS = 5 * 60_000;
 /** New families of locks are added to narrowed tracking at this interval, milliseconds. */
 const PREFIXES_EVERY_MS = 2000;
+const SAMPLE_MS = 2000;
 /** When the tracking connection does not answer within this time, the node is polled, milliseconds. */
 const PROOF_WITHIN_MS = 1000;
 /** Replies that arrived before a time limit are processed within this time after it, milliseconds. */
@@ -580,7 +581,33 @@ export class Follower {
     this.#cancelRetry();
     const { clock, pace } = this.#setup;
     const idleMs = pace.isIdle ? IDLE_CHECKS_PER_RETRY * pace.idleCheckMs : 0;
-    this.#cancelRetry = clock.schedule(Math.max(delayMs, idleMs), () => this.open());
+    this.#cancelRetry = clock.schedule(Math.max(delayMs, idleMs), () =>
+      this.#isArmed ? this.#sampleOthers() : this.open(),
+    );
+  }
+
+  /** Ends narrowed tracking if the other keys have calmed down. A second feed counts them: reading them all again would delay the messages of locks. */
+  #sampleOthers(): void {
+    const { clock, patterns, listener, nodeIndex } = this.#setup;
+    let others = 0;
+    const changed = (resources: readonly string[] | null): void => {
+      for (const resource of resources?.filter((name) => !this.isReported(name)) ?? []) {
+        // Polling would rarely find a new family of short locks.
+        if (hasLockWord(resource) && patterns.keeps(resource, false))
+          listener.keyReported?.(resource, nodeIndex, clock.now());
+        else others += 1;
+      }
+    };
+    const feed = this.#master.follow([], { changed, armed: () => undefined, lost: () => undefined });
+    const cancel = clock.schedule(SAMPLE_MS, () => {
+      this.#cancelRetry();
+      if (others > (OTHERS_PER_SECOND_MAX * SAMPLE_MS) / 1000) this.#openIn(TRY_AGAIN_MS);
+      else this.open();
+    });
+    this.#cancelRetry = () => {
+      cancel();
+      void feed.close();
+    };
   }
 
   #count(changes: number, others: number): void {

@@ -5,7 +5,7 @@ import { Follower } from "@/lib/locks/mirror/watch";
 import { ToldMaster } from "../../support/fakes/told-master";
 import { columnSetup } from "./column-rig";
 
-function rig({ pattern = "lock:*", isShared = true } = {}) {
+function rig({ pattern = "lock:*", isShared = true, prefixes = [] as string[] } = {}) {
   const clock = new VirtualClock();
   const master = new ToldMaster("a");
   const setup = columnSetup(master, clock, pattern);
@@ -14,6 +14,7 @@ function rig({ pattern = "lock:*", isShared = true } = {}) {
     ...setup,
     column: new NodeColumn(setup),
     isShared,
+    listLockPrefixes: () => prefixes,
     isStored: () => false,
     onStale: (why) => stale.push(why),
     onChange: () => undefined,
@@ -77,6 +78,17 @@ describe("a node that tells its changes", () => {
     expect(one.master.feeds).toHaveLength(1);
     await one.clock.advance(301_000);
     expect(one.master.feeds).toHaveLength(2);
+  });
+
+  test("of a busy cache keeps only its locks tracked, for as long as the cache stays busy", async () => {
+    const one = rig({ pattern: "*", prefixes: ["lock:"] });
+    one.master.feed.armed();
+    await changeOften(500, one);
+    one.master.feed.armed();
+    await one.clock.advance(298_000);
+    await changeOften(500, one);
+    expect(one.master.feeds).toHaveLength(3);
+    expect(["lock:1", "other:1"].map((name) => one.follower.isReported(name))).toEqual([true, false]);
   });
 
   test("of all its keys, which others use, is asked at intervals far sooner; the console's own servers are not", async () => {

@@ -97,4 +97,7 @@ test("beside 5,000 cache writes a second, confirmed families stay counted, and o
   await clock.advance(8000);
   expect(Array.from(inventory.listNames(), ({ resource }) => resource).sort()).toEqual(["7:lock", "mutex:1"]);
   expect(listPartial()).toEqual(["*:lock"]);
+
+  await clock.advance(300_000);
+  expect(inventory.scan().nodes).toMatchObject([{ mode: "tracking", state: "complete" }]);
 });
