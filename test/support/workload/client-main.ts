@@ -1,4 +1,4 @@
-// One process of the healthy workload. It sends each finished job to its parent.
+// One process of the healthy workload. It sends each job to its parent.
 
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,6 +16,8 @@ export interface ClientTask extends Lifetime {
   readonly rate: number;
   /** The start of the traffic, Unix time in milliseconds. */
   readonly startedAt: number;
+  /** When jobs that are still running are reported, from that start. */
+  readonly reportAt: number;
 }
 
 const task: ClientTask = JSON.parse(process.argv[2] ?? "");
@@ -35,10 +37,19 @@ async function runJob({ family: { pattern }, resource, holdMs }: Job): Promise<v
   const askedAt = performance.now();
   await redlock.using([resource], WORKLOAD_TTL_MS, { retryCount: -1 }, async () => {
     const acquiredAt = performance.now();
-    await sleep(holdMs);
-    const job: TrueJob = { pattern, resource, waitMs: acquiredAt - askedAt, heldMs: performance.now() - acquiredAt };
+    const reportInMs = Math.min(holdMs, msUntil(task.reportAt));
+    const isRunning = reportInMs < holdMs;
+    await sleep(reportInMs);
+    const job: TrueJob = {
+      pattern,
+      resource,
+      waitMs: acquiredAt - askedAt,
+      heldMs: performance.now() - acquiredAt,
+      isRunning,
+    };
     // After the release has been sent.
     setImmediate(() => process.send?.(job));
+    if (isRunning) await sleep(holdMs - reportInMs);
   });
 }
 

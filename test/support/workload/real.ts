@@ -21,8 +21,9 @@ import type { TrueJob } from "./truth";
 
 /** A process is started this long before its first job. */
 const BOOT_MS = 3000;
-/** After the last arrival, waiting jobs and the console's record get this long. */
-const SETTLE_MS = 5000;
+/** After the last arrival, jobs get this long to finish, and then the console to record them. */
+const SETTLE_MS = 4000;
+const RECORD_MS = 1000;
 const ADMIN = createCaller({ name: null, role: "admin", patterns: null, clusters: null });
 
 export interface RealSetup extends Pick<ClientTask, "library" | "seed" | "rate"> {
@@ -79,7 +80,7 @@ export async function playRealWorkload(setup: RealSetup): Promise<RealResult> {
     cleanups.push(startApplication(setup, join(bundles, "client.mjs"), servers, truth));
     await sleep(BOOT_MS);
     const issues = await sampleIssues(runtime, setup);
-    await sleep(SETTLE_MS);
+    await sleep(SETTLE_MS + RECORD_MS);
     const stats = await call("GET /stats", { query: { from: String(from) } });
     return { workload, truth, stats, issues, alerts: webhook.received.map(({ event, title }) => `${event} ${title}`) };
   } finally {
@@ -100,7 +101,12 @@ function startApplication(
   const stops: (() => void)[] = [];
   const stopRestarts = playEvents(generateLifetimes(seed), systemClock, now, (lifetime) => {
     if (lifetime.at >= endMs) return;
-    const task: ClientTask = { ...common, ...lifetime, until: Math.min(lifetime.until, endMs) };
+    const task: ClientTask = {
+      ...common,
+      ...lifetime,
+      until: Math.min(lifetime.until, endMs),
+      reportAt: endMs + SETTLE_MS,
+    };
     const child = fork(program, [JSON.stringify(task)], { execArgv: [] });
     child.on("message", (job) => truth.push(job as TrueJob));
     stops.push(() => child.kill("SIGKILL"));
