@@ -458,7 +458,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       investigate(
         series?.expiries?.releasedLate
           ? "The TTL is too short: holders were still working when their locks expired. Raise it, or renew the lock while the work runs."
-          : "The TTL may be too short for the work, so that two holders can overlap. Or the holders crash before they release, or leave the lock to expire on purpose. Compare the TTL with the time that the work takes, and look for crashes in the logs.",
+          : "Either the TTL is too short for the work, so that two holders can overlap, or the holders crash before they release, or the lock is left to expire on purpose. Compare the TTL with the time that the work takes, and look for crashes in the logs.",
       ),
   },
   {

@@ -128,7 +128,7 @@ test.describe("full, with a node stopped", () => {
     await expect(card).toContainText("Force-expired by");
     await expect(card.getByRole("img")).toBeVisible();
     await card.getByText("Evidence", { exact: true }).press("Enter");
-    await expect(card.getByText(/holds the lock on [34] of 5 nodes/)).toBeVisible();
+    await expect(card.getByText(/Key removed by an operator on/)).toBeVisible();
     await expectNoViolations(page);
     await expectToFit(page);
     await card.getByRole("link", { name: "View lock" }).press("Enter");
