@@ -62,8 +62,9 @@ function findWipe(key: Departure, { resource, firstSeenAt }: HoldRecord, upsets:
   if (upset === undefined || kind === undefined) return undefined;
   // A server that is down grants nothing, so a lock that expires meanwhile was not lost.
   if ((kind === "flushed" && upset.event !== null ? upset.to : key.at) >= endAt) return undefined;
-  const { unread, keptUntil, to } = upset;
-  const mayBeReleased = unread === null || (unread.get(resource) ?? key.readAt) > key.readAt;
+  const { unread, prefixes, keptUntil, to } = upset;
+  const isPolled = unread === null || prefixes?.every((prefix) => !resource.startsWith(prefix));
+  const mayBeReleased = isPolled || (unread.get(resource) ?? key.readAt) > key.readAt;
   return { key, kind, at: Math.min(key.at, to), upset, isDoubtful: mayBeReleased || firstSeenAt < keptUntil };
 }
 

@@ -48,7 +48,7 @@ function describeCause(overlap: Overlap): DoubleHolder["cause"] {
     return {
       kind: "outlasted_ttl",
       text: [...activity, `Its work outlasted the TTL${ttl}.`].join(" "),
-      nextStep: `${CHECK} Use a TTL above the longest work, or renew the lock while the work runs, as \`using\` does.`,
+      nextStep: `${CHECK} Use a TTL above the longest work, or renew the lock while the work runs, as using() does.`,
     };
   }
   const loss = first.loss ?? { cause: "forced", event: null, nodes: [], earlyMs: null };

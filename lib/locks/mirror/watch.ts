@@ -46,6 +46,8 @@ export interface Interruption {
   readonly at: number;
   /** See `ChangeQueue.listUnread`. These may have been released just before. */
   readonly unread: ReadonlyMap<string, number>;
+  /** Set if only these were tracked. */
+  readonly prefixes?: readonly string[] | undefined;
 }
 
 /** Keeps the keys of one node current, by tracking or by polling. A node that hangs delays no other. */
@@ -472,8 +474,9 @@ export class Follower {
   }
 
   noteInterruption(kind: Interruption["kind"]): void {
-    if (this.#isArmed && this.#narrowed === null)
-      this.interruption = { kind, at: this.#setup.clock.now(), unread: this.queue.listUnread() };
+    if (!this.#isArmed) return;
+    const prefixes = this.#narrowed?.prefixes;
+    this.interruption = { kind, at: this.#setup.clock.now(), unread: this.queue.listUnread(), prefixes };
   }
 
   /** SWAPDB is not reported. */

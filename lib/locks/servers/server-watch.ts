@@ -63,11 +63,11 @@ export class ServerWatch {
       this.#unexplained.until = now;
     if (interruption === null || interruption === this.#interruption) return;
     this.#interruption = interruption;
-    const { kind, at, unread } = interruption;
-    const upset = { ...this.#create(kind, at, at), unread };
+    const { kind, at, unread, prefixes } = interruption;
+    const upset = { ...this.#create(kind, at, at), unread, prefixes };
     const counted = this.upsets.find((each) => each.kind === kind && each.unread === null && at - each.to < PROBE_MS);
     // A reply on another connection can overtake the message.
-    if (counted !== undefined) this.#revise({ ...counted, to: at, unread }, counted);
+    if (counted !== undefined) this.#revise({ ...counted, to: at, unread, prefixes }, counted);
     else {
       this.#put(upset);
       this.#unexplained = { upset, until: now };

@@ -16,5 +16,6 @@ export interface Upset {
   readonly keptUntil: number;
   /** See `Interruption`. Null on a polled node, where any key may have been released just before. */
   readonly unread: ReadonlyMap<string, number> | null;
+  readonly prefixes?: readonly string[] | undefined;
   readonly stepMs?: number;
 }

@@ -2,6 +2,7 @@ import { quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isBeyondNames, isConfirmedByAgreement, looksLikeLock } from "@/lib/masters/layouts";
 import type { ViewContext } from "../context";
 import type { Holds } from "../holds/holds";
+import type { HoldState } from "../holds/state";
 import type { LockRow } from "../list/row";
 import type { KeyState } from "../mirror/key-state";
 import type { Mirror } from "../mirror/mirror";
@@ -205,13 +206,15 @@ export class ShortHolds {
 
   /** Each hold that the record counts takes the place of one span. */
   #dropRecorded(resource: string, activity: Activity, spans: readonly Span[]): readonly Span[] {
-    let rest = spans;
     const { holds } = this.#setup;
-    for (const hold of spans.length === 0 ? [] : holds.listStates(resource)) {
+    const recorded =
+      spans.length === 0 ? [] : holds.listStates(resource).filter(({ record }) => record.kind === "hold");
+    let rest = spans.filter((span) => !isPause(span, recorded));
+    for (const hold of recorded) {
       const { record } = hold;
       // The record also counts a hold whose client was identified after its end.
       const isConfirmed = hold.isConfirmed || Boolean(hold.findHolder?.());
-      if (!isConfirmed || record.kind !== "hold" || record.firstSeenAt <= activity.matchedUntil) continue;
+      if (!isConfirmed || record.firstSeenAt <= activity.matchedUntil) continue;
       const heldAt = Math.min(record.firstSeenAt, (record.startedAt + record.seenAt) / 2);
       const index = rest.findIndex(({ endedAt }) => endedAt >= heldAt - 1);
       const span = rest[index];
@@ -222,6 +225,15 @@ export class ShortHolds {
     }
     return rest;
   }
+}
+
+/** Whether it reaches from the end of one recorded hold to the start of the next. An expiry is reported late, when the key is known to be gone. */
+function isPause({ startedAt, endedAt }: Span, recorded: readonly HoldState[]): boolean {
+  const index = recorded.findIndex(({ record }) => record.firstSeenAt >= endedAt);
+  const [before, next] = [recorded[index - 1]?.record, recorded[index]?.record];
+  if (before === undefined || next === undefined || startedAt < before.seenAt - SLACK_MS) return false;
+  const slackMs = before.end === "released" ? 1 : WAIT_MS;
+  return startedAt - before.seenAt <= slackMs && next.startedAt - endedAt <= SLACK_MS;
 }
 
 function isBusy(trail: Trail | undefined): boolean {

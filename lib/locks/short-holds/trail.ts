@@ -1,5 +1,6 @@
 // What one node has shown of one key. Times are monotonic milliseconds.
 
+import { mayReuseValue } from "@/lib/masters/layouts";
 import type { KeyState } from "../mirror/key-state";
 
 /** Messages and replies use two connections, so a message that arrives this soon after a reply may be of an earlier change. */
@@ -55,5 +56,5 @@ export function takeStretch(trail: Trail, takesRest: boolean): Stretch {
 
 function isSameHold(before: KeyState | null, key: KeyState | null, messages: number): boolean {
   if (before === null || key === null || before.fingerprint !== key.fingerprint) return false;
-  return messages === 1 || (key.valueKind === "token" && key.recognition?.mayRepeat !== true);
+  return messages === 1 || Boolean(key.clientTag) || !mayReuseValue(key.recognition);
 }

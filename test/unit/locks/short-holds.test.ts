@@ -9,6 +9,7 @@ const TRAFFIC: Readonly<Record<string, Traffic>> = {
   "new names": ORDERS,
   "a hot name": { ...HOT, mergedShare: 0.1 },
   "many merged handovers": { ...HOT, mergedShare: 0.4 },
+  "a hot name whose holder keeps its token": { ...HOT, value: "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:1" },
   "slugs held for 5 ms": SLUGS,
   "SETNX and EXPIRE": { ...ORDERS, writes: 2 },
   "SETNX and EXPIRE on a hot name": { ...HOT, writes: 2 },
@@ -98,6 +99,28 @@ test("beside 5,000 cache writes a second, confirmed families stay counted, and o
   expect(Array.from(inventory.listNames(), ({ resource }) => resource).sort()).toEqual(["7:lock", "mutex:1"]);
   expect(listPartial()).toEqual(["*:lock"]);
 
+  masters[0]?.flush("this");
+  await clock.advance(3000);
+  const ends = ["mutex:1", "7:lock"].map(async (name) => (await inventory.listHolds(name)).holds[0]?.end);
+  expect(await clock.until(Promise.all(ends))).toEqual(["lost", "unknown"]);
+
   await clock.advance(300_000);
   expect(inventory.scan().nodes).toMatchObject([{ mode: "tracking", state: "complete" }]);
+});
+
+test.each(["expiry", "release"])("the pause between two recorded holds is no hold, after each %s", async (end) => {
+  const world = await open(1);
+  const [server] = world.masters;
+  for (let job = 0; job < 40; job += 1) {
+    const token = `${job}`.padStart(32, "5d41402abc4b2a76b9719d911017c592");
+    server?.set("lock:mail", token, end === "expiry" ? 3000 : 9000);
+    await world.clock.advance(3000);
+    // Every other end shares its message with the next acquire. A server reports an expiry when it notices it.
+    if (job % 2 === 0) continue;
+    if (end === "expiry") await world.clock.advance(job * 7);
+    server?.set("lock:mail", token, 0);
+    await world.clock.advance(60);
+  }
+  await world.clock.advance(5000);
+  expect(world.takeCounted()).toHaveLength(40);
 });
