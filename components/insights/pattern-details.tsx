@@ -35,7 +35,7 @@ export function PatternDetails({ stats }: { readonly stats: PatternStats }): Rea
             prefix !== "" && <PanelLink href={`/locks?q=${encodeURIComponent(`"${prefix}"`)}`}>Current locks</PanelLink>
           }
         >
-          {holders.length === 0 && <p className="text-mute">No hold of an identified client has ended.</p>}
+          {holders.length === 0 && <p className="text-mute">No holder is identified.</p>}
           <ol>
             {holders.map((holder) => (
               <li key={holder.name}>

@@ -14,17 +14,18 @@ const SATURATED_HOLDS_MIN = 3;
 /** A lock that changes hands less often is taken for a leader's. */
 const SATURATED_HOLD_MS_MAX = 5 * 60_000;
 
-/** A checksum of a lock's name, the time held, and the ended holds without an intent. This is a stored format. */
-export const busyLockSchema = z.tuple([z.number(), z.number(), z.number()]);
+/** A checksum of a lock's name, the time held, the ended holds without an intent, and the longest hold. This is a stored format. */
+export const busyLockSchema = z.tuple([z.number(), z.number(), z.number(), z.number()]);
 export type BusyLock = z.infer<typeof busyLockSchema>;
 
 export interface Usage {
   heldMs: number;
   holds: number;
+  longestMs: number;
 }
 
-export function toBusyLock(resource: string, { heldMs, holds }: Usage): BusyLock {
-  return [crc32(resource), Math.round(heldMs), holds];
+export function toBusyLock(resource: string, { heldMs, holds, longestMs }: Usage): BusyLock {
+  return [crc32(resource), Math.round(heldMs), holds, Math.round(longestMs)];
 }
 
 /** One entry for each lock, busiest first. */
@@ -32,7 +33,10 @@ export function sumBusyLocks(locks: readonly BusyLock[]): BusyLock[] {
   const sums = new Map<number, BusyLock>();
   for (const lock of locks) {
     const sum = sums.get(lock[0]);
-    sums.set(lock[0], sum === undefined ? lock : [lock[0], sum[1] + lock[1], sum[2] + lock[2]]);
+    sums.set(
+      lock[0],
+      sum === undefined ? lock : [lock[0], sum[1] + lock[1], sum[2] + lock[2], Math.max(sum[3], lock[3])],
+    );
   }
   return [...sums.values()].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, PENDING_MAX);
 }
@@ -50,16 +54,16 @@ export function selectStoredLocks(all: readonly BusyLock[], added: readonly Busy
  * step counts like the last leading one, if that was taken repeatedly.
  */
 export function findBusiest(steps: readonly (readonly BusyLock[])[]): Usage {
-  const base: Usage = { heldMs: 0, holds: 0 };
+  const base = { heldMs: 0, holds: 0 };
   const leads = steps.flatMap((locks) => {
     const last = locks.length >= LEADING_MAX + RISING_MAX ? locks[LEADING_MAX - 1] : undefined;
     const [, baseMs, baseHolds] = last !== undefined && last[2] > 1 ? last : [0, 0, 0];
     base.heldMs += baseMs;
     base.holds += baseHolds;
-    return locks.map(([id, heldMs, holds]): BusyLock => [id, heldMs - baseMs, holds - baseHolds]);
+    return locks.map(([id, heldMs, holds, longestMs]): BusyLock => [id, heldMs - baseMs, holds - baseHolds, longestMs]);
   });
-  const [, heldMs, holds] = sumBusyLocks(leads)[0] ?? [0, 0, 0];
-  return { heldMs: base.heldMs + heldMs, holds: base.holds + holds };
+  const [, heldMs, holds, longestMs] = sumBusyLocks(leads)[0] ?? [0, 0, 0, 0];
+  return { heldMs: base.heldMs + heldMs, holds: base.holds + holds, longestMs };
 }
 
 /** The observed time without its last seconds, whose holds are still to be reported if the lock is in use. @param quietMs since the last counted use */
@@ -74,7 +78,8 @@ export function findBusyShare({ heldMs }: Usage, observedMs: number): number {
 }
 
 /** Held nearly all the time, by changing holders. */
-export function isSaturated({ heldMs, holds }: Usage, observedMs: number): boolean {
+export function isSaturated({ heldMs, holds, longestMs }: Usage, observedMs: number): boolean {
+  if (longestMs > heldMs / 2) return false;
   return (
     heldMs > SATURATED_ABOVE * observedMs && holds >= Math.max(SATURATED_HOLDS_MIN, heldMs / SATURATED_HOLD_MS_MAX)
   );

@@ -20,6 +20,7 @@ interface Portion extends Usage {
   readonly until: number;
   readonly resource: string;
   readonly pattern: string;
+  readonly holder: string | null;
 }
 
 interface LastingHold {
@@ -28,7 +29,7 @@ interface LastingHold {
 }
 
 type RecentUse = Usage & Pick<Portion, "until">;
-type Lock = Pick<Portion, "resource" | "pattern">;
+type Lock = Pick<Portion, "resource" | "pattern"> & Partial<Pick<HoldRecord, "client" | "label" | "startedAt">>;
 
 /** Divides the time for which locks are held among the observed minutes. All times are Unix times. */
 export class BusyMeter {
@@ -49,12 +50,23 @@ export class BusyMeter {
     }
     this.#until = now;
     const portions: Portion[] = [];
-    const count = ({ resource, pattern }: Lock, start: number, until: number, holds: number): void => {
+    const count = (lock: Lock, start: number, until: number, holds: number): void => {
+      const { resource, pattern, startedAt = start } = lock;
+      const [holder, longestMs] = [lock.client?.name ?? lock.label ?? null, until - startedAt];
       const from = Math.min(until, Math.max(start, this.#from, until - BACKDATED_MS_MAX));
       for (let at = floorToMinute(from); at <= until; at += MINUTE_MS) {
         const end = at + MINUTE_MS;
         const heldMs = Math.min(until, end) - Math.max(from, at);
-        portions.push({ at, until: Math.min(until, end), resource, pattern, heldMs, holds: until < end ? holds : 0 });
+        portions.push({
+          at,
+          until: Math.min(until, end),
+          resource,
+          pattern,
+          holder,
+          heldMs,
+          longestMs,
+          holds: until < end ? holds : 0,
+        });
       }
     };
     for (const { hold } of ended) count(hold, this.#close(hold) ?? hold.startedAt, hold.seenAt, hold.isExempt ? 0 : 1);
@@ -80,13 +92,14 @@ export class BusyMeter {
 
   /** Over the shortest recent period in which the lock was saturated, of at least a minute if that much was observed. */
   findSaturation(resource: string): HoldList["saturation"] {
-    const usage: Usage = { heldMs: 0, holds: 0 };
+    const usage: Usage = { heldMs: 0, holds: 0, longestMs: 0 };
     let usedUntil = 0;
     for (let age = 0; age < RECENT_MINUTES; age += 1) {
       const at = floorToMinute(this.#until) - age * MINUTE_MS;
       const own = this.#recent.get(at)?.get(resource);
       usage.heldMs += own?.heldMs ?? 0;
       usage.holds += own?.holds ?? 0;
+      usage.longestMs = Math.max(usage.longestMs, own?.longestMs ?? 0);
       usedUntil = Math.max(usedUntil, own?.until ?? 0);
       const observedMs = Math.round(findReportedMs(this.#until - Math.max(at, this.#from), this.#until - usedUntil));
       if (age > 0 && observedMs > END_DELAY_MS && isSaturated(usage, observedMs))
@@ -111,13 +124,14 @@ export class BusyMeter {
   }
 
   #remember(portions: readonly Portion[]): void {
-    for (const { at, until, resource, heldMs, holds } of portions) {
+    for (const { at, until, resource, heldMs, holds, longestMs } of portions) {
       const locks = this.#recent.get(at) ?? new Map<string, RecentUse>();
       const before = locks.get(resource);
       locks.set(resource, {
         until: Math.max(until, before?.until ?? 0),
         heldMs: heldMs + (before?.heldMs ?? 0),
         holds: holds + (before?.holds ?? 0),
+        longestMs: Math.max(longestMs, before?.longestMs ?? 0),
       });
       this.#recent.set(at, locks);
     }

@@ -72,7 +72,8 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
   if (!isStored) figures.skipped += 1;
   if (ttlMs !== null && hold.isStartExact) addCount(figures.ttls, ttlMs, 1);
   const holder = hold.client?.name ?? hold.label;
-  if (holder !== null) addHolder(figures, holder, 1, heldMs);
+  // Its time is added while it lasts: see `BusyMeter`.
+  if (holder !== null) addHolder(figures, holder, 1, 0);
   const examples: Example[] = resource.length <= EXAMPLE_NAME_MAX ? [[resource, startedAt, heldMs]] : [];
   if (end === "expired") {
     figures.expired += 1;
@@ -99,7 +100,7 @@ function addDuration(figures: Figures, heldMs: number): void {
   figures.heldMs += heldMs;
 }
 
-function addHolder({ holders }: Figures, name: string, holds: number, heldMs: number): void {
+export function addHolder({ holders }: Figures, name: string, holds: number, heldMs: number): void {
   const entry = holders.find(([other]) => other === name);
   if (entry === undefined) holders.push([name, holds, heldMs]);
   else [entry[1], entry[2]] = [entry[1] + holds, (entry[2] ?? 0) + heldMs];

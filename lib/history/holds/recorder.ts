@@ -4,7 +4,7 @@ import { isCausedByRow, type Store } from "@/lib/database";
 import { type Batch, countEntries, lockWriter, selectNextWrite, writeBatches } from "./batches";
 import { sumBusyLocks, toBusyLock } from "./busy-locks";
 import { BusyMeter } from "./busy-meter";
-import { addHold, addInferredHold, createFigures, type Figures } from "./figures";
+import { addHold, addHolder, addInferredHold, createFigures, type Figures } from "./figures";
 import { encodeHold } from "./hold-rows";
 import { addSlice, createSlice, type Slice } from "./stats-rows";
 import { HoldTotals } from "./totals";
@@ -82,6 +82,7 @@ export class HoldRecorder {
     for (const portion of this.busy.add(changes, now, coverage.observedMs)) {
       const figures = figuresAt(portion.at, portion.pattern);
       figures.busy.push(toBusyLock(portion.resource, portion));
+      if (portion.holder !== null) addHolder(figures, portion.holder, 0, Math.round(portion.heldMs));
       figures.busyUntil = Math.max(figures.busyUntil, Math.round(portion.until));
     }
     for (const [pattern, each] of [...slices.values()].flatMap(({ figures }) => [...figures])) {

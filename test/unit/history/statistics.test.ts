@@ -137,6 +137,14 @@ test("the top holder is the one that blocked the lock", async () => {
   expect(stats?.holders[0]).toEqual({ name: "blocker", holds: 1, heldMs: 20_000 });
 });
 
+test("a holder that still blocks a lock is its top holder, and does not make it saturated", async () => {
+  const { play } = await startConsole();
+  const earlier = repeat(5, (index) => hold("a", 400 * index, 300, { label: "waiter" }));
+  const [stats] = await play(40, [...earlier, hold("a", 2000, 600_000, { label: "blocker" })]);
+  expect(stats).toMatchObject({ saturated: false, holders: [{ name: "blocker" }, { name: "waiter" }] });
+  expect(stats?.busyShare).toBeGreaterThan(0.9);
+});
+
 test("stored patterns keep their totals in a merge, and still open", async () => {
   const { play, read, learned, store, findFamily } = await startConsole();
   const articles = repeat(400, (index) => hold(`lock:article:${slug(index)}:edit`, 0, 50));
