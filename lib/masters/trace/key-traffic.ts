@@ -23,8 +23,8 @@ interface Activity {
   refusals: Span;
   hasTaken: boolean;
   hasSetTtl: boolean;
-  /** The latest arguments that may be tokens, and whether each was sent to acquire the lock. */
-  readonly tokens: Map<string, boolean>;
+  /** The latest arguments that may be tokens, each with its use; an attempt is not overwritten. */
+  readonly tokens: Map<string, KeyUse["kind"]>;
 }
 
 const CLIENTS_MAX = 1000;
@@ -37,6 +37,10 @@ export function joinSpans(spans: readonly Span[]): Span {
     (a, b) => ({ count: a.count + b.count, from: Math.min(a.from, b.from), until: Math.max(a.until, b.until) }),
     NEVER,
   );
+}
+
+function isAttempt(kind: KeyUse["kind"] | undefined): boolean {
+  return kind === "try" || kind === "refusal";
 }
 
 /** Counts the uses of one key by connection, and infers each connection's role. Tokens are as MONITOR prints them. */
@@ -62,22 +66,24 @@ export class KeyTraffic {
     this.#hasChangedHands ||= kind === "deletion" || kind === "take";
     if (kind === "deletion") this.#heldUntil = at;
     else if (kind === "take" || kind === "renewal" || (kind === "try" && !isRefused)) this.#heldUntil = at + ttlMs;
-    const isAttempt = kind === "try" || kind === "refusal";
-    if (isAttempt) this.attempts += 1;
+    if (isAttempt(kind)) this.attempts += 1;
     // Half of the places are reserved, so that a crowd of waiters cannot hide the holder.
     const client = this.#findClient(address, kind === "renewal" ? 2 * CLIENTS_MAX : CLIENTS_MAX);
     if (client === undefined) return;
     const now = { count: 1, from: at, until: at };
     client.commands += 1;
-    if (isAttempt) client.attempts = joinSpans([client.attempts, now]);
+    if (isAttempt(kind)) client.attempts = joinSpans([client.attempts, now]);
     if (isRefused) client.refusals = joinSpans([client.refusals, now]);
     client.hasTaken ||= kind === "take";
     client.hasSetTtl ||= kind === "renewal";
     for (const token of tokens) {
       // A try with the value that the key already has shows a constant value, not ownership.
       if (kind === "try" && this.#initialTokens?.includes(token)) continue;
-      client.tokens.set(token, kind === "try" || client.tokens.get(token) === true);
-      if (client.tokens.size > TOKENS_MAX) client.tokens.delete(client.tokens.keys().next().value ?? "");
+      if (kind === "try" || !isAttempt(client.tokens.get(token))) client.tokens.set(token, kind);
+      if (client.tokens.size <= TOKENS_MAX) continue;
+      // The holder's token outlasts those of the waiters on its connection.
+      const [oldest = ""] = [...client.tokens.keys()].filter((each) => each !== this.#initialTokens?.[0]);
+      client.tokens.delete(oldest);
     }
   }
 
@@ -85,7 +91,7 @@ export class KeyTraffic {
   hasSameHolder(tokens: readonly string[] | null): boolean {
     if (tokens === null || this.#hasChangedHands) return false;
     if (this.#initialTokens !== null) return tokens.join() === this.#initialTokens.join();
-    return ![...this.#clients.values()].some((client) => tokens.some((token) => client.tokens.get(token) === true));
+    return ![...this.#clients.values()].some((client) => tokens.some((token) => client.tokens.get(token) === "try"));
   }
 
   /** Holders first, then waiters. @param tokens see `hasSameHolder` */
@@ -95,8 +101,11 @@ export class KeyTraffic {
       const hasToken = tokens?.some((token) => client.tokens.has(token)) === true;
       const hasTried = client.attempts.count > 0 || client.hasTaken;
       const role = hasToken ? "holder" : hasTried ? "waiter" : client.hasSetTtl && isSameHolder ? "holder" : "other";
+      // Waiters can share the holder's connection. An attempt with its own token may have been a renewal or a reentry.
+      const tried = [...client.tokens].filter(([, kind]) => isAttempt(kind));
+      const mayBeOwn = hasToken && (tried.length === 0 || tried.some(([token]) => tokens?.includes(token)));
       // Without a token, a key that expired and was taken again looks unchanged.
-      const refused = !isSameHolder || tokens?.length === 0 ? client.refusals : hasToken ? NEVER : client.attempts;
+      const refused = !isSameHolder || tokens?.length === 0 ? client.refusals : mayBeOwn ? NEVER : client.attempts;
       return { address, role, commands: client.commands, refused };
     });
     return users.sort((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) || b.commands - a.commands);

@@ -65,6 +65,21 @@ test("names the holder and waiters of node-redlock, and reveals no token or data
   expect(JSON.stringify(trace) + api.recordText()).not.toMatch(new RegExp(`${lock.value}|job:secret`));
 });
 
+test("counts the waiters that share the holder's connection", async () => {
+  const redlock = new Redlock([connect("web")], { retryCount: 0 });
+  const lock = await redlock.acquire(["job"], 60_000);
+  const { roles } = await traceDuring("job", async () => {
+    await lock.extend(60_000);
+    for (let attempt = 0; attempt < 40; attempt += 1) {
+      await expect(redlock.acquire(["job"], 60_000)).rejects.toThrow();
+    }
+    await until(async () => (await admin().pttl("job")) < 58_500, "the trace to be long enough for a finding");
+  });
+  expect(roles).toEqual({ web: "holder" });
+  const traced = (await api.recorded()).find(({ outcome }) => outcome === "traced");
+  expect(traced?.details).toMatchObject({ findings: [{ resource: "job", waiters: 1 }] });
+});
+
 test("matches a name with every byte, and takes no constant value for a token", async () => {
   const key = Buffer.concat([Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)), Buffer.from('" ')]);
   await admin().set(key, "1");
