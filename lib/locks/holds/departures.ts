@@ -13,12 +13,17 @@ export interface Departure {
   /** When it was last read, and until when its deletion would have been noticed. */
   readonly readAt: number;
   readonly watchedUntil: number;
+  /** The last time at which it was known to exist, if the report had to wait for a stalled console. */
+  readonly stalledAt?: number | undefined;
   /** The expiry that its holder was given, and when that was read. */
   readonly endAt: number;
   readonly datedAt: number;
   /** Its earlier expiry, if it got one. */
   readonly shortenedTo: number | null;
 }
+
+/** The messages that arrived during a stall are handled within this time of its end. */
+const CATCH_UP_MS = 100;
 
 interface Keys {
   readonly keys: readonly NodeKeyState[];
@@ -90,5 +95,7 @@ function depart(
   let watchedUntil = isReported ? at : Math.min(now, readUntil?.(key.node) ?? now);
   if (wasSilent) watchedUntil = readAt;
   else if (stall !== undefined && stall.from < key.endAt && key.endAt <= stall.until) watchedUntil = stall.from;
-  return { ...key, at, isReported, readAt, watchedUntil };
+  const isLate = isReported && stall !== undefined && Math.abs(at - stall.until) <= CATCH_UP_MS;
+  const stalledAt = isLate ? Math.min(at, Math.max(readAt, stall.from)) : undefined;
+  return { ...key, at, isReported, readAt, watchedUntil, stalledAt };
 }

@@ -61,7 +61,7 @@ export function decideEnd(
   const lastAt = latest?.at ?? noticedAt;
   const last = fates.filter(({ at }) => lastAt - at <= RELEASE_MS);
   const release = last.find(({ kind }) => kind === "released" || kind === "shortened");
-  if (release !== undefined) return toEnd("released", release.at);
+  if (release !== undefined) return toEnd("released", release.key.stalledAt ?? release.at);
   const expiry = last.findLast(({ kind }) => kind === "expired");
   // A release may have missed the nodes on which the keys then expired.
   const mayBeReleased = releasesByTtl || fates.filter(({ kind }) => kind === "released").length > spare;

@@ -115,11 +115,12 @@ export class ShortHolds {
       if (isLock && !isQuiet && trails.some(isBusy) && this.#extra.admitAnchor(family, now))
         for (const watch of mirror.watches) watch.hurry(resource);
       if (!isQuiet && (now - activity.decodedAt < QUIET_MS || trails.every(isPlain))) continue;
-      const inferred = this.#dropRecorded(resource, activity, this.#decode(activity, now, isQuiet)).map(
-        ({ startedAt, endedAt }) => {
-          const isLate = stall !== undefined && endedAt >= stall.from && startedAt <= stall.until + 10 * SLACK_MS;
-          return { resource, endedAt, heldMs: isLate ? null : endedAt - startedAt };
-        },
+      const inferred = this.#dropRecorded(resource, activity, this.#decode(activity, now, isQuiet), stall).map(
+        (span) => ({
+          resource,
+          endedAt: span.endedAt,
+          heldMs: isLate(span, stall) ? null : span.endedAt - span.startedAt,
+        }),
       );
       if (isLock) for (const hold of inferred) holds.noteInferred(hold, now);
       else if (inferred.length + activity.spans.length > 0) this.families.defer(resource, inferred);
@@ -205,7 +206,12 @@ export class ShortHolds {
   }
 
   /** Each hold that the record counts takes the place of one span. */
-  #dropRecorded(resource: string, activity: Activity, spans: readonly Span[]): readonly Span[] {
+  #dropRecorded(
+    resource: string,
+    activity: Activity,
+    spans: readonly Span[],
+    stall: ViewContext["stall"],
+  ): readonly Span[] {
     const { holds } = this.#setup;
     const recorded =
       spans.length === 0 ? [] : holds.listStates(resource).filter(({ record }) => record.kind === "hold");
@@ -219,7 +225,8 @@ export class ShortHolds {
       const index = rest.findIndex(({ endedAt }) => endedAt >= heldAt - 1);
       const span = rest[index];
       if (span === undefined || span.startedAt > record.firstSeenAt + SLACK_MS) continue;
-      if (record.seenAt - span.endedAt < QUIET_MS) holds.noteTiming(hold, span.startedAt, span.endedAt);
+      if (record.seenAt - span.endedAt < QUIET_MS && !isLate(span, stall))
+        holds.noteTiming(hold, span.startedAt, span.endedAt);
       activity.matchedUntil = record.firstSeenAt;
       rest = rest.toSpliced(index, 1);
     }
@@ -234,6 +241,10 @@ function isPause({ startedAt, endedAt }: Span, recorded: readonly HoldState[]): 
   if (before === undefined || next === undefined || startedAt < before.seenAt - SLACK_MS) return false;
   const slackMs = before.end === "released" ? 1 : WAIT_MS;
   return startedAt - before.seenAt <= slackMs && next.startedAt - endedAt <= SLACK_MS;
+}
+
+function isLate({ startedAt, endedAt }: Span, stall: ViewContext["stall"]): boolean {
+  return stall !== undefined && endedAt >= stall.from && startedAt <= stall.until + 10 * SLACK_MS;
 }
 
 function isBusy(trail: Trail | undefined): boolean {

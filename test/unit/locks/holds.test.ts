@@ -71,6 +71,12 @@ const texts = () => timeline().map(({ text }) => text);
 describe("how a hold ends", () => {
   test.each([
     ["a release that is read after the expiry", reported(9900), "released", 9900],
+    [
+      "a release whose report waited for the console",
+      { ...reported(5010), stall: { from: 2000, until: 5000 } },
+      "released",
+      2000,
+    ],
     ["an expiry that is reported late", reported(10_090), "expired", 10_000],
     ["an expiry after a long time without a reading", { readUntil: () => 6000 }, "unknown", 6000],
     ["a key that goes just before its expiry", reported(9980), "unknown", 9980],
