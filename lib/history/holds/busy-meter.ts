@@ -11,6 +11,9 @@ const BREAK_MS = 5000;
 const UNTIMED_MS_MAX = 250;
 /** Of one pattern in one call. */
 const INFERRED_LOCKS_MAX = 64;
+/** A lock is blocked, not saturated, while one hold lasts this long and so many times the average. */
+const BLOCKED_MS = 10_000;
+const BLOCKED_FACTOR = 10;
 const RECENT_MINUTES = 6;
 const RECENT_LOCKS_MAX = 2000;
 
@@ -93,6 +96,8 @@ export class BusyMeter {
   /** Over the shortest recent period in which the lock was saturated, of at least a minute if that much was observed. */
   findSaturation(resource: string): HoldList["saturation"] {
     const usage: Usage = { heldMs: 0, holds: 0, longestMs: 0 };
+    const current = this.#lasting.get(resource)?.find(({ hold }) => hold.end === null)?.hold;
+    const currentMs = this.#until - (current?.startedAt ?? this.#until);
     let usedUntil = 0;
     for (let age = 0; age < RECENT_MINUTES; age += 1) {
       const at = floorToMinute(this.#until) - age * MINUTE_MS;
@@ -102,7 +107,8 @@ export class BusyMeter {
       usage.longestMs = Math.max(usage.longestMs, own?.longestMs ?? 0);
       usedUntil = Math.max(usedUntil, own?.until ?? 0);
       const observedMs = Math.round(findReportedMs(this.#until - Math.max(at, this.#from), this.#until - usedUntil));
-      if (age > 0 && observedMs > END_DELAY_MS && isSaturated(usage, observedMs))
+      const isBlocked = currentMs > Math.max(BLOCKED_MS, (BLOCKED_FACTOR * usage.heldMs) / usage.holds);
+      if (age > 0 && !isBlocked && observedMs > END_DELAY_MS && isSaturated(usage, observedMs))
         return { busyShare: findBusyShare(usage, observedMs), holds: usage.holds, observedMs };
     }
     return undefined;

@@ -84,14 +84,11 @@ export function addHold(figures: Figures, hold: HoldRecord, isStored: boolean): 
   figures.longest.push(...examples);
 }
 
-export function addInferredHold(figures: Figures, { resource, endedAt, heldMs }: InferredHold): void {
+/** An estimate is no example: it would blame one lock, which has no record of it. */
+export function addInferredHold(figures: Figures, { heldMs }: InferredHold): void {
   figures.holds += 1;
   figures.inferred += 1;
-  if (heldMs === null) return;
-  const ms = Math.round(heldMs);
-  addDuration(figures, ms);
-  if (resource.length <= EXAMPLE_NAME_MAX && ms > (figures.longest.at(-1)?.[2] ?? -1))
-    figures.longest.push([resource, endedAt - ms, ms]);
+  if (heldMs !== null) addDuration(figures, Math.round(heldMs));
 }
 
 function addDuration(figures: Figures, heldMs: number): void {

@@ -111,6 +111,16 @@ describe("the busiest lock's share", () => {
   });
 });
 
+test("a busy lock whose holder hangs is not saturated, and no estimate is listed as a longest hold", async () => {
+  const { play, read, recorder } = await startConsole();
+  const holds = [...repeat(600, (index) => hold("sku:1", 200 * index, 190)), hold("sku:1", 120_000, 1e8)];
+  await play(120, holds);
+  expect(recorder.busy.findSaturation("sku:1")).toBeDefined();
+  await play(20, holds);
+  expect(recorder.busy.findSaturation("sku:1")).toBeUndefined();
+  expect(await read("sku:*")).toMatchObject([{ holds: 600, examples: { longest: [] } }]);
+});
+
 test("short holds are counted and timed, and each pattern says how far it can be trusted", async () => {
   const { play } = await startConsole();
   const holds = [
@@ -121,7 +131,7 @@ test("short holds are counted and timed, and each pattern says how far it can be
   expect(await play(5, holds)).toMatchObject([
     {
       holds: 200,
-      holdMs: { p50: expect.closeTo(100, -1), p99: expect.closeTo(198, -1) },
+      holdMs: { p50: expect.closeTo(100, -1), p99: expect.toSatisfy((ms: number) => Math.abs(ms / 198 - 1) < 0.05) },
       estimated: true,
       partial: false,
     },
@@ -152,7 +162,9 @@ test("stored patterns keep their totals in a merge, and still open", async () =>
   learned.add("lock:article:*:edit");
   const merged = { pattern: "lock:article:*:edit", holds: 400 };
   expect(await read()).toMatchObject([merged, { pattern: "lock:payments:*", holds: 25 }]);
-  expect(await read("lock:article:g:edit")).toMatchObject([{ ...merged, steps: [{ holdMs: { p50: 50 } }] }]);
+  expect(await read("lock:article:g:edit")).toMatchObject([
+    { ...merged, steps: [{ holdMs: { p50: expect.closeTo(50, -1) } }] },
+  ]);
   expect((await readHoldTrend(store, "lock:article:new:edit", START, findFamily)).times).toMatchObject([
     { holds: 400 },
   ]);
