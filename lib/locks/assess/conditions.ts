@@ -610,7 +610,7 @@ function adviseOnMinority({ verdict, layout, nodes, lost }: LockFacts): SafeAdvi
 function adviseOnUnidentified(facts: LockFacts): SafeAdvice | null {
   if (facts.holder !== null || facts.hold.renewals === 0) return null;
   return investigate(
-    `An unidentified holder keeps renewing the lock, and may be a leader. Check whether it is making progress. ${describeSearch(facts)} ${IF_HUNG}`,
+    `An unidentified holder keeps renewing the lock${findBaseline(facts.hold) ? "" : ", and may be a leader"}. Check whether it is making progress. ${describeSearch(facts)} ${IF_HUNG}`,
   );
 }
 
