@@ -72,7 +72,7 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
         </Cell>
         <Cell>{facts.p50}</Cell>
         <Cell>{facts.p99}</Cell>
-        <Cell>{facts.TTL}</Cell>
+        <Cell className="max-lg:hidden">{facts.TTL}</Cell>
         <Cell isWrapping>{facts.Expired}</Cell>
         <Cell>{facts.Waiting}</Cell>
         <Cell isWrapping>{facts.Busy}</Cell>
@@ -92,12 +92,12 @@ export function PatternTable({ patterns, metric, onRank, getPath }: Props): Reac
             <thead>
               <tr>
                 <ColumnHead>Pattern</ColumnHead>
-                {renderHead("holds", "Holds", "w-26")}
+                {renderHead("holds", "Holds", "w-22 xl:w-26")}
                 <ColumnHead className="w-44 max-lg:hidden">Hold time against TTL</ColumnHead>
                 <ColumnHead className="w-21">p50</ColumnHead>
                 <ColumnHead className="w-21">p99</ColumnHead>
-                <ColumnHead className="w-21">TTL</ColumnHead>
-                {renderHead("expired", "Expired", "w-26")}
+                <ColumnHead className="w-21 max-lg:hidden">TTL</ColumnHead>
+                {renderHead("expired", "Expired", "w-22 xl:w-26")}
                 {renderHead("waiting", "Waiting", "w-24")}
                 <ColumnHead className="w-22 xl:w-34">Busy</ColumnHead>
                 <ColumnHead className="w-44 max-xl:hidden">Top holder</ColumnHead>
