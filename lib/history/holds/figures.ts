@@ -152,8 +152,10 @@ function findQuantileMs(figures: Figures, share: number): number | null {
     left -= count;
     if (left > 0) continue;
     const longestMs = figures.longest[0]?.[2];
-    // The middle of the last range may lie beyond the TTL.
-    return longestMs !== undefined && findRange(longestMs) === range ? longestMs : findRangeEndMs(range - 0.5);
+    // The end of the last range may lie beyond the TTL.
+    if (longestMs !== undefined && findRange(longestMs) === range) return longestMs;
+    // Recorded holds give an upper bound. An estimate has none, so it takes the middle.
+    return findRangeEndMs(figures.inferred > 0 ? range - 0.5 : range);
   }
   return null;
 }
