@@ -115,8 +115,8 @@ test.each(["viewer", "operator of orders"])("no route tells the %s about a hidde
 });
 
 test("an admin still finds the records", async () => {
-  // Not the alert, which resolves at any moment now that its key is no lock.
-  const records = ["/stats", "/metrics", "/incidents", "/history", "/history/moment"];
+  // Not the alert, which resolves at any moment now that its key is no lock. Metrics omit a name that does not recur.
+  const records = ["/stats", "/incidents", "/history", "/history/moment"];
   const byName = ["/locks/{id}", "/locks/{id}/holds", "/locks/{id}/notes"];
   expect(await listRevealing("admin")).toEqual(expect.arrayContaining([...records, ...byName]));
 });

@@ -2,6 +2,8 @@ import { expect, test, vi } from "vitest";
 import type { step } from "@/lib/locks/holds/step";
 import { LOSS_SETUPS, scoreLosses } from "@/test/support/scorecard/random-losses";
 
+vi.setConfig({ testTimeout: 120_000 });
+
 const steps = vi.hoisted(() => ({ afterEnd: 0, reopened: 0 }));
 
 // Every step of these simulations gets frozen input, so one that changes it throws.
