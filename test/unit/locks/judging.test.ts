@@ -45,7 +45,15 @@ async function untilLooked(): Promise<void> {
 
 describe("a node whose state changes", () => {
   test("has no lock judged again when no verdict rests on it", async () => {
-    await start();
+    // No TTL runs and time stands still, since a slow poll or a deadline would have the locks judged too.
+    for (const master of masters) {
+      for (let index = 0; index < LOCKS; index += 1) master.put(`orders:${index}`, TOKEN, null);
+    }
+    const now = systemClock.now();
+    await start({
+      now: () => now,
+      schedule: (delayMs, run) => (delayMs < 500 ? systemClock.schedule(delayMs, run) : () => undefined),
+    });
     await untilLooked();
     const judge = vi.spyOn(LockStore.prototype, "judge");
     for (let flap = 0; flap < 5; flap += 1) {
