@@ -182,7 +182,8 @@ test("the command line works over TLS with a password, and calls no lock of a lo
   const run = (...words: string[]) =>
     cli.start(words, { REDLOCK_NODES: `${secure.url(5)}?cacert=${authority.cert}` }).finished;
   const allPrimaries = [0, 1, 2].map((index) => `${secure.url(index)}?cacert=${authority.cert}`).join();
-  expect.soft((await cli.run(["list"], { REDLOCK_NODES: allPrimaries })).out).toMatch(/lock:\{a\} +held/);
+  const fromAll = await cli.run(["list"], { REDLOCK_NODES: allPrimaries });
+  expect.soft(fromAll.out, fromAll.err).toMatch(/lock:\{a\} +held/);
   const pinned = `${secure.url(5)}?fingerprint=${new X509Certificate(readFileSync(certificate.cert)).fingerprint256}`;
   expect((await cli.run(["list"], { REDLOCK_NODES: pinned })).out).toMatch(/lock:\{b\} +held/);
   const listed = await run("list");
