@@ -72,7 +72,7 @@ beforeAll(async () => {
     "--output-path=.",
     "--output-filename=webpack.cjs",
   ];
-  await run(folder, RUN_MS_MAX, bin("webpack"), ...options);
+  await run(folder, INSTALL_MS_MAX, bin("webpack"), ...options);
 }, 4 * INSTALL_MS_MAX);
 
 afterAll(async () => {
