@@ -1,3 +1,6 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
 // biome-ignore lint/style/noRestrictedImports: the tests are about periods in which nothing happens
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
@@ -79,4 +82,22 @@ test.concurrent("behind twemproxy a client has a name and no subscription", asyn
     .toMatchObject({ subscription: "unavailable" });
   expect((await redlock.inspect("proxied")).holder?.client?.name).toBe("proxied");
   expect((await lock.release()).kind).toBe("released");
+});
+
+test.concurrent("a client whose first subscription was dropped subscribes after a restart", async (context) => {
+  const { expect, onTestFinished } = context;
+  const server = await new Rig("engine", "", onTestFinished).server();
+  let isDying = true;
+  const proxy = createServer((socket) => {
+    socket.on("data", (data) => isDying && data.includes("\nsubscribe\r") && socket.destroy());
+    pipeline(socket, connect(server.port, "127.0.0.1"), socket, () => socket.destroy());
+  }).listen(0, "127.0.0.1");
+  await once(proxy, "listening");
+  const redlock = new Redlock([new Redis({ port: (proxy.address() as AddressInfo).port }).on("error", () => {})]);
+  onTestFinished(() => redlock.quit().then(() => void proxy.close()));
+  const key = recordKey((await redlock.acquire(["dropped"], 60_000)).value.slice(0, 12));
+  await expect.poll(() => server.client.get(key), PATIENT).toContain('"unavailable"');
+  isDying = false;
+  await server.restart();
+  await expect.poll(() => server.client.get(key), PATIENT).toContain('"subscribed"');
 });

@@ -69,7 +69,7 @@ export class Presences {
 
   /** After a reconnect or flush: the server may have lost the records. */
   restore(): void {
-    for (const presence of this.#byClient.values()) void presence.announce();
+    for (const presence of this.#byClient.values()) presence.restore();
   }
 
   /** Withdraws all clients. Their next lock announces them again. */
@@ -137,6 +137,12 @@ export class Presence {
     return this.#lateReleases
       .filter(({ at }) => now - at <= LATE_RELEASE_KEPT_MS)
       .map(({ at, ...release }) => ({ ...release, releasedMsAgo: Math.round(now - at) }));
+  }
+
+  /** A server that dies drops handshakes just as a proxy without subscriptions does, so its return is a reason to try again. */
+  restore(): void {
+    if (this.#subscription === "unavailable") this.#retryInTicks = 0;
+    void this.announce();
   }
 
   /** Subscribes only after the reply, so that the first vote does not share its time with a new connection. */
