@@ -105,6 +105,23 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     await expectLoss(held, "restart", "restarted", /appendfsync/);
   });
 
+  test.each(["restart", "flush"])("with two of five down, a %s of a third loses the lock", async (lostBy) => {
+    const servers = await startServers(5);
+    const down = servers.slice(3);
+    const { holds, detail, lock, inventory } = await hold(servers, {
+      options: { maxRetriesPerRequest: 0 },
+      before: async () => void (await Promise.all(down.map((server) => server.kill()))),
+    });
+    await (lostBy === "restart" ? servers[0].restart() : servers[0].client.flushall());
+    await expect.poll(holds, PATIENT).toMatchObject([{ end: "lost", lostBy }]);
+    await expect.poll(detail, PATIENT).toMatchObject({ status: "lost" });
+    expect((await detail()).holderValidityMs).toBeGreaterThan(TTL_MS - 60_000);
+    await expect.poll(() => inventory.listServerEvents(), PATIENT).toMatchObject([{ kind: lostBy, lost: 1 }]);
+    expect((await detail()).advice.reason).toContain("when the unreachable nodes return");
+    await Promise.all(down.map((server) => server.restart()));
+    if (isEngine) await expect.poll(() => lock.signal.aborted, PATIENT).toBe(true);
+  });
+
   test("a flush loses the lock, but not that of another database", async () => {
     const [server] = await startServers(1);
     const held = await hold([server]);

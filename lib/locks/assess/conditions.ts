@@ -509,6 +509,8 @@ export const CONDITIONS: readonly ConditionRow[] = [
 
 function describeRisk(facts: LockFacts): string {
   if (isKeptOut(facts)) return "The quarantine keeps out clients that use the restart guard, but no others.";
+  if (facts.verdict.kind === "possibly_held")
+    return "A second client may acquire it when the unreachable nodes return, so deal with the holder before you restore them.";
   return isHeld(facts) ? "A second client holds it now." : "A second client may acquire it and do the same work.";
 }
 

@@ -10,7 +10,7 @@ import { decideEnd } from "./ending";
 import { findFate } from "./fates";
 import { isHeld, type Observation, type Reading, type Sight } from "./observation";
 import { advanceRenewals, resumeRenewals } from "./renewal-times";
-import { append, createState, type Draft, type HoldState, isDispossessed, NONE } from "./state";
+import { append, createState, type Draft, type Ending, type HoldState, isDispossessed, isLasting, NONE } from "./state";
 import { MERGE_EVENTS_MS } from "./timeline";
 import { FRESH_MS, recallWatched } from "./watched";
 
@@ -80,6 +80,7 @@ export function applyReading(hold: Draft, seen: Reading, upsets: readonly Upset[
     verdict === "free" ||
     (!hasQuorum && verdict !== "possibly_held" && (hold.departures.length > 0 || !seen.hasSameKeys));
   if (isGone && record.kind === "hold" && record.end === null) end(hold, sight, upsets);
+  else if (verdict === "possibly_held") endIfWiped(hold, sight, upsets);
   if (record.end === null && (hasQuorum || isHeld(hold.verdict) || record.kind !== "hold")) record.seenAt = at;
   // An acquire reaches one node after another.
   if (votes > record.firstVotes && at - record.firstSeenAt < MERGE_EVENTS_MS && record.renewals === 0)
@@ -132,16 +133,34 @@ export function explainEnd(hold: Draft, upsets: readonly Upset[]): void {
   record.releasedAt = isReleased ? Math.round(Math.min(...released.map(({ at }) => at))) : null;
 }
 
-function end(hold: Draft, { at, states }: Sight, upsets: readonly Upset[], isRevoked = false): void {
-  const { departures, record } = hold;
+/** The cause of a missing key can be found after its reading. */
+export function applyUpsets(hold: Draft, at: number, upsets: readonly Upset[]): void {
+  if (hold.ending !== null) explainEnd(hold, upsets);
+  else if (hold.verdict === "possibly_held") endIfWiped(hold, { at, states: hold.keys }, upsets);
+}
+
+type KeysAt = Pick<Sight, "at" | "states">;
+
+/** Nodes that were unreachable when a hold began cannot make up for the keys that a server event took from its quorum. */
+function endIfWiped(hold: Draft, sight: KeysAt, upsets: readonly Upset[]): void {
+  const { kind, isStartExact } = hold.record;
+  if (kind !== "hold" || !isStartExact || !isLasting(hold) || hold.departures.length === 0) return;
+  if (decideEnd(hold, toEnding(hold, sight, false), upsets).loss?.event) end(hold, sight, upsets);
+}
+
+function end(hold: Draft, sight: KeysAt, upsets: readonly Upset[], isRevoked = false): void {
+  hold.ending = toEnding(hold, sight, isRevoked);
+  hold.departures = NONE;
+  explainEnd(hold, upsets);
+}
+
+function toEnding({ departures, record }: HoldState, { at, states }: KeysAt, isRevoked: boolean): Ending {
   const own = states.filter(
     (state) => hasToken(state, record.fingerprint, at) && !departures.some(({ node }) => node === state.node),
   );
   const list = (isSilent: boolean): readonly string[] =>
     own.length === 0 ? NONE : own.filter(({ silent }) => (silent !== null) === isSilent).map(({ node }) => node);
-  hold.ending = { noticedAt: at, departures, kept: list(false), silent: list(true), isRevoked };
-  hold.departures = NONE;
-  explainEnd(hold, upsets);
+  return { noticedAt: at, departures, kept: list(false), silent: list(true), isRevoked };
 }
 
 function followKeys(hold: Draft, sight: Sight, upsets: readonly Upset[], isTakenAgain = false): void {

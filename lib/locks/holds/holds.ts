@@ -251,12 +251,14 @@ export class Holds {
       this.#step(slot, report, now);
   }
 
-  /** @param revisedFrom the holds that have ended since then are explained again */
+  /** @param revisedFrom the holds that have ended since then, and those that lack keys, are explained again */
   noteUpsets(upsets: readonly Upset[], revisedFrom: number, now: number): void {
     this.#upsets = upsets;
     if (revisedFrom > now) return;
-    const ended = [...this.#table.listAll()].filter(({ hold }) => hold.ending && hold.ending.noticedAt >= revisedFrom);
-    for (const slot of ended) this.#step(slot, { kind: "upsets" }, now);
+    const affected = [...this.#table.listAll()].filter(({ hold }) =>
+      hold.ending ? hold.ending.noticedAt >= revisedFrom : hold.departures.length > 0,
+    );
+    for (const slot of affected) this.#step(slot, { kind: "upsets", at: now }, now);
   }
 
   /** Continues from stored holds. @param holds oldest first @param learnedAt earlier ones are in the expectations @returns the listed locks to assess again */

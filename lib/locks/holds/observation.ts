@@ -27,7 +27,7 @@ export type Observation =
   /** When the messages of its acquire and its release arrived. */
   | { readonly kind: "timing"; readonly startedAt: number; readonly endedAt: number }
   /** More is known about what happened to the servers. */
-  | { readonly kind: "upsets" }
+  | { readonly kind: "upsets"; readonly at: number }
   /** It ended long enough ago for the fate of its holder to be known. */
   | { readonly kind: "settled"; readonly at: number; readonly holder: HolderFacts | null }
   /** What only the comparison with other holds shows. */

@@ -2,7 +2,7 @@
 
 import type { Hold, HoldRecord } from "@/lib/contract";
 import type { Upset } from "../servers/upset";
-import { applyAbsence, applyReading, explainEnd } from "./apply-readings";
+import { applyAbsence, applyReading, applyUpsets, explainEnd } from "./apply-readings";
 import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply-reports";
 import { copyState } from "./copy";
 import type { Observation } from "./observation";
@@ -66,7 +66,7 @@ function apply(hold: Draft, observation: Observation, upsets: readonly Upset[]):
       hold.record.seenAt = hold.record.endedAt;
       break;
     case "upsets":
-      explainEnd(hold, upsets);
+      applyUpsets(hold, observation.at, upsets);
       break;
     case "settled":
       applySettling(hold, observation.holder, observation.at);
