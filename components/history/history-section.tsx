@@ -3,11 +3,9 @@
 import { useEffect } from "react";
 import { type AuditList, countOf } from "@/lib/contract";
 import { useAudit, useCluster, useHistory, useRecordProblem } from "@/lib/web";
-import { ClockTime } from "../ui/clock-time";
+import { RangePicker } from "../ui/range-picker";
 import { Loaded } from "../ui/states";
-import { Duration } from "../ui/time-left";
 import { EventList } from "./event-list";
-import { CustomRange, RangeButtons, ZoomButtons } from "./range-choice";
 import { Summary } from "./summary";
 import { Timeline } from "./timeline";
 import { useEventFilter } from "./use-event-filter";
@@ -23,21 +21,9 @@ export function HistorySection() {
   useOpenedIncident(state.kind === "ready");
   return (
     <div className="grid grid-cols-1 gap-3">
-      <div className="relative flex flex-wrap items-center gap-2">
+      <div className="flex flex-wrap items-center gap-2">
         <h1 className="mr-auto font-semibold text-[20px]">History</h1>
-        {range !== null && (
-          <p className="mr-1 text-[13px] text-mute">
-            <ClockTime at={range.from} /> to <ClockTime at={range.to} since={range.from} /> (
-            <Duration ms={range.to - range.from} />)
-          </p>
-        )}
-        <RangeButtons labels={{ auto: "Auto", "1h": "1h", "8h": "8h", night: "Last night", "7d": "7d" }} />
-        {range !== null && (
-          <>
-            <CustomRange range={range} />
-            <ZoomButtons range={range} />
-          </>
-        )}
+        <RangePicker range={range} />
       </div>
       {!isDatabaseDown && <RecordNotices />}
       {isDatabaseDown && state.kind !== "ready" ? (

@@ -64,7 +64,7 @@ function untilNow(range: TimeRange, now: number): TimeRange {
   return range.from < now ? { ...range, to: Math.min(range.to, now) } : range;
 }
 
-function useSteppedNow(): number | null {
+export function useSteppedNow(): number | null {
   return useServerTime((epochMs) => (epochMs === null ? null : Math.ceil(epochMs / STEP_MS) * STEP_MS));
 }
 

@@ -5,10 +5,10 @@ import { useQueryStates } from "nuqs";
 import type { ReactNode } from "react";
 import { OTHER_PATTERNS, type Stats } from "@/lib/contract";
 import { useStats } from "@/lib/web";
-import { CustomRange, RangeButtons } from "../history/range-choice";
 import { useRange, useRangeRequest } from "../history/use-range";
 import { BackLink } from "../ui/back-link";
 import { ButtonLink } from "../ui/link";
+import { RangePicker } from "../ui/range-picker";
 import { Segments } from "../ui/segments";
 import { EmptyState, Loaded } from "../ui/states";
 import { LoadChart } from "./load-chart";
@@ -40,14 +40,13 @@ function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
   const isName = pattern !== null && pattern !== OTHER_PATTERNS;
   return (
     <>
-      <div className="relative flex flex-wrap items-center gap-2">
+      <div className="flex flex-wrap items-center gap-2">
         <h1 className="wrap-anywhere mr-auto line-clamp-3 font-semibold text-[20px]">
           <span className={isName ? "font-mono" : undefined}>
             {pattern === null ? "Insights" : formatPattern(state.data?.patterns[0]?.pattern ?? pattern)}
           </span>
         </h1>
-        <RangeButtons labels={{ auto: "1h", "8h": "8h", "24h": "24h", "7d": "7d" }} />
-        {state.kind === "ready" && <CustomRange range={state.data} />}
+        <RangePicker range={state.data ?? null} />
       </div>
       <Loaded state={state} what="statistics" className="grid grid-cols-1 gap-3">
         {(stats) => (
