@@ -2,15 +2,16 @@
 
 import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Alert } from "@/lib/contract";
+import { type Alert, resourceIdOf } from "@/lib/contract";
 import { useAlerts } from "@/lib/web";
+import { LockLink } from "../clients/client-identity";
 import { RunbookLink } from "../rules/runbook-link";
 import { Badge } from "../ui/badge";
 import { ClockTime, TimeAgo } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { Panel } from "../ui/panel";
 import { EmptyState, Loaded } from "../ui/states";
-import { TextWithDurations } from "../ui/time-left";
+import { Duration, TextWithDurations } from "../ui/time-left";
 import { Messages } from "./messages";
 import { Receivers } from "./receivers";
 import { SilenceButton } from "./silence-button";
@@ -71,6 +72,20 @@ function AlertState({ alert: { endedAt, isUnconfirmed, isSilenced } }: { readonl
   );
 }
 
+const LOCKS_MAX = 12;
+
+/** The issue of a resolved alert is gone, so only these links lead to its locks. */
+function AlertLocks({ resources }: { readonly resources: readonly string[] }): ReactNode {
+  return (
+    <div className="flex flex-wrap items-baseline gap-x-4 empty:hidden">
+      {resources.slice(0, LOCKS_MAX).map((resource) => (
+        <LockLink key={resource} lock={{ id: resourceIdOf(resource), resource }} />
+      ))}
+      {resources.length > LOCKS_MAX && <span className="text-mute">and others</span>}
+    </div>
+  );
+}
+
 function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
   const { title, text, nextStep, page, since, endedAt, runbookUrl } = alert;
   return (
@@ -85,7 +100,9 @@ function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
           </Link>
           <RunbookLink url={runbookUrl} />
         </p>
-        {endedAt === null && (
+        {endedAt !== null ? (
+          <AlertLocks resources={alert.resources ?? []} />
+        ) : (
           <>
             <p className="text-mute">
               <TextWithDurations>{text}</TextWithDurations>
@@ -102,7 +119,9 @@ function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
             since <ClockTime at={since} />
           </>
         ) : (
-          <TimeAgo at={endedAt} />
+          <>
+            lasted <Duration ms={Math.max(0, endedAt - since)} />, ended <TimeAgo at={endedAt} />
+          </>
         )}
       </p>
       {endedAt === null && (

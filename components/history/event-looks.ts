@@ -9,6 +9,7 @@ import {
   Power,
   Server,
   ServerCrash,
+  Timer,
   UserRound,
   UsersRound,
 } from "lucide-react";
@@ -38,7 +39,7 @@ export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   outage: { word: "outage", icon: ServerCrash, color: "text-bad" },
   double_holder: { word: "double holder", icon: UsersRound, color: "text-bad" },
   stuck: { word: "stuck", icon: Hourglass, color: "text-bad" },
-  ttl: { word: "unusual TTL", icon: Hourglass, color: "text-risk" },
+  ttl: { word: "unusual TTL", icon: Timer, color: "text-risk" },
   node: { word: "node", icon: Server, color: "text-risk" },
   restart: { word: "restart", icon: Power, color: "text-mute" },
   failover: { word: "failover", icon: ArrowLeftRight, color: "text-mute" },

@@ -21,10 +21,25 @@ export const QUORUM_LOOKS: Readonly<Record<QuorumLook, string>> = {
 /** States of a node that may not vote because of a rule, not because of a failure. */
 const RESTING = ["quarantined", "drained"];
 
+const NODE_LOOKS = { "node degraded": "bg-risk", "node not voting": "bg-unk", "node failed": "bg-bad" } as const;
+
 function nodeLook(state: string): string {
   if (state === "admitted" || state === "unknown") return "hidden";
-  if (state === "degraded") return "bg-risk";
-  return RESTING.includes(state) ? "bg-unk" : "bg-bad";
+  if (state === "degraded") return NODE_LOOKS["node degraded"];
+  return NODE_LOOKS[RESTING.includes(state) ? "node not voting" : "node failed"];
+}
+
+/** Bars, unlike the squares of the locks, which have the same colors. */
+function NodesLegend({ nodes }: Pick<History, "nodes">): ReactNode {
+  const drawn = new Set(nodes.flatMap(({ states }) => states.map(({ state }) => nodeLook(state))));
+  return Object.entries(NODE_LOOKS)
+    .filter(([, look]) => drawn.has(look))
+    .map(([word, look]) => (
+      <span key={word} className="flex items-center gap-1 max-lg:hidden">
+        <i className={clsx("h-1.5 w-5 rounded", look)} />
+        {word}
+      </span>
+    ));
 }
 
 /** A new holder after a force-expire is the purpose of that action, unless the old one was still active. */
@@ -117,6 +132,7 @@ export function Lanes({ history, scale, children }: Props) {
         <MarkersLane label="Incidents" scale={scale} events={events.filter(isIncident)} />
         <div className="absolute inset-x-4 bottom-1 flex flex-wrap gap-x-2 text-[11px] max-sm:leading-3 text-mute sm:gap-x-3 sm:pl-(--label) sm:text-[12px]">
           <LocksLegend locks={history.locks} />
+          <NodesLegend nodes={history.nodes} />
           {quorum.some(({ voting }) => voting === null) && (
             <span className="flex items-center gap-1">
               <i className="hatch size-2.5" />

@@ -30,7 +30,10 @@ export function alertListOf(
       raisedAt: hasSilencedLocks ? null : (told[browsers]?.since ?? null),
       isUnconfirmed: goneAt === null && alert.isUnconfirmed === true,
       isSilenced: hasSilencedLocks || isAlertSilenced(alert, silences),
-      resources: scope?.resources ?? alert.locks.map(({ resource }) => resource),
+      resources:
+        (goneAt === null ? undefined : alert.allResources) ??
+        scope?.resources ??
+        alert.locks.map(({ resource }) => resource),
     };
   });
   return {

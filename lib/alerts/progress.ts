@@ -29,6 +29,7 @@ export interface News {
 /** An alert that is over is kept for this time: when it returns, that is not new. Milliseconds. */
 const KEPT_MS = 60 * 60 * 1000;
 const KEPT_MAX = 500;
+const RESOURCES_MAX = 20;
 /** An overflow alert that keeps growing is sent again at most this often. */
 const GROWTH_EVERY_MS = 60_000;
 const UNTOLD: Told = { since: null, ends: 0 };
@@ -163,8 +164,10 @@ export function lookedAt(
 ): StoredAlert {
   if (finding === undefined) return alert.goneAt === null && isOver(alert) ? { ...alert, goneAt: now } : alert;
   const { overflow, ...problem } = finding;
+  const earlier = alert.goneAt === null ? (alert.allResources ?? []) : [];
   return {
     ...problem,
+    allResources: problem.scope && [...new Set([...earlier, ...problem.scope.resources])].slice(0, RESOURCES_MAX),
     told: alert.told,
     growth: overflow && (alert.growth ?? 0) + Number(overflow.hasGrown),
     since: alert.goneAt === null ? alert.since : now,

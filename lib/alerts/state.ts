@@ -60,6 +60,8 @@ const alertSchema = problemSchema.extend({
   isUnconfirmed: z.literal(true).optional(),
   /** For an overflow alert: counts the evaluations in which issues joined it. */
   growth: z.number().optional(),
+  /** The first locks that it has had since it began. Missing in alerts of earlier versions. */
+  allResources: z.array(z.string()).optional(),
   /** By channel. */
   told: z.record(z.string(), toldSchema),
 });

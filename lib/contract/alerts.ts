@@ -33,7 +33,7 @@ const alertSchema = z.strictObject({
   isUnconfirmed: z.boolean().optional(),
   /** A silence covers the alert, or silences cover all of its locks. */
   isSilenced: z.boolean().optional(),
-  /** The first of its locks. */
+  /** The first of its locks; once it is resolved, of all that it has had. */
   resources: z.array(z.string()).optional(),
   /** Of the first of `resources`. */
   family: z.string().optional(),

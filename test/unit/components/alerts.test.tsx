@@ -113,3 +113,12 @@ it("says that a database outage stops tests and new silences, but not alerts", a
   await userEvent.click(screen.getByRole("button", { name: "New silence…" }));
   expect((await screen.findByRole("dialog")).textContent).toContain("Database unavailable.");
 });
+
+it("links a resolved alert to its locks, and says how long it lasted", async () => {
+  const alerts = LIST.alerts.map((alert) => ({ ...alert, endedAt: AT - 15_000, resources: ["mail", "report"] }));
+  stubApi({ "GET /alerts": () => [{ ...LIST, alerts }], "GET /cluster": () => [clusterOf()] });
+  show(<AlertsSection />);
+  const link = await screen.findByRole("link", { name: "report" });
+  expect(link.getAttribute("href")).toBe("/locks/report");
+  expect(link.closest("li")?.textContent).toContain("lasted 45s");
+});
