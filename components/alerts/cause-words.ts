@@ -3,7 +3,7 @@ import type { AlertCause } from "@/lib/contract";
 export const CAUSE_WORDS: Readonly<Record<AlertCause, string>> = {
   no_quorum: "Outage",
   one_failure_away: "One failure from an outage",
-  two_holders: "Double holder",
+  two_holders: "Overlap of two holders",
   stuck: "Stuck lock",
   no_expiry: "No TTL",
   quarantined: "Quarantined node",

@@ -8,7 +8,7 @@ import { useEventFilter } from "./use-event-filter";
 const KIND_LABELS: Readonly<Record<HistoryKind, string>> = {
   action: "Actions (audit log)",
   outage: "Outages",
-  double_holder: "Double holders, overlaps",
+  double_holder: "Overlaps",
   stuck: "Stuck locks",
   ttl: "Missing or unusual TTLs",
   node: "Nodes",

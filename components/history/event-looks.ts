@@ -37,7 +37,7 @@ interface EventLook {
 
 export const EVENT_LOOKS: Readonly<Record<HistoryEvent["kind"], EventLook>> = {
   outage: { word: "outage", icon: ServerCrash, color: "text-bad" },
-  double_holder: { word: "double holder", icon: UsersRound, color: "text-bad" },
+  double_holder: { word: "overlap", icon: UsersRound, color: "text-bad" },
   stuck: { word: "stuck", icon: Hourglass, color: "text-bad" },
   ttl: { word: "unusual TTL", icon: Timer, color: "text-risk" },
   node: { word: "node", icon: Server, color: "text-risk" },

@@ -5,7 +5,7 @@ export function describeWaiting(waiting: Waiting | null, evidence: readonly Evid
   if (!waiting?.count) return null;
   const count = waiting.count.toLocaleString("en-US");
   return isFromTrace(evidence)
-    ? `${count} refused in a trace`
+    ? `${count} seen failing to acquire`
     : `${count} waiting for ${formatDuration(waiting.longestMs)}`;
 }
 

@@ -138,7 +138,7 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   deadlock: "",
   client: "",
   crash_loop: "holders keep dying soon after they start",
-  expiring: "holds keep expiring without a release",
+  expiring: "the TTL keeps running out before a release",
   stuck: "",
   no_expiry: "never expires",
   unclear: "holder unknown: too few responses",

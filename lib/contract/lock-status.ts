@@ -7,7 +7,7 @@ export const LOCK_STATUS_LABELS = {
   blocked: "blocked by its queue",
   suspect: "may be stuck",
   crash_loop: "crash loop",
-  expiring: "expiring",
+  expiring: "expires unreleased",
   no_expiry: "no TTL",
   possibly_held: "unknown",
   leftover: "leftover",

@@ -19,7 +19,7 @@ export const EVIDENCE_WORDS: Readonly<Record<Evidence["kind"], string>> = {
   accessed: "accessed by another client",
   renewed_long: "renewed for minutes",
   crash_loop: "crash loop",
-  expiring: "holds expire",
+  expiring: "expires unreleased",
   lost: "earlier hold lost",
 };
 

@@ -136,7 +136,8 @@ function describeCoverage(steps: readonly Slice[], rangeMs: number): Pick<Stats,
     isPartial &&
       "Short holds could not always be counted. Partial figures have too few holds, and hold times that are too long.",
     unobservedMs >= UNOBSERVED_MS_MIN && `No console was recording for ${formatDuration(unobservedMs)} of this range.`,
-    polledMs > 0 && `For ${formatDuration(polledMs)}, a server was polled: holds between two scans may be missing.`,
+    polledMs > 0 &&
+      `Short holds may be missing for ${formatDuration(polledMs)} of this range, when a server sent no change notifications.`,
     skipped > 0 && `${skipped.toLocaleString("en-US")} holds of busy patterns are counted, but not stored one by one.`,
   ];
   return { sampled: polledMs > 0 || isPartial || skipped > 0, notes: notes.filter((note) => note !== false) };

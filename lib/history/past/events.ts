@@ -71,7 +71,7 @@ function otherEvents(known: Known): readonly Found[] {
     ...doubleHolders.map((incident) => ({
       event: { at: incident.at, kind: "double_holder" as const, incident },
       resources: [incident.lock.resource],
-      words: `double holder two holders ${isPossibleOverlap(incident) ? "possible overlap" : ""} ${incident.lock.resource} ${incident.first.label} ${incident.second.label} ${incident.cause.text}`,
+      words: `double holder two holders ${isPossibleOverlap(incident) ? "possible overlap" : "confirmed overlap"} ${incident.lock.resource} ${incident.first.label} ${incident.second.label} ${incident.cause.text}`,
     })),
     ...serverEvents.map((event) => {
       const resources = event.holds.map(({ resource }) => resource);

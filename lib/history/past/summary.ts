@@ -57,7 +57,7 @@ export function listSummaryItems(range: Range, happened: Happened, timeZone: str
     ...outageSentences(outages, words, range),
     ...holderSentences(
       doubleHolders.filter((incident) => !isPossibleOverlap(incident)),
-      "double holder",
+      "confirmed overlap",
       words,
     ),
     ...holderSentences(possible, "possible overlap", words),
@@ -206,10 +206,10 @@ function holderSentences(incidents: readonly DoubleHolder[], noun: string, words
     const last = words.time(Math.max(...own.map(({ at }) => at)));
     return `${shortenName(resource)} ${own.length === 1 ? `at ${last}` : `(last at ${last})`}`;
   });
-  const number = incidents.length === 1 ? `One ${noun}` : countOf(incidents.length, noun);
+  const number = incidents.length === 1 ? `one ${noun}` : countOf(incidents.length, noun);
   // Only a few of these are kept per minute.
-  const more = incidents.some(({ cause }) => cause.kind === "outlasted_ttl") ? " or more" : "";
-  return [`${number}${more}: ${listNames(names)}${note}.`];
+  const isSample = incidents.some(({ cause }) => cause.kind === "outlasted_ttl");
+  return [`${isSample ? `At least ${number}` : capitalize(number)}: ${listNames(names)}${note}.`];
 }
 
 function gapSentences(gaps: Happened["gaps"], words: Words): readonly string[] {

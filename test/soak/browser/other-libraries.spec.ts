@@ -134,7 +134,7 @@ test("a late console on a shared server finds crashed and hung holders and short
   }
 
   await test.step("the short TTLs are the only issues left, and no data was deleted", async () => {
-    await expectIssues("expiring", listNames(overrunning), 60_000);
+    await expectIssues("expires unreleased", listNames(overrunning), 60_000);
     await issues.first().click();
     await expect(lock).toContainText("the TTL is too short");
     expect(await server.client.exists(dataKeys)).toBe(dataKeys.length);

@@ -11,7 +11,7 @@ test.each<[Partial<Cause>, string]>([
   [{ waiting, severity: "warning", blocking: true }, "text-risk | blocking | 10 waiting for 40s · orders:42 | "],
   [
     { waiting, severity: "warning", blocking: true, evidence: ["clients_refused"] },
-    "text-risk | blocking | 10 refused in a trace · orders:42 | ",
+    "text-risk | blocking | 10 seen failing to acquire · orders:42 | ",
   ],
   [{ severity: "warning", evidence: ["stopped_renewing"] }, "text-risk | stuck | orders:42 | renewals stopped"],
   [

@@ -107,7 +107,7 @@ describe("the history page", () => {
   it("opens a lock with two holders with the overlap, the cause and the next step", async () => {
     const incident = incidentOf({ oldHolderActiveAt: AT });
     open([{ at: incident.at, kind: "double_holder", incident }]);
-    await userEvent.click(await screen.findByText("double holder", { selector: "summary *" }));
+    await userEvent.click(await screen.findByText("overlap", { selector: "summary *" }));
     expect(screen.getByRole("img", { name: "Overlap of 8f3a91c2 and 1c77d0ab: 26s" })).toBeTruthy();
     expect(screen.getByText(/Use a restart guard/)).toBeTruthy();
     expect(screen.getByText("lost in a restart")).toBeTruthy();

@@ -44,7 +44,7 @@ it("a free lock shows why it is expiring, and one click saves a rule for its exa
   const listSaved = serve({}, lock);
   show(<LockView id="job" resource={lock.resource} variant="page" />);
   await screen.findByText("9 of the last 10 holds expired.");
-  expect(screen.getByRole("region", { name: "Status" }).textContent).toContain("expiring");
+  expect(screen.getByRole("region", { name: "Status" }).textContent).toContain("expires unreleased");
   expect(screen.getByRole("region", { name: "Advice" }).textContent).toContain("The TTL may be too short.");
   await userEvent.click(await screen.findByRole("button", { name: "Left to expire on purpose" }));
   await waitFor(() => expect(listSaved()).toEqual([{ pattern: "jobs:\\[1\\]", intent: "expire", ...SETTINGS }]));

@@ -62,7 +62,11 @@ test("a lock with many overlaps is named once", () => {
   expect(summaryOf(RANGE, { ...QUIET, doubleHolders }, "UTC")).toContain("2 possible overlaps: mail (last at 04:20).");
   const active = doubleHolders.map((each) => ({ ...each, oldHolderActiveAt: each.at }));
   expect(summaryOf(RANGE, { ...QUIET, doubleHolders: active }, "UTC")).toContain(
-    "2 double holders: mail (last at 04:20).",
+    "2 confirmed overlaps: mail (last at 04:20).",
+  );
+  const sampled = active.map((each): DoubleHolder => ({ ...each, cause: { ...each.cause, kind: "outlasted_ttl" } }));
+  expect(summaryOf(RANGE, { ...QUIET, doubleHolders: sampled }, "UTC")).toContain(
+    "At least 2 confirmed overlaps: mail",
   );
 });
 
