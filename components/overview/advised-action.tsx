@@ -20,7 +20,7 @@ export async function openBulkAction({ id }: Cause, verb: TakeAwayVerb): Promise
 
 type Props = { readonly cause: Cause; readonly onOpen: () => void };
 
-/** An issue's advice: a button if it is an action, otherwise its label. The button also opens the issue, which shows the outcome. */
+/** A button for an issue's advice, if that is an action. It also opens the issue, which shows the outcome. */
 export function AdvisedAction({ cause, onOpen }: Props): ReactNode {
   const { advice, locks, items } = cause;
   const advised = getAdvisedLock(cause);
@@ -30,7 +30,7 @@ export function AdvisedAction({ cause, onOpen }: Props): ReactNode {
   if (advice === null) return null;
   const label = ADVICE_LABELS[advice.action];
   const kind = ADVISED_ACTIONS[advice.action];
-  if (kind === undefined || (item === undefined && kind === "request-release")) return <span>Advice: {label}</span>;
+  if (kind === undefined || (item === undefined && kind === "request-release")) return null;
   const open = async (): Promise<void> => {
     onOpen();
     if (item === undefined) return kind === "request-release" ? undefined : openBulkAction(cause, kind);
@@ -44,7 +44,6 @@ export function AdvisedAction({ cause, onOpen }: Props): ReactNode {
   return (
     <>
       <Button
-        look="primary"
         size="small"
         className="relative"
         aria-label={`${text}, advised for ${item === undefined ? nameSubject(cause) : readableKey(item.resource)}`}

@@ -3,6 +3,7 @@ import { StickyNote } from "lucide-react";
 import { type KeyboardEvent, type ReactNode, useState } from "react";
 import { type Cause, type CauseList, countOf } from "@/lib/contract";
 import { ageOf, formatCountdown, type Timed, useTicking } from "@/lib/web";
+import { TimeAgo } from "../ui/clock-time";
 import { Timer } from "../ui/time-left";
 import { AdvisedAction } from "./advised-action";
 import { causeFacts, describeImpact, getCauseLook, nameSubject } from "./cause-words";
@@ -74,10 +75,11 @@ function useStableOrder(causes: readonly Cause[], isFrozen: boolean): readonly C
   return ordered;
 }
 
-/** Only where nobody renews the keys: the TTL of a hung holder's lock would suggest that it is about to clear. */
-function getClearingMs({ kind, service, advice, freeFromMs }: Cause): number | null {
+/** A TTL counts only where nobody renews the keys: the TTL of a hung holder's lock would suggest that it is about to clear. */
+function getClearingMs({ kind, service, advice, freeFromMs, past }: Cause): number | null {
+  if (past !== undefined) return past.clearsInMs;
   const isAbandoned = advice?.action === "wait" && (kind === "client" || kind === "leftover" || kind === "split");
-  return isAbandoned || kind === "lost" || service !== undefined ? freeFromMs : null;
+  return isAbandoned || service !== undefined ? freeFromMs : null;
 }
 
 type ClearsInProps = { readonly remainingMs: number; readonly takenAt: number | null };
@@ -86,7 +88,7 @@ type ClearsInProps = { readonly remainingMs: number; readonly takenAt: number | 
 function ClearsIn({ remainingMs, takenAt }: ClearsInProps): ReactNode {
   const text = useTicking((now) => {
     const leftMs = remainingMs - ageOf({ takenAt }, now);
-    return leftMs > 0 ? `clears in ${formatCountdown(leftMs)}` : "";
+    return leftMs > 0 ? ` · clears in ${formatCountdown(leftMs)}` : "";
   });
   return <Timer text={text} exactMs={remainingMs} />;
 }
@@ -99,7 +101,7 @@ type CardProps = {
 };
 
 function Card({ cause, takenAt, isSelected, onOpen }: CardProps): ReactNode {
-  const { id, trouble, waiting, note } = cause;
+  const { id, trouble, waiting, note, since, past } = cause;
   const { icon: Icon, word, color } = getCauseLook(cause);
   const [impact, facts, clearingMs] = [describeImpact(cause), causeFacts(cause), getClearingMs(cause)];
   return (
@@ -138,13 +140,12 @@ function Card({ cause, takenAt, isSelected, onOpen }: CardProps): ReactNode {
           </span>
         )}
       </button>
-      <div className="flex flex-wrap items-center gap-x-2.5 gap-y-1 empty:hidden">
+      <div className="flex flex-wrap items-center gap-x-2.5 gap-y-1">
         <AdvisedAction cause={cause} onOpen={onOpen} />
-        {clearingMs !== null && (
-          <span className="text-mute">
-            <ClearsIn remainingMs={clearingMs} takenAt={takenAt} />
-          </span>
-        )}
+        <span className="text-mute">
+          {past === undefined ? "First seen" : "Last happened"} <TimeAgo at={past?.lastAt ?? since} />
+          {clearingMs !== null && <ClearsIn remainingMs={clearingMs} takenAt={takenAt} />}
+        </span>
       </div>
     </li>
   );

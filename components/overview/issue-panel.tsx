@@ -69,7 +69,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
     events.findLast(({ kind }) => kind === "forced" || kind === "revoked") ??
     events.find(({ kind }) => kind === "released" || kind === "expired" || kind === "handed_over");
   return (
-    <div className="grid min-w-0 grid-cols-1 gap-3" onClickCapture={selection.pin}>
+    <div className="grid min-w-0 grid-cols-1 gap-3" onClickCapture={selection.pin} onFocusCapture={selection.pin}>
       {selection.isOver ? (
         <IssueOutcome outcome={assessLockIssue(state, items, list)} next={list.causes[0]} onChoose={selection.choose}>
           {followed.length > 0 ? <FollowedList followed={followed} isInline /> : ending && <p>{ending.text}</p>}

@@ -15,20 +15,21 @@ export interface Selection {
   includes(resource: string): boolean;
   choose(id: string | null, history?: "push" | "replace"): void;
   chooseLock(id: string): void;
-  /** Keeps the panel after the last issue is resolved. */
+  /** Keeps the panel after its issue is resolved. */
   pin(): void;
 }
 
 /**
- * The issue in the URL, else the one that was most urgent when the page opened. It never moves on to another issue by
- * itself: a button must not switch to another lock just before it is pressed.
+ * The issue in the URL, else the most urgent one. That stays while it lasts, so that a button does not switch to another lock just before it is
+ * pressed. Only an issue that the user selected or worked in stays after its end.
  */
 export function useChosen(causes: readonly Cause[]): Selection {
   const [{ cause: urlId, lock }, setUrl] = useQueryStates({ cause: parseAsString, lock: parseAsString });
   const [shown, setShown] = useState<Cause | null>(null);
   const [initialItems, setInitialItems] = useState<Cause["items"]>([]);
   const [isPinned, setIsPinned] = useState(false);
-  const id = urlId ?? (causes.length > 0 || isPinned ? (shown ?? causes[0])?.id : undefined);
+  const isKept = isPinned || causes.some((each) => each.id === shown?.id);
+  const id = urlId ?? ((isKept ? shown : null) ?? causes[0])?.id;
   const listed = causes.find((each) => each.id === id);
   const cause = listed ?? (shown?.id === id ? shown : null);
   if (cause !== shown) setShown(cause);

@@ -1,4 +1,4 @@
-import type { Cause, Cluster, ClusterNode, DoubleHolder, FamilyOf, LockState } from "@/lib/contract";
+import type { Cause, Cluster, ClusterNode, DoubleHolder, FamilyOf, IsRetired, LockState } from "@/lib/contract";
 import type { AlertState, Problem, StoredAlert } from "./state";
 
 /** Locks or nodes with one cause. */
@@ -38,6 +38,7 @@ export interface Facts {
   readonly reread?: ReadonlyMap<string, LockState>;
   /** A "not locks" rule matches the name. */
   readonly isRuledOut?: (resource: string) => boolean;
+  readonly isRetired?: IsRetired;
   readonly familyOf?: FamilyOf;
   readonly findRunbook?: (locks: Problem["locks"]) => string | undefined;
   /** Second holders since the start of this process. */

@@ -16,18 +16,24 @@ const LASTS_MS = 90_000;
 /** A first holder without an expiry may rely on the lock for ever. The message about the end then comes after this time, milliseconds. */
 const ENDLESS_MS = 24 * 60 * 60 * 1000;
 const NAMED_MAX = 5;
+const HOLDERS_MAX = 20;
 
 /** A second client held a lock before the time of the first one was over. Those with the same reason are one problem: one restart can cause hundreds. */
 export const twoHolders: Rule = {
   find(facts, { mutes }) {
-    const { incidents, now } = facts;
+    const { incidents, now, isRetired } = facts;
     const current = incidents.filter(
-      (incident) => !isExpectedOverlap(incident) && incident.overlapMs !== 0 && endOf(incident) > now,
+      (incident) =>
+        !isExpectedOverlap(incident) &&
+        incident.overlapMs !== 0 &&
+        endOf(incident) > now &&
+        !isRetired?.(incident.first.client),
     );
     const groups = groupedBy(current, ({ cause }) => cause.kind);
     return [...[...groups].map(([kind, group]) => problemOf(kind, group, mutes)), ...findRisk(facts, current, mutes)];
   },
-  isOver: ({ until }, { now }) => until === null || until <= now,
+  isOver: ({ until, holders }, { now, isRetired }) =>
+    until === null || until <= now || holders?.every((holder) => isRetired?.(holder)) === true,
 };
 
 /** The lost locks that their holders still report, unless a second holder has made them incidents. */
@@ -73,8 +79,15 @@ function problemOf(kind: string, incidents: [DoubleHolder, ...DoubleHolder[]], s
     nextStep: first.cause.nextStep,
     page: names.length === 1 ? `/locks/${resourceIdOf(first.lock.resource)}` : "/history",
     scope: describeScope(names, matchSilencedLocks(silences)),
+    holders: listFirstHolders(incidents),
     until: Math.max(...incidents.map(endOf)),
   };
+}
+
+function listFirstHolders(incidents: readonly DoubleHolder[]): Problem["holders"] {
+  const clients = [...new Map(incidents.map(({ first: { client } }) => [client?.id, client])).values()];
+  const holders = clients.flatMap((client) => (client ? { name: client.name, pid: client.pid } : []));
+  return holders.length === clients.length && holders.length <= HOLDERS_MAX ? holders : undefined;
 }
 
 /** Each lock with its own cause, so that no operator or node is blamed for the others. */

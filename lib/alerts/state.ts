@@ -34,6 +34,8 @@ const problemSchema = z.object({
   ),
   /** For lock alerts: the first names, the number of locks, and whether all of them were silenced. */
   scope: z.object({ resources: z.array(z.string()), count: z.number(), isSilenced: z.boolean() }).optional(),
+  /** For overlaps: their first holders, if these are few and all identified. */
+  holders: z.array(z.object({ name: z.string(), pid: z.number() })).optional(),
   /** When it ends at the latest; null = not known. */
   until: epochMs.nullable(),
 });
@@ -67,7 +69,7 @@ const alertSchema = problemSchema.extend({
 });
 
 const messageSchema = problemSchema
-  .omit({ issueKind: true, issueId: true, nodes: true, locks: true, scope: true, until: true })
+  .omit({ issueKind: true, issueId: true, nodes: true, locks: true, scope: true, holders: true, until: true })
   .extend({
     /** Of the message; receivers can recognise a second one by it. */
     id: z.string(),

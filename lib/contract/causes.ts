@@ -54,6 +54,8 @@ export const causeSchema = z.strictObject({
   suspect: z.literal(true).optional(),
   /** When this console first observed it. */
   since: epochMs,
+  /** For an issue about earlier holds: when it last happened, and when it ends unless it happens again. */
+  past: z.strictObject({ lastAt: epochMs, clearsInMs: remainingMs }).optional(),
   /** Of all its locks together; null where waiters are unknown. */
   waiting: waitingSchema.nullable(),
   /** Number of locks. */

@@ -68,3 +68,6 @@ export type ClientDetail = z.infer<typeof clientDetailSchema>;
 
 /** The client that holds what operators acquire on the pages. */
 export const CONSOLE_CLIENT_NAME = "redlock-console";
+
+/** Whether a process belonged to a demonstration that has ended. Its past holds stay in the record, but raise no issue or alert. */
+export type IsRetired = (client: Pick<ClientIdentity, "name" | "pid"> | null | undefined) => boolean;

@@ -7,6 +7,7 @@ import { asToken } from "@/lib/engine/core";
 import type { Guard } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
 import type { ServiceTask } from "./demonstration-main";
+import type { DemonstrationRoster } from "./demonstration-roster";
 
 const SERVICES: readonly ServiceTask["name"][] = [
   "report-builder",
@@ -27,6 +28,7 @@ type AbandonedLock = z.infer<typeof abandonedLockSchema>;
 
 interface DemonstrationOptions {
   readonly embedded: EmbeddedCluster;
+  readonly roster: DemonstrationRoster;
   readonly masters: readonly Master[];
   /** The restart guard of the console. */
   readonly guard: Guard;
@@ -76,7 +78,7 @@ export class Demonstration {
     });
   }
 
-  /** Ends the processes and releases their locks. Resolves in limited time. */
+  /** Ends the processes and their issues, and releases their locks. Resolves in limited time. */
   stop(): Promise<void> {
     return this.#inOrder(async () => {
       if (!this.#isRunning) return;
@@ -85,6 +87,7 @@ export class Demonstration {
       for (const client of this.#processes.keys()) client.send({ kind: "stop" });
       await waitBriefly([...this.#processes.values(), this.#releaseAbandoned()]);
       await Promise.all([...this.#processes.keys()].map((client) => client.end()));
+      this.#options.roster.retireAll();
       this.#notify();
     });
   }
@@ -96,7 +99,7 @@ export class Demonstration {
   }
 
   #spawn(name: ServiceTask["name"]): void {
-    const { embedded, guard, nodeTimeoutMs } = this.#options;
+    const { embedded, guard, nodeTimeoutMs, roster } = this.#options;
     const task: ServiceTask = {
       name,
       // The guard knows the servers by these addresses, not by those of the console's fault proxies.
@@ -120,6 +123,7 @@ export class Demonstration {
         this.#notify();
       },
     });
+    if (client.pid !== null) roster.add(name, client.pid);
     this.#processes.set(client, exited);
     this.#notify();
   }

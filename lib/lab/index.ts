@@ -4,6 +4,7 @@
 // intended.
 
 export { Demonstration } from "./demonstration";
+export { DemonstrationRoster } from "./demonstration-roster";
 export {
   type ClaimRecord,
   claimsOf,

@@ -1,4 +1,4 @@
-import type { LockDetail } from "@/lib/contract";
+import type { IsRetired, LockDetail } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
@@ -18,6 +18,7 @@ export interface LockStoreOptions {
   readonly maxTtlMs: number | null;
   /** What admins have declared about name patterns. */
   readonly rules?: LockRules;
+  readonly isRetired?: IsRetired;
 }
 
 /** What an inventory is given. */

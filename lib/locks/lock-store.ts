@@ -87,7 +87,7 @@ export class LockStore {
   constructor(options: LockStoreOptions) {
     this.#options = options;
     this.#confirmations = new Confirmations(options);
-    this.holds = new Holds(options.rules);
+    this.holds = new Holds(options.rules, options.isRetired);
     this.possible = new PossibleLocks(this.rows.all, this.holds, options.rules);
   }
 
@@ -152,7 +152,9 @@ export class LockStore {
       }
       const hold = this.holds.factsOf(row.resource);
       const isPlacedAnew = this.#options.isShared === true && this.#placements.isOutdated(hold.family, row);
-      if (!isPlacedAnew && row.expectation === hashLimits(hold)) continue;
+      const isLossOver =
+        has(row.assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(row.resource), now);
+      if (!isPlacedAnew && !isLossOver && row.expectation === hashLimits(hold)) continue;
       row.isOutdated = true;
       due.push(row);
     }
@@ -267,7 +269,7 @@ export class LockStore {
     const uneven = isUneven(spreadMs, hold.fullMs) ? unevenPeriod(states, fingerprint, context, ownPeriod) : null;
     const holder = this.holds.continueAbsence(resource, context.clients?.findHolder(fingerprint, states) ?? null, now);
     const rule = rules?.match(resource) ?? null;
-    const holds = this.holds.listStates(resource);
+    const holds = this.holds.listRelevant(resource);
     const forced = listForced(holds);
     const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, now);
     let readings: readonly Reading[] | undefined;

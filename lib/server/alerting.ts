@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Alerts, type Facts, listAlertingIssues, measureStep, readClockOffset } from "@/lib/alerts";
-import { type ClusterSummary, type DoubleHolder, type LockState, setBounded } from "@/lib/contract";
+import { type ClusterSummary, type DoubleHolder, type IsRetired, type LockState, setBounded } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
 import { identifyDatabase } from "@/lib/history";
 import type { ClusterRuntime } from "./cluster";
@@ -18,6 +18,7 @@ const INCIDENTS_MAX = 5000;
 interface AlertingParts extends Clocks, Pick<ClusterRuntime, "store" | "rules" | "inventory" | "incidents"> {
   readonly cluster: ClusterRuntime["status"];
   readonly clusters: () => readonly ClusterSummary[];
+  readonly isRetired: IsRetired;
 }
 
 /** Tells people of the problems of one cluster. */
@@ -71,6 +72,7 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
         reread,
         areRulesMissing,
         incidents: listIncidents(),
+        isRetired: parts.isRetired,
       };
     },
     onFailure: (error) => log("warn", "The alerts could not be checked or stored.", { cluster: id }, error),

@@ -8,7 +8,7 @@ import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
 import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
 import { EngineIdentity, type Guard, systemRandom } from "@/lib/engine/redis";
 import { HoldRecorder } from "@/lib/history";
-import { Demonstration } from "@/lib/lab";
+import { Demonstration, DemonstrationRoster } from "@/lib/lab";
 import { entriesByLock, waitAtMost } from "@/lib/locks";
 import { createMasters, type Master } from "@/lib/masters";
 import { layoutsWith } from "@/lib/masters/layouts";
@@ -70,7 +70,11 @@ export function openCluster(
   const holdings = new Holdings();
   const layouts = layoutsWith(config.layouts);
   const nodeTimeoutMs = fixedTimeoutMs(config);
-  const demonstration = embedded === null ? null : new Demonstration({ embedded, masters, guard, nodeTimeoutMs });
+  const roster = new DemonstrationRoster(config.dataDir);
+  // Demonstration clients exit with their console, also when that is killed.
+  if (embedded !== null && measures) roster.retireAll();
+  const demonstration =
+    embedded === null ? null : new Demonstration({ embedded, masters, guard, nodeTimeoutMs, roster });
   const inventory = inventoryOf(config, clocks, {
     masters,
     embedded,
@@ -79,6 +83,7 @@ export function openCluster(
     layouts,
     rules,
     waitsForStatus: !measures,
+    isRetired: roster.isRetired,
   });
   const recorder = new HoldRecorder(store, wallClock, inventory);
   const cluster = (): Cluster => ({
@@ -95,6 +100,7 @@ export function openCluster(
     inventory,
     incidents,
     clusters: console.summaries,
+    isRetired: roster.isRetired,
   });
   storedRules.follow(console.stopping);
   let stopMeasuring = async (): Promise<void> => undefined;

@@ -1,5 +1,5 @@
 import { getHeapStatistics } from "node:v8";
-import { isExpectedOverlap } from "@/lib/contract";
+import { type IsRetired, isExpectedOverlap } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
 import { Discovery, IncidentLog, Inventory, type LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
@@ -10,6 +10,7 @@ import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts" | "rules"> & {
   readonly waitsForStatus: boolean;
+  readonly isRetired: IsRetired;
 };
 
 /** Heap that the console needs without any lock, including V8's young generation. */
@@ -40,6 +41,7 @@ export function inventoryOf(config: Config, clocks: Clocks, parts: InventoryPart
     idleCheckMs: config.idleCheckMs,
     waitsForStatus: parts.waitsForStatus,
     rules: parts.rules,
+    isRetired: parts.isRetired,
   });
 }
 

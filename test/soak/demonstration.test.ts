@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 import {
+  alertListSchema,
   causeListSchema,
   incidentListSchema,
   lockDetailSchema,
@@ -85,7 +86,9 @@ test("the short TTL is an issue and an overlap, and healthy work fills the stati
     .toEqual(expect.arrayContaining(["cart:*:lock", "lock:profile:*", "lock:job:*", "lock:sync:*"]));
 });
 
-test("stopping leaves no process and no lock, including those of the crashed holder", { timeout: 60_000 }, async () => {
+test("stopping leaves no process, lock, issue or alert, including those of the crashed holder", {
+  timeout: 60_000,
+}, async () => {
   await setRunning(false);
   await setRunning(true);
   await expect.poll(countProcesses, POLL).toBe(7);
@@ -94,4 +97,8 @@ test("stopping leaves no process and no lock, including those of the crashed hol
   expect(countProcesses()).toBe(0);
   for (const resource of [...INVOICES, REPORT, ...ACCOUNTS, "newsletter:weekly"])
     expect((await readLock(resource)).verdict).toBe("free");
+  await expect.poll(listKinds, POLL).toEqual([]);
+  const listFiring = async () =>
+    (await dataOf(callApi("alerts"), alertListSchema)).alerts.filter(({ endedAt }) => endedAt === null);
+  await expect.poll(listFiring, POLL).toEqual([]);
 });

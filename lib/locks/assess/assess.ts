@@ -111,12 +111,19 @@ function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssu
     since: lost?.record.seenAt ?? Math.min(...raised.map(({ since }) => since)),
     followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
     isForceExpireUnfinished,
+    past: findOccurrence(kind, facts),
     loss: lost && {
       client: lost.client,
       nodes: lost.loss.nodes.flatMap(({ node, fate }) => (isCause(fate) ? node : [])),
       until: lost.until,
     },
   };
+}
+
+function findOccurrence(kind: LockIssue["kind"], { lost, series }: LockFacts): LockIssue["past"] {
+  if (kind === "lost") return lost && { lastAt: lost.record.seenAt, until: lost.until };
+  if (kind === "crash_loop") return series?.crashLoop ?? null;
+  return kind === "expiring" ? (series?.lastExpiry ?? null) : null;
 }
 
 function findGroupKey(

@@ -13,7 +13,7 @@ import type { Verdict } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
 import type { HolderFacts } from "../clients/directory";
 import type { ResourceFacts } from "../holds/holds";
-import type { SeriesFacts } from "../holds/series";
+import type { Occurrence, SeriesFacts } from "../holds/series";
 import type { HoldState } from "../holds/state";
 import type { LostHold } from "../holds/validity";
 import type { FairQueue } from "../waits/fair-queues";
@@ -118,6 +118,8 @@ export interface LockIssue {
   /** If a node has failed, the lock belongs to that node's issue instead. */
   readonly followsNodes: boolean;
   readonly isForceExpireUnfinished: boolean;
+  /** For an issue about earlier holds. */
+  readonly past: Occurrence | null;
   /** For the kind `lost`: who lost the lock on which nodes, and when the issue ends. */
   readonly loss: {
     readonly client: HolderClient | null;

@@ -1,4 +1,11 @@
-import { type AuditEntry, createHold, type HoldRecord, type InferredHold, isSameHold } from "@/lib/contract";
+import {
+  type AuditEntry,
+  createHold,
+  type HoldRecord,
+  type InferredHold,
+  type IsRetired,
+  isSameHold,
+} from "@/lib/contract";
 import { ABSENT_MS, type HolderFacts } from "../clients/directory";
 import { type Expectation, Expectations } from "../families/expectations";
 import { Families } from "../families/families";
@@ -60,7 +67,7 @@ export interface HoldNews {
 
 /** Passes each observation to the holds that it concerns, and their events to what learns from them. Times are monotonic milliseconds. */
 export class Holds {
-  readonly series = new Series();
+  readonly series: Series;
   readonly ledger = new HoldLedger();
   readonly families = new Families();
   readonly expectations = new Expectations(this.families);
@@ -69,13 +76,16 @@ export class Holds {
   readonly #inferredEnds = new RecentMap<number>(2000);
   readonly #table = new HoldTable();
   readonly #rules: LockRules | undefined;
+  readonly #isRetired: IsRetired;
   readonly #ttls = new UsualTtls();
   readonly #intervals = new UsualIntervals();
   readonly #settling: { readonly slot: Slot; readonly at: number }[] = [];
   #upsets: readonly Upset[] = [];
   #news = createNews();
 
-  constructor(rules?: LockRules) {
+  constructor(rules?: LockRules, isRetired: IsRetired = () => false) {
+    this.series = new Series(isRetired);
+    this.#isRetired = isRetired;
     this.#rules = rules;
   }
 
@@ -130,6 +140,11 @@ export class Holds {
   /** Oldest first. */
   listStates(resource: string): readonly HoldState[] {
     return this.#table.list(resource).map(({ hold }) => hold);
+  }
+
+  /** Oldest first, without the lost holds of retired clients, on which nobody can rely. */
+  listRelevant(resource: string): readonly HoldState[] {
+    return this.listStates(resource).filter(({ record }) => record.end !== "lost" || !this.#isRetired(record.client));
   }
 
   /** Oldest first. @param isConfirmed only those of a confirmed lock */

@@ -1,4 +1,4 @@
-import { type HoldRecord, OTHER_PATTERNS } from "@/lib/contract";
+import { type HoldRecord, type IsRetired, OTHER_PATTERNS } from "@/lib/contract";
 import { RecentMap } from "../recent-map";
 
 /** So many expiries or crashes make a series, which lasts until this time has passed without another one. */
@@ -16,8 +16,14 @@ const FLAGGED_MAX = 1000;
 const CRASHED_NAMES_MAX = 2000;
 const CRASHES_MAX = 50;
 
+/** When something last happened, and until when it is an issue. */
+export interface Occurrence {
+  readonly lastAt: number;
+  readonly until: number;
+}
+
 /** Holds that keep expiring without a release. */
-export interface Expiries {
+export interface Expiries extends Occurrence {
   /** The lock or its pattern. */
   readonly name: string;
   /** Of the latest holds: how many there are, how many expired, and how many of those were released afterwards. */
@@ -27,21 +33,23 @@ export interface Expiries {
   readonly ttlMs: number | null;
   /** A holder was still working when the next one acquired. */
   readonly hasOverlap?: boolean;
-  readonly until: number;
+  /** The holder whose lock expired last. */
+  readonly client: HoldRecord["client"];
 }
 
-export interface CrashLoop {
+export interface CrashLoop extends Occurrence {
   readonly crashes: number;
   /** The holder that crashed last. */
   readonly client: HoldRecord["client"];
   readonly hadWaiters: boolean;
-  readonly until: number;
 }
 
 /** What the series of a lock's holds shows. Times are monotonic milliseconds. */
 export interface SeriesFacts {
   readonly pattern: string;
   readonly expiries: Expiries | null;
+  /** May be later than `expiries`, which prefers an overlap. */
+  readonly lastExpiry: Occurrence | null;
   readonly crashLoop: CrashLoop | null;
 }
 
@@ -59,6 +67,11 @@ export class Series {
   readonly #patterns = new RecentMap<PatternHolds>(1000);
   readonly #crashes = new RecentMap<readonly HoldRecord[]>(CRASHED_NAMES_MAX);
   readonly #changed = new Set<string>();
+  readonly #isRetired: IsRetired;
+
+  constructor(isRetired: IsRetired) {
+    this.#isRetired = isRetired;
+  }
 
   find(resource: string): SeriesFacts | null {
     return this.#flagged.get(resource) ?? null;
@@ -105,10 +118,15 @@ export class Series {
   /** The locks whose facts have changed since the last call. */
   takeChanged(now: number): readonly string[] {
     for (const [resource, { pattern, expiries, crashLoop }] of this.#flagged)
-      if ((expiries?.until ?? now) < now || (crashLoop?.until ?? now) < now) this.#update(resource, pattern, now);
+      if ([expiries, crashLoop].some((each) => each !== null && this.#isOver(each, now)))
+        this.#update(resource, pattern, now);
     const changed = [...this.#changed];
     this.#changed.clear();
     return changed;
+  }
+
+  #isOver({ until, client }: Expiries | CrashLoop, now: number): boolean {
+    return until < now || this.#isRetired(client);
   }
 
   #addToPattern(hold: HoldRecord, now: number, isStored: boolean): boolean {
@@ -136,14 +154,17 @@ export class Series {
     if ((this.#byName.get(resource)?.until ?? now) < now) this.#byName.delete(resource);
     const shared = this.#patterns.get(pattern);
     const ofPattern = shared?.examples.includes(resource) ? shared.expiries : null;
-    const expiries =
-      [this.#overlaps.get(resource), this.#byName.get(resource), ofPattern].find((each) => each && each.until >= now) ??
-      null;
-    const crashLoop = findCrashLoop(this.#crashes.get(resource) ?? [], now);
+    const current = [this.#overlaps.get(resource), this.#byName.get(resource), ofPattern].flatMap((each) =>
+      each && !this.#isOver(each, now) ? each : [],
+    );
+    const [expiries = null] = current;
+    const [lastExpiry = null] = current.toSorted((a, b) => b.until - a.until);
+    const crashes = (this.#crashes.get(resource) ?? []).filter(({ client }) => !this.#isRetired(client));
+    const crashLoop = findCrashLoop(crashes, now);
     const wasFlagged = this.#flagged.delete(resource);
     const isFlagged = (expiries ?? crashLoop) !== null && this.#flagged.size < 2 * FLAGGED_MAX;
     // In a loop over the map, a new entry would be visited again: it is then current, and left alone.
-    if (isFlagged) this.#flagged.set(resource, { pattern, expiries, crashLoop });
+    if (isFlagged) this.#flagged.set(resource, { pattern, expiries, lastExpiry, crashLoop });
     if (wasFlagged || isFlagged) this.#changed.add(resource);
   }
 }
@@ -171,7 +192,7 @@ function isPatternExpiring(holds: readonly HoldRecord[]): boolean {
   return expired >= Math.max(SERIES_MIN, EXPIRED_SHARE_MIN * holds.length) && released > holds.length / 2;
 }
 
-function summarize(name: string, holds: readonly HoldRecord[], { seenAt }: HoldRecord): Expiries {
+function summarize(name: string, holds: readonly HoldRecord[], { seenAt, client }: HoldRecord): Expiries {
   const expired = holds.filter(isExpired);
   const ttls = expired.flatMap(({ ttlMs, isStartExact }) => (isStartExact ? (ttlMs ?? []) : []));
   // A single reading can be late.
@@ -179,7 +200,7 @@ function summarize(name: string, holds: readonly HoldRecord[], { seenAt }: HoldR
   const releasedLate = expired.filter(({ releasedAt }) => releasedAt !== null).length;
   // With a long TTL the next expiry takes longer.
   const until = seenAt + Math.max(LASTS_MS, 2 * (ttlMs ?? 0));
-  return { name, holds: holds.length, expired: expired.length, releasedLate, ttlMs, until };
+  return { name, holds: holds.length, expired: expired.length, releasedLate, ttlMs, client, lastAt: seenAt, until };
 }
 
 /** @param holds whose holders crashed, oldest first */
@@ -193,5 +214,11 @@ function findCrashLoop(holds: readonly HoldRecord[], now: number): CrashLoop | n
   if (until < now || !times.some(isDense) || new Set(crashes.map(({ client }) => client?.id)).size < SERIES_MIN)
     return null;
   const hadWaiters = crashes.some(({ waits }) => waits.length > 0);
-  return { crashes: crashes.length, client: crashes.at(-1)?.client ?? null, hadWaiters, until };
+  return {
+    crashes: crashes.length,
+    client: crashes.at(-1)?.client ?? null,
+    hadWaiters,
+    lastAt: until - LASTS_MS,
+    until,
+  };
 }

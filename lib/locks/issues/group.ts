@@ -147,6 +147,7 @@ function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Caus
     blocking: (kind === "stuck" && locks.every(({ status }) => status === "blocking")) || undefined,
     suspect: (kind === "stuck" && locks.every(({ status }) => status === "suspect")) || undefined,
     since: grouping.toEpoch(group.since),
+    past: describePast(locks, grouping),
     waiting: sumWaiting(locks.map(grouping.countWaiting)),
     locks: locks.length,
     locksListedSeparately: group.locksListedSeparately,
@@ -174,6 +175,14 @@ function describeGroup(group: Group, itemsMax: number, grouping: Grouping): Caus
     freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
     items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
   };
+}
+
+function describePast(locks: readonly LockRow[], { now, toEpoch }: Grouping): Cause["past"] {
+  const all = locks.flatMap(({ assessment }) => assessment.issue?.past ?? []);
+  if (all.length === 0) return undefined;
+  const lastAt = all.reduce((latest, each) => Math.max(latest, each.lastAt), Number.NEGATIVE_INFINITY);
+  const until = all.reduce((latest, each) => Math.max(latest, each.until), now);
+  return { lastAt: toEpoch(lastAt), clearsInMs: Math.round(until - now) };
 }
 
 function findProcess([first, ...others]: readonly LockRow[]): string | null {

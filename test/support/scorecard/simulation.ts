@@ -1,4 +1,4 @@
-import type { AuditEntry, HoldRecord, Rule } from "@/lib/contract";
+import type { AuditEntry, HoldRecord, IsRetired, Rule } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
 import { clientChannel, fingerprintOf, parseToken } from "@/lib/engine/redis";
 import { SeededRandom, VirtualClock } from "@/lib/engine/testing";
@@ -81,7 +81,7 @@ export class Simulation {
   }
 
   /** Starts the inventory as a console does on servers that it shares with applications. */
-  async startConsole(): Promise<Inventory> {
+  async startConsole(isRetired?: IsRetired): Promise<Inventory> {
     const { maxTtl, rules = {} } = this.#setup;
     const inventory = new Inventory({
       masters: this.masters,
@@ -95,6 +95,7 @@ export class Simulation {
       incidents: this.incidents,
       notifiesHolders: !this.#setup.isReadOnly,
       maxTtlMs: maxTtl === undefined ? null : 1000 * maxTtl,
+      isRetired,
       ownedByConsole: () => null,
     });
     this.#inventory = inventory;

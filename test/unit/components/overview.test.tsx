@@ -81,7 +81,8 @@ describe("the Overview", () => {
     await open({ now: [{ ...first, advice, freeFromMs: 28_100, waiting: { count: 10, longestMs: 420_000 } }] });
     const card = within(screen.getByRole("list", { name: "Issues" })).getByRole("listitem");
     expect(card.textContent).toMatch(/^10 waiting for 7m.* first/);
-    expect(within(card).queryByRole("timer")).toBeNull();
+    expect(card.textContent).not.toContain("clears in");
+    expect(card.querySelector(".bg-accent")).toBeNull();
     await userEvent.click(within(card).getByRole("button", { name: "Revoke, advised for first" }));
     expect(await screen.findByRole("dialog", { name: /Revoke.*first/ })).toBeTruthy();
   });
@@ -118,6 +119,32 @@ describe("the Overview", () => {
     causes.now = [second];
     await userEvent.click(await screen.findByRole("button", { name: "Next: second" }));
     expect(await screen.findByRole("article", { name: "second" })).toBeTruthy();
+  });
+
+  it.each([false, true])("shows the end of the first issue only if the user worked in it: %s", async (hasWorked) => {
+    const causes = { now: [first, second] };
+    await open(causes);
+    const panel = await screen.findByRole("article", { name: "first" });
+    if (hasWorked) await userEvent.click(panel);
+    causes.now = [second];
+    await screen.findByRole("heading", { name: "1 issue" });
+    await screen.findByRole("article", { name: hasWorked ? "first" : "second" });
+    expect(screen.queryByRole("region", { name: "Outcome" }) !== null).toBe(hasWorked);
+  });
+
+  it("gives a card its age, or when it last happened and when it clears", async () => {
+    const { readAt } = causeList([]);
+    const advice: Advice = { action: "investigate", reason: "Look.", check: null };
+    const past = { lastAt: readAt - 150_000, clearsInMs: 750_000 };
+    await open({
+      now: [
+        { ...first, advice, since: readAt - 450_000 },
+        { ...second, kind: "crash_loop", past },
+      ],
+    });
+    const list = screen.getByRole("list", { name: "Issues" });
+    await expect.poll(() => list.textContent).toMatch(/First seen 7m ago.*Last happened 2m ago · clears in 12m/);
+    expect(list.textContent).not.toContain("Advice");
   });
 
   it("shows that nothing needs anybody with the numbers for it", async () => {
