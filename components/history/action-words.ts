@@ -1,4 +1,4 @@
-import { ALL_KEYS, type AuditEntry, readableKey } from "@/lib/contract";
+import { ALL_KEYS, type AuditEntry, capitalize, readableKey } from "@/lib/contract";
 
 interface ActionWords {
   readonly label: string;
@@ -19,8 +19,8 @@ const ACTIONS: Readonly<Record<string, ActionWords>> = {
   "alerts.muted": { label: "Silence", success: ["muted", "Silenced"] },
   "alerts.unmuted": { label: "End silence", success: ["unmuted", "Silence ended"] },
   "alerts.tested": { label: "Test webhook", success: ["delivered", "Test notification delivered"] },
-  "node.faulted": { label: "Inject fault" },
-  "node.healed": { label: "Clear fault", success: ["healed", "Fault cleared"] },
+  "node.faulted": { label: "Stop or disrupt node" },
+  "node.healed": { label: "Start or restore node", success: ["healed", "Restored"] },
   "node.drained": { label: "Drain node", success: ["drained", "Drained"] },
   "node.undrained": { label: "Undrain node", success: ["admitted", "Undrained"] },
   "cluster.bootstrapped": { label: "End quarantine" },
@@ -31,6 +31,9 @@ const ACTIONS: Readonly<Record<string, ActionWords>> = {
   "lab.taken_over": { label: "Take over lab run", success: ["taken over", "Lab run taken over"] },
   "lab.commanded": { label: "Lab command" },
 };
+
+/** The outcomes of `node.faulted`, which are named like their buttons. */
+const FAULTS: readonly string[] = ["stop", "kill", "pause", "slow", "partition"];
 
 /** Follows the action's label. */
 const OUTCOMES: ReadonlyMap<string, string> = new Map([
@@ -65,6 +68,7 @@ export function describeAction({ action, outcome }: Pick<AuditEntry, "action" | 
   const { label = action.replaceAll(/[._]/g, " "), success } = ACTIONS[action] ?? {};
   if (outcome === success?.[0]) return success[1];
   const code = outcome ?? "unknown";
+  if (action === "node.faulted" && FAULTS.includes(code)) return capitalize(code);
   return label + (OUTCOMES.get(code) ?? `${/^(refused|failed)\b/.test(code) ? "" : ":"} ${code.replaceAll("_", " ")}`);
 }
 

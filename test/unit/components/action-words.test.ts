@@ -9,9 +9,10 @@ test.each([
   ["lock.released", "expired", "Release: lock had expired"],
   ["lock.acquired", "not_acquired: quorum_unreachable", "Acquire failed: no quorum"],
   ["lock.release_requested", "still_held", "Request release: still held"],
-  ["node.faulted", "pause", "Inject fault: pause"],
-  ["node.faulted", null, "Inject fault: outcome unknown"],
-  ["node.faulted", "failed", "Inject fault failed"],
+  ["node.faulted", "pause", "Pause"],
+  ["node.faulted", "stop", "Stop"],
+  ["node.faulted", null, "Stop or disrupt node: outcome unknown"],
+  ["node.faulted", "failed", "Stop or disrupt node failed"],
   ["lock.moved_away", "moved", "lock moved away: moved"],
 ])("%s with the outcome %s reads: %s", (action, outcome, text) => {
   expect(describeAction({ action, outcome })).toBe(text);
