@@ -142,7 +142,7 @@ const NOTHING_MORE: Readonly<Record<Cause["kind"], string>> = {
   stuck: "",
   no_expiry: "never expires",
   unclear: "holder unknown: too few responses",
-  nodes: "no known locks affected",
+  nodes: "no current locks known to be affected",
   leftover: "key on a minority of nodes",
   at_risk: "no spare node",
   expiry: "",

@@ -1,11 +1,14 @@
 import type { ReactNode } from "react";
-import type { Cause, Cluster } from "@/lib/contract";
+import { type Cause, type Cluster, isServerEvent } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
+import { LockLink } from "../clients/client-identity";
 import { QuorumWords } from "../nodes/quorum-pips";
+import { TimeAgo } from "../ui/clock-time";
 import { PanelLink } from "../ui/panel";
 import { TextWithDurations, TimeLeft, TimeSince } from "../ui/time-left";
 import { AffectedLocks } from "./affected-locks";
 import { causeFacts, causeTitle, getCauseLook } from "./cause-words";
+import { useLastHour } from "./last-hour";
 
 type Props = { readonly cause: Cause; readonly cluster: Timed<Cluster>; readonly issues: readonly Cause[] };
 
@@ -32,6 +35,7 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
         {losses.map((loss) => (
           <AffectedLocks key={loss.id} cause={loss} />
         ))}
+        {losses.length === 0 && <EarlierLosses nodes={cause.nodes} />}
         {cause.locks > 0 && (
           <>
             <p className="text-mute">
@@ -67,6 +71,29 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
       </Row>
     </article>
   );
+}
+
+const LOSSES_MAX = 3;
+const NAMED_MAX = 12;
+
+/** A node's fault can outlast the issue of the locks that it lost. */
+function EarlierLosses({ nodes }: Pick<Cause, "nodes">): ReactNode {
+  const events = useLastHour().data?.events.filter(isServerEvent) ?? [];
+  const losses = events.filter((event) => event.lost > 0 && event.nodes.some((id) => nodes.includes(id)));
+  return losses.slice(0, LOSSES_MAX).map(({ id, until, lost, holds }) => {
+    const named = holds.slice(0, NAMED_MAX);
+    return (
+      <div key={id} className="flex flex-wrap items-baseline gap-x-4">
+        <span className="text-mute">
+          Lost <TimeAgo at={until} />:
+        </span>
+        {named.map((hold) => (
+          <LockLink key={`${hold.id} ${hold.fingerprint}`} lock={hold} />
+        ))}
+        {lost > named.length && <span>and {(lost - named.length).toLocaleString("en-US")} more</span>}
+      </div>
+    );
+  });
 }
 
 function Row({ title, children }: { readonly title: string; readonly children: ReactNode }): ReactNode {

@@ -5,7 +5,7 @@ import { LockSection } from "@/components/locks/detail/lock-section";
 import { LockView } from "@/components/locks/detail/lock-view";
 import { FollowedList, followedWords } from "@/components/overview/followed-list";
 import { OverviewSection } from "@/components/overview/overview-section";
-import type { Advice, Cause, Cluster, Followed, LockDetail } from "@/lib/contract";
+import type { Advice, Cause, Cluster, Followed, HistoryEvent, LockDetail } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeList,
@@ -28,7 +28,12 @@ const held = (resource: string) => lockView("held", HELD_SPECS, { resource });
 /** @param causes what the server answers, now and later */
 async function open(
   causes: { now: readonly Cause[] },
-  { url = "", cluster = clusterOf(), problems = 0 }: { url?: string; problems?: number; cluster?: Cluster } = {},
+  {
+    url = "",
+    cluster = clusterOf(),
+    problems = 0,
+    events = [],
+  }: { events?: HistoryEvent[]; url?: string; problems?: number; cluster?: Cluster } = {},
 ) {
   const locks = ["first", "second"].map(held);
   stubApi({
@@ -42,7 +47,7 @@ async function open(
     "GET /history": ({ query }) => [
       {
         ...{ from: Number(query.get("from")), to: Number(query.get("to")), stepMs: 10_000, summary: "All was well." },
-        ...{ quorum: [{ at: Number(query.get("from")), voting: 5, n: 5 }], nodes: [], locks: [], events: [] },
+        ...{ quorum: [{ at: Number(query.get("from")), voting: 5, n: 5 }], nodes: [], locks: [], events },
       },
     ],
   });
@@ -145,6 +150,17 @@ describe("the Overview", () => {
     const list = screen.getByRole("list", { name: "Issues" });
     await expect.poll(() => list.textContent).toMatch(/First seen 7m ago.*Last happened 2m ago · clears in 12m/);
     expect(list.textContent).not.toContain("Advice");
+  });
+
+  it.each([true, false])("names the lock that a faulty node lost; its own issue lasts: %s", async (isLasting) => {
+    const faulty = causeOf({ id: "n", kind: "nodes", trouble: "faulty", nodes: ["a"], locks: 0, items: [] });
+    const lost: Cause = { ...first, kind: "lost", nodes: ["a"] };
+    const flush: HistoryEvent = { id: "f", kind: "flush", nodes: ["a"], at: 1, until: 1, lost: 1, holds: first.items };
+    await open({ now: isLasting ? [lost, faulty] : [faulty] }, { url: "?cause=n", events: [flush] });
+    const link = await within(screen.getByRole("region", { name: "Affected locks" })).findByRole("link", {
+      name: "first",
+    });
+    expect(link.getAttribute("href")).toBe("/locks/first");
   });
 
   it("shows that nothing needs anybody with the numbers for it", async () => {
