@@ -6,6 +6,7 @@ export { isDatabaseFailure, isTransient } from "./availability";
 export { BackupError, createBackup, describeDatabase, restoreBackup } from "./backup";
 export { FIRST_CLUSTER, storedClusterName } from "./cluster-name";
 export { OWNER_ONLY, openDatabase, type StorePlace } from "./database";
+export { EMBEDDED_CLUSTER, separateEmbeddedRows } from "./embedded-rows";
 export { Notes } from "./notes";
 export { StoredRules } from "./rules";
 export { type Session, Sessions } from "./sessions";

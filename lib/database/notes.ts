@@ -47,7 +47,7 @@ export class Notes {
         .set({ ended_at: at })
         .where("id", "=", id)
         .where("resource", "=", resource)
-        .where("cluster", "=", this.#store.owner.cluster)
+        .where(this.#store.ownRows())
         .where("ended_at", "is", null)
         .executeTakeFirst();
       return numUpdatedRows > 0n ? this.#select(transaction, resource) : null;
@@ -58,7 +58,7 @@ export class Notes {
     let query = database
       .selectFrom("notes")
       .select(["id", "at", "person", "resource", "text"])
-      .where("cluster", "=", this.#store.owner.cluster)
+      .where(this.#store.ownRows())
       .where("ended_at", "is", null);
     if (resource !== undefined) query = query.where("resource", "=", resource);
     return query.orderBy("at", "desc").limit(NOTES_MAX).execute();

@@ -1,3 +1,4 @@
+import { type RawBuilder, type SqlBool, sql } from "kysely";
 import { Connection, type DirectAccess, type Write } from "./connection";
 import type { StoreDatabase, StorePlace } from "./database";
 import { lackOfRoom, type WriteFailure } from "./write-failure";
@@ -13,6 +14,8 @@ export class Store {
   readonly #connection: Connection;
   readonly #access: DirectAccess;
   readonly #getOwner: () => StoreOwner;
+  /** It also reads the rows of `main` from before this time. See `separateEmbeddedRows`. */
+  inheritsUntil: number | null = null;
 
   private constructor(connection: Connection, getOwner: () => StoreOwner, access: DirectAccess = connection) {
     this.#connection = connection;
@@ -54,6 +57,13 @@ export class Store {
   get owner(): StoreOwner {
     return this.#getOwner();
   }
+
+  /** The condition for the rows that this cluster reads. @param time the column that says when a row began */
+  readonly ownRows = (time = "at", cluster = "cluster"): RawBuilder<SqlBool> => {
+    const own = sql<SqlBool>`${sql.ref(cluster)} = ${this.owner.cluster}`;
+    if (this.inheritsUntil === null) return own;
+    return sql`(${own} OR (${sql.ref(cluster)} = 'main' AND ${sql.ref(time)} < ${this.inheritsUntil}))`;
+  };
 
   get isFile(): boolean {
     return this.#connection.place.kind === "file";

@@ -16,7 +16,7 @@ export { readHistory } from "./past/read-history";
 export { readIncidents } from "./past/read-incidents";
 export { readMoment } from "./past/read-moment";
 export { AUDIT_SPOOL_FOLDER, AuditSpool, importAuditFile } from "./pending/audit-spool";
-export { identifyDatabase, listFiles as listPendingFiles } from "./pending/files";
+export { identifyDatabase, listFiles as listPendingFiles, writeDurably } from "./pending/files";
 export { HistorySpool } from "./pending/history-spool";
 export { BUCKET_MS, type Measurement, Measurements } from "./recording/measurements";
 export { RetentionClock } from "./recording/retention-clock";

@@ -8,9 +8,9 @@ export type ActionFilter = Omit<AuditFilter, "cursor" | "limit">;
 type Build = ExpressionBuilder<Tables, "actions">;
 
 /** The condition for an entry of a cluster that fits the filter. */
-export function fitting(build: Build, cluster: string, filter: ActionFilter): Expression<SqlBool> {
+export function fitting(build: Build, ownRows: Expression<SqlBool>, filter: ActionFilter): Expression<SqlBool> {
   const { q = "", resource, action, actor, correlation, from, to } = filter;
-  const conditions: Expression<SqlBool>[] = [build("cluster", "=", cluster)];
+  const conditions: Expression<SqlBool>[] = [ownRows];
   for (const word of q.split(/\s+/)) if (word !== "") conditions.push(hasWord(build, word));
   if (resource !== undefined) conditions.push(isAbout(build, resource));
   if (action !== undefined) conditions.push(build.or(action.split(",").map((each) => isAction(build, each))));

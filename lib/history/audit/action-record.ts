@@ -91,11 +91,11 @@ export class ActionRecord implements AuditLog {
     if (this.#fallback !== undefined)
       await succeedsWithin(this.#fallback.clock, this.#fallback.spool.flush(), SLOW_WRITE_MS);
     const { cursor, limit, ...chosen } = filter;
-    const { database, owner } = this.#store;
+    const { database, ownRows } = this.#store;
     let query = database
       .selectFrom("actions")
       .selectAll()
-      .where((build) => fitting(build, owner.cluster, chosen));
+      .where((build) => fitting(build, ownRows(), chosen));
     if (cursor !== undefined) {
       const last = await database
         .selectFrom("actions")

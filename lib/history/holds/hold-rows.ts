@@ -114,14 +114,14 @@ function countFindings({ actions, releasedAt, lostBy, mayBeLostBy, loss }: HoldR
 
 /** The stored holds of a lock that began before `to`, newest first, back to the last one that began before `from`. */
 export async function readHoldsOf(
-  { database, owner }: Store,
+  { database, ownRows }: Store,
   resource: string,
   { from, to, limit }: { readonly from: number; readonly to: number; readonly limit: number },
 ): Promise<HoldRecord[]> {
   const latest = database
     .selectFrom("holds")
     .selectAll()
-    .where("cluster", "=", owner.cluster)
+    .where(ownRows("started_at"))
     .where("resource_hash", "=", hashResource(resource))
     .orderBy("started_at", "desc");
   const within = await latest.where("started_at", "<=", to).where("started_at", ">=", from).limit(limit).execute();
@@ -131,8 +131,8 @@ export async function readHoldsOf(
 }
 
 /** What a console continues from: the holds that lasted when the last one stopped, those lost recently, and the latest of each pattern. Oldest first. */
-export async function readRecentHolds({ database, owner }: Store): Promise<HoldRecord[]> {
-  const holds = database.selectFrom("holds").where("cluster", "=", owner.cluster);
+export async function readRecentHolds({ database, ownRows }: Store): Promise<HoldRecord[]> {
+  const holds = database.selectFrom("holds").where(ownRows("started_at"));
   const latest = holds.selectAll().orderBy("until", "desc");
   const [last] = await latest.limit(1).execute();
   if (last === undefined) return [];
@@ -144,7 +144,7 @@ export async function readRecentHolds({ database, owner }: Store): Promise<HoldR
   const lost = latest.where("until", ">=", last.until - LOST_WITHIN_MS).where("details", "like", '%"loss":%');
   rows.push(...(await lost.limit(LASTING_MAX).execute()));
   // One step in the index for each pattern: DISTINCT would read all rows.
-  const first = sql`SELECT min(pattern) FROM ${sql.table("holds")} WHERE cluster = ${owner.cluster}`;
+  const first = sql`SELECT min(pattern) FROM ${sql.table("holds")} WHERE ${ownRows("started_at")}`;
   const patterns = await sql<{ name: string | null }>`
     WITH RECURSIVE found(name) AS (
       ${first} UNION ALL SELECT (${first} AND pattern > found.name) FROM found WHERE found.name IS NOT NULL

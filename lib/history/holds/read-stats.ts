@@ -144,13 +144,10 @@ function describeCoverage(steps: readonly Slice[], rangeMs: number): Pick<Stats,
 }
 
 /** The start of the oldest step; null without one. Before it, a console may have run that recorded no holds. */
-export async function findRecordStart({ database, owner }: Store): Promise<number | null> {
+export async function findRecordStart({ database, ownRows }: Store): Promise<number | null> {
   const starts: number[] = [];
   for (const step of STEPS_MS.slice(0, 2)) {
-    const rows = database
-      .selectFrom("hold_stats")
-      .select("at")
-      .where((build) => build.and({ cluster: owner.cluster, step }));
+    const rows = database.selectFrom("hold_stats").select("at").where(ownRows()).where("step", "=", step);
     starts.push((await rows.orderBy("at").limit(1).executeTakeFirst())?.at ?? Number.POSITIVE_INFINITY);
   }
   const [minute = 0, longer = 0] = starts;

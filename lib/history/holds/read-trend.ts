@@ -20,7 +20,7 @@ export async function readHoldTrend(
     .selectFrom("hold_times")
     // Of several consoles the longer times: each may have missed some holds.
     .select(({ fn }) => ["at", fn.sum<number>("holds").as("holds"), fn.max("p50").as("p50"), fn.max("p99").as("p99")])
-    .where("cluster", "=", store.owner.cluster)
+    .where(store.ownRows())
     .where("name", "=", oldName ?? "")
     .where("at", ">=", from)
     .groupBy("at")

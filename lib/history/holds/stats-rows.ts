@@ -81,7 +81,7 @@ export interface FamilyFilter {
 
 /** The steps that overlap a range, oldest first, with their patterns as they were stored. */
 export async function readSteps(
-  { database, owner }: Store,
+  { database, ownRows }: Store,
   { from, to }: Range,
   stepMs: number,
   only?: FamilyFilter,
@@ -89,7 +89,7 @@ export async function readSteps(
   const selectSteps = (step: number) =>
     database
       .selectFrom("hold_stats")
-      .where("cluster", "=", owner.cluster)
+      .where(ownRows())
       .where("step", "=", step)
       .where("at", ">", from - step)
       .where("at", "<=", to);

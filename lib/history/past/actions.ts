@@ -13,7 +13,7 @@ export async function actionEvents(
   filter: ActionFilter,
   stepMs: number,
 ): Promise<readonly HistoryEvent[]> {
-  const { database, owner } = store;
+  const { database, ownRows } = store;
   const rows = await database
     .selectFrom("actions")
     .select(["at", "correlation_id as id", "action", "target", "person as actor", "reason", "outcome"])
@@ -23,7 +23,7 @@ export async function actionEvents(
     .select((build) =>
       build.case().when("action", "in", DESCRIBED_ACTIONS).then(build.ref("details")).end().as("details"),
     )
-    .where((build) => fitting(build, owner.cluster, filter))
+    .where((build) => fitting(build, ownRows(), filter))
     .where(isLastEntry)
     .orderBy("at", "desc")
     .orderBy("seq", "desc")
@@ -46,7 +46,7 @@ export async function actionEvents(
 
 /** Number of actions in each step, newest first. */
 async function countedActions(
-  { database, owner }: Store,
+  { database, ownRows }: Store,
   filter: ActionFilter,
   stepMs: number,
 ): Promise<readonly HistoryEvent[]> {
@@ -54,7 +54,7 @@ async function countedActions(
   const rows = await database
     .selectFrom("actions")
     .select(({ fn }) => [fn.min("at").as("at"), fn.max("at").as("until"), fn.countAll<number>().as("count")])
-    .where((build) => fitting(build, owner.cluster, filter))
+    .where((build) => fitting(build, ownRows(), filter))
     .where(isLastEntry)
     .groupBy(step)
     .orderBy("at", "desc")
@@ -92,12 +92,12 @@ const FREEING = "lock.force_expired,lock.revoked";
 
 /** Who force-expired or revoked locks in a range, the most first. Repeating an action on a lock does not count it again. */
 export async function freedIn(
-  { database, owner }: Store,
+  { database, ownRows }: Store,
   range: Pick<ActionFilter, "from" | "to">,
 ): Promise<readonly Freed[]> {
   const outcomes = database
     .selectFrom("actions")
-    .where((build) => fitting(build, owner.cluster, { ...range, action: FREEING }))
+    .where((build) => fitting(build, ownRows(), { ...range, action: FREEING }))
     .where("phase", "=", "outcome");
   const onSeveral = database.selectFrom("action_resources").select("action_seq");
   const single = await outcomes
@@ -151,7 +151,7 @@ export interface ReleaseRequests {
 
 /** Release requests in a range by actor, the most first. Refused requests do not count. */
 export async function countReleaseRequests(
-  { database, owner }: Store,
+  { database, ownRows }: Store,
   range: Pick<ActionFilter, "from" | "to">,
 ): Promise<readonly ReleaseRequests[]> {
   return database
@@ -161,7 +161,7 @@ export async function countReleaseRequests(
       fn.countAll<number>().as("requests"),
       fn.countAll<number>().filterWhere("outcome", "=", "released").as("released"),
     ])
-    .where((build) => fitting(build, owner.cluster, { ...range, action: "lock.release_requested" }))
+    .where((build) => fitting(build, ownRows(), { ...range, action: "lock.release_requested" }))
     .where("outcome", "in", ["released", "still_held", "not_delivered"])
     .groupBy("person")
     .orderBy("requests", "desc")

@@ -12,9 +12,9 @@ export async function findDefaultStart(store: Store, now: number): Promise<numbe
   return earlier === null ? recent : findFirstData(store, earlier - WINDOW_MS);
 }
 
-async function findFirstData({ database, owner }: Store, from: number): Promise<number | null> {
-  const runs = database.selectFrom("runs").select("since as at").where("cluster", "=", owner.cluster);
-  const actions = database.selectFrom("actions").select("at").where("cluster", "=", owner.cluster);
+async function findFirstData({ database, ownRows }: Store, from: number): Promise<number | null> {
+  const runs = database.selectFrom("runs").select("since as at").where(ownRows("since"));
+  const actions = database.selectFrom("actions").select("at").where(ownRows());
   const rows = [
     ...(await runs.where("until", ">=", from).orderBy("since").limit(1).execute()),
     ...(await actions.where("at", ">=", from).orderBy("at").limit(1).execute()),
@@ -22,9 +22,9 @@ async function findFirstData({ database, owner }: Store, from: number): Promise<
   return rows.length === 0 ? null : Math.max(from, Math.min(...rows.map(({ at }) => at)));
 }
 
-async function findLastData({ database, owner }: Store, before: number): Promise<number | null> {
-  const runs = database.selectFrom("runs").select("until as at").where("cluster", "=", owner.cluster);
-  const actions = database.selectFrom("actions").select("at").where("cluster", "=", owner.cluster);
+async function findLastData({ database, ownRows }: Store, before: number): Promise<number | null> {
+  const runs = database.selectFrom("runs").select("until as at").where(ownRows("since"));
+  const actions = database.selectFrom("actions").select("at").where(ownRows());
   const rows = [
     ...(await runs.where("until", "<", before).orderBy("until", "desc").limit(1).execute()),
     ...(await actions.where("at", "<", before).orderBy("at", "desc").limit(1).execute()),

@@ -9,14 +9,15 @@ export const INCIDENTS_MAX = 200;
 
 /** Locks that two clients held at the same time, newest first, each by its best report. @param recent what this process has in memory */
 export async function doubleHoldersIn(
-  { database, owner }: Store,
+  { database, owner, ownRows }: Store,
   { from, to, resource }: Range & { readonly resource?: string },
   recent: readonly DoubleHolder[] = [],
 ): Promise<readonly DoubleHolder[]> {
   const rows = await database
     .selectFrom("double_holders")
     .select(["console", "incident"])
-    .where((build) => build.and({ cluster: owner.cluster, ...(resource !== undefined && { resource }) }))
+    .where(ownRows())
+    .where((build) => build.and(resource === undefined ? {} : { resource }))
     .where("at", ">=", from)
     .where("at", "<=", to)
     .orderBy("at", "desc")

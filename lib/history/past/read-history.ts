@@ -55,11 +55,11 @@ export async function readHistory(
   };
 }
 
-async function locksIn({ database, owner }: Store, { from, to }: Range, stepMs: number): Promise<History["locks"]> {
+async function locksIn({ database, ownRows }: Store, { from, to }: Range, stepMs: number): Promise<History["locks"]> {
   const { rows } = await sql<History["locks"][number]>`
     SELECT (at / ${sql.lit(stepMs)}) * ${sql.lit(stepMs)} AS at, MAX(held) AS held, MAX(at_risk) AS "atRisk",
       MAX(possibly_held) AS "possiblyHeld", MAX(split) AS split, MAX(leftover) AS leftover
-    FROM ${sql.table("lock_counts")} WHERE cluster = ${owner.cluster} AND at >= ${from} AND at <= ${to}
+    FROM ${sql.table("lock_counts")} WHERE ${ownRows()} AND at >= ${from} AND at <= ${to}
     GROUP BY 1 ORDER BY 1`.execute(database);
   return rows;
 }

@@ -17,11 +17,11 @@ interface FoundHere {
  * @param now epoch milliseconds
  */
 export async function readIncidents(store: Store, found: FoundHere, now: number): Promise<IncidentList> {
-  const { database, owner } = store;
+  const { database, ownRows } = store;
   const first = await database
     .selectFrom("quorum")
     .select(({ fn }) => fn.min("at").as("at"))
-    .where("cluster", "=", owner.cluster)
+    .where(ownRows())
     .executeTakeFirst();
   const range = { from: first?.at ?? found.since, to: now };
   const outages = outagesIn(await lanesIn(store, range, now))

@@ -11,13 +11,13 @@ const LOCKS_MAX = 500;
 
 /** Nodes and problem locks as they were at one time. The store does not know locks without a problem, only their number. */
 export async function readMoment(store: Store, at: number, now: number): Promise<HistoryMoment> {
-  const { database, owner } = store;
+  const { database, ownRows } = store;
   const range = { from: Math.max(0, at - BEFORE_MS), to: at + 1 };
   const { quorum, nodes } = await lanesIn(store, range, now);
   const locks = await database
     .selectFrom("problem_holds")
     .select(["resource", "fingerprint", "verdict", "evidence", "status", "severity", "client", "since", "until"])
-    .where("cluster", "=", owner.cluster)
+    .where(ownRows("since"))
     .where("since", "<=", at)
     .where("until", ">=", at)
     .orderBy("since")
@@ -26,7 +26,7 @@ export async function readMoment(store: Store, at: number, now: number): Promise
   const counted = await database
     .selectFrom("lock_counts")
     .select("problems")
-    .where("cluster", "=", owner.cluster)
+    .where(ownRows())
     .where("at", ">", at - 2 * BUCKET_MS)
     .where("at", "<=", at)
     .orderBy("at", "desc")

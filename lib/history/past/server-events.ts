@@ -10,7 +10,7 @@ const SAME_EVENT_MS = 15_000;
 
 /** Restarts, failovers, flushes and evictions that touch a range, newest first. Hidden locks are counted, but not named. */
 export async function readServerEvents(
-  { database, owner }: Store,
+  { database, ownRows }: Store,
   { from, to }: Range,
   maySee: KeyFilter,
 ): Promise<ServerEvent[]> {
@@ -19,7 +19,8 @@ export async function readServerEvents(
     const rows = await database
       .selectFrom("server_events")
       .select(["console", "event"])
-      .where((build) => build.and({ cluster: owner.cluster, kind }))
+      .where(ownRows())
+      .where("kind", "=", kind)
       .where("until", ">=", from)
       .where("at", "<=", to)
       .orderBy("until", "desc")

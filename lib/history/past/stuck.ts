@@ -40,7 +40,7 @@ export async function stuckIn(
   maySee: KeyFilter,
   familyOf: FamilyOf,
 ): Promise<readonly Stuck[]> {
-  const { database, owner } = store;
+  const { database, ownRows } = store;
   const rows = await database
     .selectFrom("problem_holds")
     .select([
@@ -54,7 +54,7 @@ export async function stuckIn(
       "severity",
       "client",
     ])
-    .where("cluster", "=", owner.cluster)
+    .where(ownRows("since"))
     .where("until", ">=", range.from)
     .where("since", "<=", range.to)
     .where("evidence", "!=", "[]")

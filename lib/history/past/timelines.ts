@@ -21,14 +21,14 @@ const WORST_STATE = "unreachable";
 
 /** The consoles that were running in a range, each with its last measurement in it. */
 export async function runsIn(
-  { database, owner }: Store,
+  { database, ownRows }: Store,
   { from, to }: Range,
   now: number,
 ): Promise<readonly (Run & { readonly lastAt: number })[]> {
   const runs = await database
     .selectFrom("runs")
     .select(["console", "since", "until"])
-    .where("cluster", "=", owner.cluster)
+    .where(ownRows("since"))
     .where("until", ">=", Math.min(from, now - AGE_MS_MAX))
     .where("since", "<=", to)
     .execute();
@@ -55,11 +55,8 @@ export async function lanesIn(store: Store, range: Range, now: number) {
 }
 
 async function quorumIn(store: Store, runs: readonly Run[], range: Range): Promise<History["quorum"]> {
-  const { database, owner } = store;
-  const ofCluster = database
-    .selectFrom("quorum")
-    .select(["console", "at", "voting", "n"])
-    .where("cluster", "=", owner.cluster);
+  const { database, ownRows } = store;
+  const ofCluster = database.selectFrom("quorum").select(["console", "at", "voting", "n"]).where(ownRows());
   const before = await Promise.all(
     consolesAt(runs, range.from).map((console) =>
       ofCluster.where("console", "=", console).where("at", "<=", range.from).orderBy("at", "desc").limit(1).execute(),
@@ -80,15 +77,15 @@ async function quorumIn(store: Store, runs: readonly Run[], range: Range): Promi
 }
 
 async function nodesIn(store: Store, runs: readonly Run[], range: Range): Promise<History["nodes"]> {
-  const { database, owner } = store;
+  const { database, ownRows } = store;
   const ofCluster = database
     .selectFrom("node_states as state")
     .select(["state.node", "state.console", "state.at", "state.state as value"])
-    .where("state.cluster", "=", owner.cluster);
+    .where(ownRows("state.at", "state.cluster"));
   const last = database
     .selectFrom("node_states")
     .select(({ fn }) => ["node", "console", fn.max("at").as("at")])
-    .where("cluster", "=", owner.cluster)
+    .where(ownRows())
     .where("at", "<=", range.from)
     .groupBy(["node", "console"])
     .as("last");

@@ -18,7 +18,11 @@ export function identifyDatabase(place: StorePlace): string {
 }
 
 /** Replaces a file atomically. Resolves when it would survive a power loss. */
-export async function writeDurably(path: string, value: unknown, { dataDir, place }: PendingOptions): Promise<void> {
+export async function writeDurably(
+  path: string,
+  value: unknown,
+  { dataDir, place }: Omit<PendingOptions, "warn">,
+): Promise<void> {
   // SQLite's data folder is not created again: its disk may only be unmounted.
   await mkdir(dirname(path), { recursive: place.kind !== "file" }).catch((error: unknown) => {
     if (errorCode(error) !== "EEXIST") throw error;
