@@ -3,7 +3,7 @@ import { headers } from "next/headers";
 import type { ReactNode } from "react";
 import { Providers } from "@/components/layout/providers";
 import { Shell } from "@/components/layout/shell";
-import { clustersOfPages, getCliProgram } from "@/lib/server";
+import { clustersOfPages, getCliProgram, mayConnect } from "@/lib/server";
 // Bundled fonts with tabular digits, so that countdowns do not change the width of a row.
 import "@fontsource-variable/inter/wght.css";
 import "@fontsource-variable/jetbrains-mono/wght.css";
@@ -24,7 +24,12 @@ export default async function RootLayout({ children }: { readonly children: Reac
     // next-themes sets the theme on <html> before React hydrates, which would cause a warning.
     <html lang="en" suppressHydrationWarning>
       <body>
-        <Providers nonce={nonce} cliProgram={getCliProgram()} clusters={await clustersOfPages()}>
+        <Providers
+          nonce={nonce}
+          cliProgram={getCliProgram()}
+          clusters={await clustersOfPages()}
+          mayConnect={await mayConnect()}
+        >
           <Shell>{children}</Shell>
         </Providers>
       </body>

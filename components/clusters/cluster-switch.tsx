@@ -1,26 +1,40 @@
-import { Check, ChevronsUpDown, LayoutGrid } from "lucide-react";
+import { Check, ChevronsUpDown, LayoutGrid, Pencil, Plug } from "lucide-react";
 import { usePathname, useSearchParams } from "next/navigation";
 import { DropdownMenu } from "radix-ui";
-import { belowProxy } from "@/lib/web";
+import { belowProxy, useCluster } from "@/lib/web";
 import { Badge } from "../ui/badge";
 import { MENU_ITEM, MenuContent, MenuSeparator } from "../ui/menu";
 import { type ClusterName, useClusters } from "./clusters-context";
+import { openConnectionDialog } from "./connection-dialog";
 
-/** Shows the same page for another cluster. Nothing without several clusters. */
+const DEMO = (
+  <Badge tone="unk" isSmall>
+    Demo
+  </Badge>
+);
+
+/** Shows the same page for another cluster, and leads to the connection form. */
 export function ClusterSwitch() {
-  const { all, current } = useClusters();
+  const { all, current, mayConnect } = useClusters();
   const pathFor = usePathFor();
-  if (current === null) return null;
+  const isEmbedded = useCluster().data?.embedded;
+  if (current === null && !mayConnect) return isEmbedded ? DEMO : null;
   return (
     <DropdownMenu.Root modal={false}>
       <DropdownMenu.Trigger
-        aria-label={`Cluster: ${current.label}`}
+        aria-label={`Cluster: ${current === null || current.isDemo ? "Demo" : current.label}`}
         className="inline-flex min-h-8 min-w-0 max-w-[min(20rem,78vw)] items-center gap-1.5 rounded-lg border border-line bg-panel px-2.5 font-semibold hover:bg-hover"
       >
-        <span title={current.label} className="truncate">
-          {current.label}
-        </span>
-        <EnvironmentBadge of={current} />
+        {current?.isDemo || current === null ? (
+          DEMO
+        ) : (
+          <>
+            <span title={current.label} className="truncate">
+              {current.label}
+            </span>
+            <EnvironmentBadge of={current} />
+          </>
+        )}
         <ChevronsUpDown aria-hidden className="size-3.5 shrink-0 text-mute" />
       </DropdownMenu.Trigger>
       <MenuContent align="start">
@@ -34,20 +48,37 @@ export function ClusterSwitch() {
             </a>
           </DropdownMenu.Item>
         ))}
-        <MenuSeparator />
-        <DropdownMenu.Item asChild>
-          <a href={belowProxy("/clusters")} className={MENU_ITEM}>
-            <LayoutGrid aria-hidden className="size-4 text-mute" />
-            All clusters
-          </a>
-        </DropdownMenu.Item>
+        {all.length > 0 && (
+          <>
+            <MenuSeparator />
+            <DropdownMenu.Item asChild>
+              <a href={belowProxy("/clusters")} className={MENU_ITEM}>
+                <LayoutGrid aria-hidden className="size-4 text-mute" />
+                All clusters
+              </a>
+            </DropdownMenu.Item>
+          </>
+        )}
+        {mayConnect && current?.isDemo === false && (
+          <DropdownMenu.Item className={MENU_ITEM} onSelect={() => openConnectionDialog(current.id)}>
+            <Pencil aria-hidden className="size-4 text-mute" />
+            Edit connection…
+          </DropdownMenu.Item>
+        )}
+        {mayConnect && (
+          <DropdownMenu.Item className={MENU_ITEM} onSelect={() => openConnectionDialog()}>
+            <Plug aria-hidden className="size-4 text-mute" />
+            Connect your Redis…
+          </DropdownMenu.Item>
+        )}
       </MenuContent>
     </DropdownMenu.Root>
   );
 }
 
 /** Nothing where the label has the same word. */
-function EnvironmentBadge({ of: { label, environment } }: { readonly of: ClusterName }) {
+function EnvironmentBadge({ of: { label, environment, isDemo } }: { readonly of: ClusterName }) {
+  if (isDemo) return DEMO;
   if (environment === null || label.toLowerCase().includes(environment.toLowerCase())) return null;
   return (
     <Badge tone={environment === "production" ? "alarm" : "plain"} isSmall>

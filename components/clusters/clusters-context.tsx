@@ -6,16 +6,18 @@ import type { ClusterSummary } from "@/lib/contract";
 import { clusterOfPage } from "@/lib/web";
 
 /** What the settings say of a cluster. */
-export type ClusterName = Pick<ClusterSummary, "id" | "label" | "environment">;
+export type ClusterName = Pick<ClusterSummary, "id" | "label" | "environment"> & { readonly isDemo?: boolean };
 
 interface Clusters {
-  /** Empty for a console without `REDLOCK_CLUSTERS`. */
+  /** Empty without `REDLOCK_CLUSTERS` or a saved connection. */
   readonly all: readonly ClusterName[];
-  /** The one that the page shows; null for a page about all, and without `REDLOCK_CLUSTERS`. */
+  /** The one that the page shows; null for a page about all, and if `all` is empty. */
   readonly current: ClusterName | null;
+  /** Whether the user may add, edit and remove connections. */
+  readonly mayConnect: boolean;
 }
 
-const Context = createContext<Clusters>({ all: [], current: null });
+const Context = createContext<Clusters>({ all: [], current: null, mayConnect: false });
 
 export function useClusters(): Clusters {
   return useContext(Context);
@@ -32,12 +34,15 @@ export function OfCluster({ children }: { readonly children: ReactNode }) {
   return useIsOfCluster() ? children : null;
 }
 
-type Props = { readonly all: readonly ClusterName[]; readonly children: ReactNode };
+type Props = { readonly all: readonly ClusterName[]; readonly mayConnect?: boolean; readonly children: ReactNode };
 
 /** Tells all components below which cluster the page shows. */
-export function ClustersProvider({ all, children }: Props) {
+export function ClustersProvider({ all, mayConnect = false, children }: Props) {
   const id = useSearchParams().get("cluster");
-  const value = useMemo(() => ({ all, current: all.find((cluster) => cluster.id === id) ?? null }), [all, id]);
+  const value = useMemo(
+    () => ({ all, current: all.find((cluster) => cluster.id === id) ?? null, mayConnect }),
+    [all, id, mayConnect],
+  );
   useEffect(() => {
     const loaded = clusterOfPage();
     if (all.length === 0 || id === loaded) return;

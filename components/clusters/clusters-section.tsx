@@ -10,17 +10,22 @@ import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
 import { assessAllClear } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Badge } from "../ui/badge";
+import { Button } from "../ui/button";
 import { type ClusterName, useClusters } from "./clusters-context";
+import { openConnectionDialog } from "./connection-dialog";
 
 const CAUSES_MAX = 3;
 const BORDERS = { ok: "border-line", risk: "border-risk", bad: "border-bad" } as const;
 
 /** The first page of a console with several clusters: the state of each. */
 export function ClustersSection() {
-  const { all } = useClusters();
+  const { all, mayConnect } = useClusters();
   return (
     <div className="grid gap-4">
-      <h1 className="font-semibold text-[20px]">Clusters</h1>
+      <div className="flex items-center justify-between gap-3">
+        <h1 className="font-semibold text-[20px]">Clusters</h1>
+        {mayConnect && <Button onClick={() => openConnectionDialog()}>Connect your Redis</Button>}
+      </div>
       {all[0] && <FirstOutage id={all[0].id} others={all.slice(1)} />}
       <ul className="grid gap-4 md:grid-cols-2 xl:grid-cols-3">
         {all.map((cluster) => (
@@ -46,7 +51,8 @@ function FirstOutage({
   return next && <FirstOutage id={next.id} others={rest} />;
 }
 
-function Card({ name: { id, label, environment } }: { readonly name: ClusterName }) {
+function Card({ name: { id, label, environment, isDemo } }: { readonly name: ClusterName }) {
+  const { mayConnect } = useClusters();
   const state = useClusterState(id);
   const border = BORDERS[state.kind === "ready" ? clusterStatus(state.data.cluster).tone : "ok"];
   return (
@@ -66,6 +72,17 @@ function Card({ name: { id, label, environment } }: { readonly name: ClusterName
           </a>
         </h2>
         {environment !== null && <Badge tone={environment === "production" ? "alarm" : "plain"}>{environment}</Badge>}
+        {isDemo && <Badge tone="unk">Demo</Badge>}
+        {mayConnect && !isDemo && (
+          <Button
+            size="small"
+            className="relative"
+            aria-label={`Edit ${label}`}
+            onClick={() => openConnectionDialog(id)}
+          >
+            Edit
+          </Button>
+        )}
       </div>
       {state.kind === "loading" && <p className="text-mute">Loading…</p>}
       {state.kind === "failed" && (

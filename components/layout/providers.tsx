@@ -13,15 +13,16 @@ type Props = {
   /** Lets the inline script run that sets the theme before the page appears. */
   readonly nonce: string;
   readonly clusters: readonly ClusterName[];
+  readonly mayConnect: boolean;
   readonly cliProgram: string;
   readonly children: ReactNode;
 };
 
-export function Providers({ nonce, clusters, cliProgram, children }: Props) {
+export function Providers({ nonce, clusters, mayConnect, cliProgram, children }: Props) {
   return (
     <ThemeProvider nonce={nonce} attribute="data-theme" defaultTheme="system" enableSystem disableTransitionOnChange>
       <NuqsAdapter>
-        <ClustersProvider all={clusters}>
+        <ClustersProvider all={clusters} mayConnect={mayConnect}>
           <CliProgram value={cliProgram}>
             <Live>{children}</Live>
           </CliProgram>

@@ -1,10 +1,11 @@
-import { ArrowRight, Boxes, Cpu, Plus, ScanSearch, Search, Server } from "lucide-react";
+import { ArrowRight, Boxes, Cpu, Plug, Plus, ScanSearch, Search, Server } from "lucide-react";
 import { readableKey, resourceIdOf } from "@/lib/contract";
 import { belowProxy, useClients, useCluster, useForbiddenReason, useLocksNamed, withCluster } from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { searchClients } from "../clients/client-list";
 import { usePathFor } from "../clusters/cluster-switch";
 import { useClusters } from "../clusters/clusters-context";
+import { openConnectionDialog } from "../clusters/connection-dialog";
 import { AcquireDialog } from "../locks/acquire/acquire-dialog";
 import { KeySearchDialog } from "../locks/key-search";
 import { useBlockedReason } from "../locks/use-blocked-reason";
@@ -137,12 +138,12 @@ function useNodeEntries(go: Go): readonly PaletteEntry[] {
   }));
 }
 
-/** The other clusters. */
+/** The other clusters, and a new one. */
 function useClusterEntries(): readonly PaletteEntry[] {
-  const { all, current } = useClusters();
+  const { all, current, mayConnect } = useClusters();
   const pathFor = usePathFor();
   const others = all.filter((cluster) => cluster !== current);
-  return others.map(({ id, label, environment }) => ({
+  const entries = others.map(({ id, label, environment }) => ({
     id: `cluster ${id}`,
     label: `Cluster ${label}`,
     icon: Boxes,
@@ -150,6 +151,14 @@ function useClusterEntries(): readonly PaletteEntry[] {
     ...(environment !== null && { note: environment }),
     run: () => window.location.assign(pathFor(id)),
   }));
+  const connect = {
+    id: "connect",
+    label: "Connect your Redis",
+    icon: Plug,
+    words: "add connection server cluster",
+    run: () => openConnectionDialog(),
+  };
+  return mayConnect ? [...entries, connect] : entries;
 }
 
 /** Entries for the query itself: the page of the lock with this name, also if it is free, and the search. */

@@ -1,8 +1,10 @@
-import { FlaskConical, Play, ServerOff, Square } from "lucide-react";
+import { FlaskConical, Play, Plug, ServerOff, Square } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Cluster, countOf } from "@/lib/contract";
 import { change, useForbiddenReason } from "@/lib/web";
 
+import { useClusters } from "../clusters/clusters-context";
+import { openConnectionDialog } from "../clusters/connection-dialog";
 import { Button } from "../ui/button";
 import { Link } from "../ui/link";
 import { Problem } from "../ui/states";
@@ -38,21 +40,34 @@ export function DemonstrationButton({ cluster, isProminent = false }: Props) {
 
 /** Shown on the embedded nodes until they have had a lock. */
 export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster }) {
+  const { mayConnect } = useClusters();
   return (
     <section
       aria-labelledby="invitation"
       className="@container grid gap-5 rounded-xl border border-line bg-panel px-5 py-5 sm:px-6"
     >
-      <div>
-        <h2 id="invitation" className="font-semibold text-[18px] tracking-tight">
-          No locks yet
-        </h2>
-        <p className="mt-1 max-w-prose">
-          {cluster.n} embedded Redis nodes are running. Start the demonstration clients: one crashes, one hangs, two
+      <h2 id="invitation" className="font-semibold text-[18px] tracking-tight">
+        No locks yet
+      </h2>
+      <ul className="grid gap-x-8 gap-y-5 @2xl:grid-cols-2">
+        <Way title="Try the demonstration" action={<DemonstrationButton cluster={cluster} isProminent={!mayConnect} />}>
+          {cluster.n} embedded Redis nodes are running. Of the demonstration clients, one crashes, one hangs, two
           deadlock and two outlast their TTL. This page shows what to do about each.
-        </p>
-      </div>
-      <DemonstrationButton cluster={cluster} isProminent />
+        </Way>
+        {mayConnect && (
+          <Way
+            title="See your own locks"
+            action={
+              <Button onClick={() => openConnectionDialog()}>
+                <Plug aria-hidden className="size-4" />
+                Connect your Redis
+              </Button>
+            }
+          >
+            Paste the address of one server, or of several masters. Your applications keep their lock library.
+          </Way>
+        )}
+      </ul>
       <ul className="grid gap-x-8 gap-y-4 border-line border-t pt-4 @2xl:grid-cols-2">
         <Step icon={<ServerOff />} title="Test the quorum">
           Open <StepLink href="/nodes">Nodes</StepLink> and acquire a lock. Stop two nodes, then a third, and watch its
@@ -63,6 +78,18 @@ export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster
         </Step>
       </ul>
     </section>
+  );
+}
+
+type WayProps = { readonly title: string; readonly action: ReactNode; readonly children: ReactNode };
+
+function Way({ title, action, children }: WayProps): ReactNode {
+  return (
+    <li className="flex flex-col items-start gap-1 rounded-xl border border-accent px-4 py-4">
+      <h3 className="font-semibold text-[16px]">{title}</h3>
+      <p className="mb-2 flex-1">{children}</p>
+      {action}
+    </li>
   );
 }
 

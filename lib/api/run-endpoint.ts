@@ -50,7 +50,8 @@ export async function runEndpoint<C extends Context>(
   const input: Input = {
     params: parseInput(endpoint.params ?? ANY_PARAMS, raw.params, raw.source ?? "path"),
     query: parseInput(endpoint.query ?? NO_QUERY, raw.query, raw.source ?? "query"),
-    body: endpoint.body && parseInput(endpoint.body, await raw.readBody(), raw.source ?? "body"),
+    body:
+      endpoint.body && parseInput(endpoint.body, await raw.readBody(), raw.source ?? "body", endpoint.hasSecretBody),
     headers: raw.headers,
     signal: raw.signal,
   };
@@ -108,8 +109,7 @@ export function checkPermission(rule: Endpoint, { console, cluster, caller: { pe
     throw new AppError("forbidden", `This requires the ${needed} role. Your role is ${person.role}.`);
   }
   if (needed === "viewer" || rule.readsPermittedNames === true) return;
-  if ((cluster ?? console).config.readOnly)
-    throw new AppError("read_only", "This console is read-only: REDLOCK_READ_ONLY is set.");
+  if ((cluster ?? console).config.readOnly) throw new AppError("read_only", "This cluster is read-only.");
   if (person.patterns !== null && rule.changes === undefined) {
     throw new AppError(
       "forbidden",
@@ -142,10 +142,15 @@ interface InputProblem {
  * @returns `value` as `schema` makes it
  * @throws AppError invalid_request, its details naming field, value and rule
  */
-function parseInput<Schema extends z.ZodType>(schema: Schema, value: unknown, place: string): z.output<Schema> {
+function parseInput<Schema extends z.ZodType>(
+  schema: Schema,
+  value: unknown,
+  place: string,
+  isSecret = false,
+): z.output<Schema> {
   const parsed = schema.safeParse(value, { error: describeMissing });
   if (parsed.success) return parsed.data;
-  const details = parsed.error.issues.flatMap((issue) => problemsOf(issue, value));
+  const details = parsed.error.issues.flatMap((issue) => problemsOf(issue, isSecret ? null : value));
   const first = details[0];
   const message = first === undefined ? "Validation failed." : `${first.field}: ${first.rule}`;
   throw new AppError("invalid_request", `Invalid ${place}. ${message}`, { details });

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { type Config, readSettings, setFlags, setLauncherDefaults } from "@/lib/config";
+import { type Config, readSavedConnections, readSettings, setFlags, setLauncherDefaults } from "@/lib/config";
 import { AppError } from "@/lib/contract";
 import type { Host } from "@/lib/server/http";
 import { EXIT, type Output, UsageError, type Values } from "./command";
@@ -106,8 +106,9 @@ function checkSettings(values: Values): Config | null {
     console.error(errors.join("\n"));
     return null;
   }
-  // Without REDLOCK_CLUSTERS the only cluster is called main, as in the HTTP API.
-  if (config.clusters === null && nodesFlag === undefined && cluster !== undefined && cluster !== "main")
+  // Without REDLOCK_CLUSTERS or a saved connection, the only cluster is called main, as in the HTTP API.
+  const isOther = config.clusters === null && nodesFlag === undefined && cluster !== undefined && cluster !== "main";
+  if (isOther && (config.nodes !== null || readSavedConnections(config.dataDir).length === 0))
     throw new UsageError("Unknown --cluster: REDLOCK_CLUSTERS is not set, so the only cluster is main.");
   return config;
 }

@@ -12,7 +12,7 @@ import {
 import { readSettings } from "@/lib/config";
 import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { embeddedNodesIn } from "@/lib/embedded";
-import { BootError, openSingleCluster, type Runtime } from "@/lib/server";
+import { BootError, clusterConfigsOf, openSingleCluster, type Runtime } from "@/lib/server";
 import { type Arguments, type Command, UsageError } from "./command";
 import { personOf, userName } from "./person";
 import { plain } from "./text";
@@ -59,18 +59,13 @@ export async function openSession(
     measures: false,
     clientName: `redlock-console ${commandName}`,
   };
-  const permitted = (config.clusters ?? []).filter(({ id }) => person === null || mayUse(person, id));
-  const runtime =
-    config.clusters === null
-      ? await openSingleCluster(
-          { ...config, nodes: config.nodes ?? (await nodesOfConsole(config.dataDir)) },
-          caller,
-          options,
-        )
-      : await openSingleCluster(config, caller, {
-          ...options,
-          only: chosenOf(permitted, given, onlyReads),
-        });
+  const all = clusterConfigsOf(config);
+  const permitted = all.filter(({ id }) => person === null || mayUse(person, id));
+  const hasChoice = config.clusters !== null || all.length > 1;
+  const only = hasChoice ? chosenOf(permitted, given, onlyReads) : undefined;
+  const isEmbedded = all.some(({ id, nodes }) => nodes === null && id === (only ?? id));
+  const embeddedNodes = isEmbedded ? await nodesOfConsole(config.dataDir) : undefined;
+  const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
   const { rules, store } = runtime.cluster;
   if (!rules.isLoaded) {
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);

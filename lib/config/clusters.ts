@@ -1,5 +1,6 @@
 // The settings of one cluster, and REDLOCK_CLUSTERS, whose entries follow the same rules.
 
+import { CLUSTER_ID } from "@/lib/contract";
 import { withCommonFiles } from "./common-files";
 import { isObject, readJsonList, shortText } from "./json";
 import { FLAGS, fieldName, nearest } from "./names";
@@ -9,8 +10,6 @@ import { CLUSTER_SETTINGS } from "./table";
 
 const CLUSTERS_MAX = 50;
 const LABEL_MAX = 60;
-/** In addresses of pages, in options of commands, and as a label of metrics. */
-const ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 
 interface NamedCluster {
   readonly config: ReturnType<typeof readCluster>["config"] & { id: string; label: string; nodes: readonly string[] };
@@ -68,7 +67,7 @@ export function readClusters(text: string, env: Variables, context: ReadContext)
       return [];
     }
     const { id, label = id, ...settings } = entry;
-    if (typeof id !== "string" || !ID.test(id)) {
+    if (typeof id !== "string" || !CLUSTER_ID.test(id)) {
       addError(
         `entry ${index + 1}: id must be a name of up to 32 letters, digits, dots, dashes or underscores.${at("id")}`,
       );

@@ -30,13 +30,13 @@ export function withCommonFiles(
   return all;
 }
 
-function optionsIn(paths: Readonly<Record<string, string | null>>): string[] {
+export function optionsIn(paths: Readonly<Record<string, string | null>>): string[] {
   return Object.entries(paths).flatMap(([option, path]) => {
     return path === null ? [] : [`${option}=${encodeURIComponent(path).replaceAll("%2F", "/")}`];
   });
 }
 
-function withOptions(url: string, options: readonly string[]): string {
+export function withOptions(url: string, options: readonly string[]): string {
   if (options.length === 0) return url;
   const [, base = "", label = ""] = /^([^#]*)(.*)$/s.exec(url) ?? [];
   return `${base}${base.includes("?") ? "&" : "?"}${options.join("&")}${label}`;

@@ -1,6 +1,14 @@
 export { consoleUrl, isLoopback } from "./address";
 export { type Config, readEnvironment } from "./config";
+export { describeConnection, readConnectionForm } from "./connection-form";
 export { listSettings, maskedLines, settingsLines } from "./listing";
 export { FLAGS, nearest } from "./names";
+export {
+  CONNECTIONS_FILE,
+  readSavedConnections,
+  removeUnusedTlsFiles,
+  type SavedConnection,
+  writeTlsFiles,
+} from "./saved-connections";
 export { getCliProgram, getInvocation, readSettings, setFlags, setLauncherDefaults } from "./sources";
 export { readTraceSettings } from "./trace-settings";

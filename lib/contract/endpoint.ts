@@ -45,6 +45,8 @@ interface Definition<Params extends z.ZodType, Query extends z.ZodType, Body ext
   readonly query?: Query;
   /** Without it, the body is not read. */
   readonly body?: Body;
+  /** Any field of the body may hold a secret, so an error repeats no value. */
+  readonly hasSecretBody?: true;
   /** Longest body, where that is more than usual. */
   readonly bodyBytesMax?: number;
   /** False for a body that is meant for the next endpoint in the list whose path fits. */

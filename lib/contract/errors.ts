@@ -15,6 +15,7 @@ export const ERROR_STATUS = {
   lab_unavailable: 409,
   trace_busy: 409,
   trace_unavailable: 409,
+  connection_failed: 422,
   too_many_requests: 429,
   internal: 500,
   not_recorded: 500,

@@ -10,6 +10,7 @@ export * from "./causes";
 export * from "./certainty";
 export * from "./clients";
 export * from "./cluster-answer";
+export * from "./connections";
 export * from "./discovery";
 export * from "./duration";
 export * from "./emergency";

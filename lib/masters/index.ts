@@ -19,6 +19,7 @@ export {
   type WaiterAnswer,
 } from "./master";
 export { MasterNode } from "./master-node";
+export { type ProbeFailure, probeServer, type ServerFacts, type ServerProbe } from "./probe-server";
 export { asSighting } from "./reading/reader";
 export { EXPIRY_TOLERANCE_MS } from "./scripts";
 export { joinSpans, type Span } from "./trace/key-traffic";

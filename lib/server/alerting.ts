@@ -48,7 +48,10 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
     // A SQLite database is in the same folder, so a copy would fail with it.
     copy: parts.store.isFile
       ? undefined
-      : { path: join(dataDir, `alerts-${id}.json`), database: identifyDatabase(storePlaceOf(config)) },
+      : {
+          path: join(dataDir, `alerts-${config.recordId ?? id}.json`),
+          database: identifyDatabase(storePlaceOf(config)),
+        },
     webhooks: alerts,
     frame: { cluster: label, linkTo },
     fetch: createOutboundFetch(config),

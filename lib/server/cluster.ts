@@ -34,6 +34,8 @@ export interface ClusterRuntime extends ClusterServices {
   /** Resolves when its nodes are connected and read, or slow ones have had their time. */
   readonly ready: Promise<void>;
   readonly tally: Tally;
+  /** Aborted when its connection is replaced or removed. */
+  readonly removal: AbortController;
   /** Ends the measurements for the history. */
   readonly stopMeasuring: () => Promise<void>;
 }
@@ -102,14 +104,16 @@ export function openCluster(
     clusters: console.summaries,
     isRetired: roster.isRetired,
   });
-  storedRules.follow(console.stopping);
+  const removal = new AbortController();
+  const stopping = AbortSignal.any([console.stopping, removal.signal]);
+  storedRules.follow(stopping);
   let stopMeasuring = async (): Promise<void> => undefined;
   const begin = async (): Promise<void> => {
     await Promise.all([connected(masters, clock), loadStoredPast({ store, audit }, inventory, clocks)]);
     announceGuard(guard, config);
     if (embedded !== null && guard.mode !== "off") await admitOwnCluster(masters, clock);
-    if (readsAll) await inventory.start();
-    if (!measures || console.stopping.aborted) return;
+    if (readsAll && !stopping.aborted) await inventory.start();
+    if (!measures || stopping.aborted) return;
     alerts.start();
     stopMeasuring = startMeasuring({
       ...clocks,
@@ -137,6 +141,7 @@ export function openCluster(
     demonstration,
     events,
     tally,
+    removal,
     maxTtlMs,
     alerts,
     status: cluster,

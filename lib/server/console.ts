@@ -12,7 +12,8 @@ import { Lab } from "@/lib/lab";
 import { waitAtMost } from "@/lib/locks";
 import { accessOf } from "./access";
 import { type ClusterOptions, type ClusterRuntime, openCluster, startEmbedded } from "./cluster";
-import type { Config } from "./env";
+import { Connections } from "./connections/connections";
+import type { ClusterConfig, Config } from "./env";
 import { followOthers, logAvailability, openRecords } from "./record";
 import { Requests } from "./requests";
 import { configureLog, log } from "./telemetry/log";
@@ -42,6 +43,8 @@ interface ConsoleOptions extends ClusterOptions {
   readonly clocks?: Clocks;
   /** Id of the only cluster that is used; all when left out. */
   readonly only?: string;
+  /** For commands, which start no servers: the URLs of the embedded nodes of a running console. */
+  readonly embeddedNodes?: readonly string[];
   /** For commands that only read, and `--emergency`: even a misconfigured database is no error. */
   readonly isDatabaseOptional?: boolean;
 }
@@ -59,8 +62,16 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   const tracing = await tracingOf();
   const isCommand = options.measures === false;
   const name = isCommand ? "command" : String(config.port);
-  const records = await openRecords(config, clocks, name, options.isDatabaseOptional);
+  const { initial: records, add: addRecord } = await openRecords(config, clocks, name, options.isDatabaseOptional);
   if (!isCommand && records[0] !== undefined) logAvailability(records[0].store);
+  const replaceCluster = async (id: string, next: ClusterConfig | null): Promise<void> => {
+    const old = clusters.find((each) => each.config.id === id);
+    old?.removal.abort();
+    if (old !== undefined) await stopClusters(console, [old], "Connection closed");
+    const record = next && (await addRecord(next));
+    const opened = record === null || requests.stopping.aborted ? [] : [openCluster(console, record, null, options)];
+    clusters.splice(old === undefined ? clusters.length : clusters.indexOf(old), 1, ...opened);
+  };
   let shuttingDown: Promise<void> | undefined;
   const console: ConsoleRuntime = {
     config,
@@ -71,6 +82,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     cliProgram: getCliProgram(),
     invocation: getInvocation(),
     lab: createLab(config),
+    connections: new Connections(config, clusters, replaceCluster),
     access: accessOf(config, records, clocks.wallClock),
     stopping: requests.stopping,
     summaries: () => clusters.map(summarize),
@@ -78,9 +90,12 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   };
   let embedded: EmbeddedCluster | null = null;
   try {
-    embedded = config.clusters === null && config.nodes === null ? await startEmbedded(config) : null;
-    const used = records.filter(({ config: { id } }) => (options.only ?? id) === id);
-    for (const record of used) clusters.push(openCluster(console, record, embedded, options));
+    for (const record of records.filter(({ config: { id } }) => (options.only ?? id) === id)) {
+      const nodes = record.config.nodes ?? options.embeddedNodes ?? null;
+      const own = nodes === null ? await startEmbedded(config) : null;
+      embedded ??= own;
+      clusters.push(openCluster(console, { ...record, config: { ...record.config, nodes } }, own, options));
+    }
     if (!isCommand) followOthers(records, clusters, clocks.clock, requests.ended);
     return console;
   } catch (error) {
@@ -136,15 +151,28 @@ async function shutDown(console: ConsoleRuntime): Promise<void> {
   const { clock } = console.clocks;
   await within(clock, REQUESTS_MS_MAX, [requests.stop()]);
   requests.end();
+  await Promise.all([
+    within(clock, RELEASE_MS_MAX, [lab.close()]),
+    stopClusters(console, clusters, "Console shutdown"),
+  ]);
+  // A slow release still has to write its outcome, so the database closes last.
+  await within(clock, DATABASE_CLOSE_MS_MAX, [tracing.stop(), ...clusters.map(({ audit }) => audit.close())]);
+  for (const { embedded } of clusters) await embedded?.stop();
+}
+
+/** @param reason for the release of the locks that the console keeps alive */
+async function stopClusters(
+  console: ConsoleRuntime,
+  clusters: readonly ClusterRuntime[],
+  reason: string,
+): Promise<void> {
+  const { clock } = console.clocks;
   for (const { inventory } of clusters) inventory.stop();
   const caller = createCaller(ANONYMOUS, "console");
   const releases = clusters.flatMap((cluster) =>
-    cluster.holdings
-      .takeKeptAlive()
-      .map((lock) => releaseOwnLock({ console, cluster, caller }, lock, "Console shutdown")),
+    cluster.holdings.takeKeptAlive().map((lock) => releaseOwnLock({ console, cluster, caller }, lock, reason)),
   );
   await within(clock, RELEASE_MS_MAX, [
-    lab.close(),
     ...releases,
     ...clusters.flatMap(({ alerts, stopMeasuring, demonstration }) => [
       alerts.stop(),
@@ -152,13 +180,10 @@ async function shutDown(console: ConsoleRuntime): Promise<void> {
       demonstration?.stop(),
     ]),
   ]);
-  // A slow release still has to write its outcome, so the database closes last.
   await within(clock, CLOSE_MS_MAX, [
     ...releases,
     ...clusters.flatMap(({ masters }) => masters.map((master) => master.close())),
   ]);
-  await within(clock, DATABASE_CLOSE_MS_MAX, [tracing.stop(), ...clusters.map(({ audit }) => audit.close())]);
-  for (const { embedded } of clusters) await embedded?.stop();
 }
 
 /** Waits for all steps, `limitMs` at most. A failure is logged. */

@@ -1,21 +1,62 @@
-import { type Config, readTraceSettings } from "@/lib/config";
+import {
+  type Config,
+  readSavedConnections,
+  readTraceSettings,
+  type SavedConnection,
+  writeTlsFiles,
+} from "@/lib/config";
+import { messageOf } from "@/lib/contract";
+import { EMBEDDED_CLUSTER } from "@/lib/database";
 
 export type { Config };
 
 /** The settings of one cluster, and those of the whole console. */
 export interface ClusterConfig extends Config {
-  /** In addresses, and in the store. */
+  /** In addresses. */
   readonly id: string;
   readonly label: string;
+  /** Names its rows and files: see `storedClusterName`. Null for REDLOCK_NODES. */
+  readonly recordId: string | null;
+  /** How many clusters shared the console's memory when this one was opened. */
+  readonly clusterCount: number;
 }
 
-/** Id of the only cluster of a console without `REDLOCK_CLUSTERS`. */
+/** Id of the embedded nodes, or of those in `REDLOCK_NODES`. */
 export const ONLY_CLUSTER = "main";
 
-/** The settings of each cluster, in their order. */
+/** The settings of each cluster, in their order. @throws BootError if the saved connections cannot be read */
 export function clusterConfigsOf(config: Config): readonly ClusterConfig[] {
-  if (config.clusters === null) return [{ ...config, id: ONLY_CLUSTER, label: ONLY_CLUSTER }];
-  return config.clusters.map((cluster) => ({ ...config, ...cluster }));
+  const { clusters, nodes } = config;
+  if (clusters !== null)
+    return clusters.map((each) => ({ ...config, ...each, recordId: each.id, clusterCount: clusters.length }));
+  const main = { ...config, id: ONLY_CLUSTER, label: ONLY_CLUSTER };
+  if (nodes !== null) return [{ ...main, recordId: null, clusterCount: 1 }];
+  try {
+    const saved = readSavedConnections(config.dataDir);
+    const clusterCount = 1 + saved.length;
+    return [
+      { ...main, recordId: EMBEDDED_CLUSTER, clusterCount },
+      ...saved.map((each) => configureConnection(config, each, clusterCount)),
+    ];
+  } catch (error) {
+    throw new BootError(messageOf(error));
+  }
+}
+
+/** It inherits the cluster settings, except for credentials. */
+export function configureConnection(config: Config, connection: SavedConnection, clusterCount: number): ClusterConfig {
+  const { id, keyPatterns, readOnly } = connection;
+  return {
+    ...config,
+    id,
+    label: id,
+    recordId: id,
+    clusterCount,
+    nodes: writeTlsFiles(config.dataDir, connection),
+    keyPatterns: keyPatterns ?? config.keyPatterns,
+    readOnly: readOnly || config.readOnly,
+    guard: config.isGuardChosen ? config.guard : "off",
+  };
 }
 
 /** The console cannot start, for a reason that its operator can remove. Only the message is shown, without a stack. */

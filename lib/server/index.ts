@@ -4,11 +4,11 @@ import "server-only";
 
 export { getCliProgram } from "@/lib/config";
 export { openSingleCluster, type Runtime } from "./console";
-export { BootError, type Config } from "./env";
+export { BootError, type Config, clusterConfigsOf } from "./env";
 export { api, apiOf, notFound, onlyGet, openApi, type RouteHandler, routeOf } from "./http/api";
 export { firstList } from "./http/first-list";
 export { behindLogin, liveness, metrics, readiness } from "./http/health";
-export { clustersOfPages, loginPage, type PageProps, pageApi, titled } from "./http/page";
+export { clustersOfPages, loginPage, mayConnect, type PageProps, pageApi, titled } from "./http/page";
 export { singleSignOn } from "./http/single-sign-on";
 export { boot, getCluster, getConsole } from "./instance";
 export { storePlaceOf } from "./record";

@@ -2,7 +2,7 @@ import { readSettings } from "@/lib/config";
 import { AppError, countOf, mayUse } from "@/lib/contract";
 import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
-import { BootError, isBuilding } from "./env";
+import { BootError, isBuilding, ONLY_CLUSTER } from "./env";
 import { type ConsoleHandle, hasOwnServer } from "./http/console-handle";
 import { logAccess } from "./telemetry/access-log";
 import { log } from "./telemetry/log";
@@ -38,6 +38,7 @@ export function getConsole(): Promise<ConsoleRuntime> {
     logForeignHost(host, address) {
       logAccess("forbidden", { name: null, address, status: 403, code: "cross_origin", host });
     },
+    listClusters: async () => (await opening).clusters.map(({ config }) => config.id),
     async clustersFor({ cookie = "", authorization }) {
       const { access, clusters } = await opening;
       const headers = new Headers({ cookie, ...(authorization && { authorization }) });
@@ -89,7 +90,11 @@ export async function boot(): Promise<void> {
 async function logWhenReady({ ready, status, config }: ClusterRuntime): Promise<void> {
   await ready;
   const { n, up } = status();
-  log("info", `${up} of ${countOf(n, "node")} up.`, config.clusters === null ? {} : { cluster: config.id });
+  log(
+    "info",
+    `${up} of ${countOf(n, "node")} up.`,
+    config.clusters === null && config.id === ONLY_CLUSTER ? {} : { cluster: config.id },
+  );
 }
 
 async function start(): Promise<ConsoleRuntime> {

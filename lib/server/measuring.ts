@@ -44,7 +44,7 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   const { clock, wallClock } = parts;
   const measurements = new Measurements(parts.store);
   const learned = new LearnedSync(parts.store, parts.inventory, clock.now());
-  const spool = new HistorySpool(parts.store, parts.config.id, {
+  const spool = new HistorySpool(parts.store, parts.config.recordId ?? parts.config.id, {
     dataDir: parts.config.dataDir,
     place: storePlaceOf(parts.config),
     warn: (message) => log("warn", message),

@@ -5,7 +5,7 @@ import { Discovery, IncidentLog, Inventory, type LockRules } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
 import type { ClusterRuntime } from "./cluster";
-import type { Config } from "./env";
+import type { ClusterConfig, Config } from "./env";
 import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts" | "rules"> & {
@@ -20,10 +20,10 @@ const LOCKS_SHARE = 0.6;
 const LOCKS_BYTES_MIN = 8 * 2 ** 20;
 
 /** The list of locks on the masters. */
-export function inventoryOf(config: Config, clocks: Clocks, parts: InventoryParts): Inventory {
+export function inventoryOf(config: ClusterConfig, clocks: Clocks, parts: InventoryParts): Inventory {
   const locksBytes = Math.max(LOCKS_BYTES_MIN, LOCKS_SHARE * (getHeapStatistics().heap_size_limit - BASE_BYTES));
   return new Inventory({
-    memoryBytes: locksBytes / (config.clusters?.length ?? 1),
+    memoryBytes: locksBytes / config.clusterCount,
     masters: parts.masters,
     ...clocks,
     patterns: patternsRead(config),

@@ -3,12 +3,14 @@ import { join } from "node:path";
 import { type AuditEntry, setBounded } from "@/lib/contract";
 import {
   addRows,
+  EMBEDDED_CLUSTER,
   FIRST_CLUSTER,
   isTransient,
   readValue,
   Store,
   StoredRules,
   type StorePlace,
+  separateEmbeddedRows,
   storedClusterName,
 } from "@/lib/database";
 import type { Clock, Clocks } from "@/lib/engine/core";
@@ -44,6 +46,13 @@ export interface OpenRecord {
   readonly storedRules: StoredRules;
 }
 
+/** The database, and the clusters that use it. */
+export interface Records {
+  /** Of the clusters that existed at the start. */
+  readonly initial: readonly OpenRecord[];
+  add(config: ClusterConfig): Promise<OpenRecord>;
+}
+
 /**
  * Opens the database, and the audit log of each cluster in it. During an outage, it is opened in the background.
  *
@@ -51,27 +60,28 @@ export interface OpenRecord {
  * @param isOptional continue even if the database is misconfigured
  * @throws BootError for a failure that waiting does not fix
  */
-export async function openRecords(
-  config: Config,
-  clocks: Clocks,
-  name: string,
-  isOptional = false,
-): Promise<readonly OpenRecord[]> {
+export async function openRecords(config: Config, clocks: Clocks, name: string, isOptional = false): Promise<Records> {
+  const configs = clusterConfigsOf(config);
   const store = Store.create(storePlaceOf(config), { cluster: ONLY_CLUSTER, console: `${hostname()}:${name}` });
   const oldRecord = join(config.dataDir, "audit.jsonl");
-  const configs = clusterConfigsOf(config);
   // Provisional until the database is read. No query can use it before then.
   let continued = configs[0]?.id ?? ONLY_CLUSTER;
-  const clusters = configs.map((each) => {
-    const own = store.forCluster(() => storedClusterName(each.id, continued));
+  const createParts = (each: ClusterConfig): Omit<OpenRecord, "audit" | "spool"> => {
+    const own = store.forCluster(() => storedClusterName(each.recordId, continued));
     const rules = new LockRules(null);
     return { config: each, store: own, rules, storedRules: new StoredRules(own, (loaded) => rules.replace(loaded)) };
-  });
+  };
+  const clusters = configs.map(createParts);
   const firstAttempt = store.connect(async (opening) => {
-    if (config.clusters !== null)
-      continued = (await readValue(opening.database, FIRST_CLUSTER)) ?? (await choose(opening, continued));
-    for (const { storedRules } of clusters) await storedRules.load(opening);
+    continued =
+      (await readValue(opening.database, FIRST_CLUSTER)) ??
+      (config.clusters === null ? ONLY_CLUSTER : await choose(opening, continued));
     await takeOverFile(opening, oldRecord);
+    const sharedUntil = await separateEmbeddedRows(opening, clocks.wallClock());
+    for (const each of clusters) {
+      if (each.config.recordId === EMBEDDED_CLUSTER) each.store.inheritsUntil = sharedUntil;
+      await each.storedRules.load(opening);
+    }
   });
   const waitMs = isOptional ? OPTIONAL_OPEN_WAIT_MS : OPEN_WAIT_MS;
   await (store.isFile ? firstAttempt : waitAtMost(clocks.clock, waitMs, firstAttempt));
@@ -88,17 +98,20 @@ export async function openRecords(
     warn: (message) => log("error", message),
   });
   if (store.isAvailable) await spool.flush();
-  return Promise.all(
-    clusters.map(async (each) => ({
-      ...each,
-      spool,
-      audit: await ActionRecord.open(each.store, each.config.id === continued ? oldRecord : null, {
-        clock: clocks.clock,
-        spool,
-        cluster: config.clusters === null ? null : { id: each.config.id, first: continued },
-      }),
-    })),
-  );
+  const complete = async (parts: ReturnType<typeof createParts>): Promise<OpenRecord> => {
+    const { recordId: id } = parts.config;
+    const hasOldRecord = id === null || id === continued || id === EMBEDDED_CLUSTER;
+    const fallback = { clock: clocks.clock, spool, cluster: id === null ? null : { id, first: continued } };
+    return { ...parts, spool, audit: await ActionRecord.open(parts.store, hasOldRecord ? oldRecord : null, fallback) };
+  };
+  return {
+    initial: await Promise.all(clusters.map(complete)),
+    async add(each) {
+      const parts = createParts(each);
+      await parts.storedRules.refresh();
+      return complete(parts);
+    },
+  };
 }
 
 /** Logs each outage and recovery once. */
@@ -132,13 +145,16 @@ export function followOthers(
   followActions(record.store, clock, note, ended);
   record.spool.follow((entry, cluster) => {
     // Without the database, the writer can only guess which cluster is the first, so its ID takes precedence.
-    const named = records.find(({ config }) => config.id === cluster?.id);
+    const named = runtimes.find(({ config }) => config.recordId === cluster?.id);
     note(entry, named?.store.owner.cluster ?? storedClusterName(cluster?.id ?? null, cluster?.first ?? ""));
   }, ended);
 }
 
 /** @returns the id that is stored: another console may have been faster */
-async function choose(store: Store, id: string): Promise<string> {
+async function choose(store: Store, first: string): Promise<string> {
+  // A saved connection that moves into the settings keeps its own rows.
+  const runs = store.database.selectFrom("runs").select("since").where("cluster", "=", first);
+  const id = (await runs.limit(1).executeTakeFirst()) ? ONLY_CLUSTER : first;
   await store.write((transaction) => addRows(transaction, "store_values", [{ name: FIRST_CLUSTER, value: id }]));
   return (await readValue(store.database, FIRST_CLUSTER)) ?? id;
 }

@@ -62,6 +62,7 @@ export {
   useIsSingleNode,
   useServerTime,
 } from "./use-cluster";
+export { type ConnectionForm, removeConnection, submitConnection, useConnections } from "./use-connections";
 export type { Loadable } from "./use-data";
 export { type DiscoveryState, useDiscovery } from "./use-discovery";
 export { type EventFilter, useDefaultStart, useHistory, useLastDay, useMoment } from "./use-history";

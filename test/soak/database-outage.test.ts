@@ -38,7 +38,7 @@ const waitForDatabase = (isUp: boolean): Promise<void> =>
   until(async () => (await getCluster()).store.isAvailable === isUp, "the database's state to be noticed");
 
 async function open(env: Record<string, string>): Promise<readonly OpenRecord[]> {
-  const records = await openRecords(
+  const { initial: records } = await openRecords(
     readEnvironment({ REDLOCK_DATA_DIR: dataDir, ...env }).config,
     SYSTEM_CLOCKS,
     "test",

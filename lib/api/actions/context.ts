@@ -1,5 +1,14 @@
 import type { Alerts } from "@/lib/alerts";
-import type { AuditEntry, Cluster, ClusterSummary, KeyFilter, Person } from "@/lib/contract";
+import type {
+  AuditEntry,
+  Cluster,
+  ClusterSummary,
+  Connection,
+  ConnectionBody,
+  ConnectionTest,
+  KeyFilter,
+  Person,
+} from "@/lib/contract";
 import type { Notes, Store, StoredRules } from "@/lib/database";
 import type { EmbeddedCluster } from "@/lib/embedded";
 import type { RedlockEngine } from "@/lib/engine/core";
@@ -43,6 +52,7 @@ export interface ConsoleServices {
     readonly tokens: readonly { readonly role: string }[];
   };
   readonly lab: Lab;
+  readonly connections: ConnectionServices;
   /** How this installation's CLI is started, for commands in messages. */
   readonly cliProgram: string;
   /** The flags and environment variables that such a command needs. A null value must not be shown. */
@@ -54,6 +64,24 @@ export interface ConsoleServices {
   readonly stopping: AbortSignal;
   /** All clusters, regardless of the caller's permissions. */
   readonly summaries: () => readonly ClusterSummary[];
+}
+
+/** The clusters that are added in the browser. Failures are `AppError`s. */
+export interface ConnectionServices {
+  /** The embedded nodes. Their audit log has the changes, since it outlasts every connection. */
+  readonly home: ClusterServices;
+  /** Why this person cannot manage connections; null if they can. */
+  findRefusal(person: Person): string | null;
+  list(): Connection[];
+  draft(form: ConnectionBody): ConnectionDraft;
+  remove(id: string): Promise<void>;
+}
+
+/** A valid form. Its passwords stay inside. */
+export interface ConnectionDraft {
+  readonly connection: Connection;
+  test(): Promise<ConnectionTest>;
+  save(): Promise<void>;
 }
 
 /** What endpoints use of a cluster. */

@@ -4,6 +4,7 @@ import { endMute, listAlerts, mute, testWebhook } from "./alerts";
 import { bootstrap } from "./bootstrap";
 import { bulkForceExpire, bulkRevoke } from "./bulk";
 import { listCauses, readCause } from "./causes";
+import { listConnections, removeConnection, saveConnection } from "./connections";
 import { setDemonstration } from "./demonstration";
 import { drain, undrain } from "./drain";
 import { extend } from "./extend";
@@ -48,6 +49,7 @@ import { trace, traceRefused } from "./trace";
 export const ENDPOINTS = [
   ...[listClusters, readCluster, bootstrap, drain, undrain, setFault, healFault],
   ...[listLocks, acquire, readLock, extend, release, bulkForceExpire, forceExpire, bulkRevoke, revoke],
+  ...[listConnections, saveConnection, removeConnection],
   requestRelease,
   findKeys,
   ...[trace, traceRefused, listHolds, listStats, readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],

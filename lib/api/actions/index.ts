@@ -4,7 +4,15 @@
 export { type AcquireAnswer, type AcquireBody, acquire, acquireAnswerSchema } from "./acquire";
 export { bootstrap, bootstrapAnswerSchema } from "./bootstrap";
 export { type BulkBody, bulkForceExpire, bulkRevoke } from "./bulk";
-export type { ActionContext, Caller, ClusterServices, ConsoleContext, ConsoleServices } from "./context";
+export type {
+  ActionContext,
+  Caller,
+  ClusterServices,
+  ConnectionDraft,
+  ConnectionServices,
+  ConsoleContext,
+  ConsoleServices,
+} from "./context";
 export { drain, drainAnswerSchema, undrain } from "./drain";
 export { type Calls, ENDPOINTS } from "./endpoints";
 export { extend, extendAnswerSchema } from "./extend";

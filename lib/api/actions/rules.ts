@@ -183,7 +183,7 @@ function warnIfUnread(
   { patternsRead }: ClusterServices,
 ): string | null {
   if (kind !== "locks" || isPatternWithin(pattern, patternsRead)) return null;
-  return `This pattern reaches outside REDLOCK_KEY_PATTERNS (${patternsRead.join(" ")}), and keys outside it are not listed. Add the pattern to that setting and restart.`;
+  return `This pattern reaches outside REDLOCK_KEY_PATTERNS (${patternsRead.join(" ")}), and keys outside it are not listed. Add the pattern to that setting, or to the saved connection.`;
 }
 
 function checkPattern(pattern: string, { person: { patterns } }: Caller): void {

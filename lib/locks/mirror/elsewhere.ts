@@ -72,7 +72,7 @@ export class Elsewhere {
   #patternScan(): ColumnScan | null {
     const { unmatched, areAllUnmatched } = this.#setup.patterns;
     if (this.#other === null || unmatched.length === 0 || !(areAllUnmatched || this.#other.isLock)) return null;
-    const reason = `no key matches ${unmatched.join(" or ")}, but other keys exist${describeExample(this.#other.key)}; check REDLOCK_KEY_PATTERNS`;
+    const reason = `no key matches ${unmatched.join(" or ")}, but other keys exist${describeExample(this.#other.key)}; check REDLOCK_KEY_PATTERNS or the connection's key patterns`;
     return { state: "running", problem: "pattern", reason };
   }
 
@@ -84,7 +84,7 @@ export class Elsewhere {
     if (first !== undefined) {
       const found = others.map(([other, keys]) => `database ${other} has ${keys} ${keys === 1 ? "key" : "keys"}`);
       const reason = `the console reads database ${database}, but ${found.join(", ")}`;
-      const step = `; set your clients' database in REDLOCK_NODES, as in redis://host:6379/${first[0]}`;
+      const step = `; set your clients' database in the address, as in redis://host:6379/${first[0]}`;
       return { state, problem: "other_database", reason: state === "complete" ? reason : `${reason}${step}` };
     }
     if (databases !== null || state === "complete") return null;

@@ -104,7 +104,7 @@ export const STREAMS = [events, labEvents];
 
 /** A stream that ends with the connection, the console, or the login of its request. */
 function streamFor(
-  { console: { access, clocks, requests }, cluster: { events }, caller: { person }, request }: HttpContext,
+  { console: { access, clocks, requests }, cluster: { events, removal }, caller: { person }, request }: HttpContext,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
   const client =
@@ -112,7 +112,7 @@ function streamFor(
   const source = {
     ...clocks,
     slot: quota.acquire(client),
-    leaving: [request.signal, requests.ended],
+    leaving: [request.signal, requests.ended, removal.signal],
     newId: () => events.newId(),
   };
   return serverSentEvents(source, (writer) => {

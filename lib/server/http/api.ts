@@ -102,10 +102,12 @@ function begin(
  * @throws AppError not_found for an unknown id; invalid_request for a change without an id when there are several clusters
  */
 async function selectCluster(request: Request, { method }: Endpoint, person: Person): Promise<ClusterRuntime> {
-  const { clusters } = await getConsole();
+  const { clusters, config } = await getConsole();
   const [id, second] = new URL(request.url).searchParams.getAll("cluster").filter((each) => each !== "");
   if (second !== undefined) throw refusedField("query", "cluster", second, "given twice");
   if (id !== undefined) return getCluster(id);
+  // Saving a connection must not redirect the requests of existing scripts.
+  if (config.clusters === null) return getCluster();
   const permitted = clusters.map(({ config }) => config.id).filter((each) => mayUse(person, each));
   if (method !== "GET" && clusters.length > 1) {
     const rule = `required for changes when there are several clusters: ${permitted.join(", ")}`;

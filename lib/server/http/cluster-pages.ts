@@ -1,4 +1,4 @@
-// With REDLOCK_CLUSTERS the address of each page names its cluster. Before Next, since Next could redirect only after it has sent a part of a page.
+// With several clusters the address of each page names its cluster. Before Next, since Next could redirect only after it has sent a part of a page.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Config } from "@/lib/config";
@@ -23,11 +23,12 @@ export async function redirectToCluster(
 ): Promise<boolean> {
   const { pathname, searchParams } = new URL(page, "http://localhost");
   const isPage = request.headers.accept?.includes("text/html") && !NO_PAGES.test(pathname) && pathname !== OVERVIEW;
-  if (clusters === null || !isPage || request.method !== "GET") return false;
+  if (!isPage || request.method !== "GET") return false;
   const asked = searchParams.get("cluster");
-  if (clusters.some(({ id }) => id === asked)) return false;
+  const ids = (await getConsoleHandle()?.listClusters()) ?? [];
+  if ((clusters === null && ids.length <= 1) || ids.includes(asked ?? "")) return false;
   const permitted = (await getConsoleHandle()?.clustersFor(request.headers)) ?? [];
-  searchParams.set("cluster", permitted[0] ?? clusters[0]?.id ?? "");
+  searchParams.set("cluster", permitted[0] ?? ids[0] ?? "");
   const location = pathname === "/" || asked ? OVERVIEW : `${pathname}?${searchParams}`;
   response.writeHead(307, { location: basePath + location, "cache-control": "no-store" }).end();
   return true;

@@ -5,6 +5,7 @@ export interface ConsoleHandle {
   /** Resolves when the console can answer; rejects with a BootError when it cannot start. */
   readonly ready: Promise<void>;
   shutdown(): Promise<void>;
+  listClusters(): Promise<readonly string[]>;
   /** Ids of the clusters that the sender of these headers may use; null without a login. */
   clustersFor(headers: Pick<IncomingHttpHeaders, "cookie" | "authorization">): Promise<readonly string[] | null>;
   /** Logs a request that was answered with 403 because of its host name. */

@@ -29,12 +29,22 @@ export async function pageApi({ searchParams }: PageProps): Promise<LocalCall> {
   return createLocalCall({ console, cluster, caller: createCaller(person) }, "address");
 }
 
-/** The clusters that this person can choose from; none without `REDLOCK_CLUSTERS`. */
-export async function clustersOfPages(): Promise<readonly Pick<ClusterSummary, "id" | "label" | "environment">[]> {
+type ClusterName = Pick<ClusterSummary, "id" | "label" | "environment"> & { readonly isDemo: boolean };
+
+/** The clusters that this person can choose from; none without `REDLOCK_CLUSTERS` or a saved connection. */
+export async function clustersOfPages(): Promise<readonly ClusterName[]> {
   const person = await personOfPage();
-  return (await getConsole()).clusters.flatMap(({ config: { clusters, id, label, environment } }) =>
-    clusters === null || person === null || !mayUse(person, id) ? [] : [{ id, label, environment }],
+  const { clusters, config } = await getConsole();
+  if (person === null || (config.clusters === null && clusters.length === 1)) return [];
+  return clusters.flatMap(({ config: { id, label, environment }, embedded }) =>
+    mayUse(person, id) ? { id, label: embedded ? "Embedded" : label, environment, isDemo: embedded !== null } : [],
   );
+}
+
+/** Whether this person gets the connection form. */
+export async function mayConnect(): Promise<boolean> {
+  const person = await personOfPage();
+  return person !== null && (await getConsole()).connections.findRefusal(person) === null;
 }
 
 /** Makes `generateMetadata` of a page. Where there are several clusters, tabs with the same page have different titles. */

@@ -12,6 +12,7 @@ import {
 import { selectVisibleFigures } from "@/lib/history";
 import type { Inventory } from "@/lib/locks";
 import type { ClusterRuntime } from "../cluster";
+import { ONLY_CLUSTER } from "../env";
 import { expositionOf, type Family, type Series } from "./exposition";
 import { holdFamilies } from "./hold-metrics";
 import type { Tally } from "./tally";
@@ -25,8 +26,8 @@ const COUNTERS_ONLY = { q: "", sort: "verdict", offset: 0, limit: 0, watch: [] }
 type MetricsParts = Pick<ClusterRuntime, "status" | "inventory" | "tally" | "config" | "alerts" | "recorder">;
 
 /**
- * The text of `GET /metrics`. It needs no request to any node, so a node that hangs cannot delay it. With `REDLOCK_CLUSTERS` each series of a
- * cluster has the label `cluster`.
+ * The text of `GET /metrics`. It needs no request to any node, so a node that hangs cannot delay it. Each series of a saved connection or of an
+ * entry in `REDLOCK_CLUSTERS` has the label `cluster`.
  */
 export function metricsOf(clusters: readonly MetricsParts[], reader: Reader = ANONYMOUS): string {
   const [first = [], ...others] = clusters.map((cluster) => familiesOf(cluster, reader));
@@ -53,7 +54,7 @@ function familiesOf({ status, inventory, tally, config, alerts, recorder }: Metr
     ...countedFamilies(tally),
     ...holdFamilies(selectVisibleFigures(recorder.totals.byLabel, inventory.createKeyFilter(reader))),
   ];
-  if (config.clusters === null) return families;
+  if (config.clusters === null && config.id === ONLY_CLUSTER) return families;
   const named = (series: Series): Series => ({ ...series, labels: { cluster: config.id, ...series.labels } });
   return families.map((family) => ({ ...family, series: Array.from(family.series, named) }));
 }

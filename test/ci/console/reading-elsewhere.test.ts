@@ -52,7 +52,7 @@ test("patterns that match no key are named while the servers have others", async
   await until(() => kinds().length === 3, "the other key to be found");
   expect(kinds()).toEqual(["n1 pattern", "n2 pattern", "n3 pattern"]);
   expect(firstMessage()).toMatch(
-    /^No key matches mutex\/\*, but other keys exist, such as mutex:…; check REDLOCK_KEY_PATTERNS\.$/,
+    /^No key matches mutex\/\*, but other keys exist, such as mutex:…; check REDLOCK_KEY_PATTERNS or the connection's key patterns\.$/,
   );
   expect(world.reading.complete).toBe(false);
 });

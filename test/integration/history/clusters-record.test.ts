@@ -19,8 +19,11 @@ afterEach(() => rmSync(dataDir, { recursive: true }));
  */
 async function recordedBy(ids: readonly string[], target: string): Promise<Record<string, readonly string[]>> {
   const list = JSON.stringify(ids.map((id) => ({ id, nodes: ["redis://127.0.0.1:1"] })));
-  const env = { REDLOCK_DATA_DIR: dataDir, ...(ids.length > 0 && { REDLOCK_CLUSTERS: list }) };
-  const records = await openRecords(readEnvironment(env).config, SYSTEM_CLOCKS, "test");
+  const env = {
+    REDLOCK_DATA_DIR: dataDir,
+    ...(ids.length > 0 ? { REDLOCK_CLUSTERS: list } : { REDLOCK_NODES: "redis://127.0.0.1:1" }),
+  };
+  const { initial: records } = await openRecords(readEnvironment(env).config, SYSTEM_CLOCKS, "test");
   const found = records.map(async ({ config, audit }, index) => {
     const entry = { id: `${target} ${index}`, correlationId: target, at: Date.now(), phase: "outcome" } as const;
     const what = { actor: "ann", action: "lock.released", target, reason: null, outcome: "released", details: {} };

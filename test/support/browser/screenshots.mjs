@@ -78,6 +78,25 @@ async function showContention(page) {
   await wait(500); // let the nodes' keys arrive
 }
 
+async function testConnection(page) {
+  const port = String(Number(PORT) + 1);
+  const settings = ["--bind", "127.0.0.1", "--save", "", "--maxmemory", "64mb", "--maxmemory-policy", "volatile-lru"];
+  const server = spawn(requireProgram("redis-server"), ["--port", port, ...settings], {
+    cwd: dataFolder,
+    stdio: "ignore",
+  });
+  try {
+    await page.getByRole("button", { name: "Cluster: Demo" }).click();
+    await page.getByRole("menuitem", { name: "Connect your Redis" }).click();
+    await page.getByLabel("Addresses").fill(`redis://127.0.0.1:${port}`);
+    await page.getByLabel("Key patterns").fill("lock:*");
+    await page.getByRole("button", { name: "Test", exact: true }).click();
+    await page.getByText("Scripts and tracking").waitFor();
+  } finally {
+    server.kill();
+  }
+}
+
 const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
 const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
   // The crashed worker's locks must outlast the run.
@@ -113,6 +132,7 @@ try {
   await tab.setViewportSize({ width: 1280, height: 860 });
   await send("DELETE", "/api/v1/cluster/nodes/a/faults");
   await send("POST", "/api/v1/demonstration", { running: false });
+  await photograph(tab, "connect-light", "/locks", testConnection);
   await photograph(tab, "present-light", "/stage", showContention);
   await browser.close();
 } finally {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { AuditEntry } from "@/lib/contract";
-import { Store } from "@/lib/database";
+import { EMBEDDED_CLUSTER, Store } from "@/lib/database";
 import { ActionRecord } from "@/lib/history";
 
 /** Every action that is recorded in a console's data folder, newest first. */
@@ -9,7 +9,8 @@ export async function recordIn(dataDir: string): Promise<readonly AuditEntry[]> 
   const store = await Store.open(place, { cluster: "main", console: "test" });
   const record = await ActionRecord.open(store, join(dataDir, "audit.jsonl"));
   try {
-    return await record.list({ limit: 1_000_000 });
+    const embedded = await ActionRecord.open(store.forCluster(EMBEDDED_CLUSTER), null);
+    return [...(await embedded.list({ limit: 1_000_000 })), ...(await record.list({ limit: 1_000_000 }))];
   } finally {
     await record.close();
   }

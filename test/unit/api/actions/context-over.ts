@@ -53,6 +53,7 @@ export function contextOver(masters: readonly FakeMaster[], nodes: readonly Lock
       cliProgram: "npx redlock-console",
       invocation: { flags: [], variables: [] },
       summaries: () => [],
+      connections: {} as never,
     },
     caller: { actor: "ann", person: { name: "ann", role: "admin", patterns: null, clusters: null } },
   };

@@ -1,0 +1,169 @@
+import { CircleCheck, CircleX, TriangleAlert } from "lucide-react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
+import { type Connection, type ConnectionTest, capitalize, connectionIdSchema } from "@/lib/contract";
+import {
+  belowProxy,
+  type ConnectionForm,
+  removeConnection,
+  submitConnection,
+  useConnections,
+  withCluster,
+} from "@/lib/web";
+import { Button } from "../ui/button";
+import { CopyButton } from "../ui/copy-button";
+import { CloseButton, Dialog, DialogActions } from "../ui/dialog";
+import { openOverlay } from "../ui/overlay";
+import { Loaded, Problem } from "../ui/states";
+import { useAct } from "../ui/use-act";
+import { ConnectionFields } from "./connection-fields";
+
+const LEVELS = {
+  ok: { icon: CircleCheck, color: "text-ok", word: "OK" },
+  warning: { icon: TriangleAlert, color: "text-risk", word: "Warning" },
+  error: { icon: CircleX, color: "text-bad", word: "Error" },
+} as const;
+
+/** @param id of the connection to edit; without it, a new one */
+export function openConnectionDialog(id?: string): void {
+  openOverlay(<ConnectionDialog id={id} />);
+}
+
+function ConnectionDialog({ id }: { readonly id: string | undefined }): ReactNode {
+  const state = useConnections();
+  return (
+    <Dialog
+      title={id === undefined ? "Connect your Redis" : `Edit ${id}`}
+      description="Use the servers and database in which your applications lock. The test writes nothing and reads no key."
+    >
+      {id === undefined ? (
+        <Form saved={undefined} taken={state.data?.connections.map((each) => each.id) ?? []} />
+      ) : (
+        <Loaded state={state} what="connection" className="">
+          {({ connections }) => <Form saved={connections.find((each) => each.id === id)} taken={[]} />}
+        </Loaded>
+      )}
+    </Dialog>
+  );
+}
+
+type FormProps = { readonly saved: Connection | undefined; readonly taken: readonly string[] };
+
+function Form({ saved, taken }: FormProps): ReactNode {
+  const { id = "my-redis", nodes = "", keyPatterns, readOnly, tlsCa, tlsCert } = saved ?? {};
+  const [form, setForm] = useState<ConnectionForm>({ id, nodes, keyPatterns, readOnly, tlsCa, tlsCert });
+  const [test, setTest] = useState<ConnectionTest | null>(null);
+  const { isBusy, problem, act } = useAct();
+  const result = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (test ?? problem) result.current?.scrollIntoView({ block: "center" });
+  }, [test, problem]);
+  const nameError = taken.includes(form.id)
+    ? "another connection has this name"
+    : (connectionIdSchema.safeParse(form.id).error?.issues[0]?.message ?? null);
+  const isDegraded = test?.outcome === "minority_unreachable";
+  const submit = (dryRun: boolean): void =>
+    act(async () => {
+      setTest(null);
+      const answer = await submitConnection({ ...form, dryRun, allowUnreachable: isDegraded });
+      setTest(answer);
+      // A page load, not a change of page: see `clusterOfPage`.
+      if (answer.isSaved) window.location.assign(belowProxy(withCluster("/", form.id)));
+    });
+  const blocked = isBusy ? "in progress" : nameError;
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (blocked === null) submit(false);
+      }}
+    >
+      <div className="grid grid-cols-1 gap-3">
+        <ConnectionFields
+          form={form}
+          saved={saved}
+          nameError={nameError && `${capitalize(nameError)}.`}
+          onChange={(change) => {
+            setForm({ ...form, ...change });
+            setTest(null);
+          }}
+        />
+        {saved && <Settings lines={saved.settings} />}
+        <div ref={result}>
+          <div role="status">{isBusy ? <p className="text-mute">Testing…</p> : test && <Findings test={test} />}</div>
+          <Problem text={problem} />
+        </div>
+      </div>
+      <DialogActions>
+        {saved && (
+          <Button look="danger" className="mr-auto" onClick={() => openOverlay(<RemoveDialog id={id} />)}>
+            Remove…
+          </Button>
+        )}
+        <Button
+          disabledReason={blocked}
+          onClick={({ currentTarget }) => currentTarget.form?.reportValidity() && submit(true)}
+        >
+          Test
+        </Button>
+        <Button type="submit" look="primary" disabledReason={blocked}>
+          {saved ? "Save" : "Connect"}
+          {isDegraded && " anyway"}
+        </Button>
+      </DialogActions>
+    </form>
+  );
+}
+
+function Findings({ test }: { readonly test: ConnectionTest }): ReactNode {
+  return (
+    <ul className="grid gap-1.5 rounded-lg border border-line px-3 py-2.5">
+      {test.findings.map(({ level, text }) => {
+        const { icon: Icon, color, word } = LEVELS[level];
+        return (
+          <li key={text} className="flex items-start gap-2">
+            <Icon role="img" aria-label={word} className={`mt-0.5 size-4 shrink-0 ${color}`} />
+            <span className="wrap-anywhere min-w-0">{text}</span>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+function Settings({ lines }: { readonly lines: readonly string[] }): ReactNode {
+  const text = lines.join("\n");
+  return (
+    <section className="grid gap-1">
+      <h3 className="font-semibold">Settings for a deployment</h3>
+      <div className="flex items-start gap-2 rounded-lg bg-track px-3 py-2 text-[13px]">
+        <code className="min-w-0 flex-1 whitespace-pre-wrap break-all">{text}</code>
+        <CopyButton text={text} what="settings" />
+      </div>
+      <p className="text-[13px] text-mute">
+        Fill in any paths, and passwords in percent-encoding. Rules and history stay with this connection.
+      </p>
+    </section>
+  );
+}
+
+function RemoveDialog({ id }: { readonly id: string }): ReactNode {
+  const { isBusy, problem, act } = useAct();
+  const remove = async (): Promise<void> => {
+    await removeConnection(id);
+    window.location.assign(belowProxy("/"));
+  };
+  return (
+    <Dialog
+      title={`Remove ${id}?`}
+      description="Its monitoring and alerts stop, and its password is deleted. Its rules and history return if you connect under the same name."
+    >
+      <Problem text={problem} />
+      <DialogActions>
+        <CloseButton>Cancel</CloseButton>
+        <Button look="danger" disabledReason={isBusy ? "in progress" : null} onClick={() => act(remove)}>
+          Remove
+        </Button>
+      </DialogActions>
+    </Dialog>
+  );
+}

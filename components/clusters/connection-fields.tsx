@@ -1,0 +1,100 @@
+import type { ReactNode } from "react";
+import type { Connection } from "@/lib/contract";
+import type { ConnectionForm } from "@/lib/web";
+import { Choice } from "../ui/choice";
+import { Field, inputLook, TextField } from "../ui/field";
+
+type Props = {
+  readonly form: ConnectionForm;
+  /** The connection that is being edited. */
+  readonly saved: Connection | undefined;
+  readonly nameError: string | null;
+  readonly onChange: (change: Partial<ConnectionForm>) => void;
+};
+
+/** Browsers may send spell-checked text to a service. */
+const VERBATIM = { spellCheck: false, autoCapitalize: "none", autoComplete: "off" } as const;
+const KEPT = "Saved. Enter it again if you change an address or the CA.";
+
+export function ConnectionFields({ form, saved, nameError, onChange }: Props): ReactNode {
+  const area = (name: "nodes" | "tlsCa" | "tlsCert" | "tlsKey", label: string, placeholder: string, hint?: string) => (
+    <Field label={label} hint={hint}>
+      {(control) => (
+        <textarea
+          {...control}
+          {...VERBATIM}
+          {...(name === "nodes" && { required: true, "data-initial-focus": true })}
+          rows={name === "nodes" ? Math.min(5, form.nodes.split("\n").length + 1) : 2}
+          value={form[name] ?? ""}
+          placeholder={placeholder}
+          onChange={({ target }) => onChange({ [name]: target.value })}
+          className={inputLook("font-mono text-[13px]")}
+        />
+      )}
+    </Field>
+  );
+  return (
+    <>
+      {area(
+        "nodes",
+        "Addresses",
+        "rediss://cache.example.com:6380",
+        "A URL, host:port, a redis-cli line or a connection string. One line for each independent master.",
+      )}
+      <div className="grid gap-3 sm:grid-cols-2">
+        <TextField
+          {...VERBATIM}
+          label="Name"
+          required
+          readOnly={saved !== undefined}
+          value={form.id}
+          error={nameError}
+          onChange={(id) => onChange({ id })}
+        />
+        <TextField
+          {...VERBATIM}
+          label="Key patterns"
+          placeholder="lock:*"
+          hint="Optional. Only matching keys are read, and they count as locks."
+          value={form.keyPatterns ?? ""}
+          onChange={(keyPatterns) => onChange({ keyPatterns })}
+        />
+      </div>
+      <Choice
+        label="Read-only"
+        hint="The console changes nothing on these servers."
+        isChosen={form.readOnly === true}
+        onChange={(readOnly) => onChange({ readOnly })}
+      />
+      <details>
+        <summary className="cursor-pointer font-semibold">Password and TLS</summary>
+        <div className="mt-3 grid gap-3 sm:grid-cols-2">
+          <TextField
+            {...VERBATIM}
+            label="Username"
+            value={form.username ?? ""}
+            onChange={(username) => onChange({ username })}
+          />
+          <TextField
+            label="Password"
+            type="password"
+            autoComplete="new-password"
+            hint={saved?.hasPassword ? KEPT : "For addresses that have none."}
+            value={form.password ?? ""}
+            onChange={(password) => onChange({ password })}
+          />
+          <div className="sm:col-span-2">
+            {area(
+              "tlsCa",
+              "CA certificate",
+              "-----BEGIN CERTIFICATE-----",
+              "Only for a private CA or a self-signed certificate. TLS addresses start with rediss://.",
+            )}
+          </div>
+          {area("tlsCert", "Client certificate", "Optional")}
+          {area("tlsKey", "Client key", "Optional", saved?.tlsCert ? KEPT : undefined)}
+        </div>
+      </details>
+    </>
+  );
+}

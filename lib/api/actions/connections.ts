@@ -1,0 +1,76 @@
+import * as z from "zod";
+import {
+  AppError,
+  connectionBodySchema,
+  connectionIdSchema,
+  connectionSchema,
+  connectionTestSchema,
+  endpoint,
+} from "@/lib/contract";
+import { createConcurrencyLimit } from "./concurrency-limit";
+import type { ActionContext, ConsoleContext } from "./context";
+import { recorded } from "./record";
+
+const limitChanges = createConcurrencyLimit(5, "connection requests");
+const listSchema = z.strictObject({ connections: z.array(connectionSchema) });
+
+export const listConnections = endpoint("GET /connections", {
+  summary: "List saved connections, without their passwords",
+  isOfConsole: true,
+  role: "admin",
+  answer: listSchema,
+  run: async (_, context: ConsoleContext) => ({ connections: permit(context).console.connections.list() }),
+});
+
+export const saveConnection = endpoint("POST /connections", {
+  summary: "Test a connection and save it as a cluster, replacing the one with the same ID",
+  isOfConsole: true,
+  errors: ["connection_failed", "too_many_requests"],
+  body: connectionBodySchema,
+  hasSecretBody: true,
+  bodyBytesMax: 1024 * 1024,
+  answer: connectionTestSchema.extend({ connection: connectionSchema }),
+  async run({ body }, given: ConsoleContext) {
+    const context = permit(given);
+    const { connection, test, save } = context.console.connections.draft(body);
+    const { id, nodes, keyPatterns, readOnly } = connection;
+    // Viewers read the audit log, and must not learn the Redis user.
+    const details = { addresses: nodes.replace(/(?<=\/\/).*@|\?[^#\n]*/g, "").split("\n"), keyPatterns, readOnly };
+    const outcome = body.dryRun ? "tested" : "saved";
+    return limitChanges(context.console, () =>
+      recorded(context, { action: `connection.${outcome}`, target: id, details }, async () => {
+        const result = await test();
+        if (result.outcome === "failed" || (result.outcome === "minority_unreachable" && !body.allowUnreachable)) {
+          const errors = result.findings.flatMap(({ level, text }) => (level === "error" ? text : []));
+          throw new AppError("connection_failed", errors.join(" "), { details: result });
+        }
+        if (!body.dryRun) await save();
+        return { answer: { ...result, connection }, outcome, details };
+      }),
+    );
+  },
+});
+
+export const removeConnection = endpoint("DELETE /connections/{connection}", {
+  summary: "Remove a saved connection, and keep its records",
+  isOfConsole: true,
+  errors: ["not_found", "too_many_requests"],
+  params: z.object({ connection: connectionIdSchema }),
+  answer: listSchema,
+  async run({ params }, given: ConsoleContext) {
+    const context = permit(given);
+    const { connections } = context.console;
+    return limitChanges(context.console, () =>
+      recorded(context, { action: "connection.removed", target: params.connection, details: {} }, async () => {
+        await connections.remove(params.connection);
+        return { answer: { connections: connections.list() }, outcome: "removed", details: {} };
+      }),
+    );
+  },
+});
+
+function permit({ console, caller }: ConsoleContext): ActionContext {
+  const refusal = console.connections.findRefusal(caller.person);
+  if (refusal !== null) throw new AppError("forbidden", refusal);
+  return { console, caller, cluster: console.connections.home };
+}

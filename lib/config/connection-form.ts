@@ -1,0 +1,142 @@
+// Converts between the connection form and a saved connection. Passwords go in, and never come out.
+
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { AppError, type Connection, type ConnectionBody } from "@/lib/contract";
+import { type NodeUrl, readNodeUrl } from "@/lib/engine/node-url";
+import { withOptions } from "./common-files";
+import { parseNodes } from "./node-urls";
+import { listItems } from "./quotes";
+import { isTlsUrl, type SavedConnection } from "./saved-connections";
+
+const NODES_MAX = 15;
+
+interface Login {
+  readonly username: string;
+  readonly password: string;
+  readonly sentinelPassword: string;
+}
+
+/** @param before the connection that it replaces @throws AppError invalid_request */
+export function readConnectionForm(form: ConnectionBody, before?: SavedConnection): SavedConnection {
+  const urls = readAddresses(form.nodes);
+  const cacert = form.tlsCa ?? before?.tls.cacert ?? "";
+  // Another CA may vouch for another server at the same address.
+  const trusted = cacert === before?.tls.cacert ? before.nodes : [];
+  const findSaved = (url: string): string | undefined => trusted.find((old) => identify(old) === identify(url));
+  const nodes = urls.map((url) => {
+    const [own, saved] = [readLogin(url), readLogin(findSaved(url) ?? url)];
+    return replaceLogin(url, {
+      username: own.username || (form.username ?? ""),
+      password: own.password || (form.password ?? saved.password),
+      sentinelPassword: own.sentinelPassword || saved.sentinelPassword,
+    });
+  });
+  const cert = form.tlsCert ?? before?.tls.cert ?? "";
+  const key = form.tlsKey ?? (before && cert !== "" && urls.every(findSaved) ? before.tls.key : "");
+  const tls = { cacert, cert, key };
+  if (cacert + cert + key !== "" && !nodes.some(isTlsUrl))
+    refuse("nodes", "A certificate needs TLS: start the address with rediss://.");
+  checkTls(tls);
+  const patterns = typeof form.keyPatterns === "string" ? listItems(form.keyPatterns) : form.keyPatterns;
+  const keyPatterns = patterns.length === 0 ? null : [...new Set(patterns)];
+  return { id: form.id, nodes, keyPatterns, readOnly: form.readOnly, tls };
+}
+
+export function describeConnection({ id, nodes, keyPatterns, readOnly, tls }: SavedConnection): Connection {
+  const hideWith = (placeholder: string): string[] =>
+    nodes.map((url) => {
+      const { username, password, sentinelPassword } = readLogin(url);
+      // A username without a password may be a misplaced password.
+      const login = { username: password && username, password: password && placeholder };
+      return replaceLogin(url, { ...login, sentinelPassword: sentinelPassword && placeholder });
+    });
+  const patterns = (keyPatterns ?? [])
+    .map((pattern) => (/[\s,;"']/.test(pattern) ? inDoubleQuotes(pattern) : pattern))
+    .join(" ");
+  const settings = {
+    REDLOCK_NODES: hideWith("PASSWORD").join(","),
+    REDLOCK_KEY_PATTERNS: patterns,
+    REDLOCK_READ_ONLY: readOnly ? "1" : "",
+    REDLOCK_TLS_CA: tls.cacert && "/path/to/ca.pem",
+    REDLOCK_TLS_CERT: tls.cert && "/path/to/cert.pem",
+    REDLOCK_TLS_KEY: tls.key && "/path/to/key.pem",
+  };
+  return {
+    id,
+    nodes: hideWith("").join("\n"),
+    keyPatterns: patterns,
+    readOnly,
+    hasPassword: nodes.some((url) => readLogin(url).password !== ""),
+    tlsCa: tls.cacert,
+    tlsCert: tls.cert,
+    settings: Object.entries(settings).flatMap(([name, value]) =>
+      value === "" ? [] : `${name}=${value.includes("'") ? inDoubleQuotes(value) : `'${value}'`}`,
+    ),
+  };
+}
+
+function inDoubleQuotes(text: string): string {
+  return `"${text.replaceAll('"', '\\"')}"`;
+}
+
+function readAddresses(text: string): readonly string[] {
+  const errors: string[] = [];
+  const urls = parseNodes(text, { errors });
+  if (errors[0] !== undefined) refuse("nodes", errors[0].replace("REDLOCK_NODES", "Addresses"));
+  if (urls.length > NODES_MAX) refuse("nodes", `A connection can have up to ${NODES_MAX} addresses.`);
+  if (urls.map(readUrl).some(({ place, files }) => "path" in place || Object.keys(files).length > 0))
+    refuse("nodes", "An address cannot name a file or socket. Paste passwords and certificates, or use REDLOCK_NODES.");
+  return urls;
+}
+
+function checkTls({ cacert, cert, key }: SavedConnection["tls"]): void {
+  const check = (field: string, isValid: () => unknown, problem: string): void => {
+    try {
+      if (isValid()) return;
+    } catch {
+      // OpenSSL's message says less than `problem`.
+    }
+    refuse(field, problem);
+  };
+  // Certificates are shown again, so a key must not be among them.
+  const isCertificate = (pem: string) => () => pem === "" || (!pem.includes("PRIVATE KEY") && new X509Certificate(pem));
+  const form = "Paste its text from -----BEGIN CERTIFICATE----- to the last END line, without a private key.";
+  check("tlsCa", isCertificate(cacert), `The CA certificate is not valid PEM. ${form}`);
+  check("tlsCert", isCertificate(cert), `The client certificate is not valid PEM. ${form}`);
+  check(
+    "tlsKey",
+    () => cert + key === "" || new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)),
+    "Paste the client certificate together with its private key, in PEM format and without a passphrase.",
+  );
+}
+
+/** Equal for two URLs that reach the same server and verify it in the same way. */
+function identify(url: string): string {
+  const { place, servername, fingerprint } = readUrl(url);
+  return JSON.stringify([place, servername, fingerprint], (name, value) => (name === "password" ? undefined : value));
+}
+
+function readLogin(url: string): Login {
+  const { username, password, place } = readUrl(url);
+  return { username, password, sentinelPassword: "sentinels" in place ? place.password : "" };
+}
+
+function replaceLogin(url: string, { username, password, sentinelPassword }: Login): string {
+  const [, scheme, place, query, label] = /^(\w+:\/\/)(?:.*@)?([^?#]*)([^#]*)(.*)$/s.exec(url) ?? [];
+  const options = new URLSearchParams(query);
+  options.delete("sentinel_password");
+  if (sentinelPassword !== "") options.set("sentinel_password", sentinelPassword);
+  // Through UTF-8, because a lone surrogate cannot be encoded.
+  const encode = (text: string): string => encodeURIComponent(Buffer.from(text).toString());
+  const login = encode(username) + (password && `:${encode(password)}`);
+  return withOptions(`${scheme}${login && `${login}@`}${place}${label}`, options.size === 0 ? [] : [String(options)]);
+}
+
+function readUrl(url: string): NodeUrl {
+  const node = readNodeUrl(url);
+  return "problem" in node ? refuse("nodes", `Addresses: ${node.problem}`) : node;
+}
+
+function refuse(field: string, rule: string): never {
+  throw new AppError("invalid_request", rule, { details: [{ field, value: null, rule }] });
+}

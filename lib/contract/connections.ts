@@ -1,0 +1,54 @@
+import * as z from "zod";
+
+export const CONNECTIONS_MAX = 10;
+
+/** In addresses of pages, in options of commands, and as a label of metrics. */
+export const CLUSTER_ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
+
+export const connectionIdSchema = z
+  .string()
+  .regex(CLUSTER_ID, "use up to 32 letters, digits, dots, dashes or underscores")
+  .refine((id) => id !== "main", "main is the name of the embedded nodes");
+
+const pemSchema = z.string().trim().max(300_000).optional();
+
+/** A password or PEM text that is left out stays as it was saved, for addresses that have not changed. An empty one removes it. */
+export const connectionBodySchema = z.strictObject({
+  id: connectionIdSchema,
+  /** As for `--nodes`. */
+  nodes: z.string().trim().min(1, "enter an address").max(10_000),
+  /** For addresses that have none. */
+  username: z.string().max(1000).optional(),
+  password: z.string().max(10_000).optional(),
+  tlsCa: pemSchema,
+  tlsCert: pemSchema,
+  tlsKey: pemSchema,
+  /** As for `--key-patterns`, or a list. */
+  keyPatterns: z.union([z.string().max(2000), z.array(z.string().min(1).max(500)).max(100)]).default(""),
+  readOnly: z.boolean().default(false),
+  /** Saves it although a minority of its nodes is unreachable. */
+  allowUnreachable: z.boolean().default(false),
+  dryRun: z.boolean().default(false),
+});
+export type ConnectionBody = z.output<typeof connectionBodySchema>;
+
+/** Has no password or private key. */
+export const connectionSchema = z.strictObject({
+  id: z.string(),
+  nodes: z.string(),
+  keyPatterns: z.string(),
+  readOnly: z.boolean(),
+  hasPassword: z.boolean(),
+  tlsCa: z.string(),
+  tlsCert: z.string(),
+  /** Lines of an `.env` file for the same nodes. */
+  settings: z.array(z.string()),
+});
+export type Connection = z.infer<typeof connectionSchema>;
+
+export const connectionTestSchema = z.strictObject({
+  findings: z.array(z.strictObject({ level: z.enum(["ok", "warning", "error"]), text: z.string() })),
+  /** `minority_unreachable` can be saved with `allowUnreachable`. */
+  outcome: z.enum(["passed", "minority_unreachable", "failed"]),
+});
+export type ConnectionTest = z.infer<typeof connectionTestSchema>;

@@ -1,0 +1,129 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { ConnectionDraft, ConnectionServices } from "@/lib/api/actions";
+import {
+  CONNECTIONS_FILE,
+  describeConnection,
+  isLoopback,
+  readConnectionForm,
+  readSavedConnections,
+  removeUnusedTlsFiles,
+  type SavedConnection,
+  writeTlsFiles,
+} from "@/lib/config";
+import {
+  AppError,
+  CONNECTIONS_MAX,
+  type Connection,
+  type ConnectionBody,
+  type ConnectionTest,
+  messageOf,
+  type Person,
+  refusedField,
+} from "@/lib/contract";
+import { writeDurably } from "@/lib/history";
+import { probeServer } from "@/lib/masters";
+import type { ClusterRuntime } from "../cluster";
+import { type ClusterConfig, type Config, configureConnection } from "../env";
+import { storePlaceOf } from "../record";
+import { judgeProbes } from "./findings";
+
+/** Closes the cluster with this ID if there is one, and opens the next in its place. */
+type ReplaceCluster = (id: string, next: ClusterConfig | null) => Promise<void>;
+
+/** Keeps the saved connections and the running clusters in step. */
+export class Connections implements ConnectionServices {
+  readonly #config: Config;
+  readonly #clusters: readonly ClusterRuntime[];
+  readonly #replaceCluster: ReplaceCluster;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(config: Config, clusters: readonly ClusterRuntime[], replaceCluster: ReplaceCluster) {
+    this.#config = config;
+    this.#clusters = clusters;
+    this.#replaceCluster = replaceCluster;
+  }
+
+  get home(): ClusterRuntime {
+    return this.#clusters[0] as ClusterRuntime;
+  }
+
+  /** The form makes this server open connections and keep passwords. */
+  findRefusal({ role, patterns, clusters }: Person): string | null {
+    const config = this.#config;
+    if (config.nodes !== null || config.clusters !== null)
+      return "This console's nodes come from its settings. Change REDLOCK_NODES or REDLOCK_CLUSTERS.";
+    if (config.readOnly) return "This console is read-only.";
+    if (role !== "admin" || patterns !== null || clusters !== null)
+      return "Connections need an admin who is not limited to some locks or clusters.";
+    const isLocal = isLoopback(config.host) && !config.isPublicUrlSet && config.allowedHosts.length === 0;
+    return config.hasLogin || isLocal ? null : "Other machines can reach this console, so connections need a login.";
+  }
+
+  list(): Connection[] {
+    return this.#read().map(describeConnection);
+  }
+
+  draft(form: ConnectionBody): ConnectionDraft {
+    const next = readConnectionForm(
+      form,
+      this.#read().find(({ id }) => id === form.id),
+    );
+    return {
+      connection: describeConnection(next),
+      test: () => this.#test(next),
+      save: () => this.#change(next.id, next),
+    };
+  }
+
+  remove(id: string): Promise<void> {
+    return this.#change(id, null);
+  }
+
+  async #test(connection: SavedConnection): Promise<ConnectionTest> {
+    const folder = await mkdtemp(join(/* turbopackIgnore: true */ tmpdir(), "redlock-connection-"));
+    try {
+      const probes = await Promise.all(writeTlsFiles(folder, connection).map(probeServer));
+      const embedded = this.home.masters.map((master) => master.status().runId);
+      return judgeProbes(probes, (connection.keyPatterns ?? this.#config.keyPatterns) !== null, embedded);
+    } finally {
+      await rm(folder, { recursive: true, force: true });
+    }
+  }
+
+  #change(id: string, next: SavedConnection | null): Promise<void> {
+    const done = this.#queue.then(() => this.#apply(id, next));
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  async #apply(id: string, next: SavedConnection | null): Promise<void> {
+    const { dataDir } = this.#config;
+    const byId = new Map(this.#read().map((each) => [each.id, each]));
+    if (next !== null) byId.set(id, next);
+    else if (!byId.delete(id)) throw new AppError("not_found", "There is no saved connection with this name.");
+    if (next !== null && byId.size > CONNECTIONS_MAX)
+      throw refusedField("body", "id", id, `a console can have ${CONNECTIONS_MAX} connections; remove one first`);
+    const connections = [...byId.values()];
+    let config: ClusterConfig | null;
+    try {
+      config = next && configureConnection(this.#config, next, 1 + connections.length);
+      const path = join(/* turbopackIgnore: true */ dataDir, CONNECTIONS_FILE);
+      await writeDurably(path, { version: 1, connections }, { dataDir, place: storePlaceOf(this.#config) });
+    } catch (error) {
+      throw new AppError("record_unavailable", `The data folder cannot be written: ${messageOf(error)}`);
+    }
+    await this.#replaceCluster(id, config);
+    removeUnusedTlsFiles(dataDir, connections);
+  }
+
+  /** Each time, because another console may use the same data folder. */
+  #read(): readonly SavedConnection[] {
+    try {
+      return readSavedConnections(this.#config.dataDir);
+    } catch (error) {
+      throw new AppError("record_unavailable", messageOf(error));
+    }
+  }
+}

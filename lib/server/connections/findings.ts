@@ -1,0 +1,106 @@
+// What the test of a connection tells its user.
+
+import { type ConnectionTest, countOf } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import type { ProbeFailure, ServerFacts, ServerProbe } from "@/lib/masters";
+
+type Finding = ConnectionTest["findings"][number];
+type Server = Extract<ServerProbe, ServerFacts>;
+
+/** From this size on, a scan of all keys is worth a warning. */
+const MANY_KEYS = 10_000;
+
+const NOT_REDIS = "It does not respond like a Redis server. Check the port.";
+const FAILURES: Partial<Record<ProbeFailure["code"], string>> = {
+  host_name: "Host name not found. Check its spelling.",
+  not_listening: "Connection refused. Check the host and port, and that the server is running.",
+  other: "The host is unreachable, or the connection timed out. Check the address and firewalls.",
+  silent: "No response before the timeout. Check the port and firewalls, and use rediss:// if it needs TLS.",
+  busy: "The server is busy or still loading. Try again later.",
+  login: "Authentication failed: the username or password is wrong or missing.",
+  no_permission: "This user lacks a permission. See docs/redis-permissions.md.",
+  database: "It refuses this database number.",
+  protected_mode: "The server is in protected mode. Set a password for its default user.",
+  max_clients: "The server has reached maxclients.",
+  unknown_ca: "Its certificate is signed by an unknown CA. Paste the CA certificate under Password and TLS.",
+  cert_name: "Its certificate is for another host name. Use that name, or add ?servername=NAME to the address.",
+  cert_expired: "Its certificate has expired.",
+  cert_not_yet_valid: "Its certificate is not valid yet. Check this machine's clock.",
+  cert_pin: "Its certificate has another fingerprint.",
+  client_cert: "It requires a valid client certificate. Paste one, with its key, under Password and TLS.",
+  no_tls: "This port does not use TLS. Use redis://, or the server's TLS port.",
+  expects_tls: "This port expects TLS. Start the address with rediss://.",
+  closed_unread: "It closed the connection without a reply. If it uses TLS, start the address with rediss://.",
+  tls: "The TLS handshake failed. Check the certificates on both sides.",
+  is_sentinel: "This is a Sentinel. Use sentinel://host:port/NAME, with the name of its master.",
+  no_sentinel_majority: "No majority of the Sentinels names this master. Check their addresses, password and the name.",
+};
+const UNREACHABLE: readonly ProbeFailure["code"][] = ["not_listening", "other", "silent", "busy"];
+
+const WARNINGS: readonly ((server: Server) => string | false)[] = [
+  ({ hasScripts }) => !hasScripts && "Scripts are not allowed, so locks can be read but not freed.",
+  ({ hasTracking }) => !hasTracking && "Tracking is not available, so keys are polled and short holds are missed.",
+  ({ product }) => product === null && "INFO is not allowed, so restarts and evictions may go unnoticed.",
+  ({ evicts }) => evicts !== null && `The policy ${evicts} can evict locks when memory is full.`,
+  ({ isReplica }) => isReplica && "This is a replica. To free locks, connect to its primary.",
+  ({ keys, otherDatabases: others }) =>
+    keys === 0 &&
+    others.length > 0 &&
+    `This database is empty, but ${others.join(", ")} ${others.length === 1 ? "has" : "have"} keys. To select one, end the address in /${others[0]}.`,
+];
+
+/** @param embedded run IDs of the embedded nodes */
+export function judgeProbes(
+  probes: readonly ServerProbe[],
+  hasKeyPatterns: boolean,
+  embedded: readonly (string | null)[],
+): ConnectionTest {
+  const servers = probes.filter((probe) => probe.kind === "redis");
+  const failures = probes.filter((probe) => probe.kind === "failed");
+  const conflicts = servers.flatMap(({ node, runId }) => {
+    if (runId === null) return [];
+    if (embedded.includes(runId)) return `${node} is one of the embedded nodes.`;
+    const first = servers.find((other) => other.runId === runId)?.node;
+    return first === node ? [] : `${node} is the same server as ${first}. List each master once.`;
+  });
+  const errors = [...failures.map(({ node, code }) => `${node}: ${FAILURES[code] ?? NOT_REDIS}`), ...conflicts];
+  const findings = [
+    ...errors.map((text): Finding => ({ level: "error", text })),
+    ...describeServers(servers, probes.length).map((text): Finding => ({ level: "ok", text })),
+    ...listWarnings(servers, hasKeyPatterns).map((text): Finding => ({ level: "warning", text })),
+  ];
+  if (errors.length === 0) return { findings, outcome: "passed" };
+  const isOutage = conflicts.length === 0 && failures.every(({ code }) => UNREACHABLE.includes(code));
+  return {
+    findings,
+    outcome: isOutage && servers.length >= quorumOf(probes.length) ? "minority_unreachable" : "failed",
+  };
+}
+
+function describeServers(servers: readonly Server[], count: number): string[] {
+  if (servers.length === 0) return [];
+  const products = [...new Set(servers.map(({ product }) => product ?? "Redis"))].join(" and ");
+  const single = servers[0]?.isClusterMember ? "one Redis Cluster" : "one server";
+  const slowestMs = Math.max(...servers.map(({ roundTripMs }) => roundTripMs));
+  return [
+    `${products}, ${count === 1 ? single : `${servers.length} of ${count} servers`}, ${slowestMs.toFixed(1)} ms`,
+    ...(servers.every(({ hasScripts, hasTracking }) => hasScripts && hasTracking) ? ["Scripts and tracking"] : []),
+  ];
+}
+
+function listWarnings(servers: readonly Server[], hasKeyPatterns: boolean): string[] {
+  const warnings = WARNINGS.flatMap((warn) =>
+    [...new Set(servers.flatMap((server) => warn(server) || []))].map((text) => {
+      const nodes = servers.filter((server) => warn(server) === text).map(({ node }) => node);
+      return nodes.length === servers.length ? text : `${nodes.join(", ")}: ${text}`;
+    }),
+  );
+  const members = servers.filter(({ isClusterMember }) => isClusterMember).length;
+  if (members > 1) warnings.push("A Redis Cluster is one node. List only one member of each.");
+  const keys = servers.reduce((sum, server) => sum + server.keys, 0);
+  if (!hasKeyPatterns && keys >= MANY_KEYS)
+    warnings.push(
+      `Without key patterns, the first scan touches ${members > 0 ? "at least " : ""}${countOf(keys, "key")}.`,
+    );
+  return warnings;
+}

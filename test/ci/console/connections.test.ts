@@ -1,0 +1,226 @@
+import { once } from "node:events";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
+import { readEnvironment, readSettings } from "@/lib/config";
+import type { Person } from "@/lib/contract";
+import { getCluster, metrics } from "@/lib/server";
+import { Connections } from "@/lib/server/connections/connections";
+import { callApi } from "../../support/console/api";
+import { startConsoleForFile } from "../../support/console/api-console";
+import { makeCommandLine } from "../../support/console/command-line";
+import { Authority, tlsArguments } from "../../support/servers/certificates";
+import { freePort, startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
+import { TestSentinels } from "../../support/servers/sentinels";
+
+const SECRET = "hunter2";
+const LOGIN = { username: "app", password: `${SECRET} @#'/%` };
+const ca = new Authority();
+const pem = (path: string) => readFileSync(path, "utf8");
+let groups: TestServers[];
+let a: TestServer;
+let b: TestServer;
+let tlsUrl: string;
+
+afterAll(() => Promise.all([...groups.map((group) => group.stop()), ca.remove()]));
+const dataDir = startConsoleForFile();
+const file = join(dataDir, "connections.json");
+beforeAll(async () => {
+  const port = await freePort();
+  tlsUrl = `rediss://127.0.0.1:${port}`;
+  groups = [await startRedisServers(1, tlsArguments(port, ca.issue("server"), ca, "yes")), await startRedisServers(1)];
+  [a, b] = groups.flatMap(({ servers }) => servers) as [TestServer, TestServer];
+  for (const { client } of [a, b])
+    await client.call("ACL", "SETUSER", "app", "on", `>${LOGIN.password}`, "~*", "&*", "+@all");
+});
+afterEach(async () => {
+  for (const id of (await listIds()).slice(1)) await send("DELETE", `connections/${id}`);
+});
+
+/** No response in this file may contain a secret. */
+async function send(method: string, path: string, body?: unknown, headers = {}) {
+  const text = await (await callApi(path, { method, body, headers })).text();
+  expect(text).not.toMatch(/hunter2|PRIVATE KEY/);
+  return JSON.parse(text);
+}
+const connect = (fields: object) => send("POST", "connections", { id: "own", nodes: a.url, ...fields });
+const listIds = async (): Promise<string[]> =>
+  (await send("GET", "clusters")).data.clusters.map(({ id }: { id: string }) => id);
+
+async function expectRefusal(fields: object, cause: RegExp) {
+  expect((await connect(fields)).error?.message).toMatch(cause);
+  expect(await listIds()).toEqual(["main"]);
+  expect(existsSync(file) ? pem(file) : "").not.toContain("own");
+}
+
+test("the test reports what it finds, and touches no key", async () => {
+  await b.client.eval("for i = 1, 10000 do redis.call('set', 'cache:' .. i, 1) end", 0);
+  await b.client.call("CONFIG", "SET", "maxmemory", "64mb", "maxmemory-policy", "volatile-lru");
+  await b.client.config("RESETSTAT");
+  const { data } = await connect({ nodes: `redis-cli -p ${b.port}`, dryRun: true });
+  expect(JSON.stringify(data.findings)).toMatch(/one server.*Scripts and tracking.*volatile-lru.*10,000 keys/);
+  for (const [command] of (await b.client.info("commandstats")).matchAll(/(?<=cmdstat_)\w+/g))
+    expect(["config", "hello", "client", "ping", "info", "eval"]).toContain(command);
+  expect(await listIds()).toEqual(["main"]);
+  await b.client.flushall();
+});
+
+test("a wrong address, password or certificate names its cause and saves nothing", async () => {
+  await expectRefusal({ nodes: `127.0.0.1:${await freePort()}` }, /Connection refused/);
+  await expectRefusal({ username: "app", password: SECRET }, /password is wrong/);
+  await expectRefusal({ nodes: `${a.url.replace(/\/0$/, "")}/99` }, /database/);
+  await expectRefusal({ nodes: tlsUrl }, /unknown CA/);
+  await expectRefusal({ nodes: `${tlsUrl}?servername=other`, tlsCa: pem(ca.cert) }, /another host name/);
+  await expectRefusal({ nodes: tlsUrl, tlsCa: pem(ca.cert) }, /client certificate/);
+  await expectRefusal({ nodes: tlsUrl.replace("rediss", "redis") }, /rediss:/);
+  await expectRefusal({ nodes: tlsUrl, tlsCa: pem(ca.cert) + pem(ca.key) }, /without a private key/);
+  await expectRefusal({ nodes: `${a.url} redis://localhost:${a.port}` }, /same server/);
+  await expectRefusal({ nodes: (await getCluster()).status().nodes[0]?.address }, /embedded/);
+  await expectRefusal({ id: "main" }, /embedded/);
+  await expectRefusal({ id: `redis://:${SECRET}@host`, url: SECRET }, /letters/);
+  expect(existsSync(join(dataDir, "connections-tls"))).toBe(false);
+});
+
+test("an address names no file or socket", async () => {
+  for (const nodes of [
+    `redis+unix://${dataDir}/s`,
+    `redis-cli -s ${dataDir}/s`,
+    `${a.url}?password_file=${file}`,
+    `${tlsUrl}?cacert=${ca.cert}`,
+  ])
+    await expectRefusal({ nodes }, /file or socket/);
+  await expectRefusal({ nodes: tlsUrl, tlsCa: ca.cert }, /not valid PEM/);
+});
+
+test.each([`HTTP/1.1 400 ${SECRET}\r\n`, `-ERR ${SECRET}\r\n`, `+${SECRET}\r\n`, ""])(
+  "a peer that sends %j is refused, and not quoted",
+  async (reply) => {
+    const peer = createServer((socket) => socket.on("error", () => {}).on("data", () => socket.write(reply)));
+    await once(peer.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void peer.close());
+    await expectRefusal(
+      { nodes: `127.0.0.1:${(peer.address() as AddressInfo).port}` },
+      reply ? /like a Redis server/ : /No response/,
+    );
+  },
+);
+
+test("a minority that is down is saved only on request", async () => {
+  const down = `redis://127.0.0.1:${await freePort()}`;
+  await expectRefusal({ nodes: `${a.url},${down}`, allowUnreachable: true }, /refused/);
+  await expectRefusal({ nodes: `${a.url},${b.url},${down}` }, /refused/);
+  await connect({ nodes: `${a.url},${b.url},${down}`, allowUnreachable: true });
+  expect((await send("GET", "cluster?cluster=own")).data).toMatchObject({ n: 3, embedded: false });
+});
+
+test("a master behind Sentinel is found", async () => {
+  const sentinels = new TestSentinels();
+  onTestFinished(() => sentinels.stop());
+  const [first] = await sentinels.start("locks", [b]);
+  await expectRefusal({ nodes: `127.0.0.1:${first?.port}` }, /This is a Sentinel/);
+  expect((await connect({ nodes: `sentinel://127.0.0.1:${first?.port}/locks`, ...LOGIN })).data.outcome).toBe("passed");
+});
+
+test("a password is in one private file, survives an edit, and never reaches a changed address", async () => {
+  const { nodes, settings } = (await connect({ ...LOGIN, keyPatterns: `lock:* "it's *"` })).data.connection;
+  const files = readdirSync(dataDir).filter((name) => statSync(join(dataDir, name)).isFile());
+  expect(files.filter((name) => pem(join(dataDir, name)).includes(SECRET))).toEqual(["connections.json"]);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+  writeFileSync(join(dataDir, ".env"), settings.join("\n"));
+  expect(readSettings(dataDir, {}).config).toMatchObject({
+    nodes: [a.url.replace("//", "//app:PASSWORD@")],
+    keyPatterns: ["lock:*", "it's *"],
+  });
+
+  await connect({ nodes, readOnly: true });
+  await expect
+    .poll(async () => (await send("GET", "cluster?cluster=own")).data)
+    .toMatchObject({ up: 1, readOnly: true });
+  // The other server would accept the same password.
+  expect((await connect({ nodes: nodes.replace(a.port, b.port) })).error.message).toMatch(/password is wrong/);
+  expect((await send("GET", "connections")).data.connections).toMatchObject([{ nodes, hasPassword: true }]);
+  expect(JSON.stringify(await send("GET", "audit"))).toContain("connection.saved");
+});
+
+test("a pasted client certificate connects, and is deleted with its connection", async () => {
+  const { cert, key } = ca.issue("client");
+  await connect({ nodes: tlsUrl, tlsCa: pem(ca.cert), tlsCert: pem(cert), tlsKey: pem(key) });
+  expect((await connect({ nodes: tlsUrl })).data.outcome).toBe("passed");
+  await expect.poll(async () => (await send("GET", "cluster?cluster=own")).data.up).toBe(1);
+  await send("DELETE", "connections/own");
+  expect(readdirSync(join(dataDir, "connections-tls"))).toEqual([]);
+});
+
+test("requests without a cluster stay on the embedded nodes, and faults cannot leave them", async () => {
+  await connect({ nodes: `${a.url}#a` });
+  expect((await send("POST", "locks", { resources: ["demo"], ttlMs: 30_000 })).data.lock).not.toBeNull();
+  expect((await send("POST", "demonstration?cluster=own", { running: true })).error.code).toBe("not_embedded");
+  expect((await send("POST", "cluster/nodes/a/faults?cluster=own", { fault: "stop" })).error.code).toBe("not_embedded");
+  expect(await a.client.dbsize()).toBe(0);
+  expect((await send("GET", "audit?cluster=own&action=lock")).data.entries).toEqual([]);
+  expect(await (await metrics(new Request("http://127.0.0.1/metrics"))).text()).toMatch(
+    /^redlock_quorum_reachable 1\nredlock_quorum_reachable\{cluster="own"\}/m,
+  );
+});
+
+test("a command that locks must name its cluster", async () => {
+  const commands = await makeCommandLine();
+  onTestFinished(() => commands.remove());
+  await connect(LOGIN);
+  const acquire = (...more: string[]) =>
+    commands.run(["acquire", "cli", "--ttl", "30s", ...more], { REDLOCK_NODES: "", REDLOCK_DATA_DIR: dataDir });
+  expect((await acquire()).err).toContain("Available: main, own");
+  expect((await acquire("--cluster", "main")).code).toBe(0);
+  expect(await a.client.exists("cli")).toBe(0);
+  expect((await acquire("--cluster", "own")).code).toBe(0);
+  expect(await a.client.del("cli")).toBe(1);
+  for (const id of ["main", "own"])
+    expect((await send("GET", `audit?cluster=${id}&resource=cli`)).data.entries).toHaveLength(2);
+});
+
+test("removing a connection closes its sockets and streams, and keeps its records", async () => {
+  await connect(LOGIN);
+  await send("POST", "rules?cluster=own", { pattern: "job:*", kind: "locks" });
+  const stream = (await callApi("events?cluster=own")).text();
+  await send("DELETE", "connections/own");
+  await stream;
+  await expect.poll(() => a.client.client("LIST")).not.toContain("user=app");
+  expect(pem(file)).not.toContain(SECRET);
+  await connect({});
+  expect((await send("GET", "rules?cluster=own")).data.rules).toMatchObject([{ pattern: "job:*" }]);
+  expect((await send("GET", "rules")).data.rules).toEqual([]);
+});
+
+test("the number of connections is bounded, and a damaged file is not overwritten", async () => {
+  for (let index = 0; index < 10; index += 1) await connect({ id: `c${index}` });
+  expect((await connect({})).error.message).toContain("10 connections");
+  const text = pem(file);
+  writeFileSync(file, SECRET);
+  expect((await connect({})).error.message).toContain("damaged");
+  expect(pem(file)).toBe(SECRET);
+  writeFileSync(file, text);
+});
+
+test("another site cannot connect", async () => {
+  const { error } = await send("POST", "connections", { id: "own", nodes: a.url }, { origin: "https://other.example" });
+  expect(error.code).toBe("cross_origin");
+});
+
+test.each<[Record<string, string>, Partial<Person>, RegExp]>([
+  [{ REDLOCK_NODES: "redis://a" }, {}, /settings/],
+  [{ REDLOCK_CLUSTERS: '[{"id":"a","nodes":["redis://a"]}]' }, {}, /settings/],
+  [{ REDLOCK_READ_ONLY: "1" }, {}, /read-only/],
+  [{}, { role: "operator" }, /admin/],
+  [{}, { patterns: ["*"] }, /admin/],
+  [{}, { clusters: ["main"] }, /admin/],
+  [{ HOST: "0.0.0.0", REDLOCK_ALLOW_INSECURE: "1" }, {}, /login/],
+  [{ REDLOCK_PUBLIC_URL: "https://locks.example" }, {}, /login/],
+  [{ REDLOCK_ALLOWED_HOSTS: "locks.example" }, {}, /login/],
+  [{ HOST: "0.0.0.0", REDLOCK_TOKENS: "[]" }, {}, /^allowed$/],
+])("the form with %j for %j: %s", (env, limits, reason) => {
+  const connections = new Connections(readEnvironment(env).config, [], async () => {});
+  expect(
+    connections.findRefusal({ name: "ann", role: "admin", patterns: null, clusters: null, ...limits }) ?? "allowed",
+  ).toMatch(reason);
+});
