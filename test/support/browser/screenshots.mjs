@@ -81,7 +81,7 @@ async function showContention(page) {
 async function testConnection(page) {
   const port = String(Number(PORT) + 1);
   const settings = ["--bind", "127.0.0.1", "--save", "", "--maxmemory", "64mb", "--maxmemory-policy", "volatile-lru"];
-  const server = spawn(requireProgram("redis-server"), ["--port", port, ...settings], {
+  const server = spawn(requireProgram("redis"), ["--port", port, ...settings], {
     cwd: dataFolder,
     stdio: "ignore",
   });
