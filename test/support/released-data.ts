@@ -110,8 +110,9 @@ export function testReleasedData(release: Release, kind: "sqlite" | "postgres"):
   for (const [path, { holds, patterns, incidents }] of Object.entries(old.responses ?? {})) {
     test(`GET ${path} lists what the release listed`, async () => {
       if (kind === "postgres") await untilImported();
-      // The other fields depend on how long this console has been running.
-      expect(await get(path)).toMatchObject({
+      // The other fields, and the rows of locks that are still held, depend on how long this console has been running.
+      const answer = await get<Partial<Stats>>(path);
+      expect({ ...answer, patterns: answer.patterns?.filter((each) => each.holds > 0) }).toMatchObject({
         ...(holds && { holds }),
         ...(patterns && { patterns }),
         ...(incidents && { incidents }),

@@ -45,7 +45,8 @@ describe("force-expire", () => {
     for (const name of "de") await server(name).client.set("restored", TOKEN, "PXAT", expiresAt);
     expect(await detail("restored")).toMatchObject({ forceExpireUnfinished: true, advice: { action: "force_expire" } });
     await server("d").client.pexpireat("restored", expiresAt + 30_000);
-    expect((await detail("restored")).advice.action).toBe("none");
+    const { advice } = await detail("restored");
+    expect(advice.action, advice.reason).toBe("none");
   });
 
   test("still warns of the old holder when it is repeated for a node that has returned", async () => {

@@ -86,10 +86,13 @@ describe("every route of the API", () => {
   test("is about one cluster, but for those about the whole console", () => {
     const others = routes.filter((route) => !ofCluster.includes(route)).map(({ method, path }) => `${method} ${path}`);
     expect(others.toSorted()).toEqual([
+      "delete /api/v1/connections/{connection}",
       "delete /api/v1/session",
       "get /api/v1/clusters",
+      "get /api/v1/connections",
       "get /api/v1/me",
       "get /api/v1/session",
+      "post /api/v1/connections",
       "post /api/v1/session",
     ]);
   });
