@@ -1,4 +1,5 @@
 import { type RefObject, useEffect, useLayoutEffect, useState } from "react";
+import { flushSync } from "react-dom";
 import { type RowProps, type RowsProps, rowAt } from "./rows";
 import { useRowKeys } from "./use-row-keys";
 
@@ -106,11 +107,13 @@ function useScreen(top: number, rowPx: number): Screen {
       const [first, last] = [Math.max(0, Math.floor(y / rowPx)), Math.floor((y + window.innerHeight) / rowPx)];
       setScreen((before) => (before.first === first && before.last === last ? before : { first, last }));
     };
+    // React would otherwise render after the frame, which a fast scroll has moved past the rendered rows.
+    const onScroll = (): void => flushSync(measure);
     measure();
-    document.addEventListener("scroll", measure, { passive: true });
+    document.addEventListener("scroll", onScroll, { passive: true });
     window.addEventListener("resize", measure);
     return () => {
-      document.removeEventListener("scroll", measure);
+      document.removeEventListener("scroll", onScroll);
       window.removeEventListener("resize", measure);
     };
   }, [top, rowPx]);

@@ -1,4 +1,5 @@
 import type { CDPSession, Page } from "@playwright/test";
+import { until } from "../../support/until";
 import { type BenchRow, percentile, rounded, sleep } from "./bench";
 
 const TURNS = 60;
@@ -45,8 +46,11 @@ export async function scrolling(page: Page): Promise<BenchRow[]> {
 
 async function toTop(page: Page): Promise<void> {
   // The last turns of the wheel take effect after they are acknowledged.
-  await sleep(500);
-  await page.evaluate(() => window.scrollTo(0, 0));
+  await until(async () => {
+    await page.evaluate(() => window.scrollTo(0, 0));
+    await sleep(500);
+    return await page.evaluate(() => window.scrollY === 0);
+  }, "the page to rest at its top");
   await page.getByRole("link", { name: "many:000001", exact: true }).waitFor();
   await sleep(500);
 }

@@ -14,21 +14,23 @@ function render() {
 
 it("asks for others before the screen is past what is known, most of them ahead", () => {
   const { show, asked } = render();
-  show(160);
+  show(10);
   expect(asked()).toEqual({ offset: 0, limit: 300 });
   show(170);
-  expect(asked()).toEqual({ offset: 110, limit: 300 });
+  expect(asked()).toEqual({ offset: 130, limit: 500 });
   show(171);
-  expect(asked().offset).toBe(110);
+  expect(asked().offset).toBe(130);
 });
 
 it("turns with the reader, and needs nothing above the top", () => {
   const { show, asked } = render();
   show(1000);
-  expect(asked().offset).toBe(940);
+  expect(asked().offset).toBe(960);
   show(990);
   // The last row on screen is 1009.
-  expect(asked().offset).toBe(769);
+  expect(asked().offset).toBe(549);
+  show(990);
+  expect(asked().offset).toBe(549);
   show(100);
   show(50);
   expect(asked().offset).toBe(0);
@@ -39,7 +41,7 @@ it("turns with the reader, and needs nothing above the top", () => {
 it("goes to where a jump leads, and back to the top with another list", () => {
   const { show, ask, asked } = render();
   show(50_000);
-  expect(asked().offset).toBe(49_940);
+  expect(asked().offset).toBe(49_960);
   ask("q=orders");
   expect(asked().offset).toBe(0);
 });
