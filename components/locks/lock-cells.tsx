@@ -48,13 +48,11 @@ export const ResourceLink = memo(function ResourceLink({
 });
 
 function listExtraEvidence(lock: LockState): LockState["evidence"] {
-  return lock.evidence.filter(
-    ({ kind }) => kind !== "no_expiry" && kind !== "minority" && !(kind === "lost" && lock.status === "lost"),
-  );
+  return lock.evidence.filter(({ kind }) => kind !== "no_expiry" && kind !== "minority" && kind !== lock.status);
 }
 
-/** What the status leaves out, in one line. */
-function formatStatusDetails(lock: LockState): string {
+/** What the status leaves out. */
+function listStatusDetails(lock: LockState): readonly string[] {
   return [
     isPossibleLock(lock) && lock.status !== "possible" ? "possible lock" : null,
     getSecondaryVerdict(lock),
@@ -65,22 +63,39 @@ function formatStatusDetails(lock: LockState): string {
     ...listExtraEvidence(lock).map(({ kind }) =>
       kind === "queue_stalled" && lock.waiting?.count ? null : EVIDENCE_WORDS[kind],
     ),
-  ]
-    .filter((detail) => detail !== null)
-    .join(", ");
+  ].filter((detail) => detail !== null);
 }
 
-type DetailsProps = Props & { readonly className?: string };
+type DetailsProps = Props & {
+  readonly className?: string;
+  /** Details beyond this many characters are counted, so that none is cut in the middle. */
+  readonly maxLength?: number | undefined;
+};
 
-export const StatusDetails = memo(function StatusDetails({ lock, className = "" }: DetailsProps): ReactNode {
-  const details = formatStatusDetails(lock);
-  if (details === "") return null;
+export const StatusDetails = memo(function StatusDetails({
+  lock,
+  className = "",
+  maxLength = Number.POSITIVE_INFINITY,
+}: DetailsProps): ReactNode {
+  const details = listStatusDetails(lock);
+  if (details.length === 0) return null;
+  const shown = details.filter((_, index) => index === 0 || details.slice(0, index + 1).join(", ").length <= maxLength);
+  const rest = details.slice(shown.length);
   return (
     <span
-      title={[details, ...listExtraEvidence(lock).map(({ text }) => text)].join("\n")}
+      title={[details.join(", "), ...listExtraEvidence(lock).map(({ text }) => text)].join("\n")}
       className={`block text-[12px] text-mute leading-[15px] ${className}`}
     >
-      {details}
+      {shown.join(", ")}
+      {rest.length > 0 && (
+        <>
+          <span className="sr-only">, {rest.join(", ")}</span>
+          <b aria-hidden className="font-semibold">
+            {" "}
+            +{rest.length}
+          </b>
+        </>
+      )}
     </span>
   );
 });

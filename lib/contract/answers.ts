@@ -71,6 +71,8 @@ export const lockSchema = z.strictObject({
   waiting: waitingSchema.nullable(),
   /** What can be done to this lock. Roles are checked separately. */
   actions: actionsSchema,
+  /** The action of the advice, if the lock has an issue. Read the lock for the reason and the check before acting. */
+  advisedAction: adviceSchema.shape.action.optional(),
   holder: z
     .strictObject({
       fingerprint: z.string(),

@@ -7,7 +7,7 @@ const TEXT_MAX = 500;
 const RESOURCE_MAX = 1024;
 const OFFSET_MAX = 10_000_000;
 /** Most rows of one page, and most locks that it follows in addition. */
-const VIEW_ROWS_MAX = 500;
+export const VIEW_ROWS_MAX = 500;
 const WATCHED_MAX = 50;
 
 /** Most locks that one bulk action takes. */
@@ -25,7 +25,17 @@ export const resourceIdSchema = z.string().transform((id, context) => {
 
 export const VERDICTS = ["held", "at_risk", "possibly_held", "split", "leftover", "free"] as const;
 
-export const LOCK_SORTS = ["verdict", "resource", "holder", "remaining", "since", "client", "attention"] as const;
+export const LOCK_SORTS = [
+  "verdict",
+  "resource",
+  "holder",
+  "remaining",
+  "since",
+  "client",
+  "attention",
+  "votes",
+  "waiting",
+] as const;
 
 /** A comma-separated list of words out of `words`, as `verdict=held,split`. */
 function listOf<const Word extends string>(words: readonly [Word, ...Word[]]) {
@@ -46,7 +56,7 @@ const listingFields = {
   /** Column, with `-` in front for descending. */
   sort: z
     .string()
-    .regex(/^-?(verdict|resource|holder|remaining|since|client|attention)$/)
+    .regex(new RegExp(`^-?(${LOCK_SORTS.join("|")})$`))
     .default("verdict"),
 };
 /** Number of rows before the first one. */

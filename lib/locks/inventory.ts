@@ -265,7 +265,8 @@ export class Inventory {
       this.#options,
     );
     const reason = "This key is not a lock that you have permission to inspect. Ask an operator to open it.";
-    return detail.mayNotBeLock ? { ...detail, advice: { action: "investigate", reason, check: null } } : detail;
+    if (!detail.mayNotBeLock) return detail;
+    return { ...detail, advisedAction: undefined, advice: { action: "investigate", reason, check: null } };
   }
 
   /** Reads locks by name from every node, whether they are listed or not. */

@@ -1,6 +1,7 @@
 import { type LockState, maySeeKey, type Reader, resourceIdOf, type Waiting } from "@/lib/contract";
 import { findResemblance } from "@/lib/masters/layouts";
 import { listActions } from "./assess/actions";
+import { advise } from "./assess/advice";
 import { describeEvidence } from "./assess/assess";
 import type { Assessment, LockFacts } from "./assess/facts";
 import { findBaseline } from "./assess/limits";
@@ -40,6 +41,7 @@ export function toLockState(
     severity: assessment.issue?.severity ?? null,
     waiting: countWaiting(facts, context),
     actions: listActions(facts),
+    advisedAction: assessment.issue ? advise(facts, assessment).action : undefined,
     holder:
       fingerprint === null
         ? null

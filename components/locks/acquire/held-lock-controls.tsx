@@ -29,7 +29,7 @@ const EXTENDED = {
   unknown: "Extension not confirmed: too few responses. Validity is unchanged.",
 } as const;
 
-const RELEASED = {
+export const RELEASED = {
   released: "Released.",
   expired: "Already expired.",
   lost: "Another client holds it now. Its lock is unchanged.",
@@ -96,7 +96,7 @@ function HeldClock({ held, state }: { readonly held: HeldLock; readonly state: H
 }
 
 /** A lock without keys is not in the list, so only its own answer tells that it was lost. */
-function Ended({ held, why }: { readonly held: HeldLock; readonly why: string }): ReactNode {
+export function Ended({ held, why }: { readonly held: HeldLock; readonly why: string }): ReactNode {
   const lock = useLock(held.id).data;
   const former = lock?.formerHolder;
   const note = lock && former?.end === "lost" && former.fingerprint === held.fingerprint && noteFormerHolder(lock);

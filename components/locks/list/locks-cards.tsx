@@ -11,6 +11,8 @@ import { SelectRow } from "./select-box";
 const CARD_PX = 116;
 /** With room for two lines of name and one of status details. */
 const FIXED_CARD_PX = 132;
+/** Characters of status details that fit in one line. */
+const LINE_LENGTH_MAX = 42;
 
 /** The locks of a narrow screen. */
 export function LocksCards(props: RowsProps) {
@@ -75,9 +77,9 @@ const LockCard = memo(function LockCard({
               <HeldFor hasLabel lock={lock} times={times} />
             </span>
           </div>
-          <StatusDetails lock={lock} className={hasFixedHeight ? "truncate" : ""} />
+          <StatusDetails lock={lock} maxLength={hasFixedHeight ? LINE_LENGTH_MAX : undefined} />
           <div className="flex h-8 items-center justify-between gap-3 text-[13px] leading-4">
-            <span className="wrap-anywhere line-clamp-2 min-w-0 text-mute">
+            <span className="wrap-anywhere line-clamp-2 min-w-0 flex-1 text-mute">
               {Boolean(lock.waiting?.count) && (
                 <b className="font-semibold text-ink">{lock.waiting?.count.toLocaleString("en-US")} waiting · </b>
               )}

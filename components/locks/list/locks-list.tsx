@@ -34,9 +34,9 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
   const [isPointerOver, setIsPointerOver] = useState(false);
   const list = useRef<HTMLDivElement>(null);
   const isNarrow = useIsNarrow();
-  const { offset } = page.place;
+  const { offset, limit } = page.place;
   // Rows of another filter are replaced also while rows keep their order.
-  const reason = `${asked} ${offset} ${isPending}`;
+  const reason = `${asked} ${offset} ${limit} ${isPending}`;
   const { rows, gone, waiting } = useFrozenOrder(page.rows, isPaused || isPointerOver, reason);
   const isEndKnown = offset + page.rows.length >= page.total;
   const total = isEndKnown ? offset + rows.length : Math.max(page.total, offset + rows.length);
@@ -75,12 +75,7 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
         className={`rounded-xl border border-line bg-panel px-2 [overflow-anchor:none] ${isStale ? "stale-look" : ""}`}
       >
         {(total > 0 || selection.items.size > 0) && (
-          <SelectionBar
-            rows={rows}
-            selection={selection}
-            all={all}
-            aside={!isNarrow && <SortMenu sort={filter.sort} onSort={onSort} />}
-          >
+          <SelectionBar rows={rows} selection={selection} all={all}>
             {isNarrow && <SelectAllBox all={all} />}
           </SelectionBar>
         )}

@@ -1,28 +1,31 @@
 import { memo, type ReactNode } from "react";
-import type { Sort, SortColumn } from "@/lib/web";
+import { type Sort, type SortColumn, useHeldLocks } from "@/lib/web";
 import { Cell, ColumnHead, SortableColumnHead, Table } from "../../ui/table";
 import { HeldFor, HolderName, ResourceLink, SeenSince, StatusDetails, WaitingCount } from "../lock-cells";
 import { StatusLabel } from "../lock-status";
 import { LockPips } from "../pips";
 import { useRowTimes } from "../row-times";
 import { useDrawnRows } from "./drawn-rows";
-import { RowActions } from "./row-actions";
+import { hasLeadingAction, RowActions } from "./row-actions";
 import type { RowProps, RowsProps } from "./rows";
 import { SelectAllBox, SelectRow } from "./select-box";
 import type { SelectAll } from "./selection";
 
 const TABLE_ROW_PX = 42;
+/** Characters that fit in the Status column. */
+const STATUS_LENGTH_MAX = 25;
 const DENSE_CELL = "pt-0 pr-0 pb-0 leading-4";
 
 type HeadProps = { readonly all: SelectAll; readonly sort: Sort; readonly onSort: (sort: Sort) => void };
 
-/** The locks as a table. Narrower screens hide the columns Age, Holder and Nodes. */
+/** The locks as a table. Narrower screens hide the columns Age, Holder, Nodes and Waiting. */
 export function LocksTable({ sort, onSort, ...props }: RowsProps & Omit<HeadProps, "all">) {
   const { placed, endPx } = useDrawnRows(props, TABLE_ROW_PX, TABLE_ROW_PX);
+  const actionsWidth = useActionsWidth(props.rows);
   return (
     <div className="@container">
       <Table isFixed isWideOnly caption="Locks" rows={props.total + 1}>
-        <Head all={props.all} sort={sort} onSort={onSort} />
+        <Head actionsWidth={actionsWidth} all={props.all} sort={sort} onSort={onSort} />
         <tbody>
           {placed.flatMap(({ index, gapPx, row }) => [
             gapPx > 0 && <Gap key={`before ${index}`} heightPx={gapPx} />,
@@ -45,10 +48,11 @@ export function ShortLocksTable({
   rows,
   gone,
 }: Pick<RowsProps, "rows" | "gone"> & { readonly caption: string }): ReactNode {
+  const actionsWidth = useActionsWidth(rows);
   return (
     <div className="@container">
       <Table isFixed isWideOnly caption={caption}>
-        <Head />
+        <Head actionsWidth={actionsWidth} />
         <tbody>
           {rows.map((lock, index) => (
             <LockRow key={lock.id} index={index} lock={lock} isGone={gone.has(lock.id)} />
@@ -95,16 +99,28 @@ const NarrowRow = memo(function NarrowRow({ lock, isGone }: Pick<RowProps, "lock
   );
 });
 
-const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
+/** Names keep the room of a second button until a row needs it. */
+function useActionsWidth(rows: RowsProps["rows"]): string {
+  const held = useHeldLocks();
+  return rows.some((lock) => hasLeadingAction(lock, held)) ? "w-[256px]" : "w-[136px]";
+}
+
+const Head = memo(function Head({
+  all,
+  sort,
+  onSort,
+  actionsWidth,
+}: Partial<HeadProps> & { readonly actionsWidth: string }) {
   const head = (column: SortColumn, label: string, className?: string) => {
     if (sort === undefined || onSort === undefined) return <ColumnHead className={className}>{label}</ColumnHead>;
     const isSorted = sort.column === column;
-    const direction = sort.isDescending ? "descending" : "ascending";
+    // `since` orders by the start, so the age runs the other way.
+    const direction = sort.isDescending !== (column === "since") ? "descending" : "ascending";
     return (
       <SortableColumnHead
         className={className}
         direction={isSorted ? direction : "none"}
-        onSort={() => onSort({ column, isDescending: isSorted && !sort.isDescending })}
+        onSort={() => onSort({ column, isDescending: isSorted ? !sort.isDescending : column === "waiting" })}
       >
         {label}
       </SortableColumnHead>
@@ -119,17 +135,13 @@ const Head = memo(function Head({ all, sort, onSort }: Partial<HeadProps>) {
           </ColumnHead>
         )}
         {head("resource", "Resource")}
-        {head("verdict", "Status", "w-[136px] pr-0 @min-[1480px]:w-[280px]")}
-        <ColumnHead className="w-[104px] pr-0 max-[52rem]:hidden">Nodes</ColumnHead>
-        {head(
-          "holder",
-          "Holder",
-          "w-[136px] max-lg:hidden @min-[1195px]:w-[172px] @min-[1210px]:w-[186px] @min-[1480px]:w-[300px]",
-        )}
-        <ColumnHead className="w-[60px] pr-0">Waiting</ColumnHead>
-        {head("remaining", "Validity left", "w-[96px] pr-0")}
-        {head("since", "Age", "w-[80px] max-xl:hidden")}
-        <ColumnHead className="w-[152px] text-right">Actions</ColumnHead>
+        {head("verdict", "Status", "w-[184px] pr-0")}
+        {head("votes", "Nodes", "w-[104px] pr-0 max-[60rem]:hidden")}
+        {head("holder", "Holder", "w-[136px] max-[70rem]:hidden @min-[1290px]:w-[186px] @min-[1480px]:w-[300px]")}
+        {head("waiting", "Waiting", "w-[72px] pr-0 max-[52rem]:hidden")}
+        {head("remaining", "Validity left", "w-[98px] pr-0")}
+        {head("since", "Age", "w-[84px] max-xl:hidden")}
+        <ColumnHead className={`${actionsWidth} text-right`}>Actions</ColumnHead>
       </tr>
     </thead>
   );
@@ -184,15 +196,15 @@ const LockRow = memo(function LockRow({ index, lock, isGone, isSelected = false,
         ) : (
           <>
             <StatusLabel lock={lock} />
-            <StatusDetails lock={lock} className="-mt-1 mb-1 truncate" />
+            <StatusDetails lock={lock} maxLength={STATUS_LENGTH_MAX} className="-mt-1 mb-1" />
           </>
         )}
       </Cell>
-      <Cell className={`${DENSE_CELL} max-[52rem]:hidden`}>{!isGone && <LockPips lock={lock} />}</Cell>
-      <Cell className={`${DENSE_CELL} truncate max-lg:hidden`}>
+      <Cell className={`${DENSE_CELL} max-[60rem]:hidden`}>{!isGone && <LockPips lock={lock} />}</Cell>
+      <Cell className={`${DENSE_CELL} truncate max-[70rem]:hidden`}>
         <HolderName hasProcess lock={lock} />
       </Cell>
-      <Cell className={DENSE_CELL}>{!isGone && <WaitingCount lock={lock} />}</Cell>
+      <Cell className={`${DENSE_CELL} max-[52rem]:hidden`}>{!isGone && <WaitingCount lock={lock} />}</Cell>
       <Cell className={DENSE_CELL}>
         {isGone ? <span className="text-mute">–</span> : <HeldFor lock={lock} times={times} />}
       </Cell>

@@ -1,32 +1,57 @@
 import { memo, type ReactNode } from "react";
 import { type LockState, readableKey } from "@/lib/contract";
+import { type HeldLock, useHeldLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
+import { findOwnHold, ReleaseButton } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
-import { listQuickActions } from "../quick-actions";
+import { ADVISED_ACTIONS, listQuickActions, type QuickAction } from "../quick-actions";
 import { useBlockedReason } from "../use-blocked-reason";
+import { isPossibleLock } from "../verdicts";
 
-/** Force-expire, and a menu with the rest. For a possible lock, the dialog warns that it may be other data. */
+const COMPACT = "px-1.5! text-[12px]!";
+
+/** A possible lock may be other data, so its row invites no action. One's own lock needs no advice but Release. */
+function listButtons(lock: LockState, isOwn: boolean): readonly QuickAction["kind"][] {
+  if (isPossibleLock(lock)) return [];
+  const advised = isOwn ? undefined : ADVISED_ACTIONS[lock.advisedAction ?? "none"];
+  return advised === undefined || advised === "force-expire" ? ["force-expire"] : [advised, "force-expire"];
+}
+
+/** Whether the row has a button before Force-expire. */
+export function hasLeadingAction(lock: LockState, held: readonly HeldLock[]): boolean {
+  return findOwnHold(lock, held) !== undefined || listButtons(lock, false).length > 1;
+}
+
+/** Release or the advised action, Force-expire, and a menu with the rest. */
 export const RowActions = memo(function RowActions({ lock }: { readonly lock: LockState }): ReactNode {
   const blocked = useBlockedReason(lock.resource);
+  const own = findOwnHold(lock, useHeldLocks());
   const name = readableKey(lock.resource);
   const actions = listQuickActions(lock).map((action) => ({
     ...action,
     disabledReason: blocked ?? action.disabledReason,
   }));
-  const main = actions.find(({ kind }) => kind === "force-expire");
+  const buttons = listButtons(lock, own !== undefined).flatMap((kind) => actions.filter((each) => each.kind === kind));
   return (
     <span className="flex shrink-0 items-center justify-end gap-1">
-      {main !== undefined && (
-        <Button
-          size="small"
-          aria-label={`${main.label} ${name}`}
-          disabledReason={main.disabledReason}
-          onClick={main.open}
-        >
-          {main.label}…
-        </Button>
-      )}
-      <ActionMenu label={`More actions for ${name}`} actions={actions.filter((action) => action !== main)} />
+      <span className="flex flex-wrap justify-end gap-1 py-0.5">
+        {own !== undefined && (
+          <ReleaseButton held={own} size="small" className={COMPACT} aria-label={`Release ${name}`} />
+        )}
+        {buttons.map(({ kind, label, disabledReason, open }) => (
+          <Button
+            key={kind}
+            size="small"
+            className={COMPACT}
+            aria-label={`${label} ${name}`}
+            disabledReason={disabledReason}
+            onClick={open}
+          >
+            {label}…
+          </Button>
+        ))}
+      </span>
+      <ActionMenu label={`More actions for ${name}`} actions={actions.filter((action) => !buttons.includes(action))} />
     </span>
   );
 });

@@ -12,7 +12,6 @@ type Props = {
   readonly rows: readonly LockState[];
   readonly selection: Selection;
   readonly all: SelectAll;
-  readonly aside?: ReactNode;
   /** The checkbox for all, if there is no table head. */
   readonly children?: ReactNode;
 };
@@ -21,7 +20,7 @@ type Props = {
  * The number of selected locks, and the actions for them. Also shown while nothing is selected, so that rows do not move when the first one
  * is selected.
  */
-export function SelectionBar({ rows, selection, all, aside, children }: Props) {
+export function SelectionBar({ rows, selection, all, children }: Props) {
   const blocked = useBlockedReason();
   const { size } = selection.items;
   const shown = rows.filter(({ id }) => selection.items.has(id)).length;
@@ -76,7 +75,6 @@ export function SelectionBar({ rows, selection, all, aside, children }: Props) {
           </Button>
         </>
       )}
-      {aside}
     </div>
   );
 }

@@ -8,6 +8,8 @@ const ORDERS = {
   remaining: "Least validity left",
   "-remaining": "Most validity left",
   since: "Oldest first",
+  "-waiting": "Most waiting",
+  votes: "Fewest nodes",
   holder: "Holder",
   client: "Library",
 } as const;
@@ -17,7 +19,7 @@ type Props = {
   readonly onSort: (sort: string) => void;
 };
 
-/** For cards, and for orders that have no column. */
+/** For cards, which have no column headers. */
 export function SortMenu({ sort, onSort }: Props) {
   return (
     <label className="ml-auto flex shrink-0 items-center gap-2 text-[13px] text-mute">
@@ -27,7 +29,7 @@ export function SortMenu({ sort, onSort }: Props) {
         onChange={(event) => onSort(event.target.value)}
         className="min-h-7 text-ink rounded-lg border border-edge bg-panel px-2"
       >
-        {!(sort in ORDERS) && <option value={sort}>Descending</option>}
+        {!(sort in ORDERS) && <option value={sort}>Other order</option>}
         <Options of={Object.entries(ORDERS)} />
       </select>
     </label>

@@ -228,6 +228,8 @@ const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
     fingerprint === null ? "" : (client?.name ?? recognition?.holderLabel ?? fingerprint),
   remaining: ({ endAt }) => endAt,
   since: ({ firstSeenAt }) => firstSeenAt ?? 0,
+  votes: ({ votes }) => votes,
+  waiting: ({ shownWaiters }) => shownWaiters ?? -1,
   client: ({ recognition }) => recognition?.label ?? "",
   // Locks with issues, worst first, then the others by the time at which they were seen first.
   attention: (row) => rankCertainty(row) + (row.severity === null ? (row.firstSeenAt ?? LAST) : rankIssue(row)),

@@ -16,6 +16,7 @@ import type { ClientDirectory } from "../clients/directory";
 import type { Proof } from "../confirmations";
 import { membershipOf, type ViewContext } from "../context";
 import { listFormerHolders } from "../holds/validity";
+import { countWaiting } from "../lock-state";
 import { earliestEnd, findHolderName, type NodeKeyState } from "../mirror/key-state";
 import type { Claim } from "../verdict/claims";
 import type { Period } from "../verdict/compare";
@@ -53,6 +54,8 @@ export class LockRow implements Searched<Moment>, Proof {
   readonly firstSeenAt: number | null;
   readonly renewals: number;
   readonly waiting: Waiting | null;
+  /** The count that lists show, see `countWaiting`; null if unknown. */
+  readonly shownWaiters: number | null;
   /** See `hashLimits`. */
   readonly expectation: number;
   readonly claims: readonly Claim[];
@@ -98,6 +101,7 @@ export class LockRow implements Searched<Moment>, Proof {
     this.firstSeenAt = hold.firstSeenAt;
     this.renewals = hold.renewals;
     this.waiting = facts.waiting;
+    this.shownWaiters = countWaiting(facts, context)?.count ?? null;
     this.expectation = hashLimits(hold);
     this.claims = claims;
     this.uneven = uneven;

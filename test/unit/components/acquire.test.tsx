@@ -1,5 +1,6 @@
 import { act, screen, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
+import { Toaster } from "sonner";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { AcquireDialog } from "@/components/locks/acquire/acquire-dialog";
 import { HeldTray } from "@/components/locks/acquire/held-tray";
@@ -140,14 +141,16 @@ describe("acquire by hand", () => {
     },
   );
 
-  it("no longer counts a lock that was lost among those it holds", async () => {
+  it("hides the tray when its last lock has ended, and says why", async () => {
     open([WON]);
     await userEvent.click(screen.getByRole("button", { name: "Acquire" }));
     const tray = within(await screen.findByRole("region", { name: "Held here", hidden: true }));
     expect(tray.getByText(/^You hold 1 lock/)).toBeTruthy();
+    show(<Toaster />);
     act(() => heldLocks.put({ ...(heldLocks.get()[0] as HeldLock), validityMs: 0 }));
-    expect(await tray.findByText("No locks held")).toBeTruthy();
-    expect(tray.getByText(/^Ended:/)).toBeTruthy();
+    const notices = within(screen.getByLabelText(/^Notifications/));
+    expect(await notices.findByText("Ended: validity expired")).toBeTruthy();
+    expect(screen.queryByRole("region", { name: "Held here", hidden: true })).toBeNull();
   });
 
   it("releases from the dialog, and warns no more", async () => {

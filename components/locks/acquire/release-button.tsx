@@ -1,0 +1,33 @@
+import type { ComponentProps, ReactNode } from "react";
+import { toast } from "sonner";
+import { type LockState, readableKey } from "@/lib/contract";
+import { describeError, type HeldLock, releaseLock } from "@/lib/web";
+import { Button } from "../../ui/button";
+import { useAct } from "../../ui/use-act";
+import { RELEASED } from "./held-lock-controls";
+
+/** The hold of this tab whose token the lock has. */
+export function findOwnHold({ resource, holder }: LockState, held: readonly HeldLock[]): HeldLock | undefined {
+  return held.find(({ resources, fingerprint }) => fingerprint === holder?.fingerprint && resources.includes(resource));
+}
+
+export function announceRelease({ resources }: HeldLock, outcome: string): void {
+  toast(outcome, {
+    description: <span className="line-clamp-2 break-all text-mute">{resources.map(readableKey).join(", ")}</span>,
+  });
+}
+
+/** Releases a lock of this tab. A toast has the outcome, because the button goes with the lock. */
+export function ReleaseButton({
+  held,
+  ...props
+}: ComponentProps<typeof Button> & { readonly held: HeldLock }): ReactNode {
+  const { isBusy, act } = useAct();
+  const release = async (): Promise<void> =>
+    announceRelease(held, await releaseLock(held).then(({ outcome }) => RELEASED[outcome], describeError));
+  return (
+    <Button {...props} disabledReason={isBusy ? "in progress" : null} onClick={() => act(release)}>
+      Release
+    </Button>
+  );
+}
