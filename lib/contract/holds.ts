@@ -6,6 +6,7 @@ import { LOCK_STATUSES } from "./lock-status";
 import { count, epochMs } from "./numbers";
 import { overlapAnswerSchema } from "./overlap-answer";
 import { EVIDENCE_KINDS } from "./past";
+import { serverEventSchema } from "./server-events";
 
 // A hold is the time from one acquire to its end.
 
@@ -107,6 +108,8 @@ export const holdListSchema = z.strictObject({
   holds: z.array(holdSchema),
   /** Why a job may have run twice in the range: the latest incidents first. */
   overlaps: z.array(overlapAnswerSchema).optional(),
+  /** Restarts, failovers, flushes and evictions in the same time as `gaps`, whether or not they affected this lock. */
+  serverEvents: z.array(serverEventSchema.omit({ lost: true, holds: true })).optional(),
   /** The range has older holds than `limit` allowed. */
   hasMore: z.boolean(),
   /** Times in which no console was running, since the start of the range or of the oldest listed hold. */

@@ -7,6 +7,7 @@ import { Button } from "../../ui/button";
 import { openOverlay } from "../../ui/overlay";
 import { useAct } from "../../ui/use-act";
 import { AcquireButton } from "../acquire/acquire-dialog";
+import { findOwnHold } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
 import { ADVISED_ACTIONS, listQuickActions } from "../quick-actions";
 import { useTraceAction } from "../trace/lock-trace";
@@ -16,9 +17,7 @@ import { useBlockedReason } from "../use-blocked-reason";
 export function LockActions({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
   const { verdict, advice } = lock;
   const blocked = useBlockedReason(lock.resource);
-  const isMine = useHeldLocks().some(({ id, fingerprint }) => {
-    return id === lock.id && fingerprint === lock.holder?.fingerprint;
-  });
+  const isMine = findOwnHold(lock, useHeldLocks()) !== undefined;
   const releasing = useAct();
   // Without a token, the console releases the lock that it keeps alive, also one that another tab has acquired.
   const release = () =>

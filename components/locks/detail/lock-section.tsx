@@ -2,7 +2,6 @@
 
 import type { ReactNode } from "react";
 import { BackLink } from "../../ui/back-link";
-import { LockHolds } from "../holds/lock-holds";
 import { LockView } from "./lock-view";
 
 /** The page of one lock, also if it is free. */
@@ -10,9 +9,7 @@ export function LockSection({ id, resource }: { readonly id: string; readonly re
   return (
     <div className="grid gap-3">
       <BackLink href="/locks">All locks</BackLink>
-      <LockView key={id} id={id} resource={resource} variant="page">
-        <LockHolds id={id} />
-      </LockView>
+      <LockView key={id} id={id} resource={resource} variant="page" />
     </div>
   );
 }

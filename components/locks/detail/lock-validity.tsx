@@ -21,44 +21,49 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
   const mayBeRenewed =
     free !== null && free > 0 && !lock.revoked && (heldForAtLeastMs !== 0 || lock.verdict === "possibly_held");
   const hasMargin = lock.nodes.length > 1 && lock.quorum > 1 && (lock.verdict === "held" || lock.verdict === "at_risk");
+  const endsTogether = held === null ? free === null : held > 0 && free !== null && free > 0 && isSameTime(held, free);
   return (
     <div className="grid gap-1.5">
-      <Clock
-        label={lock.revoked ? "Blocked for" : "Validity left"}
-        value={
-          <TimeLeft
+      {(lock.verdict !== "free" || note !== null) && (
+        <Clock
+          label={lock.revoked ? "Blocked for" : "Validity left"}
+          value={
+            <TimeLeft
+              remainingMs={held}
+              takenAt={takenAt}
+              never={lock.revoked ? "no limit" : "no TTL"}
+              over={held === 0 ? noTimeWord(lock) : "ended"}
+            />
+          }
+        >
+          <ValidityBar
             remainingMs={held}
             takenAt={takenAt}
-            never={lock.revoked ? "no limit" : "no TTL"}
-            over={held === 0 ? noTimeWord(lock) : "ended"}
+            fullMs={fullMs}
+            fill={getLockLook(lock).bar}
+            hasDrift={held !== 0}
           />
-        }
-      >
-        <ValidityBar
-          remainingMs={held}
-          takenAt={takenAt}
-          fullMs={fullMs}
-          fill={getLockLook(lock).bar}
-          hasDrift={held !== 0}
-        />
-      </Clock>
-      <Clock
-        label={free === 0 || (free === null && lock.noExpiry) ? "Available" : "Available in"}
-        note={mayBeRenewed ? "if not renewed" : undefined}
-        value={
-          free === 0 ? (
-            note === null ? (
-              "now"
+        </Clock>
+      )}
+      {!endsTogether && (
+        <Clock
+          label={free === 0 || (free === null && lock.noExpiry) ? "Available" : "Available in"}
+          note={mayBeRenewed ? "if not renewed" : undefined}
+          value={
+            free === 0 ? (
+              note === null ? (
+                "now"
+              ) : (
+                "not safely"
+              )
             ) : (
-              "not safely"
+              <TimeLeft remainingMs={free} takenAt={takenAt} never={neverWord(lock)} over="now" />
             )
-          ) : (
-            <TimeLeft remainingMs={free} takenAt={takenAt} never={neverWord(lock)} over="now" />
-          )
-        }
-      >
-        <ValidityBar remainingMs={free} takenAt={takenAt} fullMs={fullMs} fill="bg-edge" />
-      </Clock>
+          }
+        >
+          <ValidityBar remainingMs={free} takenAt={takenAt} fullMs={fullMs} fill="bg-edge" />
+        </Clock>
+      )}
       {lock.verdict === "held" && lock.nextChance.inMs === 0 && (
         <p className="font-semibold text-risk">
           Do not acquire: the lock is held, but the free nodes would grant it again.
@@ -115,6 +120,10 @@ function Clock({ label, note, value, children }: ClockProps): ReactNode {
   );
 }
 
+function isSameTime(heldMs: number, freeMs: number): boolean {
+  return Math.abs(freeMs - heldMs) <= driftMs(freeMs) + SPREAD_MS;
+}
+
 function noTimeWord({ verdict }: LockDetail): string {
   return verdict === "possibly_held" ? "unknown" : "not held";
 }
@@ -147,7 +156,7 @@ function deadZone(lock: LockDetail): string | null {
   ].join("; ");
   const reason = because === "" ? "" : `: ${because}`;
   if (free === null) return `Availability unknown${reason}.`;
-  if (free - held <= driftMs(free) + SPREAD_MS) return null;
+  if (free < held || isSameTime(held, free)) return null;
   if (held === 0) return `Not held, but blocked${reason}.`;
   const after = `for ${formatDuration(free - held)} after validity ends`;
   // After one of its keys has expired, a node that does not answer may still complete the majority.

@@ -7,6 +7,7 @@ import { CopyButton, CopyView } from "../../ui/copy-button";
 import { PanelLink } from "../../ui/panel";
 import { ResourceName } from "../../ui/resource-name";
 import { Loaded } from "../../ui/states";
+import { HoldFindings, LockHolds } from "../holds/lock-holds";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
 import { LockPips } from "../pips";
@@ -22,7 +23,7 @@ import { HoldFacts, LockEvidence } from "./lock-evidence";
 import { LockNotes } from "./lock-notes";
 import { LockValidity, UnextendableWarning } from "./lock-validity";
 import { LockWaiters } from "./lock-waiters";
-import { NodeMatrix } from "./node-matrix";
+import { NodeStates } from "./node-states";
 import { Timeline } from "./timeline";
 import { WarningAnswer } from "./warning-answer";
 
@@ -73,38 +74,52 @@ export function LockView({ id, resource, variant, children }: Props): ReactNode 
       <Loaded state={state} what="lock" className="block">
         {(lock) => (
           <>
-            <div className="wrap-anywhere grid gap-2 border-line border-t bg-bg px-4 py-3">
-              {lock.revoked && !lock.noExpiry && (
-                <p>Revoked: cannot be extended, and blocks other clients until it expires.</p>
-              )}
-              <OldHolderWarning lock={lock} />
-              <UnextendableWarning lock={lock} />
-              {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
-              <LockEvidence lock={lock} />
-              {getCycle(lock).length > 0 && <DeadlockCycle cycle={getCycle(lock)} />}
-              {isAssessed(lock) && (
-                <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
-                  <div className="grow basis-80">
-                    <LockAdvice lock={lock} />
-                  </div>
-                  {/* Apart from the actions, which change each time the lock is acquired or expires. */}
-                  <WarningAnswer lock={lock} />
-                </div>
-              )}
-              <LockActions lock={lock} />
-            </div>
+            <Diagnosis lock={lock} />
             {/* A name that was never seen may be misspelled or lack its prefix. */}
             {isPage && !isAssessed(lock) && lock.timeline.every(({ fingerprint }) => fingerprint === null) && (
               <KeySearch text={resource} />
             )}
             {children}
             {isPossibleLock(lock) && <LockCertainty lock={lock} />}
-            <Details lock={lock} heading={isPage ? "h2" : "h3"} />
+            <Details lock={lock} isPage={isPage} />
             {!isPossibleLock(lock) && <LockCertainty lock={lock} />}
           </>
         )}
       </Loaded>
     </article>
+  );
+}
+
+/** What is wrong and what to do. A deadlock's ring stands beside the text, so that the nodes stay on the first screen. */
+function Diagnosis({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
+  const cycle = getCycle(lock);
+  return (
+    <div className="wrap-anywhere flex @max-5xl:flex-col gap-x-8 gap-y-3 border-line border-t bg-bg px-4 py-3">
+      <div className="grid min-w-0 flex-1 content-start gap-2">
+        {lock.revoked && !lock.noExpiry && (
+          <p>Revoked: cannot be extended, and blocks other clients until it expires.</p>
+        )}
+        <OldHolderWarning lock={lock} />
+        <UnextendableWarning lock={lock} />
+        {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
+        <LockEvidence lock={lock} />
+        {isAssessed(lock) && (
+          <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
+            <div className="grow basis-80">
+              <LockAdvice lock={lock} />
+            </div>
+            {/* Apart from the actions, which change each time the lock is acquired or expires. */}
+            <WarningAnswer lock={lock} />
+          </div>
+        )}
+        <LockActions lock={lock} />
+      </div>
+      {cycle.length > 0 && (
+        <div>
+          <DeadlockCycle cycle={cycle} />
+        </div>
+      )}
+    </div>
   );
 }
 
@@ -118,9 +133,10 @@ function getCycle({ blocking, evidence }: LockDetail): readonly Blocker[] {
   return blocking != null && evidence.some(({ kind }) => kind === "deadlock") ? findCycle(blocking) : [];
 }
 
-type DetailsProps = { readonly lock: Timed<LockDetail>; readonly heading: "h2" | "h3" };
+type DetailsProps = { readonly lock: Timed<LockDetail>; readonly isPage: boolean };
 
-function Details({ lock, heading: Heading }: DetailsProps): ReactNode {
+function Details({ lock, isPage }: DetailsProps): ReactNode {
+  const Heading = isPage ? "h2" : "h3";
   const { verdict, waiters, blocking, takenAt } = lock;
   const isFree = verdict === "free";
   const renderSection = (title: string, content: ReactNode, basis = "basis-full"): ReactNode => (
@@ -132,34 +148,41 @@ function Details({ lock, heading: Heading }: DetailsProps): ReactNode {
       {content}
     </section>
   );
+  const record = (
+    <>
+      <HoldFacts lock={lock} />
+      <Timeline lock={lock} />
+    </>
+  );
   return (
     <div className="flex flex-wrap">
-      {renderSection("Validity", <LockValidity lock={lock} />, "basis-full @5xl:basis-1/4")}
-      {(!isFree || lock.formerHolder) && renderSection("Holder", <LockHolder lock={lock} />, "basis-80")}
-      {(!isFree || (waiters.count ?? 0) > 0) &&
-        renderSection("Waiters", <LockWaiters waiters={waiters} takenAt={takenAt} />, "basis-80")}
-      {lock.trace != null && renderSection("Last trace", <LastTrace trace={lock.trace} />)}
-      {blocking != null &&
-        // The cycle above already shows its locks.
-        blocking.locks.length > getCycle(lock).length + 1 &&
-        renderSection("Blocking tree", <BlockingTree blocking={blocking} takenAt={takenAt} />)}
       {renderSection(
         "Per-node state",
         <>
-          <p>
+          <NodeStates lock={lock} />
+          <p className="text-[13px] text-mute">
             {!isFree &&
               !lock.forceExpireUnfinished &&
               !lock.revoked &&
               !lock.stuck &&
               !isPossibleLock(lock) &&
               meaningOf(lock, lock.quorum === 1)}{" "}
-            <span className="text-mute">{arithmeticOf(lock, lock.quorum === 1)}</span>
+            {lock.nodes.length > 1 && `${arithmeticOf(lock, lock.quorum === 1)}.`}
           </p>
-          <NodeMatrix lock={lock} />
         </>,
+        "basis-full @5xl:basis-3/5",
       )}
-      {renderSection("Hold times", <HoldFacts lock={lock} />, "basis-full @5xl:basis-1/2")}
-      {renderSection("Timeline", <Timeline lock={lock} />, "basis-full @5xl:basis-1/2")}
+      {renderSection("Validity", <LockValidity lock={lock} />, "basis-full @5xl:basis-2/5")}
+      {isPage && <HoldFindings id={lock.id} />}
+      {(!isFree || lock.formerHolder) && renderSection("Holder", <LockHolder lock={lock} />, "basis-80 @5xl:basis-3/5")}
+      {(!isFree || (waiters.count ?? 0) > 0) &&
+        renderSection("Waiters", <LockWaiters waiters={waiters} takenAt={takenAt} />, "basis-80 @5xl:basis-2/5")}
+      {lock.trace != null && renderSection("Last trace", <LastTrace trace={lock.trace} />)}
+      {blocking != null &&
+        // The cycle above already shows its locks.
+        blocking.locks.length > getCycle(lock).length + 1 &&
+        renderSection("Blocking tree", <BlockingTree blocking={blocking} takenAt={takenAt} />)}
+      {isPage ? <LockHolds id={lock.id}>{record}</LockHolds> : renderSection("Holds", record)}
       {renderSection("Notes", <LockNotes lock={lock} />)}
     </div>
   );

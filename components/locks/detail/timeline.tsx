@@ -9,12 +9,11 @@ import {
   Scale,
   ShieldBan,
 } from "lucide-react";
-import { useState } from "react";
 import type { LockDetail, LockEvent } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
-import { Button } from "../../ui/button";
 import { ClockTime } from "../../ui/clock-time";
 import { TextWithDurations, TimeSince } from "../../ui/time-left";
+import { Fold } from "./fold";
 
 const ICONS: Readonly<Record<LockEvent["kind"], LucideIcon>> = {
   seen: Eye,
@@ -26,9 +25,6 @@ const ICONS: Readonly<Record<LockEvent["kind"], LucideIcon>> = {
   revoked: ShieldBan,
   verdict: Scale,
 };
-
-/** Events shown before the click on "Show all". */
-const SHOWN_MAX = 6;
 
 type Row = { readonly event: LockEvent; count: number; since: number };
 
@@ -47,15 +43,11 @@ function collapseRenewals(events: readonly LockEvent[]): readonly Row[] {
 
 export function Timeline({ lock }: { readonly lock: Timed<LockDetail> }) {
   const { timeline, readAt } = lock;
-  const [isWhole, setIsWhole] = useState(false);
-  if (timeline.length === 0) {
-    return <p className="text-mute">No events yet</p>;
-  }
-  const rows = collapseRenewals(timeline);
+  if (timeline.length === 0) return null;
   return (
-    <>
-      <ol className="grid gap-1.5">
-        {rows.slice(0, isWhole ? undefined : SHOWN_MAX).map(({ event, count, since }) => {
+    <Fold label="Timeline">
+      <ol aria-label="Timeline" className="mt-1 grid gap-1.5">
+        {collapseRenewals(timeline).map(({ event, count, since }) => {
           const Icon = ICONS[event.kind];
           return (
             <li
@@ -81,11 +73,6 @@ export function Timeline({ lock }: { readonly lock: Timed<LockDetail> }) {
           );
         })}
       </ol>
-      {!isWhole && rows.length > SHOWN_MAX && (
-        <Button size="small" className="self-start" onClick={() => setIsWhole(true)}>
-          Show all {rows.length}
-        </Button>
-      )}
-    </>
+    </Fold>
   );
 }

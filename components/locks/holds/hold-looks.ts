@@ -1,5 +1,5 @@
 import { CircleQuestionMark, Gavel, Hand, type LucideIcon, ServerCrash, ShieldBan, Unplug } from "lucide-react";
-import type { Hold } from "@/lib/contract";
+import type { Hold, Severity } from "@/lib/contract";
 import type { MarkKind, PinKind } from "./hold-lanes";
 
 export interface PinLook {
@@ -20,6 +20,11 @@ export const MARK_LOOKS: Readonly<Record<MarkKind, { readonly word: string; read
   },
   possible_overlap: { word: "both may rely on it", look: "inset-y-[24%] border border-risk hatch" },
   overlap: { word: "two holders", look: "inset-y-[24%] border border-bad hatch-bad" },
+};
+
+export const ISSUE_LOOKS: Readonly<Record<Severity, string>> = {
+  warning: "inset-y-[38%] bg-risk",
+  critical: "inset-y-[22%] rounded-full bg-bad",
 };
 
 export const PIN_LOOKS: Readonly<Record<PinKind, PinLook>> = {

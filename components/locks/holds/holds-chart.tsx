@@ -1,16 +1,16 @@
 import clsx from "clsx";
 import { X } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { escapeInvisible, type HoldList, LOCK_STATUS_LABELS } from "@/lib/contract";
+import { escapeInvisible, groupedBy, type HoldList, LOCK_STATUS_LABELS } from "@/lib/contract";
 import { useZone } from "@/lib/web";
+import { EVENT_LOOKS } from "../../history/event-looks";
 import { Bar, Lane, OVER_ALL_LANES } from "../../history/lane";
 import type { TimeRange } from "../../history/range";
 import { TimeAxis, type TimeScale, timeScaleOf } from "../../history/time-axis";
 import { TimeCursor } from "../../history/time-cursor";
 import { useIsNarrow } from "../../ui/use-media";
-import { SEVERITY_COLORS } from "../verdicts";
 import { buildLanes, foldLanes, type HolderLane, type MarkKind } from "./hold-lanes";
-import { ACTION_LOOKS, MARK_LOOKS, PIN_LOOKS, type PinLook } from "./hold-looks";
+import { ACTION_LOOKS, ISSUE_LOOKS, MARK_LOOKS, PIN_LOOKS, type PinLook } from "./hold-looks";
 
 const LANES_MAX = 8;
 /** Bottom first. */
@@ -44,19 +44,27 @@ export function HoldsChart({ list, range }: Props): ReactNode {
   const actions = list.holds
     .flatMap((hold) => hold.actions.map(({ action, at }) => ({ at, look: ACTION_LOOKS[action] })))
     .filter(isPinVisible);
+  const serverEvents = (list.serverEvents ?? []).map((event) => ({ ...event, from: event.at })).filter(isVisible);
+  const serverPins = serverEvents.map(({ kind, nodes, at }) => ({
+    at: Math.max(at, range.from),
+    look: { ...EVENT_LOOKS[kind], word: `${EVENT_LOOKS[kind].word} on ${nodes.join(", ")}` },
+  }));
   const gaps = list.gaps.filter(isVisible);
   const marked = new Set<string>(lanes.flatMap(({ marks }) => marks.map(({ kind }) => kind)));
-  const legend = new Map([
-    ...Object.entries(MARK_LOOKS).flatMap(([kind, { word, look }]) =>
-      marked.has(kind) ? [[word, look] as const] : [],
-    ),
-    ...conditions.map(({ status, severity }) => {
-      return [LOCK_STATUS_LABELS[status], `inset-y-[35%] ${SEVERITY_COLORS[severity].bar}`] as const;
-    }),
-    ...(gaps.length > 0 ? [["no console running", "hatch inset-y-0"] as const] : []),
-  ]);
-  const pinLooks = new Map(
-    [...lanes.flatMap(({ pins }) => pins.map(toPin)), ...actions].map(({ look }) => [look.word, look]),
+  const legend = listLegend(
+    [
+      ...Object.entries(MARK_LOOKS).flatMap(([kind, look]) => (marked.has(kind) ? look : [])),
+      ...conditions.map(({ status, severity }) => ({
+        word: LOCK_STATUS_LABELS[status] + (severity === "critical" ? " (critical)" : ""),
+        look: ISSUE_LOOKS[severity],
+      })),
+      ...(gaps.length > 0 ? [{ word: "no console running", look: "hatch inset-y-0" }] : []),
+    ],
+    ({ look }) => look,
+  );
+  const pinLegend = listLegend(
+    [...lanes.flatMap(({ pins }) => pins.map(toPin)), ...serverPins, ...actions].map(({ look }) => look),
+    ({ icon }) => icon,
   );
   return (
     <>
@@ -94,9 +102,19 @@ export function HoldsChart({ list, range }: Props): ReactNode {
                   key={`${span.from} ${span.until}`}
                   scale={scale}
                   span={span}
-                  className={`inset-y-[35%] ${SEVERITY_COLORS[span.severity].bar}`}
+                  className={ISSUE_LOOKS[span.severity]}
                 />
               ))}
+            </Lane>
+          )}
+          {serverEvents.length > 0 && (
+            <Lane label={<span className="text-mute">Servers</span>} className="h-6">
+              {serverEvents.map((span) => (
+                <Bar key={span.id} scale={scale} span={span} className="top-1/2 border-edge border-t border-dotted" />
+              ))}
+              <span className="absolute inset-0 -translate-x-1.5">
+                <Pins scale={scale} pins={serverPins} />
+              </span>
             </Lane>
           )}
           {actions.length > 0 && (
@@ -122,17 +140,17 @@ export function HoldsChart({ list, range }: Props): ReactNode {
             {isUnfolded ? "Show fewer lanes" : `Show all ${all.length} lanes`}
           </button>
         )}
-        {[...legend].map(([word, look]) => (
-          <span key={word} aria-hidden className="flex items-center gap-1">
+        {legend.map(({ word, look }) => (
+          <span key={look} aria-hidden className="flex items-center gap-1">
             <span className="relative h-4 w-4">
               <i className={`absolute inset-x-0 ${look}`}>{look === MARK_LOOKS.expired.look && CROSS}</i>
             </span>
             {word}
           </span>
         ))}
-        {[...pinLooks.values()].map(({ word, icon: Icon, color }) => (
+        {pinLegend.map(({ word, icon: Icon, color }) => (
           <span key={word} aria-hidden className="flex items-center gap-1">
-            <Icon className={`size-3.5 ${color}`} />
+            <Icon className={`size-3.5 shrink-0 ${color}`} />
             {word}
           </span>
         ))}
@@ -142,6 +160,17 @@ export function HoldsChart({ list, range }: Props): ReactNode {
       </div>
     </>
   );
+}
+
+/** One entry for each mark, with all the words that it stands for in this chart. */
+function listLegend<Look extends { readonly word: string }>(
+  looks: readonly Look[],
+  getMark: (look: Look) => unknown,
+): Look[] {
+  return [...groupedBy(looks, getMark).values()].flatMap((alike) => {
+    const word = [...new Set(alike.map((look) => look.word))].join(" / ");
+    return alike.slice(0, 1).map((look) => ({ ...look, word }));
+  });
 }
 
 function toPin({ kind, at, word = PIN_LOOKS[kind].word }: HolderLane["pins"][number]): Pin {

@@ -1,5 +1,6 @@
 import { type FamilyOf, type HoldList, type HoldRecord, maskIds, mergeHolds, toApiHold } from "@/lib/contract";
 import { isDatabaseFailure, type Store } from "@/lib/database";
+import { readServerEvents } from "../past/server-events";
 import { type Range, runsIn } from "../past/timelines";
 import { type Period, readUncounted } from "./counted-time";
 import { readHoldsOf } from "./hold-rows";
@@ -36,8 +37,10 @@ export async function readHolds(
     const list = select(await readHoldsOf(store, resource, { from, to, limit: limit + 1 }));
     const oldestAt = list.holds.at(-1)?.startedAt ?? to;
     const range = { from: list.hasMore ? oldestAt : (asked.from ?? oldestAt), to: Math.min(to, now) };
+    const events = await readServerEvents(store, range, () => false);
     return {
       ...list,
+      serverEvents: events.map(({ id, kind, nodes, at, until }) => ({ id, kind, nodes, at, until })),
       gaps: await findGaps(store, range, now),
       ...(await readCoverage(store, range, { family: pattern, familyOf })),
     };

@@ -123,7 +123,10 @@ try {
   await photograph(tab, "dialog-light", "/locks", openForceExpire);
   await photograph(tab, "lock-light", `/locks/${stuck}`);
   await photograph(tab, "clients-light", "/clients");
-  await photograph(tab, "holds-light", "/locks/newsletter%3Aweekly", (page) => page.getByRole("slider").click());
+  await photograph(tab, "holds-light", "/locks/newsletter%3Aweekly", async (page) => {
+    await page.getByRole("slider").click();
+    await page.getByRole("region", { name: "Holds", exact: true }).evaluate((holds) => holds.scrollIntoView(false));
+  });
   await wait(TREND_MS);
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   await send("POST", "/api/v1/cluster/nodes/a/faults", { fault: "stop" });

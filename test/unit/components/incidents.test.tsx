@@ -2,7 +2,7 @@ import { act, screen, within } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
 import { HoldFacts, LockEvidence } from "@/components/locks/detail/lock-evidence";
 import { LockValidity } from "@/components/locks/detail/lock-validity";
-import { NodeMatrix } from "@/components/locks/detail/node-matrix";
+import { NodeStates } from "@/components/locks/detail/node-states";
 import { IncidentsPanel } from "@/components/overview/incidents-panel";
 import type { LockDetail } from "@/lib/contract";
 import { keys } from "@/lib/web/keys";
@@ -55,7 +55,7 @@ describe("a lock's page", () => {
         <LockEvidence lock={lock} />
         <HoldFacts lock={lock} />
         <LockValidity lock={lock} />
-        <NodeMatrix lock={lock} />
+        <NodeStates lock={lock} />
       </>,
     );
   };

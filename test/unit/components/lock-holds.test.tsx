@@ -2,7 +2,7 @@ import { fireEvent, screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, describe, expect, it } from "vitest";
 import { buildLanes, foldLanes, getDrawnRange } from "@/components/locks/holds/hold-lanes";
-import { LockHolds } from "@/components/locks/holds/lock-holds";
+import { HoldFindings, LockHolds } from "@/components/locks/holds/lock-holds";
 import type { HoldList } from "@/lib/contract";
 import { formatInput } from "@/lib/web";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
@@ -65,13 +65,32 @@ describe("the lanes of a lock", () => {
 describe("the holds on a lock's page", () => {
   function open(list: HoldList, at?: number): () => Record<string, string> {
     const requests = stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/settle/holds": () => [list] });
-    show(<LockHolds id="settle" />, { query: at === undefined ? "" : `?at=${new Date(at).toISOString()}` });
+    show(
+      <>
+        <HoldFindings id="settle" />
+        <LockHolds id="settle" />
+      </>,
+      { query: at === undefined ? "" : `?at=${new Date(at).toISOString()}` },
+    );
     return () => Object.fromEntries(requests.findLast(({ path }) => path.endsWith("/holds"))?.query ?? []);
   }
 
   it("say that the lock is saturated, even if all were too short to be listed", async () => {
     open(holdListOf([], { saturation: { busyShare: 0.9, holds: 700, observedMs: 30_000 } }));
     await screen.findByText(/held about 90% of the last 30s, in 700 holds/);
+  });
+
+  it("show server events, with one legend entry for each mark", async () => {
+    const restart = (node: string, at: number) => ({
+      id: node,
+      kind: "restart" as const,
+      nodes: [node],
+      at,
+      until: at,
+    });
+    open({ ...OVERLAPPING, serverEvents: [restart("a", ago(16)), restart("b", ago(18)), restart("c", ago(900))] });
+    await screen.findByText("Servers");
+    expect(screen.getByText(/restart on/).textContent).toBe("restart on a / restart on b");
   });
 
   it("are all available as text, and lead to their pattern in Insights", async () => {

@@ -39,6 +39,14 @@ describe("the two clocks of a lock", () => {
     expect(text).toContain("Not held, but blocked: no response from e");
   });
 
+  it.each([
+    [20_000, false],
+    [30_000, true],
+  ])("are one unless they differ: available in %d ms", (inMs, isShown) => {
+    const lock = lockView("held", [["8f3a91c2", 20_000]], { heldForAtLeastMs: 19_800, freeFromMs: 20_000 });
+    expect(textOf(lockDetail(lock, { nextChance: { inMs, text: "" } })).includes("Available in")).toBe(isShown);
+  });
+
   it("call a free lock free for others only from when enough nodes would grant it", () => {
     expect(textOf(lockDetail(free, { nextChance: { inMs: 0, text: "" } }))).toContain("Availablenow");
     expect(textOf(lockDetail(free, { nextChance: { inMs: null, text: "" } }))).toContain("Available inunknown");
