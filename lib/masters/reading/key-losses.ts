@@ -135,7 +135,9 @@ export class KeyLosses extends Losses {
       else if (known.endAt > now + NEAR_END_MS) gone.push(known);
       if (type === "none") this.#keys.delete(resource);
     }
-    if (hasLost(suspicion.cause, kept, gone)) this.lost(suspicion.cause);
+    // A durable server that has its data has all of it, as the restart guard assumes too. Its missing keys were released.
+    const isWhole = suspicion.cause === "restarted" && this.isRestartDurable && kept.length > 0;
+    if (!isWhole && hasLost(suspicion.cause, kept, gone)) this.lost(suspicion.cause);
     this.completeUntil = suspicion.completeUntil;
   }
 }

@@ -93,3 +93,16 @@ test("a restart that kept everything loses nothing, one with an old snapshot wha
   await restart();
   expect(await lossesOf(node)).toEqual(["Restarted"]);
 });
+
+test("a lock that is released around the restart of a durable server was not lost", async () => {
+  const { server, node } = await withLock(false, "--appendonly", "yes", "--appendfsync", "always");
+  await server.client.set("later", "token", "PX", 60_000);
+  await node.read(["later"]);
+  await lossesOf(node);
+  const before = node.status().runId;
+  await server.client.del("later");
+  await server.restart();
+  await until(async () => (await node.probe()).runId !== before, "the new server to be known");
+  await until(async () => (await node.read(["held"])).kind === "readings", "its keys to be read");
+  expect(await lossesOf(node)).toEqual([]);
+});

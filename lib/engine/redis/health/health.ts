@@ -368,7 +368,8 @@ export class Health {
     else return;
     this.#warnings.learn(before, this.#facts);
     this.#unsafePeriods.learn(this.#facts);
-    this.#options.losses.learn(this.#facts, this.#figures.keys, sentAt);
+    const wasDurable = this.#figures.identityOf(before).durability === "1";
+    this.#options.losses.learn(this.#facts, this.#figures.keys, sentAt, wasDurable);
     this.#options.serverIds.report(this.#options.id, this.#facts.runId);
   }
 

@@ -18,6 +18,8 @@ export class Losses {
   completeUntil = Number.NEGATIVE_INFINITY;
   /** Called when this database may have been flushed. */
   onFlush: () => void = () => {};
+  /** The server synced every write before its last restart, and started from an append-only file. */
+  protected isRestartDurable = false;
   #last: { readonly facts: Facts; readonly at: number } | null = null;
   #loss = { how: "", at: Number.NEGATIVE_INFINITY };
 
@@ -25,12 +27,14 @@ export class Losses {
    * @param facts from a probe
    * @param keysBefore number of keys at the probe before; null = not known
    * @param sentAt when this probe was sent, monotonic
+   * @param wasDurable at the probe before, see `durabilityOf`
    */
-  learn(facts: Facts, keysBefore: number | null, sentAt: number): void {
+  learn(facts: Facts, keysBefore: number | null, sentAt: number, wasDurable = false): void {
     const last = this.#last;
     if (facts.runId === null) return;
     this.#last = { facts, at: performance.now() };
     const cause = last === null ? null : causeBetween(last.facts, facts);
+    if (cause === "restarted") this.isRestartDurable = wasDurable && (facts.isLoading || facts.isAppendOnly === true);
     if (cause !== null && cause !== "perhaps" && this.isBlind && keysBefore !== 0) this.lost(cause);
     if (cause === "emptied" || cause === "perhaps") this.onFlush();
     this.verify?.(cause, sentAt, last?.at ?? 0);
