@@ -1,4 +1,5 @@
-import { DiscoverySection } from "@/components/discovery/discovery-section";
+import { DiscoveryPanel } from "@/components/discovery/discovery-panel";
+import { LocksHeader } from "@/components/locks/locks-header";
 import { RulesPanel } from "@/components/rules/rules-panel";
 import { titled } from "@/lib/server";
 import { clusterPage } from "../cluster-page";
@@ -7,7 +8,8 @@ export const generateMetadata = titled("Discovery");
 
 export default clusterPage(() => (
   <div className="grid gap-4">
-    <DiscoverySection />
+    <LocksHeader current="/discovery" />
+    <DiscoveryPanel />
     <RulesPanel />
   </div>
 ));

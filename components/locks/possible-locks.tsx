@@ -1,6 +1,7 @@
 import { CircleDashed } from "lucide-react";
 import type { ReactNode } from "react";
 import { countOf, type ReviewGroup, type ReviewSign } from "@/lib/contract";
+import { QuickConfirm } from "../discovery/quick-confirm";
 import { Link } from "../ui/link";
 import { ResourceName } from "../ui/resource-name";
 import { RefusedKeysButton } from "./trace/refused-keys";
@@ -18,9 +19,11 @@ type Props = {
   readonly count: number;
   /** Those with a sign of trouble are named. */
   readonly groups?: readonly ReviewGroup[];
+  /** Nothing on the page is more urgent. */
+  readonly isPrimary?: boolean;
 };
 
-export function PossibleLocksNotice({ count, groups = [] }: Props): ReactNode {
+export function PossibleLocksNotice({ count, groups = [], isPrimary = false }: Props): ReactNode {
   if (count === 0) return null;
   // One of each pattern first, so that no pattern hides the others.
   const suspects = groups
@@ -40,6 +43,7 @@ export function PossibleLocksNotice({ count, groups = [] }: Props): ReactNode {
       <p className="text-mute">
         Possible locks may be sessions, tokens or other data. They raise no issues or alerts until they are confirmed.
       </p>
+      <QuickConfirm groups={groups} isPrimary={isPrimary} />
       {suspects.length > 0 && (
         <>
           <ul className="wrap-anywhere mb-1 grid gap-1">

@@ -95,7 +95,7 @@ function Overview({ cluster, list, page }: Props): ReactNode {
           ) : (
             <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
           )}
-          <PossibleLocksNotice count={possible} groups={groups} />
+          <PossibleLocksNotice count={possible} groups={groups} isPrimary={!hasPanel} />
           <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
           {isInviting && <DemonstrationInvitation cluster={cluster} />}
           {isInviting === false && <CurrentLocks isCompact={hasPanel} />}

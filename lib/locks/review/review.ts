@@ -75,7 +75,8 @@ export class PossibleLocks {
       const { resource, noExpiry } = row;
       const name = this.#names.get(row) ?? { pattern: this.#suggest(resource), isData: isDataName(row) };
       this.#names.set(row, name);
-      if (!maySeeLock(reader, row)) continue;
+      // A new rule reaches the rows with their next assessment.
+      if (!maySeeLock(reader, row) || this.#rules?.match(resource)) continue;
       const group = groupOf(name.pattern);
       group.keys += 1;
       group.dataNames += Number(name.isData);

@@ -139,7 +139,8 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await goTo("Locks");
     await page.getByRole("link", { name: "Discovery" }).click();
     await page.getByRole("button", { name: "Sample keys" }).click();
-    await expect(page.getByRole("row", { name: "session:*" })).toContainText("session:*: Not locks");
+    await expect(page.getByText(/^Sampled \d+ pattern/)).toBeVisible();
+    await expect(patterns.filter({ hasText: "session:*" })).toHaveCount(0);
     await expectNoQuorumTerms(page);
     const rules = page.getByRole("region", { name: "Rules" }).getByRole("listitem");
     await rules.filter({ hasText: "team:" }).getByRole("button", { name: "Edit rule" }).click();
@@ -172,9 +173,11 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await expect(page.getByRole("link", { name: "lock:1", exact: true })).toBeVisible();
     await openPage(page, `${running.url}/discovery`);
     await page.getByRole("button", { name: "Sample keys" }).click();
-    await page.getByRole("row", { name: "lock:*" }).getByRole("button", { name: "Mark as not locks" }).click();
+    await page.getByRole("checkbox", { name: "Select lock:*" }).check();
+    await hideSessions.click();
     await expect(dialog).toContainText("This hides 1 confirmed lock");
     await dialog.getByRole("button", { name: "Cancel" }).click();
+    await page.getByRole("button", { name: "Clear" }).click();
     await page.getByRole("checkbox", { name: "Select session:*" }).check();
     await hideSessions.click();
     await expect(page.getByRole("region", { name: "Rules" }).getByRole("listitem")).toHaveText([/team:/, /session:/]);

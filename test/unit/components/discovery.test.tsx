@@ -1,7 +1,7 @@
 import { screen, waitFor, within } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { afterEach, expect, it, vi } from "vitest";
-import { DiscoverySection } from "@/components/discovery/discovery-section";
+import { DiscoveryPanel } from "@/components/discovery/discovery-panel";
 import type { DiscoveryAnswer } from "@/lib/contract";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf } from "../../support/fakes/view-fixtures";
@@ -58,7 +58,7 @@ async function sampled(...answers: readonly Answer[]) {
     "GET /review": () => [{ readAt: 0, groups: [], moreGroups: 0 }],
     "GET /discovery": () => answers[asked++] ?? ERROR,
   });
-  show(<DiscoverySection />);
+  show(<DiscoveryPanel />);
   for (const count of answers.map((_, index) => index + 1)) {
     await userEvent.click(await screen.findByRole("button", { name: /^Sample (keys|again)$/ }));
     await waitFor(() => expect(asked).toBe(count));
@@ -77,25 +77,16 @@ it("samples nothing before it is asked to", async () => {
 
 it("says what looks like locks and why, the other groups too, and what is read now", async () => {
   await sampled([answerOf()]);
-  const table = within(await screen.findByRole("table", { name: "Key groups" }));
-  const [, locks, cache] = table.getAllByRole("row").map(({ textContent }) => textContent);
-  for (const text of [
-    "jobs:*",
-    "jobs:1, jobs:2, jobs:3",
-    "12 keys",
-    "nodes a, b",
-    "Confirmed locks",
-    "12 of 12 look",
-  ]) {
-    expect(locks).toContain(text);
-  }
-  expect(locks).toMatch(/no$/);
-  for (const text of ["session:*", "Not locks", "7 with TTL", "Neither"]) expect(cache).toContain(text);
+  const list = within(await screen.findByRole("list", { name: "Patterns" }));
+  const [locks, cache] = list.getAllByRole("listitem").map(({ textContent }) => textContent);
+  expect(locks).toMatch(/^jobs:\*Confirmed locks · 12 sampled keys.*12 keys not monitored.*12 of 12 look.*jobs:3$/);
+  expect(cache).toMatch(/^session:\*Probably data.*7 with TTL.*Neither/);
+  expect(list.queryByRole("checkbox", { checked: true })).toBeNull();
 });
 
 it("says of each node how much was looked at, and why a node gave nothing", async () => {
   await sampled([answerOf()]);
-  const panel = within(await screen.findByRole("region", { name: "Nodes sampled" }));
+  const panel = within(await screen.findByRole("list", { name: "Nodes sampled" }));
   expect(panel.getAllByRole("listitem").map(({ textContent }) => textContent)).toEqual([
     "a: 2,000 of 51,000 keys",
     "b: 12 keys (complete)",
@@ -105,23 +96,21 @@ it("says of each node how much was looked at, and why a node gave nothing", asyn
 
 it("names the setting that limits which keys are read", async () => {
   await sampled([answerOf()]);
-  expect(screen.getByRole("region", { name: "Key patterns" }).textContent).toContain("limits the console to orders:*");
+  expect(screen.getByText(/is monitored/).textContent).toMatch(/^Only orders:\* .*REDLOCK_KEY_PATTERNS/);
 });
 
 it("leaves out what is read now where no patterns are set", async () => {
   await sampled([answerOf({ current: null, groups: [{ ...LOCKS, covered: 12 }] })]);
-  expect(screen.queryByRole("region", { name: "Key patterns" })).toBeNull();
-  expect(screen.queryByRole("columnheader", { name: "Monitored" })).toBeNull();
+  expect(screen.queryByText(/monitored/)).toBeNull();
 });
 
 it("tells nodes without keys from nodes without an answer", async () => {
   const nodes = answerOf().nodes;
   await sampled([answerOf({ groups: [], nodes: nodes.slice(1) })], [answerOf({ groups: [], nodes: nodes.slice(2) })]);
   expect(await screen.findByText("No node could be sampled")).toBeTruthy();
-  expect(screen.getByRole("link", { name: "View nodes" })).toBeTruthy();
   clearBrowser();
   await sampled([answerOf({ groups: [], nodes: nodes.slice(1) })]);
-  expect(await screen.findByText("No keys")).toBeTruthy();
+  expect(await screen.findByText("No keys found")).toBeTruthy();
 });
 
 it("shows a failure with its next step, and keeps what was found before", async () => {
@@ -136,7 +125,7 @@ it("says that it is at work and when it is done, and takes no second order meanw
   let settle = (_: Response): void => undefined;
   const fetched = vi.fn((_url: string) => new Promise<Response>((resolve) => (settle = resolve)));
   vi.stubGlobal("fetch", fetched);
-  show(<DiscoverySection />);
+  show(<DiscoveryPanel />);
   await userEvent.click(screen.getByRole("button", { name: "Sample keys" }));
   await waitFor(() => expect(screen.getAllByRole("status").at(-1)?.textContent).toContain("Sampling"));
   const button = screen.getByRole("button", { name: /^Sample keys/ });
@@ -146,7 +135,7 @@ it("says that it is at work and when it is done, and takes no second order meanw
   expect(fetched.mock.calls.filter(([url]) => url.includes("/discovery"))).toHaveLength(1);
   settle(new Response(JSON.stringify({ data: answerOf() })));
   expect(await screen.findByText("jobs:*")).toBeTruthy();
-  expect(screen.getAllByRole("status").at(-1)?.textContent).toBe("Sampled: 1 of 2 key groups look like locks.");
+  expect(screen.getByText("Sampled 2 patterns").getAttribute("role")).toBe("status");
   // Who pressed it with the keyboard is still there.
   expect(document.activeElement?.textContent).toBe("Sample again");
 });

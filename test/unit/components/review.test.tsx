@@ -2,7 +2,7 @@ import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
 import { Toaster } from "sonner";
 import { afterEach, expect, it, vi } from "vitest";
-import { ReviewPanel } from "@/components/discovery/review-panel";
+import { DiscoveryPanel } from "@/components/discovery/discovery-panel";
 import { PossibleLocksNotice } from "@/components/locks/possible-locks";
 import type { ReviewGroup } from "@/lib/contract";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
@@ -15,7 +15,7 @@ function groupOf(pattern: string, likelihood: ReviewGroup["likelihood"]): Review
 }
 
 /** @returns the patterns of the saved rules */
-function open(warned: string | null, refused: string | null = null): ReadonlySet<string> {
+function open(warned: string | null, refused: string | null = null, isOverview = false): ReadonlySet<string> {
   const saved = new Set<string>();
   const listRules = () => ({
     rules: Array.from(saved, (pattern) => ({ id: pattern, pattern, kind: "locks" })),
@@ -30,6 +30,7 @@ function open(warned: string | null, refused: string | null = null): ReadonlySet
   Element.prototype.setPointerCapture ??= vi.fn();
   stubApi({
     "GET /cluster": () => [clusterOf()],
+    "GET /rules": () => [listRules()],
     "GET /review": () => [{ readAt: 0, groups, moreGroups: 0 }],
     "GET /rules/preview": ({ query }) => {
       const warnings = query.get("pattern") === warned ? ["This rule would also confirm 9 keys."] : [];
@@ -46,7 +47,7 @@ function open(warned: string | null, refused: string | null = null): ReadonlySet
   });
   show(
     <>
-      <ReviewPanel />
+      {isOverview ? <PossibleLocksNotice count={8} groups={groups} /> : <DiscoveryPanel />}
       <Toaster />
     </>,
   );
@@ -62,6 +63,15 @@ it("confirms the likely patterns together, and undoes them together", async () =
   expect([...saved]).toEqual(["invoice", "printer"]);
   await userEvent.click(screen.getByText("Undo"));
   await waitFor(() => expect(saved.size).toBe(0));
+});
+
+it("on the Overview, one click confirms the likely patterns, an unclear one needs its own, and data is not offered", async () => {
+  const saved = open(null, null, true);
+  await userEvent.click(screen.getByRole("button", { name: /^Confirm 2 patterns as locks/ }));
+  await waitFor(() => expect([...saved]).toEqual(["invoice", "printer"]));
+  await userEvent.click(screen.getByRole("button", { name: /^Confirm as locks/ }));
+  await waitFor(() => expect([...saved]).toEqual(["invoice", "printer", "u"]));
+  expect(screen.queryByText("sess")).toBeNull();
 });
 
 it("saves nothing before a warning is answered", async () => {

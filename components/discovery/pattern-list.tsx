@@ -1,51 +1,27 @@
-"use client";
-
 import { type ReactNode, useState } from "react";
-import { countOf, REVIEW_SIGNS, type Review, type ReviewGroup, type Rule, readableKey } from "@/lib/contract";
-import { useReview } from "@/lib/web";
-import { RefusedKeysButton } from "../locks/trace/refused-keys";
+import { countOf, type Rule, readableKey } from "@/lib/contract";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { markPatterns } from "../rules/mark-pattern";
 import { Button } from "../ui/button";
 import { Link } from "../ui/link";
-import { Panel, PanelWaiting } from "../ui/panel";
 import { ResourceName } from "../ui/resource-name";
 import { useAct } from "../ui/use-act";
+import type { PatternRow } from "./pattern-rows";
 
-const LIKELIHOODS: Readonly<Record<ReviewGroup["likelihood"], string>> = {
-  likely: "Likely locks",
-  unclear: "May be locks",
-  data: "Probably data",
-};
+type Props = { readonly rows: readonly PatternRow[]; readonly moreGroups: number };
 
-/** Confirms or hides the possible locks, by name pattern and in one step. */
-export function ReviewPanel(): ReactNode {
-  const state = useReview();
-  return (
-    <Panel title="Review possible locks" aside={<RefusedKeysButton size="small" />}>
-      {state.kind !== "ready" ? (
-        <PanelWaiting state={state} what="possible locks" />
-      ) : state.data.groups.length === 0 ? (
-        <p className="text-mute">No possible locks to review. Locks that are held briefly appear once they are seen.</p>
-      ) : (
-        <Patterns review={state.data} />
-      )}
-    </Panel>
-  );
-}
-
-function Patterns({ review: { groups, moreGroups } }: { readonly review: Review }): ReactNode {
+/** Confirms or hides the selected patterns in one step. */
+export function PatternList({ rows, moreGroups }: Props): ReactNode {
   // Once the user has chosen, new evidence must neither change the selection nor move rows under the pointer.
   const [own, setOwn] = useState<{ readonly order: readonly string[]; readonly chosen: readonly string[] } | null>(
     null,
   );
-  const placeOf = ({ pattern }: ReviewGroup): number =>
+  const placeOf = ({ pattern }: PatternRow): number =>
     (own?.order.indexOf(pattern) ?? -1) + 1 || Number.MAX_SAFE_INTEGER;
-  const shown = groups.toSorted((a, b) => placeOf(a) - placeOf(b));
+  const shown = rows.toSorted((a, b) => placeOf(a) - placeOf(b));
   const order = shown.map(({ pattern }) => pattern);
-  const chosen = shown.flatMap(({ pattern, likelihood }) =>
-    (own?.chosen.includes(pattern) ?? likelihood === "likely") ? pattern : [],
-  );
+  const selected = shown.filter(({ pattern, isLikely }) => own?.chosen.includes(pattern) ?? isLikely);
+  const chosen = [...new Set(selected.map(({ pattern }) => pattern))];
   const choose = (patterns: readonly string[]): void => setOwn({ order, chosen: patterns });
   const { isBusy, act } = useAct();
   const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "checking the patterns" : null);
@@ -56,13 +32,10 @@ function Patterns({ review: { groups, moreGroups } }: { readonly review: Review 
   };
   return (
     <>
-      <p className="text-mute">
-        Possible locks raise no issues or alerts. Select your application's locks to confirm them.
-      </p>
       <ul aria-label="Patterns" className="mt-1 divide-y divide-line">
         {shown.map((group) => (
           <Pattern
-            key={group.pattern}
+            key={group.id}
             group={group}
             isChosen={chosen.includes(group.pattern)}
             onChoose={(isOn) =>
@@ -93,14 +66,13 @@ function Patterns({ review: { groups, moreGroups } }: { readonly review: Review 
 }
 
 type PatternProps = {
-  readonly group: ReviewGroup;
+  readonly group: PatternRow;
   readonly isChosen: boolean;
   readonly onChoose: (isOn: boolean) => void;
 };
 
 function Pattern({ group, isChosen, onChoose }: PatternProps): ReactNode {
-  const { pattern, keys, recent, likelihood, evidence, examples } = group;
-  const counts = [keys > 0 && countOf(keys, "key"), recent > 0 && `${recent} seen recently`].filter(Boolean).join(", ");
+  const { pattern, summary, evidence, examples } = group;
   return (
     <li className="grid gap-x-4 gap-y-0.5 py-2 md:grid-cols-[2fr_3fr]">
       <div className="min-w-0">
@@ -116,16 +88,14 @@ function Pattern({ group, isChosen, onChoose }: PatternProps): ReactNode {
             <ResourceName name={pattern} />
           </span>
         </label>
-        <p className="pl-6.5 text-[13px] text-mute">
-          {LIKELIHOODS[likelihood]} · {counts}
-        </p>
+        <p className="pl-6.5 text-[13px] text-mute">{summary}</p>
       </div>
       <div className="min-w-0 max-md:pl-6.5">
         <p>
-          {evidence.map(({ kind, text }, index) => (
-            <span key={kind}>
+          {evidence.map(({ text, isWarning }, index) => (
+            <span key={text}>
               {index > 0 && " · "}
-              {REVIEW_SIGNS.some((sign) => sign === kind) ? <b className="text-risk">{text}</b> : text}
+              {isWarning ? <b className="text-risk">{text}</b> : text}
             </span>
           ))}
         </p>

@@ -1,0 +1,107 @@
+"use client";
+
+import { RefreshCw } from "lucide-react";
+import type { ReactNode } from "react";
+import { countOf, type DiscoveryAnswer } from "@/lib/contract";
+import { type DiscoveryState, useDiscovery, useForbiddenReason, useReview, useRules } from "@/lib/web";
+import { RefusedKeysButton } from "../locks/trace/refused-keys";
+import { Button } from "../ui/button";
+import { TimeAgo } from "../ui/clock-time";
+import { Panel, PanelWaiting } from "../ui/panel";
+import { ResourceName } from "../ui/resource-name";
+import { FailedState } from "../ui/states";
+import { PatternList } from "./pattern-list";
+import { listPatternRows } from "./pattern-rows";
+
+/** The possible locks by name pattern. A sample adds the other keys to the same list. */
+export function DiscoveryPanel(): ReactNode {
+  const review = useReview();
+  const sampling = useDiscovery();
+  const { answer, isRunning, error } = sampling;
+  const rules = useRules().data?.rules ?? [];
+  const isLimited = useForbiddenReason("operator", null) !== null;
+  const rows = listPatternRows(review.data?.groups ?? [], answer?.groups ?? [], rules);
+  const tools = (
+    <div className="flex flex-wrap gap-2">
+      <SampleButton state={sampling} />
+      <RefusedKeysButton size="small" />
+    </div>
+  );
+  return (
+    <Panel title="Review possible locks" aside={tools}>
+      <div className="grid grid-cols-1 gap-1.5">
+        {review.kind === "ready" ? (
+          <p className="text-mute">
+            {rows.length === 0
+              ? "Nothing to review. Locks that are held briefly appear once they are seen."
+              : "Possible locks raise no issues or alerts until you confirm them."}
+            {answer === null && " If a lock is missing, sample the keys."}
+            {isLimited && " You see only listed locks and the keys that you have permission to search."}
+          </p>
+        ) : (
+          <PanelWaiting state={review} what="possible locks" />
+        )}
+        <div className="text-[13px] text-mute">
+          <span role="status">{isRunning ? "Sampling about 2,000 keys per node…" : answer && summarize(answer)}</span>
+          {answer !== null && !isRunning && <SampleCoverage answer={answer} />}
+        </div>
+        {error !== null && (
+          <FailedState error={error}>
+            {answer !== null && <p className="mt-1">Showing the previous sample.</p>}
+          </FailedState>
+        )}
+      </div>
+      {rows.length > 0 && (
+        <PatternList rows={rows} moreGroups={(review.data?.moreGroups ?? 0) + (answer?.moreGroups ?? 0)} />
+      )}
+    </Panel>
+  );
+}
+
+function summarize({ nodes, groups }: DiscoveryAnswer): string {
+  if (nodes.every(({ sampled, reason }) => sampled === 0 && reason !== null)) return "No node could be sampled";
+  return groups.length === 0 ? "No keys found" : `Sampled ${countOf(groups.length, "pattern")}`;
+}
+
+function SampleCoverage({ answer: { nodes, readAt, current } }: { readonly answer: DiscoveryAnswer }): ReactNode {
+  return (
+    <>
+      {" · "}
+      <TimeAgo at={readAt} />
+      <ul aria-label="Nodes sampled" className="wrap-anywhere flex flex-wrap gap-x-5">
+        {nodes.map((each) => (
+          <li key={each.node} className={each.reason === null ? undefined : "text-risk"}>
+            <b>{each.node}</b>: {describeCoverage(each)}
+          </li>
+        ))}
+      </ul>
+      {current !== null && (
+        <p className="wrap-anywhere">
+          Only <ResourceName name={current.join(" ")} /> is monitored. To list other keys, add them to the key patterns
+          (<code>REDLOCK_KEY_PATTERNS</code>).
+        </p>
+      )}
+    </>
+  );
+}
+
+function describeCoverage({ sampled, of, complete, reason }: DiscoveryAnswer["nodes"][number]): string {
+  if (sampled === 0 && reason !== null) return `not sampled · ${reason}`;
+  if (complete) return `${countOf(sampled, "key")} (complete)`;
+  const keys = of === null ? countOf(sampled, "key") : `${sampled.toLocaleString("en-US")} of ${countOf(of, "key")}`;
+  return reason === null ? keys : `${keys} · incomplete: ${reason}`;
+}
+
+function SampleButton({ state: { answer, isRunning, sample } }: { readonly state: DiscoveryState }): ReactNode {
+  return (
+    <Button
+      size="small"
+      title="Read-only. Values are not shown."
+      disabledReason={isRunning ? "sampling" : null}
+      onClick={sample}
+    >
+      <RefreshCw aria-hidden className={isRunning ? "size-4 motion-safe:animate-spin" : "size-4"} />
+      {answer === null ? "Sample keys" : "Sample again"}
+    </Button>
+  );
+}
