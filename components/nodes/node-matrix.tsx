@@ -45,13 +45,13 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
     <section aria-label="Locks by node" className="min-w-0 rounded-xl border border-line bg-panel">
       <div className="relative overflow-x-auto">
         <table
-          className="w-full max-lg:block"
-          style={{ "--columns": Math.min(nodes.length, NARROW_COLUMNS_MAX) } as CSSProperties}
+          className="w-full table-fixed max-lg:block lg:min-w-[calc(38rem+var(--nodes)*4.25rem)]"
+          style={{ "--nodes": nodes.length, "--columns": Math.min(nodes.length, NARROW_COLUMNS_MAX) } as CSSProperties}
         >
           <caption className="sr-only">The TTL of each lock's key on each node</caption>
           <thead className="max-lg:block">
             <tr className={`${ROW} max-lg:items-start!`}>
-              <th scope="col" className={`${HEAD} min-w-56 pl-4 lg:w-[22%]`}>
+              <th scope="col" className={`${HEAD} pl-4 lg:w-[23%]`}>
                 Lock
               </th>
               {nodes.map((node) => (
@@ -64,13 +64,13 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
                   />
                 </th>
               ))}
-              <th scope="col" className={`${HEAD} lg:w-28`}>
+              <th scope="col" className={`${HEAD} lg:w-[calc(4rem+var(--nodes)*0.9rem)]`}>
                 Votes
               </th>
               <th scope="col" className={`${HEAD} lg:w-24`}>
                 Validity
               </th>
-              <th scope="col" className={`${HEAD} lg:w-40`}>
+              <th scope="col" className={`${HEAD} lg:w-40 xl:w-56`}>
                 <span className="sr-only">Actions</span>
               </th>
             </tr>
@@ -124,7 +124,7 @@ type RowProps = {
 
 const LockRow = memo(function LockRow({ lock, nodes, isGone, onAim }: RowProps): ReactNode {
   const times = useRowTimes(lock);
-  const stacking = nodes.length > NARROW_COLUMNS_MAX ? "max-2xl:flex-col" : "max-sm:flex-col";
+  const stacking = nodes.length > NARROW_COLUMNS_MAX ? "max-2xl:flex-col" : "max-sm:flex-col lg:max-xl:flex-col";
   const tokens = tokensOf(lock.nodes, lock.holder?.fingerprint ?? null);
   return (
     <tr data-row data-id={lock.id} className={`${ROW} border-t lg:h-11`}>

@@ -6,6 +6,7 @@ import { REVIEW_PATH } from "../locks/possible-locks";
 import { clusterStatus } from "../nodes/cluster-status";
 import { shortenNodeIds } from "../nodes/node-labels";
 import { nodeLook } from "../nodes/node-looks";
+import { mayMissHeldLocks } from "../nodes/scan-coverage";
 import { assessAllClear } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Link, useGoTo } from "../ui/link";
@@ -80,7 +81,7 @@ export function Wallboard({ cluster, staleBecause }: Props) {
           </li>
         )}
         {staleBecause === null && cluster.databaseOutage && <li>Database unavailable. Locks and nodes are live.</li>}
-        {!cluster.reading.complete && <li>Some keys could not be read, so locks may be missing.</li>}
+        {mayMissHeldLocks(cluster) && <li>Some keys could not be read, so locks may be missing.</li>}
       </ul>
       <DayStrip />
       <Link href="/stage" className={styles.leave}>

@@ -2,6 +2,7 @@ import { CircleCheck, CircleDashed, Search } from "lucide-react";
 import { useRef } from "react";
 import { append, PRESETS, type Preset, type Scan } from "@/lib/contract";
 import { type LockPage, presetCounts, QUALIFIERS } from "@/lib/web";
+import { isQuorumUnread } from "../../nodes/scan-coverage";
 import { badgeLook } from "../../ui/badge";
 import { inputLook } from "../../ui/field";
 import { useDocumentEvent } from "../../ui/use-document-event";
@@ -115,7 +116,7 @@ export function ScanStatus({ scan }: { readonly scan: Scan }) {
 function describeScan({ complete, n, nodes }: Scan): string {
   if (complete === n && nodes.some(({ problem }) => problem != null)) return "Some keys were not scanned";
   if (complete === n) return n === 1 ? "Scan complete" : `All ${n} nodes scanned`;
-  return `${n === 1 ? "Scan incomplete" : `${complete} of ${n} nodes scanned`}, so locks may be missing`;
+  return `${n === 1 ? "Scan incomplete" : `${complete} of ${n} nodes scanned`}${isQuorumUnread(nodes) ? ", so locks may be missing" : ""}`;
 }
 
 /** Why nodes are not read completely, with the nodes grouped by reason. */

@@ -40,6 +40,9 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
     const ttl = row("orders:42").getByRole("timer").first();
     await expect(ttl).not.toHaveText((await ttl.textContent()) ?? "");
 
+    const readWidths = () =>
+      page.getByRole("columnheader").evaluateAll((heads) => heads.map((head) => head.clientWidth));
+    const widths = await readWidths();
     for (const node of ["a", "b"]) await press("Stop", node);
     await expect(page.getByText("3 of 5 nodes voting, 3 needed")).toBeVisible();
     await expect.poll(() => readVotes("orders:42")).toBe("token token token | unknown unknown");
@@ -48,7 +51,11 @@ test("on Nodes alone: a quorum survives two stopped nodes but not three, and a l
     await expect(row("orders:43").getByRole("button", { name: /^Force-expire/ })).toBeInViewport({ ratio: 1 });
     await expectNoViolationsInBothThemes(page);
 
+    expect(await readWidths()).toEqual(widths);
+    await expect(page.getByText(/3 of 5 nodes scanned/)).not.toContainText("may be missing");
+
     await press("Stop", "c");
+    await expect(page.getByText(/2 of 5 nodes scanned/)).toContainText("locks may be missing");
     await expect(page.getByText(/^No quorum/).first()).toBeVisible();
     await acquire("orders:44", "Acquire failed");
     await expect(row("orders:42")).toContainText("unknown");
