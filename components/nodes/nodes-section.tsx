@@ -6,7 +6,7 @@ import { type ReactNode, useEffect, useRef } from "react";
 import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/contract";
 import { type Timed, useCluster } from "@/lib/web";
 import { AcquireButton } from "../locks/acquire/acquire-dialog";
-import { ButtonLink } from "../ui/link";
+import { ButtonLink, Link } from "../ui/link";
 import { Loaded } from "../ui/states";
 import { TextWithDurations } from "../ui/time-left";
 import { GuardNote } from "./guard-note";
@@ -64,8 +64,27 @@ function Nodes({ cluster }: { readonly cluster: Timed<Cluster> }) {
         ))}
       </div>
       <NodeFaults nodes={shown.filter((node) => !detailed.includes(node))} />
+      {!cluster.embedded && <NoStopNote isReadOnly={cluster.readOnly} />}
       <GuardNote cluster={cluster} />
     </>
+  );
+}
+
+function NoStopNote({ isReadOnly }: { readonly isReadOnly: boolean }): ReactNode {
+  return (
+    <p className="px-1 text-[13px] text-mute">
+      There is no Stop button, because the console never stops your servers.
+      {!isReadOnly && (
+        <>
+          {" "}
+          To demonstrate a failure,{" "}
+          <Link href="/stage" className="text-accent underline underline-offset-4">
+            disconnect a node in Present mode
+          </Link>
+          . Applications are not affected.
+        </>
+      )}
+    </p>
   );
 }
 

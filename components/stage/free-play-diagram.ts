@@ -10,6 +10,8 @@ import { type FreeClient, RESOURCE } from "./use-free-client";
 
 export interface FreePlayState {
   readonly cluster: Cluster;
+  /** Nodes that the clients skip. */
+  readonly disconnected: readonly string[];
   /** The lock as read from the nodes; undefined if it could not be read. */
   readonly lock: Timed<LockDetail> | undefined;
   readonly clients: readonly FreeClient[];
@@ -33,7 +35,10 @@ const STATUSES: Record<FreeClient["outcome"]["kind"], Label> = {
 export function buildFreePlayDiagram(state: FreePlayState): Diagram {
   const { cluster, clients } = state;
   const names = shortenNodeIds(cluster.nodes.map(({ id }) => id));
-  const nodes = cluster.nodes.map((node) => describeNode(node, names.get(node.id) ?? node.id, state));
+  const nodes = cluster.nodes.map((node) => {
+    const seen = describeNode(node, names.get(node.id) ?? node.id, state);
+    return state.disconnected.includes(node.id) ? cutOff(seen, node) : seen;
+  });
   const holders = clients.filter(({ outcome }) => outcome.kind === "held").map(({ id }) => id);
   const resource = describeHolders(RESOURCE, holders);
   const isForeign = holders.length === 0 && nodes.some(({ key }) => key?.client === null);
@@ -46,7 +51,8 @@ export function buildFreePlayDiagram(state: FreePlayState): Diagram {
   };
 }
 
-export function describeFreePlay({ cluster, clients, active }: FreePlayState): Label {
+export function describeFreePlay(state: FreePlayState): Label {
+  const { cluster, active } = state;
   const name = labClientName(active?.id ?? "");
   switch (active?.outcome.kind) {
     case "acquiring":
@@ -56,7 +62,7 @@ export function describeFreePlay({ cluster, clients, active }: FreePlayState): L
         text: `${name} acquired the lock${cluster.n > 1 ? `: ${countVotes(active.outcome.answer, cluster)}` : ""}`,
       };
     case "refused":
-      return { text: `${name} was refused: ${explainRefusal(active.outcome.answer, cluster, clients)}`, tone: "bad" };
+      return { text: `${name} was refused: ${explainRefusal(active.outcome.answer, state)}`, tone: "bad" };
     case "releasing":
       return { text: `${name} releases the lock` };
     case "released":
@@ -68,16 +74,27 @@ export function describeFreePlay({ cluster, clients, active }: FreePlayState): L
     case "failed":
       return { text: `${name}: ${active.outcome.message}`, tone: "bad" };
     default:
-      return describeCluster(cluster);
+      return describeCluster(state);
   }
 }
 
-function describeCluster(cluster: Cluster): Label {
-  const { n, voting, quorum, canLose } = cluster;
-  if (canLose < 0 && clusterStatus(cluster).locking !== "stopped") {
+/** The nodes that can vote for Alice and Bob. */
+function countVoters({ cluster, disconnected }: FreePlayState): number {
+  return cluster.voting - cluster.nodes.filter(({ id, voting }) => voting && disconnected.includes(id)).length;
+}
+
+function describeCluster(state: FreePlayState): Label {
+  const { cluster } = state;
+  const { n, quorum } = cluster;
+  const voting = countVoters(state);
+  const canLose = voting - quorum;
+  if (cluster.canLose < 0 && clusterStatus(cluster).locking !== "stopped") {
     return { text: "This console cannot acquire locks. Other clients may.", tone: "risk" };
   }
-  if (n === 1) return canLose < 0 ? { text: "Node unavailable", tone: "bad" } : { text: "Two clients, one lock" };
+  if (n === 1)
+    return canLose < 0
+      ? { text: cluster.canLose < 0 ? "Node unavailable" : "Alice and Bob cannot reach the node", tone: "bad" }
+      : { text: "Two clients, one lock" };
   const text = `${voting} of ${n} nodes can vote, ${quorum} needed`;
   if (canLose < 0) return { text: `Quorum lost: ${text}`, tone: "bad" };
   return canLose === 0 ? { text, tone: "risk" } : { text };
@@ -88,13 +105,25 @@ function countVotes({ votes }: AcquireAnswer, { quorum }: Cluster): string {
   return `${countOf(count, "vote")}, ${quorum} needed`;
 }
 
-function explainRefusal(answer: AcquireAnswer, cluster: Cluster, clients: readonly FreeClient[]): string {
-  if (cluster.n > 1 && cluster.canLose < 0) return `no quorum (${countVotes(answer, cluster)})`;
+function explainRefusal(answer: AcquireAnswer, state: FreePlayState): string {
+  const { cluster, clients, disconnected } = state;
+  if (cluster.n === 1 && disconnected.length > 0) return "the node is disconnected";
+  if (cluster.n > 1 && countVoters(state) < cluster.quorum) return `no quorum (${countVotes(answer, cluster)})`;
   const holder = clients.find(({ outcome }) => outcome.kind === "held");
   if (holder !== undefined && answer.votes.some(({ vote }) => vote === "refused")) {
     return `${labClientName(holder.id)} holds the lock`;
   }
+  const former = clients.find(({ fingerprint }) =>
+    answer.votes.some((each) => each.holder && each.holder === fingerprint),
+  );
+  if (former !== undefined) return `${labClientName(former.id)}'s token has not expired yet`;
   return answer.reason ?? "lock not granted";
+}
+
+/** The console still reads the node, so its key stays visible. */
+function cutOff(seen: DiagramNode, { state }: ClusterNode): DiagramNode {
+  const text = state === "down" ? "Server down" : "Server still running";
+  return { ...seen, state: "idle", isCutOff: true, status: "cut off", notes: [{ text }] };
 }
 
 function describeNode(node: ClusterNode, name: string, { lock, clients, nowMs }: FreePlayState): DiagramNode {

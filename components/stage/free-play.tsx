@@ -26,24 +26,30 @@ type Props = {
 export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNode {
   const goTo = useGoTo();
   const label = useClusters().current?.label;
-  const clients = [useFreeClient("A"), useFreeClient("B")];
+  const [disconnected, setDisconnected] = useState<string[]>([]);
+  const skipNodes = cluster.embedded ? undefined : disconnected;
+  const clients = [useFreeClient("A", skipNodes), useFreeClient("B", skipNodes)];
   const lock = useLock(encodeURIComponent(RESOURCE)).data;
   const nowMs = useOwnTicking((now) => now);
-  const blocked = useBlockedReason();
+  const blocked = useBlockedReason(RESOURCE);
   const forbidden = useForbiddenReason("admin");
-  const nodesBlocked = cluster.embedded ? (blocked ?? forbidden) : "external nodes";
+  const nodesBlocked = cluster.embedded ? (blocked ?? forbidden) : blocked;
   const { problem, act } = useAct();
-  const clickedMs = useRef(Number.NEGATIVE_INFINITY);
-  const changedMs = useChangeTime(cluster.voting);
+  const clicked = useRef({ id: "", atMs: 0 });
+  const changedMs = useChangeTime(`${cluster.voting} ${disconnected.length}`);
 
   const toggleNode = (id: string, isPause: boolean): void => {
+    if (!cluster.embedded) {
+      setDisconnected((ids) => (ids.includes(id) ? ids.filter((each) => each !== id) : [...ids, id]));
+      return;
+    }
     const process = cluster.nodes.find((node) => node.id === id)?.process;
     const isHealthy = process?.state === "running" && process.link === "open";
     act(() => (isHealthy ? setFault(id, isPause ? "pause" : "stop") : healFault(id)));
   };
   const clickNode = (id: string, isPause: boolean): void => {
-    if (performance.now() - clickedMs.current < CLICK_EVERY_MS) return;
-    clickedMs.current = performance.now();
+    if (clicked.current.id === id && performance.now() - clicked.current.atMs < CLICK_EVERY_MS) return;
+    clicked.current = { id, atMs: performance.now() };
     toggleNode(id, isPause);
   };
   const toggleClient = (id: string): void => {
@@ -60,7 +66,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
   });
 
   const [active] = clients.filter(({ sinceMs }) => sinceMs > changedMs).sort((a, b) => b.sinceMs - a.sinceMs);
-  const state: FreePlayState = { cluster, lock, clients, active, nowMs };
+  const state: FreePlayState = { cluster, disconnected, lock, clients, active, nowMs };
   const error = staleBecause === null ? problem : `Stale data: ${staleBecause}`;
   const renderAction = (id: string): ReactNode => {
     const verb = clients.find((client) => client.id === id)?.outcome.kind === "held" ? "Release" : "Acquire";
@@ -94,6 +100,9 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
       <QuorumDiagram
         diagram={buildFreePlayDiagram(state)}
         onNode={nodesBlocked === null ? clickNode : undefined}
+        nodeHint={
+          cluster.embedded ? "Click to stop or start. Shift-click to pause." : "Click to disconnect or reconnect."
+        }
         renderAction={renderAction}
       />
       <p className={styles.foot}>
@@ -102,19 +111,22 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
             <kbd>A</kbd> <kbd>B</kbd> Acquire or release
           </span>
         ) : (
-          <span>Acquire unavailable: {blocked}</span>
+          <span>Controls unavailable: {blocked}</span>
         )}
         {nodesBlocked === null ? (
           <>
             <span>
-              <kbd>{cluster.n > 1 ? `1–${cluster.n}` : "1"}</kbd> Stop or start a node
+              <kbd>{cluster.n > 1 ? `1–${cluster.n}` : "1"}</kbd>{" "}
+              {cluster.embedded ? "Stop or start a node" : "Disconnect a node, for Alice and Bob only"}
             </span>
-            <span>
-              <kbd>Shift</kbd> + number: Pause
-            </span>
+            {cluster.embedded && (
+              <span>
+                <kbd>Shift</kbd> + number: Pause
+              </span>
+            )}
           </>
         ) : (
-          <span>Node controls unavailable: {nodesBlocked}</span>
+          blocked === null && <span>Node controls unavailable: {nodesBlocked}</span>
         )}
         <span>
           <kbd>Esc</kbd> Exit
@@ -125,7 +137,7 @@ export function FreePlay({ cluster, staleBecause, onScenario }: Props): ReactNod
 }
 
 /** When the value last changed, monotonic milliseconds. */
-function useChangeTime(value: number): number {
+function useChangeTime(value: string): number {
   const [change, setChange] = useState({ value, atMs: 0 });
   useEffect(() => setChange({ value, atMs: performance.now() }), [value]);
   return change.atMs;

@@ -22,8 +22,12 @@ export interface FreeClient {
   readonly toggle: () => void;
 }
 
-/** A client of free play. It acquires a real lock, with its own token. */
-export function useFreeClient(id: string): FreeClient {
+/**
+ * A client of free play. It acquires a real lock, with its own token.
+ *
+ * @param skipNodes the nodes that it is disconnected from; undefined where nodes are really stopped
+ */
+export function useFreeClient(id: string, skipNodes: string[] | undefined): FreeClient {
   const [state, setState] = useState<Pick<FreeClient, "outcome" | "sinceMs">>({
     outcome: { kind: "idle" },
     sinceMs: 0,
@@ -42,21 +46,22 @@ export function useFreeClient(id: string): FreeClient {
     return () => clearTimeout(timer);
   }, [outcome, sinceMs]);
 
-  // Leaving free play releases its locks. If that fails, they expire with their TTL.
+  // Leaving free play releases its locks on all nodes. If that fails, they expire with their TTL.
+  const canSkip = skipNodes !== undefined;
   const tokens = useRef(new Set<string>());
   useEffect(
     () => () => {
       const locks = heldLocks.get().filter(({ token }) => tokens.current.has(token));
-      void Promise.allSettled(locks.map((lock) => releaseLock(lock)));
+      void Promise.allSettled(locks.map((lock) => releaseLock(lock, canSkip ? [] : undefined)));
     },
-    [],
+    [canSkip],
   );
 
   const show = (next: Outcome): void => setState({ outcome: next, sinceMs: performance.now() });
   const acquire = async (): Promise<Outcome> => {
     show({ kind: "acquiring" });
     request.current = new AbortController();
-    const body = { resources: [RESOURCE], ttlMs: TTL_MS, waitMs: 0, keepAlive: false, fencing: false };
+    const body = { resources: [RESOURCE], ttlMs: TTL_MS, waitMs: 0, keepAlive: false, fencing: false, skipNodes };
     const answer = await acquireLock(body, request.current.signal);
     if (answer.lock === null) return { kind: "refused", answer };
     tokens.current.add(answer.lock.token);
@@ -67,7 +72,7 @@ export function useFreeClient(id: string): FreeClient {
     show({ kind: "releasing" });
     const lock = heldLocks.get().find((held) => held.fingerprint === fingerprint);
     if (lock === undefined) return { kind: "idle" };
-    const { outcome: kind } = await releaseLock(lock);
+    const { outcome: kind } = await releaseLock(lock, skipNodes);
     if (kind !== "unknown") return { kind };
     return { kind: "failed", message: "Release not confirmed. Remaining keys expire with their TTL." };
   };

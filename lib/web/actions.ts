@@ -29,8 +29,8 @@ export async function extendLock(lock: HeldLock) {
 }
 
 /** Releases a lock of this tab. The token is kept if the outcome is unknown. */
-export async function releaseLock({ id, token, resources }: HeldLock) {
-  const body = { token, resources: [...resources] };
+export async function releaseLock({ id, token, resources }: HeldLock, skipNodes?: string[]) {
+  const body = { token, resources: [...resources], skipNodes };
   const answer = await change("POST /locks/{id}/release", { params: { id }, body }, id);
   if (answer.outcome !== "unknown") heldLocks.forget(token);
   return answer;

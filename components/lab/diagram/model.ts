@@ -14,6 +14,8 @@ export interface DiagramNode {
   readonly state: "up" | "idle" | "down";
   /** Not among the nodes of this lock, so it does not count toward the quorum. */
   readonly isUnused?: boolean;
+  /** No client of the diagram can reach it. */
+  readonly isCutOff?: boolean;
   /** Shown if the node is not up or has no key. */
   readonly status: string;
   /** `client` is null for a token of no known client. */

@@ -16,15 +16,17 @@ type Props = {
   readonly diagram: Diagram;
   /** Makes the nodes buttons, each marked with its number key. */
   readonly onNode?: ((node: string, isPause: boolean) => void) | undefined;
+  readonly nodeHint?: string | undefined;
   readonly renderAction?: (client: string) => ReactNode;
 };
 
 /** Nodes, clients and protected resources in three rows. */
-export function QuorumDiagram({ diagram, onNode, renderAction }: Props): ReactNode {
+export function QuorumDiagram({ diagram, onNode, nodeHint, renderAction }: Props): ReactNode {
   const { nodes, clients, resources, quorum } = diagram;
   const votes = clients.flatMap((client) =>
     nodes.flatMap((node): Wire[] => {
       const kind =
+        (node.isCutOff ? "cut" : null) ??
         client.links.find((link) => link.node === node.id)?.look ??
         client.votes.find((vote) => vote.node === node.id)?.tone ??
         (node.key?.client === client.id ? "token" : null);
@@ -57,7 +59,7 @@ export function QuorumDiagram({ diagram, onNode, renderAction }: Props): ReactNo
             <li key={node.id}>
               <Notes notes={node.notes} />
               {node.name.length > DISC_NAME_MAX && <b className="wrap-anywhere">{node.name}</b>}
-              <Disc node={node} digit={index + 1} onNode={onNode} />
+              <Disc node={node} digit={index + 1} onNode={onNode} nodeHint={nodeHint} />
             </li>
           ))}
         </ul>
@@ -104,7 +106,7 @@ function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { read
     <p className={styles.quorum} data-tone={up < quorum ? "bad" : undefined}>
       {lock !== undefined && <b>Lock: {lock}</b>}{" "}
       <span>
-        {up} of {nodes.length} up
+        {up} of {nodes.length} {nodes.some(({ isCutOff }) => isCutOff) ? "reachable" : "up"}
       </span>{" "}
       <span className={styles.counts}>
         {tokens.map(({ owner, count }) => `${owner}: ${count} of ${nodes.length}`).join(", ")}
@@ -122,9 +124,9 @@ function Tally({ lock, nodes, quorum }: Pick<Diagram, "lock" | "nodes"> & { read
   );
 }
 
-type DiscProps = Pick<Props, "onNode"> & { readonly node: DiagramNode; readonly digit: number };
+type DiscProps = Pick<Props, "onNode" | "nodeHint"> & { readonly node: DiagramNode; readonly digit: number };
 
-function Disc({ node, digit, onNode }: DiscProps): ReactNode {
+function Disc({ node, digit, onNode, nodeHint }: DiscProps): ReactNode {
   const { id, name, state, status, key } = node;
   const isHolding = state === "up" && key !== null;
   const [first, second] = isHolding ? [key.owner, key.ttl] : [status, key?.owner];
@@ -146,7 +148,7 @@ function Disc({ node, digit, onNode }: DiscProps): ReactNode {
       {...look}
       aria-label={`Node ${name}: ${first}`}
       aria-keyshortcuts={digit <= 9 ? String(digit) : undefined}
-      title="Click to stop or start. Shift-click to pause."
+      title={nodeHint}
       onClick={(event) => onNode(id, event.shiftKey)}
     >
       {content}

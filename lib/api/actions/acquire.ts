@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { AppError, endpoint, formatDuration, type Input, resourceIdOf } from "@/lib/contract";
-import { type AcquireOutcome, type Lock, quorumOf } from "@/lib/engine/core";
+import { type AcquireOutcome, type Lock, quorumOf, type RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, systemClock } from "@/lib/engine/redis";
 import { readTopology } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
@@ -8,6 +8,7 @@ import type { ActionContext } from "./context";
 import { checkResources, checkTtl, resourcesSchema, ttlMsSchema } from "./input";
 import { type Done, recorded } from "./record";
 import { release } from "./release";
+import { chooseEngine, skipNodesSchema } from "./skip-nodes";
 import { type Vote, voteSchema, votesOf } from "./votes";
 
 const WAIT_MS_MAX = 60_000;
@@ -26,6 +27,7 @@ const bodySchema = z.strictObject({
   /** Adds a fencing token: a number that increases with each lock, for resources that check it. */
   fencing: z.boolean().default(false),
   note: z.string().trim().max(NOTE_MAX).optional(),
+  skipNodes: skipNodesSchema,
 });
 export type AcquireBody = z.infer<typeof bodySchema>;
 
@@ -68,16 +70,17 @@ export const acquire = endpoint("POST /locks", {
     const { note = null, ...details } = body;
     checkTtl(context, details.ttlMs);
     checkResources(details.resources);
+    const engine = chooseEngine(context.cluster, body.skipNodes);
     const target = details.resources[0] ?? "";
     const intent = { action: "lock.acquired", target, reason: note, details } as const;
     let acquired: Lock | null = null;
     const answer = await recorded(context, intent, async () => {
-      const outcome = await tryAcquire(context, body, signal);
+      const outcome = await tryAcquire(context, engine, body, signal);
       if (outcome.kind === "acquired") acquired = outcome.lock;
       const votes = votesOf(await outcome.settled());
       const done =
         outcome.kind === "acquired" && !signal.aborted
-          ? keepLock(context, body, outcome.lock, votes)
+          ? keepLock(context, engine, body, outcome.lock, votes)
           : await refusal(context, body, outcome, votes);
       await context.cluster.inventory.refresh(details.resources);
       return { ...done, details: { ...details, ...done.details } };
@@ -101,7 +104,8 @@ export const acquire = endpoint("POST /locks", {
 });
 
 function tryAcquire(
-  { cluster: { engine }, console: { stopping } }: ActionContext,
+  { console: { stopping } }: ActionContext,
+  engine: RedlockEngine,
   body: AcquireBody,
   signal: AbortSignal,
 ) {
@@ -132,8 +136,14 @@ async function releaseUndelivered(context: ActionContext, input: Input, lock: Lo
   }
 }
 
-function keepLock(context: ActionContext, body: AcquireBody, lock: Lock, votes: Vote[]): Done<AcquireAnswer> {
-  const { engine, holdings } = context.cluster;
+function keepLock(
+  context: ActionContext,
+  engine: RedlockEngine,
+  body: AcquireBody,
+  lock: Lock,
+  votes: Vote[],
+): Done<AcquireAnswer> {
+  const { holdings } = context.cluster;
   const { token, fencingToken } = lock;
   const onLost = () => holdings.remove(token);
   const keepAlive = body.keepAlive ? engine.keepAlive(lock, body.ttlMs, { onLost }) : null;
@@ -141,7 +151,7 @@ function keepLock(context: ActionContext, body: AcquireBody, lock: Lock, votes: 
   // Then the lock ends with its lifetime.
   if (forMs !== undefined) setTimeout(() => keepAlive?.stop(), forMs).unref();
   const keepAliveUntil = forMs === undefined ? null : systemClock.now() + forMs;
-  holdings.add(lock, { note: body.note ?? null, keepAlive, keepAliveUntil });
+  holdings.add(lock, { engine, note: body.note ?? null, keepAlive, keepAliveUntil });
   const fingerprint = fingerprintOf(token);
   const shown = {
     id: resourceIdOf(lock.resources[0] ?? ""),

@@ -13,6 +13,7 @@ import {
   ttlMsSchema,
 } from "./input";
 import { recorded } from "./record";
+import { chooseEngine, skipNodesSchema } from "./skip-nodes";
 import { voteSchema, votesOf } from "./votes";
 
 export const extendAnswerSchema = z.strictObject({
@@ -32,7 +33,12 @@ export const extend = endpoint("POST /locks/{id}/extend", {
   changes: { names: namesWithToken },
   params: lockParamsSchema,
   /** `resources`: the others of a lock over several resources. */
-  body: z.strictObject({ token: tokenSchema, ttlMs: ttlMsSchema, resources: resourcesSchema.optional() }),
+  body: z.strictObject({
+    token: tokenSchema,
+    ttlMs: ttlMsSchema,
+    resources: resourcesSchema.optional(),
+    skipNodes: skipNodesSchema,
+  }),
   answer: extendAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
     const { token, ttlMs } = body;
@@ -40,11 +46,12 @@ export const extend = endpoint("POST /locks/{id}/extend", {
     const resources = [...new Set([resource, ...(body.resources ?? [])])];
     checkResources(resources);
     const details = { resources, ttlMs, fingerprint: fingerprintOf(token) };
+    // The console has the validity of its own locks. For any other token the nodes decide.
+    const lock = context.cluster.holdings.find(token, resource);
+    const engine = chooseEngine(context.cluster, body.skipNodes, lock);
     let remainingMs = (): number => 0;
     const answer = await recorded(context, { action: "lock.extended", target: resource, details }, async () => {
-      // The console has the validity of its own locks. For any other token the nodes decide.
-      const lock = context.cluster.holdings.find(token, resource);
-      const outcome = await context.cluster.engine.tryExtend(lock ?? { resources, token: asToken(token) }, ttlMs);
+      const outcome = await engine.tryExtend(lock ?? { resources, token: asToken(token) }, ttlMs);
       const isExtended = outcome.kind === "extended";
       const endsAt = systemClock.now() + (isExtended ? outcome.validityMs : 0);
       remainingMs = () => lock?.remaining() ?? Math.max(0, endsAt - systemClock.now());

@@ -1,10 +1,11 @@
 import type { LockDetail } from "@/lib/contract";
-import type { KeepAlive, Lock } from "@/lib/engine/core";
+import type { KeepAlive, Lock, RedlockEngine } from "@/lib/engine/core";
 import { fingerprintOf, systemClock } from "@/lib/engine/redis";
 
 /** A lock that was acquired through this console and not released yet. */
 interface Holding {
   readonly lock: Lock;
+  readonly engine: RedlockEngine;
   readonly note: string | null;
   readonly keepAlive: KeepAlive | null;
   /** When the extension ends, monotonic milliseconds; null = with the release. */
@@ -26,6 +27,10 @@ export class Holdings {
   find(token: string, resource: string): Lock | null {
     const holding = this.#byToken.get(token);
     return holding?.lock.resources.includes(resource) ? holding.lock : null;
+  }
+
+  findEngine(token: string): RedlockEngine | null {
+    return this.#byToken.get(token)?.engine ?? null;
   }
 
   /** The lock of this resource that this console extends by itself. The newest, since another console may just have released an earlier one. */

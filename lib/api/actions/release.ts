@@ -5,6 +5,7 @@ import { fingerprintOf } from "@/lib/engine/redis";
 import type { ActionContext } from "./context";
 import { checkResources, lockParamsSchema, namesWithToken, resourcesSchema, tokenSchema } from "./input";
 import { recorded } from "./record";
+import { chooseEngine, SkippingEngine, skipNodesSchema } from "./skip-nodes";
 import { voteSchema, votesOf } from "./votes";
 
 export const releaseAnswerSchema = z.strictObject({
@@ -25,7 +26,11 @@ export const release = endpoint("POST /locks/{id}/release", {
   errors: ["not_found"],
   params: lockParamsSchema,
   /** `resources`: the others of a lock over several resources. Without a `token`: the lock that this console keeps alive. */
-  body: z.strictObject({ token: tokenSchema.optional(), resources: resourcesSchema.optional() }),
+  body: z.strictObject({
+    token: tokenSchema.optional(),
+    resources: resourcesSchema.optional(),
+    skipNodes: skipNodesSchema,
+  }),
   answer: releaseAnswerSchema,
   async run({ params: { resource }, body }, context: ActionContext) {
     const kept = body.token === undefined ? context.cluster.holdings.findKeptAlive(resource) : null;
@@ -34,17 +39,19 @@ export const release = endpoint("POST /locks/{id}/release", {
     const resources = [...new Set([resource, ...(body.resources ?? [])])];
     checkResources(resources);
     const details = { resources, fingerprint: fingerprintOf(token) };
+    const lock = kept ?? context.cluster.holdings.find(token, resource);
+    const engine = chooseEngine(context.cluster, body.skipNodes, lock);
     return recorded(context, { action: "lock.released", target: resource, details }, async () => {
-      const lock = kept ?? context.cluster.holdings.find(token, resource);
-      const outcome = await context.cluster.engine.release(lock ?? { resources, token: asToken(token) });
+      const outcome = await engine.release(lock ?? { resources, token: asToken(token) });
       const votes = votesOf(await outcome.settled());
       if (outcome.kind !== "unknown") context.cluster.holdings.remove(token);
       const released = lock?.resources ?? resources;
+      const reached = context.cluster.masters.filter(
+        ({ id }) => !(engine instanceof SkippingEngine && engine.isSkipping(id)),
+      );
       // The console acquires without queueing, so its release does not wake the next client of a fair lock's queue. By a call of its own: where
       // the rights for the queue are missing, the release still succeeds.
-      await Promise.all(
-        context.cluster.masters.flatMap((master) => released.map((name) => master.grantNextWaiter(name))),
-      );
+      await Promise.all(reached.flatMap((master) => released.map((name) => master.grantNextWaiter(name))));
       await context.cluster.inventory.refresh(released);
       return { answer: { outcome: outcome.kind, votes }, outcome: outcome.kind, details: { ...details, votes } };
     });

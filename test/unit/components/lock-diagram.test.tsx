@@ -95,7 +95,7 @@ it("free play shows votes until the next reading, and sends one release per requ
     ],
     "POST /locks/stage/release": () => [{ outcome: "unknown" }],
   });
-  const { result } = renderHook(() => useFreeClient("B"));
+  const { result } = renderHook(() => useFreeClient("B", undefined));
   for (const kind of ["held", "failed", "held"]) {
     act(() => result.current.toggle());
     await waitFor(() => expect(result.current.outcome).toMatchObject({ kind }));
@@ -105,7 +105,14 @@ it("free play shows votes until the next reading, and sends one release per requ
   const bob = result.current;
   const getOwners = (takenAt: number): string[] => {
     const lock = { ...lockDetail(lockView("free", ["-", "-", "-", "-", "-"])), takenAt };
-    const { nodes } = buildFreePlayDiagram({ cluster: clusterOf(), lock, clients: [bob], active: bob, nowMs: takenAt });
+    const { nodes } = buildFreePlayDiagram({
+      disconnected: [],
+      cluster: clusterOf(),
+      lock,
+      clients: [bob],
+      active: bob,
+      nowMs: takenAt,
+    });
     return nodes.flatMap(({ key }) => key?.owner ?? []);
   };
   expect(getOwners(bob.sinceMs - 1)).toEqual(["Bob"]);

@@ -1,4 +1,4 @@
-import { act, fireEvent, screen, waitFor, within } from "@testing-library/react";
+import { act, fireEvent, screen, waitFor } from "@testing-library/react";
 import { afterEach, expect, it, vi } from "vitest";
 import { FreePlay } from "@/components/stage/free-play";
 import { Play } from "@/components/stage/play";
@@ -97,16 +97,14 @@ it("the same keys bring paused nodes back", async () => {
   );
 });
 
-it("masters of others are only shown: neither a key nor a click stops one", async () => {
+it("a key or a click disconnects an external node, and never stops it", async () => {
   const nodes = NODE_IDS.map((id) => clusterNode(id, { process: null }));
   const cluster = clusterOf({ embedded: false, nodes });
   const seen = stubApi({ "GET /cluster": () => [cluster] });
   show(<FreePlay cluster={cluster} staleBecause={null} onScenario={() => undefined} />);
-  expect(screen.getByText(/Node controls unavailable: external nodes/)).toBeTruthy();
   fireEvent.keyDown(document, { code: "Digit1", key: "1" });
-  for (const node of within(screen.getByRole("list", { name: "Nodes" })).getAllByRole("listitem")) {
-    fireEvent.click(node.firstElementChild ?? node);
-  }
+  for (const name of [/^Node b/, /^Node c/]) fireEvent.click(screen.getByRole("button", { name }));
+  expect(screen.getByRole("heading").textContent).toBe("Quorum lost: 2 of 5 nodes can vote, 3 needed");
   expect(seen.filter(({ method }) => method !== "GET")).toEqual([]);
 });
 
