@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Alerts } from "@/lib/alerts";
 import { type ClusterServices, type ConsoleServices, Holdings } from "@/lib/api/actions";
 import { type Cluster, CONSOLE_CLIENT_NAME, messageOf } from "@/lib/contract";
-import { Notes } from "@/lib/database";
+import { EMBEDDED_CLUSTER, Notes } from "@/lib/database";
 import { type EmbeddedCluster, startEmbeddedCluster } from "@/lib/embedded";
 import { type Clock, type Clocks, type EngineOptions, TTL_MS_MAX } from "@/lib/engine/core";
 import { EngineIdentity, type Guard, systemRandom } from "@/lib/engine/redis";
@@ -73,6 +73,7 @@ export function openCluster(
   const layouts = layoutsWith(config.layouts);
   const nodeTimeoutMs = fixedTimeoutMs(config);
   const roster = new DemonstrationRoster(config.dataDir);
+  const isRetired = config.recordId === EMBEDDED_CLUSTER ? roster.isRetired : (): boolean => false;
   // Demonstration clients exit with their console, also when that is killed.
   if (embedded !== null && measures) roster.retireAll();
   const demonstration =
@@ -85,7 +86,7 @@ export function openCluster(
     layouts,
     rules,
     waitsForStatus: !measures,
-    isRetired: roster.isRetired,
+    isRetired,
   });
   const recorder = new HoldRecorder(store, wallClock, inventory);
   const cluster = (): Cluster => ({
@@ -102,7 +103,7 @@ export function openCluster(
     inventory,
     incidents,
     clusters: console.summaries,
-    isRetired: roster.isRetired,
+    isRetired,
   });
   const removal = new AbortController();
   const stopping = AbortSignal.any([console.stopping, removal.signal]);
