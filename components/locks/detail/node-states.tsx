@@ -8,7 +8,7 @@ import { redisCliCommand } from "./redis-cli";
 
 type Props = { readonly lock: Timed<LockDetail> };
 
-const READING_WORDS = { token: "locked", free: "no key", unknown: "unknown", foreign: "foreign key" } as const;
+const READING_WORDS = { token: null, free: "no key", unknown: "unknown", foreign: "foreign key" } as const;
 
 /** A tile for each node with its key's TTL, and why nodes would refuse an acquire. */
 export function NodeStates({ lock }: Props): ReactNode {
@@ -32,7 +32,13 @@ export function NodeStates({ lock }: Props): ReactNode {
                 {READING_WORDS[reading.reading]}{" "}
                 {(reading.reading === "token" || reading.reading === "foreign") && (
                   <b className="font-semibold text-ink">
-                    <TimeLeft remainingMs={reading.remainingMs} takenAt={takenAt} never="no TTL" over="expired" />
+                    <TimeLeft
+                      before="TTL "
+                      remainingMs={reading.remainingMs}
+                      takenAt={takenAt}
+                      never="no TTL"
+                      over="expired"
+                    />
                   </b>
                 )}
               </p>

@@ -78,8 +78,10 @@ const LockCard = memo(function LockCard({
             </span>
           </div>
           <StatusDetails lock={lock} maxLength={hasFixedHeight ? LINE_LENGTH_MAX : undefined} />
-          <div className="flex h-8 items-center justify-between gap-3 text-[13px] leading-4">
-            <span className="wrap-anywhere line-clamp-2 min-w-0 flex-1 text-mute">
+          <div
+            className={`flex min-h-8 items-center justify-end gap-x-3 text-[13px] leading-4 ${hasFixedHeight ? "" : "flex-wrap"}`}
+          >
+            <span className="wrap-anywhere line-clamp-2 min-w-0 grow basis-32 text-mute">
               {Boolean(lock.waiting?.count) && (
                 <b className="font-semibold text-ink">{lock.waiting?.count.toLocaleString("en-US")} waiting · </b>
               )}

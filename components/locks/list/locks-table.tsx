@@ -102,7 +102,7 @@ const NarrowRow = memo(function NarrowRow({ lock, isGone }: Pick<RowProps, "lock
 /** Names keep the room of a second button until a row needs it. */
 function useActionsWidth(rows: RowsProps["rows"]): string {
   const held = useHeldLocks();
-  return rows.some((lock) => hasLeadingAction(lock, held)) ? "w-[256px]" : "w-[136px]";
+  return rows.some((lock) => hasLeadingAction(lock, held)) ? "w-[262px]" : "w-[136px]";
 }
 
 const Head = memo(function Head({

@@ -24,7 +24,7 @@ test.beforeAll(async () => {
   five = await startConsole({ REDLOCK_MAX_TTL_MS: "10m" });
   single = await startConsole({ REDLOCK_NODES: `redis://${(await five.cluster()).nodes[0]?.address}` });
   await five.send("POST", "/api/v1/demonstration", { running: true });
-  await five.send("POST", "/api/v1/locks", { resources: ["payroll"], ttlMs: 600_000, waitMs: 5000, keepAlive: true });
+  await five.send("POST", "/api/v1/locks", { resources: ["payroll"], ttlMs: 600_000, waitMs: 5000 });
   await until(async () => (await single.lock("payroll")).certainty === "confirmed", "the lock to be confirmed");
 });
 
@@ -59,6 +59,7 @@ for (const [what, id, status] of [
 }
 
 test("rows lead with the advised action or Release, and sort by waiters", async ({ page }) => {
+  await until(async () => (await five.lock("accounts%3A1001")).status === "stuck", "the deadlock", 90_000);
   await openPage(page, `${five.url}/locks`);
   await page.getByRole("button", { name: "Acquire a lock" }).click();
   await page
