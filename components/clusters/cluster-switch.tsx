@@ -23,7 +23,7 @@ export function ClusterSwitch() {
     <DropdownMenu.Root modal={false}>
       <DropdownMenu.Trigger
         aria-label={`Cluster: ${current === null || current.isDemo ? "Demo" : current.label}`}
-        className="inline-flex min-h-8 min-w-0 max-w-[min(20rem,78vw)] items-center gap-1.5 rounded-lg border border-line bg-panel px-2.5 font-semibold hover:bg-hover"
+        className="inline-flex min-h-8 min-w-0 max-w-[min(20rem,78vw)] items-center gap-0.5 rounded-lg border border-line bg-panel px-1 sm:gap-1.5 sm:px-2.5 font-semibold hover:bg-hover"
       >
         {current?.isDemo || current === null ? (
           DEMO

@@ -7,6 +7,7 @@ import { belowProxy, useClusterState, withCluster } from "@/lib/web";
 import { OutageBanner } from "../layout/banners";
 import { clusterStatus } from "../nodes/cluster-status";
 import { QuorumPips, QuorumWords } from "../nodes/quorum-pips";
+import { mayMissHeldLocks } from "../nodes/scan-coverage";
 import { assessAllClear } from "../overview/all-clear";
 import { causeFacts, causeTitle, getCauseLook } from "../overview/cause-words";
 import { Badge } from "../ui/badge";
@@ -107,7 +108,7 @@ function State({ cluster, causes }: { readonly cluster: Cluster; readonly causes
 
 /** The most urgent issues, and why others may be missing. */
 function Attention({ cluster, causes: { causes, total, possible } }: Parameters<typeof State>[0]) {
-  const { reading, databaseOutage } = cluster;
+  const { databaseOutage } = cluster;
   if (total === 0 && assessAllClear(cluster, possible).isClear) {
     return (
       <p className="flex items-center gap-1.5 text-ok">
@@ -135,7 +136,7 @@ function Attention({ cluster, causes: { causes, total, possible } }: Parameters<
       {total > CAUSES_MAX && <li className="text-mute">and {total - CAUSES_MAX} more</li>}
       {databaseOutage?.rulesLoaded === false && <Caveat>Rules not loaded: issues may be missing or wrong</Caveat>}
       {possible > 0 && <Caveat>{countOf(possible, "possible lock")} to review</Caveat>}
-      {!reading.complete && <Caveat>Scan incomplete: locks may be missing</Caveat>}
+      {mayMissHeldLocks(cluster) && <Caveat>Scan incomplete: locks may be missing</Caveat>}
     </ul>
   );
 }

@@ -92,7 +92,8 @@ function listFirstHolders(incidents: readonly DoubleHolder[]): Problem["holders"
 
 /** Each lock with its own cause, so that no operator or node is blamed for the others. */
 function listCauses(incidents: readonly DoubleHolder[]): string {
-  const named = incidents.slice(0, NAMED_MAX).map(({ lock, cause }) => `${shownName(lock.resource)}: ${cause.text}`);
+  const distinct = [...new Map(incidents.map((each) => [`${each.cause.kind} ${each.lock.resource}`, each])).values()];
+  const named = distinct.slice(0, NAMED_MAX).map(({ lock, cause }) => `${shownName(lock.resource)}: ${cause.text}`);
   const more = incidents.length - named.length;
   return [...named, ...(more > 0 ? [`See History for ${more} more.`] : [])].join(" ");
 }
