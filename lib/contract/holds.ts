@@ -7,6 +7,7 @@ import { count, epochMs } from "./numbers";
 import { overlapAnswerSchema } from "./overlap-answer";
 import { EVIDENCE_KINDS } from "./past";
 import { serverEventSchema } from "./server-events";
+import { conclusionSchema } from "./trace";
 
 // A hold is the time from one acquire to its end.
 
@@ -105,7 +106,12 @@ export const holdListSchema = z.strictObject({
   /** Set if changing holders have held the lock over 80 % of the last minutes, whatever the range. */
   saturation: z.strictObject({ busyShare: shareSchema, holds: count, observedMs: count }).optional(),
   /** Those that overlap the range, newest first. */
-  holds: z.array(holdSchema),
+  holds: z.array(
+    holdSchema.extend({
+      /** What a trace concluded about this hold. */
+      conclusions: z.array(conclusionSchema).optional(),
+    }),
+  ),
   /** Why a job may have run twice in the range: the latest incidents first. */
   overlaps: z.array(overlapAnswerSchema).optional(),
   /** Restarts, failovers, flushes and evictions in the same time as `gaps`, whether or not they affected this lock. */

@@ -5,7 +5,7 @@ export const TRACE_MS_DEFAULT = 5000;
 export const TRACE_BYTES_MAX = 64 * 2 ** 20;
 
 /** Shown before a trace starts. */
-export const TRACE_COST = `A trace runs MONITOR on one node. This raises its CPU load and can halve the throughput of a busy server. The node sends every command, including its data, to the console until the trace ends or reaches ${TRACE_BYTES_MAX / 2 ** 20} MiB. Only addresses, client names and counts are kept.`;
+export const TRACE_COST = `A trace runs MONITOR on one node. This raises its CPU load and can halve the throughput of a busy server. The node sends every command, including its data, to the console until the trace ends or reaches ${TRACE_BYTES_MAX / 2 ** 20} MiB. Only addresses, client names, times and counts are kept.`;
 
 /** The target of a trace without a lock, in the audit log. */
 export const ALL_KEYS = "*";
@@ -23,6 +23,48 @@ const clientsSchema = z.array(
   z.strictObject({ ...connectionFields, role: z.enum(["holder", "waiter", "other"]), commands: count }),
 );
 
+/** Shown with the steps of a trace. */
+export const STEPS_ARE_INFERRED = "MONITOR shows commands without their replies, so outcomes are inferred.";
+
+/** The latest, oldest first. */
+const stepsSchema = z.array(
+  z.strictObject({
+    /** Unix time in milliseconds. */
+    at: count,
+    address: z.string(),
+    kind: z.enum(["acquired", "refused", "renewed", "deleted"]),
+    /** With `acquired` and `renewed`: when that hold ended, at most the end of the trace. */
+    until: count.optional(),
+  }),
+);
+
+export const conclusionSchema = z.strictObject({
+  kind: z.enum(["unchecked_delete", "separate_expire", "saturated", "data_key"]),
+  /** What was seen, and its cure. */
+  text: z.string(),
+  /** The end of its trace, Unix time in milliseconds. */
+  at: count,
+});
+export type Conclusion = z.infer<typeof conclusionSchema>;
+
+export const CONCLUSION_LABELS: Readonly<Record<Conclusion["kind"], string>> = {
+  unchecked_delete: "deleted without comparing the token",
+  separate_expire: "TTL set in a second step",
+  saturated: "saturated",
+  data_key: "blocked by a data key",
+};
+
+/** A conclusion in the audit log. This is a stored format. */
+export const storedConclusionSchema = z.object({
+  ...conclusionSchema.shape,
+  resource: z.string(),
+  /** The start of its trace. */
+  from: count,
+  /** When the holds ended that it is about. Without it, it is about all holds of the trace. */
+  ends: z.array(count).optional(),
+});
+export type StoredConclusion = z.infer<typeof storedConclusionSchema>;
+
 const runFields = {
   node: z.string(),
   /** How long MONITOR ran. */
@@ -32,7 +74,13 @@ const runFields = {
   notes: z.array(z.string()),
 };
 
-export const traceSchema = z.strictObject({ clients: clientsSchema, ...runFields });
+export const traceSchema = z.strictObject({
+  clients: clientsSchema,
+  steps: stepsSchema,
+  conclusions: z.array(conclusionSchema) /** Unix time in milliseconds. */,
+  startedAt: count,
+  ...runFields,
+});
 export type Trace = z.infer<typeof traceSchema>;
 
 export const refusedKeysSchema = z.strictObject({
@@ -48,6 +96,7 @@ export const refusedKeysSchema = z.strictObject({
       isConfirmed: z.boolean(),
       /** False if it was released, expired or changed hands during the trace. */
       hasSameHolder: z.boolean(),
+      conclusions: z.array(conclusionSchema),
       clients: z.array(z.strictObject({ ...connectionFields, attempts: count })),
     }),
   ),
@@ -74,7 +123,7 @@ export const traceFindingSchema = z.object({
 });
 export type TraceFinding = z.infer<typeof traceFindingSchema>;
 
-/** The latest trace of a lock's current hold. */
+/** The latest trace of a lock's current hold, or else the latest with a conclusion. Only the former has waiters and clients. */
 export const lastTraceSchema = z.strictObject({
   /** Its end, Unix time in milliseconds. */
   at: count,
@@ -82,4 +131,12 @@ export const lastTraceSchema = z.strictObject({
   ...waitFields,
   /** Null for viewers, and in a process that did not run the trace. */
   clients: clientsSchema.nullable(),
+  /** Empty in the same cases. */
+  steps: stepsSchema,
+  /** The latest of each kind, from the traces of the last week. */
+  conclusions: z.array(conclusionSchema),
 });
+
+export function toConclusion({ kind, text, at }: StoredConclusion): Conclusion {
+  return { kind, text, at };
+}

@@ -219,7 +219,12 @@ export class Inventory {
         addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
         trace,
       ),
-      trace: trace && describeTrace(trace, context, reader === undefined || maySeeKey(reader, resource)),
+      trace: describeTrace(
+        assessed.facts,
+        this.conclusions,
+        context,
+        reader === undefined || maySeeKey(reader, resource),
+      ),
       traceMs: suggestTraceMs(holds.at(-1)),
     };
   }
@@ -410,9 +415,14 @@ export class Inventory {
   noteAction(entry: AuditEntry, isStored = false): void {
     const epochOffsetMs = epochOffsetOf(this.#monitor.context());
     const entries = entriesByLock(entry);
+    this.conclusions.note(entry);
     for (const each of entries) this.#store.holds.noteAction(each, epochOffsetMs, isStored);
     for (const resource of [...entries.map(({ target }) => target), ...this.#store.traces.note(entry, epochOffsetMs)])
       if (this.#store.rows.all.has(resource)) this.#monitor.reassess(resource);
+  }
+
+  get conclusions(): LockStore["conclusions"] {
+    return this.#store.conclusions;
   }
 
   /** See `Traces.add`. */

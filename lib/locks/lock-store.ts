@@ -44,6 +44,7 @@ import {
   unreadFor,
 } from "./verdict/view";
 import { AccessWatch } from "./waits/accesses";
+import { Conclusions } from "./waits/conclusions";
 import { QueueWatch } from "./waits/queues";
 import { Traces } from "./waits/traces";
 import { isStillWaiting, WaitGraph } from "./waits/wait-graph";
@@ -73,6 +74,7 @@ export class LockStore {
   readonly holds: Holds;
   readonly possible: PossibleLocks;
   readonly traces = new Traces();
+  readonly conclusions = new Conclusions();
   readonly rows = new LockRows();
   readonly accesses: AccessWatch = new AccessWatch(this.rows.all);
   readonly queues: QueueWatch = new QueueWatch(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
@@ -305,6 +307,7 @@ export class LockStore {
       waiting: this.#measureWaiting(resource, { fingerprint, firstSeenAt }),
       deadlock: this.waits.findDeadlock(resource, fingerprint),
       trace: this.traces.find(resource, fingerprint, firstSeenAt),
+      isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key?.valueKind === "other"),
       isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
       hasReturned: hasReturned(forced, fingerprint, states),
       isForceExpireUnfinished: isForceExpireUnfinished(forced, { verdict, nodes, now, hold }),

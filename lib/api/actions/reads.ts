@@ -114,6 +114,7 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
       (client !== null && recent.holds.some((hold) => hold.isExcused && hold.client?.name === client.name));
     return {
       ...list,
+      holds: inventory.conclusions.annotate(resource, list.holds),
       saturation: recorder.busy.findSaturation(resource),
       overlaps: explainOverlaps(found, list.holds, isLeftToExpire),
     };

@@ -53,7 +53,8 @@ const UNCHECKED_RELEASE: Warning = {
 };
 
 /** Why the key may not be a lock; null if it is one. */
-function findDoubt({ rule, certainty, confirmedBy }: LockDetail, hasDocument: boolean): string | null {
+function findDoubt({ rule, certainty, confirmedBy, trace }: LockDetail, hasDocument: boolean): string | null {
+  if (trace?.conclusions[0]?.kind === "data_key") return `A trace found data under this name. ${MAY_NOT_BE_LOCK}`;
   if (rule?.kind === "not_locks")
     return `The rule ${rule.pattern} marks matching keys as not locks. ${MAY_NOT_BE_LOCK}`;
   if (hasDocument && (confirmedBy === "rule" || confirmedBy === "configuration"))

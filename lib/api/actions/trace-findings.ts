@@ -17,9 +17,9 @@ export function countRefused({ clients }: TracedKey): number {
 }
 
 /** Whether a client can have been refused this key. Scripts also look at settings and queues without writing them. */
-export function mayRefuse({ reading, field }: TracedKey, layouts: Layouts): boolean {
+export function mayRefuse({ reading, field, mistakes }: TracedKey, layouts: Layouts): boolean {
   if (reading === null || field !== null || reading.type === "string" || reading.type === "none") return true;
-  return layouts.identify(asSighting(reading)) !== null;
+  return mistakes.length > 0 || layouts.identify(asSighting(reading)) !== null;
 }
 
 /** Null unless one holder had the key throughout. @param lock as read after the trace */

@@ -2,20 +2,24 @@ import * as z from "zod";
 import {
   ALL_KEYS,
   AppError,
+  type Conclusion,
   endpoint,
   type RefusedKeys,
   refusedKeysSchema,
   resourceIdOf,
+  type StoredConclusion,
   TRACE_BYTES_MAX,
   TRACE_MS_DEFAULT,
   TRACE_MS_MAX,
   type Trace,
+  toConclusion,
   traceSchema,
 } from "@/lib/contract";
 import type { KeyReading, Master, TraceAnswer, TracedKey } from "@/lib/masters";
 import type { ActionContext, ConsoleServices } from "./context";
 import { lockParamsSchema } from "./input";
 import { recorded } from "./record";
+import { conclude } from "./trace-conclusions";
 import { countRefused, mayRefuse, toFinding } from "./trace-findings";
 
 const EARLY_END = {
@@ -34,9 +38,10 @@ const tracing = new WeakSet<ConsoleServices>();
 
 type Target = { readonly master: Master; readonly reading?: KeyReading };
 type Traced = Extract<TraceAnswer, { kind: "traced" }> & { readonly node: string };
+type Concluded = Traced & { readonly startedAt: number; readonly conclusions: readonly StoredConclusion[] };
 
 export const trace = endpoint("POST /locks/{id}/trace", {
-  summary: "Find the addresses that renew or wait for a lock, with MONITOR",
+  summary: "Find who acquires, renews, deletes or is refused a lock, with MONITOR",
   role: "admin",
   changes: { names: ({ params }) => [params.resource] },
   errors: ["trace_busy", "trace_unavailable", "quorum_unreachable"],
@@ -48,10 +53,12 @@ export const trace = endpoint("POST /locks/{id}/trace", {
     const { inventory, masters } = context.cluster;
     const durationMs = body.durationMs ?? inventory.suggestTraceMs(resource);
     const traced = await runTrace(context, { resource, durationMs, signal }, () => selectNodes(masters, resource));
-    const { node, endedBy, notes } = traced;
+    const { node, endedBy, notes, startedAt } = traced;
     const [key] = traced.keys as [TracedKey];
     return {
-      ...{ clients: toClients(key), node, durationMs: traced.durationMs, endedBy },
+      steps: toSteps(key, startedAt),
+      conclusions: selectConclusions(traced, resource),
+      ...{ clients: toClients(key), node, startedAt, durationMs: traced.durationMs, endedBy },
       notes: [...notes, ...describeLimits(key)],
     };
   },
@@ -76,12 +83,14 @@ export const traceRefused = endpoint("POST /trace", {
     const isReplica = ({ master }: Target): number => Number(master.status().role === "replica");
     targets.sort((a, b) => isReplica(a) - isReplica(b));
     const request = { resource: null, durationMs: body.durationMs, signal };
-    const { keys, node, durationMs, endedBy, notes } = await runTrace(context, request, async () => targets);
+    const traced = await runTrace(context, request, async () => targets);
+    const { keys, node, durationMs, endedBy, notes } = traced;
     const locks = await inventory.readLocks(keys.map(({ resource }) => resource));
     const refused = keys.map((key) => ({
       ...{ id: resourceIdOf(key.resource), resource: key.resource, field: key.field, attempts: countRefused(key) },
       isConfirmed: locks.get(key.resource)?.certainty === "confirmed",
       hasSameHolder: key.hasSameHolder,
+      conclusions: selectConclusions(traced, key.resource),
       clients: key.clients.flatMap(({ address, name, refused: { count } }) =>
         count === 0 ? [] : { address, name, attempts: count },
       ),
@@ -102,8 +111,8 @@ async function runTrace(
   context: ActionContext,
   { resource, durationMs, signal }: { resource: string | null; durationMs: number; signal: AbortSignal },
   selectTargets: () => Promise<readonly Target[]>,
-): Promise<Traced> {
-  const { inventory, layouts } = context.cluster;
+): Promise<Concluded> {
+  const { inventory, layouts, wallClock } = context.cluster;
   if (tracing.has(context.console))
     throw new AppError("trace_busy", `Another trace is running. It takes at most ${TRACE_MS_MAX / 1000}s.`);
   tracing.add(context.console);
@@ -111,6 +120,7 @@ async function runTrace(
   const { traced, findings } = await recorded(context, intent, async () => {
     const cancelled = AbortSignal.any([signal, context.console.stopping]);
     const all = await traceFirst(await selectTargets(), durationMs, cancelled);
+    const startedAt = Math.round(wallClock() - all.elapsedMs);
     const refused = all.keys.filter((key) => countRefused(key) > 1 && mayRefuse(key, layouts));
     refused.sort((a, b) => countRefused(b) - countRefused(a));
     const keys = resource === null ? refused.slice(0, REFUSED_MAX) : all.keys;
@@ -123,15 +133,24 @@ async function runTrace(
       ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs) ?? []),
       ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
     ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
+    const conclusions = keys.flatMap((key) => conclude(key, startedAt, all.durationMs, layouts));
     // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
-    const audited = findings.filter(
-      (finding) => resource !== null || finding.confirms || locks.get(finding.resource)?.certainty === "confirmed",
-    );
+    const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
+      resource !== null || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
     const connections = new Set(keys.flatMap(({ clients }) => clients.map(({ address }) => address))).size;
-    const details = { node, endedBy, durationMs: all.durationMs, connections, findings: audited };
+    const details = {
+      node,
+      endedBy,
+      durationMs: all.durationMs,
+      connections,
+      findings: findings.filter(isPublic),
+      conclusions: conclusions.filter(isPublic),
+    };
     const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
-    return { answer: { traced: { ...all, keys }, findings }, outcome, details };
+    return { answer: { traced: { ...all, keys, startedAt, conclusions }, findings }, outcome, details };
   }).finally(() => tracing.delete(context.console));
+  inventory.conclusions.add(traced.conclusions);
+  for (const key of traced.keys) inventory.conclusions.keepSteps(key.resource, toSteps(key, traced.startedAt));
   for (const finding of findings) {
     const key = traced.keys.find((each) => each.resource === finding.resource);
     inventory.noteTrace({
@@ -167,17 +186,33 @@ function toClients({ clients }: TracedKey): Trace["clients"] {
   return clients.map(({ address, name, role, commands }) => ({ address, name, role, commands }));
 }
 
-function describeLimits({ reading, hasSameHolder, clients, isTruncated }: TracedKey): string[] {
+function toSteps({ steps }: TracedKey, startedAt: number): Trace["steps"] {
+  return steps.map(({ at, until, ...step }) => ({
+    at: Math.round(startedAt + at),
+    ...step,
+    ...(until !== undefined && { until: Math.round(startedAt + until) }),
+  }));
+}
+
+function selectConclusions({ conclusions }: Concluded, resource: string): Conclusion[] {
+  return conclusions.filter((each) => each.resource === resource).map(toConclusion);
+}
+
+function describeLimits(key: TracedKey): string[] {
+  const { reading, hasSameHolder, clients, isTruncated, steps, stepCount, hasPlainDelete } = key;
+  const found = key.mistakes.map(({ kind }) => kind);
   const notes: string[] = [];
   const holders = clients.filter(({ role }) => role === "holder").length;
   if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
   else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
-  else if (!hasSameHolder)
-    notes.push("The holder changed during the trace. A waiter may have held the lock in between.");
-  if (reading?.type !== "none" && holders === 0)
+  else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
+  if (hasSameHolder && holders === 0 && !found.includes("data_key"))
     notes.push("No renewal was recognized. The holder may still be running: it may renew less often, or never.");
   if (holders > 1)
     notes.push("Several connections look like the holder: a connection pool, a shared lock, or a constant token.");
+  if (hasPlainDelete && !found.includes("unchecked_delete"))
+    notes.push("The key was deleted with a plain command. Nothing showed that this came from anyone but its holder.");
+  if (stepCount > steps.length) notes.push(`Only the latest ${steps.length} of ${stepCount} steps are listed.`);
   if (isTruncated) notes.push(`Only the first ${clients.length} connections are listed.`);
   return notes;
 }

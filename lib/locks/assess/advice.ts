@@ -30,6 +30,10 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
   // What is wrong with the current hold comes before what was wrong with earlier ones, and that before a node's failure.
   const worst = raised.find((each) => !findRow(each).isOfSeries && !(series && findRow(each).followsNodes));
   const adviseOn = (condition: Pick<Condition, "kind">): SafeAdvice => findRow(condition).advice(facts, conditions);
+  if (facts.isData)
+    return investigate(
+      "A trace found that this key is data. Give the lock another name: deleting the key would lose that data.",
+    );
   if (issue?.isForceExpireUnfinished) return adviseOn({ kind: "force_expire_unfinished" });
   // The risk of two holders comes before any wait.
   if (issue?.kind === "lost" || (issue?.kind === "expiring" && issue.severity === "critical" && !facts.isRevoked))

@@ -63,6 +63,8 @@ export interface LockFacts {
   readonly hasSleepers?: boolean;
   /** The latest trace of this hold. */
   readonly trace: Traced | null;
+  /** A trace found data under this name, and the key still holds no token. */
+  readonly isData: boolean;
   /** See `AccessWatch`. */
   readonly isAccessed: boolean;
   /** A token that an operator took away was written again. */

@@ -1,5 +1,7 @@
-import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX } from "@/lib/contract";
+import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
+import type { LockFacts } from "../assess/facts";
 import { toEpoch, type ViewContext } from "../context";
+import type { Conclusions } from "../waits/conclusions";
 import type { Traced } from "../waits/traces";
 
 const MARGIN_MS = 2000;
@@ -14,11 +16,28 @@ export function suggestTraceMs(hold: HoldRecord | undefined): number {
 }
 
 export function describeTrace(
-  { at, durationMs, waiters, waitedMs, clients }: Traced,
+  { resource, trace }: LockFacts,
+  found: Conclusions,
   context: ViewContext,
   maySeeAddresses: boolean,
-): NonNullable<LockDetail["trace"]> {
-  return { at: toEpoch(at, context), durationMs, waiters, waitedMs, clients: maySeeAddresses ? clients : null };
+): LockDetail["trace"] {
+  const conclusions = found.listLatest(resource, context.readAt);
+  const [latest] = conclusions;
+  const run = trace
+    ? { at: toEpoch(trace.at, context), durationMs: trace.durationMs }
+    : latest && { at: latest.at, durationMs: latest.at - latest.from };
+  if (run === undefined) return null;
+  const steps = maySeeAddresses ? found.listSteps(resource) : [];
+  const firstAt = steps[0]?.at ?? 0;
+  const isOfRun = firstAt <= run.at && firstAt >= run.at - run.durationMs - MARGIN_MS;
+  return {
+    ...run,
+    waiters: trace?.waiters ?? 0,
+    waitedMs: trace?.waitedMs ?? 0,
+    clients: maySeeAddresses ? (trace?.clients ?? null) : null,
+    steps: isOfRun ? steps : [],
+    conclusions: conclusions.map(toConclusion),
+  };
 }
 
 /** What a library or a client says of the present comes before a trace. */

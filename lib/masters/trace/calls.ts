@@ -10,13 +10,16 @@ export interface Command {
 /** One command of one connection. */
 export interface Call extends Command {
   readonly address: string;
-  /** Monotonic milliseconds. */
+  /** Milliseconds since the start of the trace, and the same moment as the server's Unix time. */
   readonly at: number;
+  readonly serverAt: number;
+  /** The same number for all calls of one transaction, and another one for every other call. */
+  readonly unit: number;
   /** What it ran, if it is a script. */
   readonly inner: Command[];
 }
 
-const HEADER = /^\+[\d.]+ \[(\d+) (.{1,200}?)\] (?=")/;
+const HEADER = /^\+([\d.]+) \[(\d+) (.{1,200}?)\] (?=")/;
 const QUOTED = /"([^"\\]*(?:\\.[^"\\]*)*)"/g;
 const INNER_MAX = 1000;
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -50,23 +53,38 @@ export function isScript({ name }: Command): boolean {
 export class CallReader {
   readonly #database: number;
   readonly #onCall: (call: Call) => void;
+  /** Some servers do not print the commands of a script. */
+  showsScripts = false;
   #script: Call | null = null;
+  #startedAt: number | null = null;
+  #units = 0;
+  readonly #transactions = new Map<string, number>();
 
   constructor(database: number, onCall: (call: Call) => void) {
     this.#database = database;
     this.#onCall = onCall;
   }
 
-  add(line: string, at: number): void {
-    const [header = "", database, address = ""] = HEADER.exec(line) ?? [];
+  /** @param receivedAt since the start of the trace. Only the first counts, since lines can arrive late. */
+  add(line: string, receivedAt: number): void {
+    const [header = "", seconds, database, address = ""] = HEADER.exec(line) ?? [];
     if (address !== "lua") this.end();
     if (Number(database) !== this.#database) return;
     const [name = "", ...args] = Array.from(line.slice(header.length).matchAll(QUOTED), ([, word = ""]) => word);
     const command = { name: name.toLowerCase(), args };
     if (address === "lua") {
+      this.showsScripts = true;
       if (this.#script !== null && this.#script.inner.length < INNER_MAX) this.#script.inner.push(command);
-    } else if (isScript(command)) this.#script = { ...command, address, at, inner: [] };
-    else this.#onCall({ ...command, address, at, inner: [] });
+      return;
+    }
+    const serverAt = 1000 * Number(seconds);
+    this.#startedAt ??= serverAt - receivedAt;
+    const unit = this.#transactions.get(address) ?? ++this.#units;
+    if (command.name === "multi") this.#transactions.set(address, unit);
+    else if (command.name === "exec" || command.name === "discard") this.#transactions.delete(address);
+    const call = { ...command, address, at: serverAt - this.#startedAt, serverAt, unit, inner: [] };
+    if (isScript(call)) this.#script = call;
+    else this.#onCall(call);
   }
 
   /** The last script has no more commands. */

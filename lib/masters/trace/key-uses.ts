@@ -1,28 +1,30 @@
-// What a call did to each key, as far as its arguments show. MONITOR prints no replies.
+// Splits a call into what it did to each key.
 
 import { READ, READ_IDLE, READ_TTLS } from "../lua/scripts.generated";
-import { type Call, type Command, escapeBytes, isScript } from "./calls";
+import { type Call, escapeBytes, isScript } from "./calls";
+import { type Effect, listEffects } from "./commands";
 
-export interface KeyUse {
+export interface KeyUse extends Pick<Call, "address" | "at" | "unit"> {
   readonly key: string;
-  /**
-   * - try: a write that fails if the key exists
-   * - refusal: a script with a token and a TTL looked at the key and did not write it
-   * - take: a script wrote the key after it had found it missing
-   */
-  readonly kind: "try" | "refusal" | "take" | "renewal" | "deletion" | "count" | "other";
-  /** Arguments that may be tokens. */
-  readonly tokens: readonly string[];
-  /** The TTL that a `try` or a `renewal` sets; infinite without one. */
-  readonly ttlMs: number;
-  /** Of a `try` on one field of a hash. */
-  readonly field: string | null;
+  readonly effects: readonly Effect[];
+  /** Null for a single command. */
+  readonly script: ScriptInput | null;
 }
 
-const NUMBER = /^-?[\d.]{1,16}$/;
-const PROBE = /^(exists|get|hexists|hget|zscore|zcount|pttl|type)$/;
-const WRITE = /^(set|setex|psetex|getset|hset|hmset|hincrby|zadd|sadd)$/;
-const EXPIRE = /^p?expire(at)?$/;
+interface ScriptInput {
+  /** Arguments that may be tokens. */
+  readonly tokens: readonly string[];
+  /** One of several arguments is a number, as a TTL is. */
+  readonly hasTtl: boolean;
+  /** Set if it got just a value and a TTL, in either unit, and only asked whether its keys exist: it would have written a string. */
+  readonly offer: { readonly value: string; readonly ttl: number } | null;
+  /** MONITOR printed none of its commands. */
+  readonly isOpaque: boolean;
+}
+
+export const NUMBER = /^-?[\d.]{1,16}$/;
+/** A smaller number is more often a count. */
+const OFFERED_TTL_MIN = 10;
 /** A console reads a key after every change. */
 const OWN_SCRIPTS = new Set([READ, READ_TTLS, READ_IDLE].flatMap(({ sha, source }) => [sha, escapeBytes(source)]));
 
@@ -32,45 +34,41 @@ export function mayBeToken(word: string): boolean {
 }
 
 export function listKeyUses(call: Call): KeyUse[] {
-  if (!isScript(call)) return listKeys(call).map((key) => describeCommand(key, call));
-  const [script = "", keyCount, ...rest] = call.args;
-  if (OWN_SCRIPTS.has(script)) return [];
+  const { address, at, unit, serverAt, inner } = call;
+  if (!isScript(call))
+    return listEffects(call, serverAt).map((effect) => ({
+      key: effect.key,
+      address,
+      at,
+      unit,
+      effects: [effect],
+      script: null,
+    }));
+  const [source = "", keyCount, ...rest] = call.args;
+  if (OWN_SCRIPTS.has(source)) return [];
   const values = rest.slice(Number(keyCount));
-  const tokens = values.filter(mayBeToken);
-  const mayAcquire = tokens.length > 0 && values.some((word) => NUMBER.test(word));
-  const byKey = new Map<string, Command[]>(rest.slice(0, Number(keyCount)).map((key) => [key, []]));
-  for (const command of call.inner)
-    for (const key of listKeys(command)) byKey.set(key, [...(byKey.get(key) ?? []), command]);
-  return [...byKey].map(([key, commands]): KeyUse => {
-    const uses = commands.map((command) => describeCommand(key, command));
-    const has = (names: RegExp): boolean => commands.some(({ name }) => names.test(name));
-    const sent = [...tokens, ...uses.flatMap((use) => use.tokens)];
-    const plain = { key, tokens: sent, ttlMs: Number.POSITIVE_INFINITY, field: null };
-    const telling = uses.find(({ kind }) => kind === "try" || kind === "deletion" || kind === "count");
-    if (telling !== undefined) return { ...telling, tokens: sent };
-    if (has(WRITE)) return { ...plain, kind: has(/^exists$/) ? "take" : "renewal" };
-    if (has(EXPIRE)) return { ...plain, kind: "renewal" };
-    // Some servers do not print the commands of a script.
-    return { ...plain, kind: mayAcquire && (has(PROBE) || call.inner.length === 0) ? "refusal" : "other" };
-  });
+  const [value = "", ttl] = values;
+  const isOffer = values.length === 2 && Number(ttl) >= OFFERED_TTL_MIN && inner.every(({ name }) => name === "exists");
+  const script = {
+    tokens: values.filter(mayBeToken),
+    hasTtl: values.length > 1 && values.some((word) => NUMBER.test(word)),
+    offer: isOffer ? { value, ttl: Number(ttl) } : null,
+    isOpaque: inner.length === 0,
+  };
+  const byKey = new Map<string, Effect[]>(rest.slice(0, Number(keyCount)).map((key) => [key, []]));
+  for (const effect of inner.flatMap((command) => listEffects(command, serverAt)))
+    if (!byKey.get(effect.key)?.push(effect)) byKey.set(effect.key, [effect]);
+  return Array.from(byKey, ([key, effects]) => ({ key, address, at, unit, effects, script }));
 }
 
-function listKeys({ name, args }: Command): readonly string[] {
-  if (/^(del|unlink|exists|mget|watch|touch)$/.test(name)) return args;
-  return /^(echo|ping|object|s?publish|[ps]?(un)?subscribe)$/.test(name) ? [] : args.slice(0, 1);
+export function hasEffect({ effects }: KeyUse, ...kinds: readonly Effect["kind"][]): boolean {
+  return effects.some(({ kind }) => kinds.includes(kind));
 }
 
-function describeCommand(key: string, { name, args }: Command): KeyUse {
-  const values = args.slice(listKeys({ name, args }).length);
-  const use = { key, tokens: values.filter(mayBeToken), ttlMs: Number.POSITIVE_INFINITY, field: null };
-  const options = values.slice(1).map((word) => word.toLowerCase());
-  const readOption = (option: string): number => Number(options[options.indexOf(option) + 1 || options.length]);
-  if (name === "hsetnx") return { ...use, kind: "try", field: values[0] ?? "" };
-  if (name === "setnx" || (name === "set" && options.includes("nx")))
-    return { ...use, kind: "try", ttlMs: readOption("px") || 1000 * readOption("ex") || use.ttlMs };
-  if (name === "hdel") return { ...use, kind: "deletion", field: values[0] ?? "" };
-  if (/^(del|unlink|getdel|zrem)$/.test(name)) return { ...use, kind: "deletion" };
-  if (/^(incr|decr)/.test(name)) return { ...use, kind: "count" };
-  if (!EXPIRE.test(name)) return { ...use, kind: "other" };
-  return { ...use, kind: "renewal", ttlMs: Number(values[0]) * (name.startsWith("p") ? 1 : 1000) };
+/** A script with a TTL looked at the key and left it as it was, as a refused acquire does. */
+export function hasOnlyLooked(use: KeyUse): boolean {
+  const { script, effects } = use;
+  if (!script?.hasTtl || effects.some(({ kind }) => kind !== "probe" && kind !== "compare" && kind !== "other"))
+    return false;
+  return hasEffect(use, "probe") || (script.tokens.length > 0 && (script.isOpaque || hasEffect(use, "compare")));
 }

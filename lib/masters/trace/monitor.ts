@@ -21,7 +21,11 @@ const LINE_BYTES_MAX = 256 * 1024;
  *
  * ioredis' monitor mode is not used: it buffers lines of any size, and it puts a line that arrives together with the OK into an error message.
  */
-export function monitor(socket: Socket, limits: MonitorLimits, onLine: (line: string) => void): Promise<MonitorResult> {
+export function monitor(
+  socket: Socket,
+  limits: MonitorLimits,
+  onLine: (line: string) => "full" | undefined,
+): Promise<MonitorResult> {
   return new Promise((resolve) => {
     let startedAt: number | null = null;
     let bytes = 0;
@@ -63,7 +67,7 @@ export function monitor(socket: Socket, limits: MonitorLimits, onLine: (line: st
         line += part.slice(0, LINE_BYTES_MAX - line.length);
         if (index === parts.length - 1 || socket.destroyed) break;
         if (startedAt === null) start(line);
-        else onLine(line);
+        else if (onLine(line) === "full") end("byte_limit");
         line = "";
       }
       bytes += chunk.length;

@@ -1,0 +1,49 @@
+// Words the mistakes that a trace found. Viewers read these texts, so they have no address.
+
+import { countOf, formatDuration, type StoredConclusion } from "@/lib/contract";
+import { asSighting, type Mistake, type TracedKey } from "@/lib/masters";
+import { confirmKey, type Layouts } from "@/lib/masters/layouts";
+
+const ENDS_MAX = 50;
+
+const DELETERS = {
+  expired: "a client whose own TTL had run out",
+  refused: "a client that had just been refused",
+  other: "a client that did not hold it",
+};
+
+/** @param from the start of the trace, Unix time in milliseconds */
+export function conclude(
+  { resource, reading, mistakes }: TracedKey,
+  from: number,
+  durationMs: number,
+  layouts: Layouts,
+): StoredConclusion[] {
+  const recognition = reading && (layouts.identify(asSighting(reading))?.recognition ?? null);
+  const isLibraryLock = confirmKey(resource, { recognition, valueKind: "other" }) !== null;
+  return mistakes
+    .filter(({ kind }) => kind !== "data_key" || !isLibraryLock)
+    .map((mistake) => ({
+      resource,
+      kind: mistake.kind,
+      text: describeMistake(mistake, formatDuration(durationMs)),
+      from,
+      at: from + durationMs,
+      ...(mistake.kind === "unchecked_delete" && {
+        ends: mistake.moments.slice(-ENDS_MAX).map((at) => Math.round(from + at)),
+      }),
+    }));
+}
+
+function describeMistake(mistake: Mistake, duration: string): string {
+  switch (mistake.kind) {
+    case "unchecked_delete":
+      return `The lock was deleted without comparing the token (${countOf(mistake.moments.length, "time")} in ${duration}), apparently by ${DELETERS[mistake.after]}, so two clients could work at once. Release only after a successful acquire, and delete the key only if it still has your own unique token, in one script.`;
+    case "separate_expire":
+      return `The TTL was set in a second step (${countOf(mistake.moments.length, "time")} in ${duration}), so a crash in between leaves a lock that never expires. Set both at once, with SET key token NX PX milliseconds.`;
+    case "saturated":
+      return `The lock is saturated: ${countOf(mistake.holds, "hold")} took ${Math.round(100 * mistake.busyShare)}% of ${duration}, and ${countOf(mistake.refusals, "attempt")} were refused. Do less work under the lock, split it into several names, or queue the work.`;
+    case "data_key":
+      return `This key is data, by its content: it holds ${mistake.content}, which is not what the refused clients would write. Give the lock another name, and do not delete this key.`;
+  }
+}

@@ -1,0 +1,126 @@
+// What each Redis command does to a key that may be a lock.
+
+import type { Command } from "./calls";
+
+export interface Effect {
+  readonly key: string;
+  /**
+   * - create: writes only if there is no key
+   * - update: writes only if there is one
+   * - write: writes in any case
+   * - join, leave: adds or removes one holder of a hash or set
+   * - compare: reads what identifies the holder
+   * - probe: asks only whether there is a key
+   */
+  readonly kind:
+    | "create"
+    | "update"
+    | "write"
+    | "join"
+    | "leave"
+    | "expire"
+    | "delete"
+    | "compare"
+    | "probe"
+    | "count"
+    | "other";
+  /** The value or member, as MONITOR prints it. */
+  readonly value?: string;
+  /** The new TTL, infinite for none. Left out if it stays. */
+  readonly ttlMs?: number;
+  /** The server acts only on this value; `true` if it compares a digest. */
+  readonly only?: string | true;
+  /** The lock is this field of a hash. */
+  readonly field?: string;
+}
+
+/** @param now the server's Unix time in milliseconds */
+type Parse = (args: readonly string[], now: number) => Effect | Effect[];
+
+const NO_TTL = Number.POSITIVE_INFINITY;
+const TTL_UNITS = {
+  ex: (seconds: number) => 1000 * seconds,
+  px: (ms: number) => ms,
+  exat: (seconds: number, now: number) => 1000 * seconds - now,
+  pxat: (ms: number, now: number) => ms - now,
+};
+
+const onKey =
+  (kind: Effect["kind"]): Parse =>
+  ([key = "", value]) => ({ key, kind, value });
+const onEach =
+  (kind: Effect["kind"]): Parse =>
+  (keys) =>
+    keys.map((key) => ({ key, kind }));
+const onPairs =
+  (kind: Effect["kind"]): Parse =>
+  (args) =>
+    args.flatMap((key, index) => (index % 2 === 0 ? { key, kind, value: args[index + 1], ttlMs: NO_TTL } : []));
+const expireIn =
+  (unit: keyof typeof TTL_UNITS): Parse =>
+  ([key = "", time], now) => ({ key, kind: "expire", ttlMs: TTL_UNITS[unit](Number(time), now) });
+
+/** By names, separated by spaces. Any other command is a use of its first argument. */
+const TABLE: Readonly<Record<string, Parse>> = {
+  set([key = "", value, ...options], now) {
+    const only = readCondition(options);
+    const has = (name: string): boolean => readOption(options, name) !== undefined;
+    const kind = has("nx") ? "create" : has("xx") || only !== undefined ? "update" : "write";
+    return { key, kind, value, only, ttlMs: has("keepttl") ? undefined : (readTtl(options, now) ?? NO_TTL) };
+  },
+  "setnx msetnx": onPairs("create"),
+  "mset getset": onPairs("write"),
+  setex: ([key = "", seconds, value]) => ({ key, kind: "write", value, ttlMs: 1000 * Number(seconds) }),
+  psetex: ([key = "", ms, value]) => ({ key, kind: "write", value, ttlMs: Number(ms) }),
+  hsetnx: ([key = "", field, value]) => ({ key, kind: "create", field, value }),
+  "hset hmset sadd": onKey("join"),
+  zadd: (args) => ({ key: args[0] ?? "", kind: "join", value: args.at(-1) }),
+  hincrby: ([key = "", value, step]) => ({ key, kind: Number(step) > 0 ? "join" : "compare", value }),
+  hdel: ([key = "", field]) => ({ key, kind: "leave", field, value: field }),
+  "zrem srem": onKey("leave"),
+  expire: expireIn("ex"),
+  pexpire: expireIn("px"),
+  expireat: expireIn("exat"),
+  pexpireat: expireIn("pxat"),
+  persist: ([key = ""]) => ({ key, kind: "expire", ttlMs: NO_TTL }),
+  getex([key = "", ...options], now) {
+    const ttlMs = readTtl(options, now);
+    return { key, kind: ttlMs === undefined ? "compare" : "expire", ttlMs };
+  },
+  "del unlink getdel": onEach("delete"),
+  delex: ([key = "", ...options]) => ({ key, kind: "delete", only: readCondition(options) }),
+  "delifeq cad": ([key = "", only]) => ({ key, kind: "delete", only }),
+  "get getrange hget hmget hgetall hexists zscore zrank zcount sismember": onKey("compare"),
+  mget: onEach("compare"),
+  exists: onEach("probe"),
+  "incr incrby incrbyfloat decr decrby": onKey("count"),
+  "watch touch": onEach("other"),
+  "echo ping object publish spublish subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe": () => [],
+};
+
+const BY_NAME = new Map(
+  Object.entries(TABLE).flatMap(([names, parse]) => names.split(" ").map((name) => [name, parse])),
+);
+const parseOther = onKey("other");
+
+export function listEffects({ name, args }: Command, now: number): Effect[] {
+  return args.length === 0 ? [] : [(BY_NAME.get(name) ?? parseOther)(args, now)].flat();
+}
+
+/** The word after an option; undefined without that option. */
+function readOption(options: readonly string[], name: string): string | undefined {
+  const index = options.findIndex((word) => word.toLowerCase() === name);
+  return index < 0 ? undefined : (options[index + 1] ?? "");
+}
+
+function readCondition(options: readonly string[]): Effect["only"] {
+  return readOption(options, "ifdeq") === undefined ? readOption(options, "ifeq") : true;
+}
+
+function readTtl(options: readonly string[], now: number): number | undefined {
+  for (const [unit, toMs] of Object.entries(TTL_UNITS)) {
+    const time = readOption(options, unit);
+    if (time !== undefined) return toMs(Number(time), now);
+  }
+  return undefined;
+}
