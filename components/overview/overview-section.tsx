@@ -7,6 +7,7 @@ import type { CauseList, Cluster, ListFilter } from "@/lib/contract";
 import { type LockPage, type Timed, useCauses, useCluster, useLocks, useReview, WINDOW_ROWS } from "@/lib/web";
 import { CurrentLocks } from "../locks/list/current-locks";
 import { PossibleLocksNotice } from "../locks/possible-locks";
+import { RefusedKeysButton } from "../locks/trace/refused-keys";
 import { Loaded } from "../ui/states";
 import { DemonstrationButton, DemonstrationInvitation } from "./demonstration";
 import { FollowedList } from "./followed-list";
@@ -94,6 +95,11 @@ function Overview({ cluster, list, page }: Props): ReactNode {
             )
           ) : (
             <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
+          )}
+          {list.total > 0 && !hasSuspects && (
+            <div>
+              <RefusedKeysButton size="small" />
+            </div>
           )}
           <PossibleLocksNotice count={possible} groups={groups} isPrimary={!hasPanel} />
           <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />

@@ -51,6 +51,8 @@ export const holdSchema = z.strictObject({
   releasedAt: epochMs.nullable(),
   /** When the holder was found disconnected without having closed its connections. */
   holderLostAt: epochMs.nullable(),
+  /** What traces have concluded about it. */
+  conclusions: z.array(conclusionSchema).optional(),
   /** Known waiters, sampled once a second. `client` is null for a library's queue. */
   waits: z.array(z.strictObject({ client: clientIdentitySchema.nullable(), count, from: epochMs, until: epochMs })),
   /** The periods in which the lock had an issue. `until` is null while one lasts. */
@@ -106,12 +108,7 @@ export const holdListSchema = z.strictObject({
   /** Set if changing holders have held the lock over 80 % of the last minutes, whatever the range. */
   saturation: z.strictObject({ busyShare: shareSchema, holds: count, observedMs: count }).optional(),
   /** Those that overlap the range, newest first. */
-  holds: z.array(
-    holdSchema.extend({
-      /** What a trace concluded about this hold. */
-      conclusions: z.array(conclusionSchema).optional(),
-    }),
-  ),
+  holds: z.array(holdSchema),
   /** Why a job may have run twice in the range: the latest incidents first. */
   overlaps: z.array(overlapAnswerSchema).optional(),
   /** Restarts, failovers, flushes and evictions in the same time as `gaps`, whether or not they affected this lock. */

@@ -52,6 +52,7 @@ export * from "./server-events";
 export { describeShardOutage } from "./shard-outage";
 export { type CommandWord, formatCommand, lockWord } from "./shell-command";
 export * from "./trace";
+export * from "./trace-steps";
 export * from "./validity";
 export * from "./visibility";
 export * from "./words";

@@ -140,3 +140,8 @@ export const lastTraceSchema = z.strictObject({
 export function toConclusion({ kind, text, at }: StoredConclusion): Conclusion {
   return { kind, text, at };
 }
+
+/** A trace that is shown only for its conclusions says nothing about the waiters of the current hold. */
+export function hasWaiterCount({ waiters, conclusions }: z.infer<typeof lastTraceSchema>): boolean {
+  return waiters > 0 || conclusions.length === 0;
+}

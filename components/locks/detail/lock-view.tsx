@@ -11,6 +11,7 @@ import { HoldFindings, LockHolds } from "../holds/lock-holds";
 import { KeySearch } from "../key-search";
 import { LockStatus } from "../lock-status";
 import { LockPips } from "../pips";
+import { Conclusions } from "../trace/conclusions";
 import { LastTrace } from "../trace/lock-trace";
 import { arithmeticOf, isPossibleLock, meaningOf } from "../verdicts";
 import { BlockingTree } from "./blocking-tree";
@@ -103,6 +104,7 @@ function Diagnosis({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
         <UnextendableWarning lock={lock} />
         {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
         <LockEvidence lock={lock} />
+        <Conclusions of={lock.trace?.conclusions} />
         {isAssessed(lock) && (
           <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
             <div className="grow basis-80">

@@ -35,7 +35,8 @@ function findReliedUntil(hold: Hold, readAt: number): number {
 }
 
 /** Null for an ordinary end. */
-export function findPinKind({ end, mayBeLostBy }: Hold): PinKind | null {
+export function findPinKind({ end, mayBeLostBy, conclusions }: Hold): PinKind | null {
+  if (conclusions?.some(({ kind }) => kind === "unchecked_delete")) return "lost";
   if (mayBeLostBy !== null) return "unknown";
   return end === "released" || end === "expired" ? null : end;
 }

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import {
+  CONCLUSION_LABELS,
   countOf,
   describeClient,
   describeHoldEnd,
@@ -78,6 +79,11 @@ function HoldRow({ hold, readAt }: { readonly hold: Hold; readonly readAt: numbe
             Holder disconnected at <ClockTime at={hold.holderLostAt} />
           </p>
         )}
+        {hold.conclusions?.map(({ kind }) => (
+          <p key={kind} className="text-risk">
+            Trace: {CONCLUSION_LABELS[kind]}
+          </p>
+        ))}
         {hold.conditions.map((condition) => (
           <p key={condition.from}>
             <span className={SEVERITY_COLORS[condition.severity].text}>{formatLockStatus(condition)}</span> from{" "}

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { countOf, type LockDetail, type Trace } from "@/lib/contract";
+import { countOf, hasWaiterCount, type LockDetail, type Trace } from "@/lib/contract";
 import { change, formatDuration } from "@/lib/web";
 import { Badge } from "../../ui/badge";
 import { ClockTime } from "../../ui/clock-time";
@@ -9,6 +9,8 @@ import { ResourceName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
 import type { MenuAction } from "../action-menu";
 import { useBlockedReason } from "../use-blocked-reason";
+import { Conclusions } from "./conclusions";
+import { StepLanes } from "./step-lanes";
 import { TraceDialog } from "./trace-dialog";
 
 const ROLE_TONES = { holder: "ok", waiter: "risk", other: "plain" } as const;
@@ -24,28 +26,40 @@ export function useTraceAction(lock: LockDetail): MenuAction {
             Trace <ResourceName name={resource} />
           </>
         }
-        description="Shows which addresses renew this lock and which try to acquire it."
-        hint="A holder appears only if it renews during the trace."
+        description="Shows which connections acquire, renew and delete this lock, and which are refused."
+        hint="A holder appears only if it sends a command during the trace."
         resource={resource}
         suggestedMs={traceMs}
         run={(request) => change("POST /locks/{id}/trace", { params: { id }, ...request }, id)}
       >
-        {({ clients }) => <Connections clients={clients} />}
+        {(trace) => (
+          <>
+            <Conclusions of={trace.conclusions} />
+            <StepLanes {...trace} />
+            <Connections clients={trace.clients} />
+          </>
+        )}
       </TraceDialog>,
     );
   return { label: "Trace", disabledReason: blocked, open };
 }
 
-/** What the latest trace found about the current hold. */
+/** Its conclusions stand above, with the advice. */
 export function LastTrace({ trace }: { readonly trace: NonNullable<LockDetail["trace"]> }): ReactNode {
-  const { at, durationMs, waiters, clients } = trace;
+  const { at, durationMs, waiters, clients, steps } = trace;
   return (
     <>
       <p>
-        <ClockTime at={at} />, for {formatDuration(durationMs)}: {countOf(waiters, "connection")} refused.
+        <ClockTime at={at} />, for {formatDuration(durationMs)}
+        {hasWaiterCount(trace) && `: ${countOf(waiters, "connection")} refused`}.
       </p>
+      <StepLanes steps={steps} clients={clients ?? []} startedAt={at - durationMs} durationMs={durationMs} />
       {clients === null ? (
-        <p className="text-mute">Addresses are shown to operators, by the console that ran the trace.</p>
+        steps.length === 0 && (
+          <p className="text-mute">
+            Addresses are shown to operators, by the console that ran the trace, until it restarts.
+          </p>
+        )
       ) : (
         <Connections clients={clients} />
       )}

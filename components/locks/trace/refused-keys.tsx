@@ -9,6 +9,7 @@ import { Link } from "../../ui/link";
 import { closeOverlay, openOverlay } from "../../ui/overlay";
 import { ResourceName } from "../../ui/resource-name";
 import { useBlockedReason } from "../use-blocked-reason";
+import { Conclusions } from "./conclusions";
 import { TraceDialog } from "./trace-dialog";
 
 const CLIENTS_SHOWN = 3;
@@ -42,7 +43,7 @@ export function RefusedKeysButton({ size }: { readonly size?: "small" }): ReactN
 }
 
 function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][number] }): ReactNode {
-  const { id, resource, field, attempts, clients, isConfirmed, hasSameHolder } = refused;
+  const { id, resource, field, attempts, clients, isConfirmed, hasSameHolder, conclusions } = refused;
   const pattern = suggestPattern(resource);
   // The result is a snapshot: it does not know of a rule that was saved from it.
   const rule = useRules().data?.rules.find((each) => each.pattern === pattern);
@@ -72,12 +73,14 @@ function RefusedKey({ refused }: { readonly refused: RefusedKeys["refused"][numb
         {clients.length > named.length && ` and ${clients.length - named.length} more`}.
         {!hasSameHolder && " It changed hands during the trace."}
       </p>
+      <Conclusions of={conclusions} />
       {field !== null ? (
         <p>
           The lock is the field <code>{readableKey(field)}</code> of this hash. Release it with its library's own tools.
         </p>
       ) : (
         !isConfirmed &&
+        conclusions.every(({ kind }) => kind !== "data_key") &&
         rule === undefined && (
           <p className="flex flex-wrap items-center gap-2">
             <span>

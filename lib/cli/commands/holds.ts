@@ -1,4 +1,4 @@
-import { describeHoldEnd, type Hold, type HoldList, resourceIdOf } from "@/lib/contract";
+import { CONCLUSION_LABELS, describeHoldEnd, type Hold, type HoldList, resourceIdOf } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { resourceOf } from "../resource";
 import { plain, printTable, time } from "../text";
@@ -51,7 +51,15 @@ function formatLength({ startedAt, isStartExact, endedAt, end }: Hold, readAt: n
   return isStartExact && end !== "unknown" ? length : `at least ${length}`;
 }
 
-function listEvents({ endedAt, releasedAt, holderLostAt, waits, conditions, actions }: Hold): string[] {
+function listEvents({
+  endedAt,
+  releasedAt,
+  holderLostAt,
+  waits,
+  conditions,
+  actions,
+  conclusions = [],
+}: Hold): string[] {
   const lateMs = releasedAt === null || endedAt === null ? null : releasedAt - endedAt;
   const longestWaitMs = Math.max(0, ...waits.map(({ from, until }) => until - from));
   const evidence = new Set(conditions.flatMap(({ evidence }) => evidence));
@@ -60,6 +68,7 @@ function listEvents({ endedAt, releasedAt, holderLostAt, waits, conditions, acti
     holderLostAt !== null && `holder disconnected at ${formatMoment(holderLostAt)}`,
     longestWaitMs > 0 && `a client waited at least ${time(longestWaitMs)}`,
     evidence.size > 0 && [...evidence].join(),
+    ...conclusions.map(({ kind }) => `trace: ${CONCLUSION_LABELS[kind]}`),
     ...actions.map(({ action, actor }) => `${action.replaceAll("_", "-")} by ${actor}`),
   ].filter((event) => event !== false);
 }

@@ -5,6 +5,7 @@ import {
   describeHolder,
   formatAdvice,
   formatLockStatus,
+  hasWaiterCount,
   LATEST_HOLDS,
   type LockDetail,
   labelAdvice,
@@ -57,7 +58,14 @@ export const why: Command = {
       params: { id },
       query: { limit: LATEST_HOLDS },
     });
-    const holders = { holder, holderValidityMs, formerHolder, holding, overlaps };
+    const holders = {
+      holder,
+      holderValidityMs,
+      formerHolder,
+      holding,
+      overlaps,
+      conclusions: lock.trace?.conclusions ?? [],
+    };
     const answer = { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
     output.answer({ ...answer, rule, ...holders, waiters, blocking, identityNote, similarKeys }, () => {
@@ -124,7 +132,9 @@ function printAssessment(lock: LockDetail, scope: Scope | null, output: Output):
   const ageMs = lock.holder === null || lock.holding?.acquiredAt ? 0 : seenForMs(lock);
   if (ageMs >= 1000) output.print(`First seen ${time(ageMs)} ago.`);
   for (const line of describeClients(lock)) output.print(line);
-  if (lock.trace)
+  for (const { at, text } of lock.trace?.conclusions ?? [])
+    output.print(`Inferred from a trace ${time(lock.readAt - at)} ago: ${plain(text)}`);
+  if (lock.trace && hasWaiterCount(lock.trace))
     output.print(
       `Last trace, ${time(lock.readAt - lock.trace.at)} ago: ${countOf(lock.trace.waiters, "connection")} refused.`,
     );

@@ -1,4 +1,13 @@
-import { type RefusedKeys, readableKey, resourceIdOf, TRACE_COST, TRACE_MS_DEFAULT, type Trace } from "@/lib/contract";
+import {
+  type RefusedKeys,
+  readableKey,
+  resourceIdOf,
+  STEPS_ARE_INFERRED,
+  summarizeSteps,
+  TRACE_COST,
+  TRACE_MS_DEFAULT,
+  type Trace,
+} from "@/lib/contract";
 import { type Command, EXIT, UsageError } from "../command";
 import { formatName, resourceOf } from "../resource";
 import { durationOf, plain, table, time } from "../text";
@@ -9,7 +18,7 @@ const CLIENTS_SHOWN = 3;
 export const trace: Command = {
   takes: "[NAME]",
   summary:
-    "Use MONITOR on one node to see who renews a lock and who waits for it, or without NAME which keys clients are refused.",
+    "Use MONITOR on one node to see who acquires, renews, deletes or is refused a lock, or without NAME which keys clients are refused.",
   options: {
     duration: { type: "string", takes: "TIME", help: "how long to trace (default: 5s, or one renewal; at most 30s)" },
     node: { type: "string", takes: "NODE", help: "without NAME, the node to trace (default: the first that responds)" },
@@ -37,12 +46,27 @@ export const trace: Command = {
           signal,
         }));
     output.answer(answer, () => {
-      for (const line of "refused" in answer ? formatRefused(answer) : formatClients(answer)) output.print(line);
+      for (const line of "refused" in answer ? formatRefused(answer) : formatTrace(answer)) output.print(line);
     });
     for (const note of answer.notes) output.note(plain(note));
     return answer.endedBy === "duration" ? EXIT.done : EXIT.unknown;
   },
 };
+
+function formatTrace(trace: Trace): readonly string[] {
+  const names = new Map(trace.clients.map(({ address, name }) => [address, name]));
+  const rows = summarizeSteps(trace.steps, trace.startedAt).map(({ time, address, text }) => [
+    time,
+    address,
+    names.get(address) || "-",
+    text,
+  ]);
+  return [
+    ...(rows.length === 0 ? [] : [...table([["TIME", "ADDRESS", "NAME", "STEP"], ...rows]), STEPS_ARE_INFERRED, ""]),
+    ...formatClients(trace),
+    ...trace.conclusions.flatMap(({ text }) => ["", plain(text)]),
+  ];
+}
 
 function formatClients({ clients }: Trace): readonly string[] {
   const rows = clients.map(({ address, name, role, commands }) => [address, name || "-", role, `${commands}`]);
@@ -59,5 +83,10 @@ function formatRefused({ refused }: RefusedKeys): readonly string[] {
       [...named, ...(clients.length > named.length ? [`${clients.length - named.length} more`] : [])].join(", "),
     ];
   });
-  return table([["KEY", "KIND", "ATTEMPTS", "CLIENTS"], ...rows]);
+  return [
+    ...table([["KEY", "KIND", "ATTEMPTS", "CLIENTS"], ...rows]),
+    ...refused.flatMap(({ resource, conclusions }) =>
+      conclusions.map(({ text }) => `${formatName(resource)}: ${plain(text)}`),
+    ),
+  ];
 }

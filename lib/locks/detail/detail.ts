@@ -32,7 +32,7 @@ export async function detailOf(
   const facts = { ...assessed.facts, fairQueue };
   const assessment = fairQueue === undefined ? assessed.assessment : assess(facts);
   const lock = toLockState({ ...assessed, facts, assessment }, context);
-  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues);
+  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues, facts.isData);
   const deciding = { ...lock, nodes: [...selectDeciding(lock.nodes, topology)] };
   return {
     ...lock,

@@ -27,11 +27,12 @@ export function obstaclesOf(
   lock: LockState,
   stateOf: (node: string) => NodeState | undefined,
   queues: readonly FairQueue[] = [],
+  isData = false,
 ): LockDetail["obstacles"] {
   return lock.nodes.map((reading) => {
     const own = ofNode(reading, stateOf(reading.node));
     const queue = queues.find(({ node }) => node === reading.node);
-    const ofKey = queue === undefined ? ofReading(reading) : ofQueue(queue);
+    const ofKey = queue === undefined ? ofReading(reading, isData) : ofQueue(queue);
     return { node: reading.node, ...(own === null ? ofKey : both(own, ofKey)) };
   });
 }
@@ -85,7 +86,7 @@ function ofQueue(queue: FairQueue): Obstacle {
   return { canAcquire: false, reason: describeFairQueue(queue), freeInMs: queue.clearsInMs };
 }
 
-function ofReading(reading: Reading): Obstacle {
+function ofReading(reading: Reading, isData: boolean): Obstacle {
   // How long still is in `freeInMs`; a number in a sentence would be wrong a second later.
   const end = reading.remainingMs === null ? " (no TTL)" : "";
   switch (reading.reading) {
@@ -100,7 +101,7 @@ function ofReading(reading: Reading): Obstacle {
     case "token":
       return {
         canAcquire: false,
-        reason: `Holds token ${reading.fingerprint}${end}.`,
+        reason: `Holds ${isData ? "data" : `token ${reading.fingerprint}`}${end}.`,
         freeInMs: reading.remainingMs,
       };
     case "foreign":

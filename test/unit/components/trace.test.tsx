@@ -13,7 +13,7 @@ const CLIENT = { address: "10.0.0.7:50211", name: "web" };
 
 it("offers a rule only for a refused key that is neither confirmed nor the field of a hash", async () => {
   const key = (resource: string, isConfirmed: boolean, field: string | null = null) => ({
-    ...{ id: resource, resource, field, isConfirmed, hasSameHolder: true, attempts: 9 },
+    ...{ id: resource, resource, field, isConfirmed, hasSameHolder: true, attempts: 9, conclusions: [] },
     clients: [{ ...CLIENT, attempts: 9 }],
   });
   const refused = [key("migrations", true), key("printer", false), key("results", false, "lock.mail")];
@@ -37,7 +37,7 @@ it("stops doubting a refused key once its pattern is marked as locks", async () 
   stubApi({
     "GET /cluster": () => [clusterOf()],
     "GET /rules": () => [{ rules }],
-    "POST /trace": () => [{ ...RUN, refused: [{ ...key, clients: [{ ...CLIENT, attempts: 9 }] }] }],
+    "POST /trace": () => [{ ...RUN, refused: [{ ...key, conclusions: [], clients: [{ ...CLIENT, attempts: 9 }] }] }],
   });
   show(<RefusedKeysButton />);
   await userEvent.click(screen.getByRole("button", { name: "Trace refused keys…" }));
@@ -49,12 +49,16 @@ it("stops doubting a refused key once its pattern is marked as locks", async () 
 
 it("a lock's page keeps its last trace, and proposes a duration that spans a renewal", async () => {
   const clients = [{ ...CLIENT, role: "holder" as const, commands: 1 }];
-  const trace = { at: 1000, durationMs: 5000, waiters: 2, waitedMs: 4000, clients };
+  const steps = [2000, 3500].map((at) => ({ at, address: CLIENT.address, kind: "renewed" as const }));
+  const conclusions = [{ kind: "separate_expire" as const, text: "Set both at once.", at: 6000 }];
+  const trace = { at: 6000, durationMs: 5000, waiters: 2, waitedMs: 4000, clients, steps, conclusions };
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), { trace, traceMs: 12_000 });
   stubApi({ "GET /cluster": () => [clusterOf()], "GET /locks/job": () => [lock] });
   show(<LockView id="job" resource="job" variant="panel" />);
   expect((await screen.findByRole("region", { name: "Holder" })).textContent).toContain("10.0.0.7:50211 (web)");
   expect(screen.getByRole("region", { name: "Last trace" }).textContent).toContain("2 connections refused");
+  expect(screen.getByLabelText("Steps").textContent).toBe("+1.000s 10.0.0.7:50211 web: renewed 2 times, until +2.500s");
+  expect(screen.getByRole("article").textContent).toMatch(/Inferred from a trace.*Set both at once/);
   await userEvent.click(screen.getByRole("button", { name: "More actions" }));
   await userEvent.click(await screen.findByRole("menuitem", { name: "Trace…" }));
   expect(await screen.findByRole("combobox", { name: "Duration" })).toHaveProperty("value", "12000");
