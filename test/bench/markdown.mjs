@@ -23,15 +23,6 @@ function nameAndUnit(key) {
   return [LABELS[name] ?? words.replace("cpu", "CPU"), unit?.[1] ?? ""];
 }
 
-/** @param {object} figures of one row @returns {string} as `p50 154.2 ms, worst 182.2 ms` */
-export function inWords(figures) {
-  const parts = Object.entries(figures).map(([key, value]) => {
-    const [name, unit] = nameAndUnit(key);
-    return `${name} ${cell(value)}${unit.replace(/^(.*), (.+)$/, " $2$1")}`;
-  });
-  return parts.join(", ");
-}
-
 function cell(value) {
   // Of nothing there is no percentile, and no share.
   if (typeof value === "number") return Number.isFinite(value) ? value.toLocaleString("en-US") : "–";

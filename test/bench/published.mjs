@@ -1,10 +1,12 @@
 // What the documentation shows of a benchmark. The command itself prints every figure.
 
 import { headlineOf } from "./headline.mjs";
-import { inWords, markdownOf } from "./markdown.mjs";
+import { markdownOf } from "./markdown.mjs";
 
 const LEFT_OUT_OF_MIRROR = /SCAN alone|\b10000 locks|, one node$|idle/;
 const LEFT_OUT_OF_PAGE = /server|wheel|standing/;
+/** The keys of times, rates, shares and sizes. Other numbers are counts or settings, which are exact. */
+const MEASURED = /(Ms| ms|Seconds|Percent|Mb)$|(^p|P)er[A-Z]|^ratio$|^timesBareSet$/;
 
 const PUBLISHED = {
   throughput: headlineOf,
@@ -13,39 +15,52 @@ const PUBLISHED = {
   contention: contentionOf,
   cost: (rows) => markdownOf(rows.map(({ commands: _, ...row }) => row)),
   // The larger size, all nodes, and under load.
-  mirror: (rows) => listOf(rows.filter((row) => !LEFT_OUT_OF_MIRROR.test(`${row.method} ${row.what}`))),
-  page: (rows) => listOf(rows.filter(({ what }) => !LEFT_OUT_OF_PAGE.test(what)).map(({ locks: _, ...row }) => row)),
+  mirror: (rows) => markdownOf(rows.filter((row) => !LEFT_OUT_OF_MIRROR.test(`${row.method} ${row.what}`))),
+  page: (rows) =>
+    markdownOf(rows.filter(({ what }) => !LEFT_OUT_OF_PAGE.test(what)).map(({ locks: _, ...row }) => row)),
 };
 
 /** @param {string} name of the benchmark @param {readonly object[]} rows @returns {string} in Markdown */
 export function publishedOf(name, rows) {
-  return (PUBLISHED[name] ?? markdownOf)(rows);
+  return (PUBLISHED[name] ?? markdownOf)(rows.map(roundMeasurements));
 }
 
-/** A table for each number of masters, and one for the guest. */
+/** Two runs rarely agree in more than two significant digits. */
+function roundMeasurements(row) {
+  const round = (key, value) =>
+    typeof value === "number" && MEASURED.test(key) ? Number(value.toPrecision(2)) : value;
+  return Object.fromEntries(Object.entries(row).map(([key, value]) => [key, round(key, value)]));
+}
+
+/** A table for each figure, and one for the guest. */
 function contentionOf(rows) {
-  const percent = (share) => `${Math.round(100 * share)} %`;
-  const index = (jain) => (Number.isFinite(jain) ? jain.toFixed(2) : "–");
-  const own = (row) => `${percent(row.share)} · ${index(row.jain)} · ${percent(row.failed)}`;
-  const tables = [...new Set(rows.map(({ masters }) => masters))].map((masters) => {
-    const some = rows.filter((row) => row.masters === masters && row.guestCalls === null);
-    return `${masters === 1 ? "One master" : `${masters} masters`}:\n\n${markdownOf(pivot(some, "callers", own))}`;
+  const figures = {
+    "Grants, % of those possible": ({ share }) => Math.round(100 * share),
+    "Fairness between processes": ({ jain }) => (Number.isFinite(jain) ? jain.toFixed(2) : "–"),
+    "Calls that gave up, %": ({ failed }) => Math.round(100 * failed),
+  };
+  const tables = Object.entries(figures).map(([title, cellOf]) => {
+    const lines = [...new Set(rows.map(({ masters }) => masters))].flatMap((masters) => {
+      const some = rows.filter((row) => row.masters === masters && row.guestCalls === null);
+      return pivot(some, "callers", cellOf).map((line) => ({ masters, ...line }));
+    });
+    return `${title}:\n\n${markdownOf(lines)}`;
   });
   const visited = rows
     .filter(({ guestCalls }) => guestCalls !== null)
-    .map((row) => ({ ...row, column: `${row.callers}, ${row.masters === 1 ? "1 master" : `${row.masters} masters`}` }));
-  const guest = markdownOf(pivot(visited, "column", (row) => `${row.guestGranted} of ${row.guestCalls}`));
-  return [...tables, `Calls of redlock 5 that got the lock beside one busy process:\n\n${guest}`].join("\n\n");
+    .map((row) => ({
+      masters: row.masters,
+      busyProcess: row.subject,
+      itsCallers: row.callers,
+      calls: row.guestCalls,
+      granted: row.guestGranted,
+    }));
+  return [...tables, `Calls of redlock 5 beside one busy process:\n\n${markdownOf(visited)}`].join("\n\n");
 }
 
 /** Without the guard the figures are nearly the same, see `throughput`. */
 function guarded(rows) {
   return rows.filter(({ subject }) => subject !== "engine-guards-off");
-}
-
-/** One table for rows that have different figures. */
-function listOf(rows) {
-  return markdownOf(rows.map(({ what, ...figures }) => ({ measurement: what, results: inWords(figures) })));
 }
 
 /** One row per subject, one column for each value of `column`. */
