@@ -47,8 +47,8 @@ export function StepLanes({ steps, clients, startedAt, durationMs }: Props): Rea
             className="h-6"
           >
             {own.map(({ at, until }, index) =>
-              // biome-ignore lint/suspicious/noArrayIndexKey: marks have no state, and several can have one time
               until === undefined ? null : (
+                // biome-ignore lint/suspicious/noArrayIndexKey: marks have no state, and several can have one time
                 <Bar key={index} scale={scale} span={{ from: at, until }} className={MARK_LOOKS.held.look} />
               ),
             )}

@@ -114,6 +114,8 @@ class KeyModel implements Replay {
       return;
     }
     if (kind === "create") {
+      // A script may try twice.
+      if (use.effects.find((each) => each.kind === kind && each.value === effect.value) !== effect) return;
       if (!this.#byValue.has(value)) this.#byValue.set(value, null);
       if (!this.#isFree(effect, use.at)) note("refused", this.#assumeHeld(use.at));
       else {

@@ -24,7 +24,7 @@ interface ScriptInput {
 
 export const NUMBER = /^-?[\d.]{1,16}$/;
 /** A smaller number is more often a count. */
-const OFFERED_TTL_MIN = 10;
+const TTL_MIN = 10;
 /** A console reads a key after every change. */
 const OWN_SCRIPTS = new Set([READ, READ_TTLS, READ_IDLE].flatMap(({ sha, source }) => [sha, escapeBytes(source)]));
 
@@ -48,10 +48,11 @@ export function listKeyUses(call: Call): KeyUse[] {
   if (OWN_SCRIPTS.has(source)) return [];
   const values = rest.slice(Number(keyCount));
   const [value = "", ttl] = values;
-  const isOffer = values.length === 2 && Number(ttl) >= OFFERED_TTL_MIN && inner.every(({ name }) => name === "exists");
+  const isProbing = inner.some(({ name }) => name === "exists");
+  const isOffer = values.length === 2 && Number(ttl) >= TTL_MIN && inner.every(({ name }) => name === "exists");
   const script = {
     tokens: values.filter(mayBeToken),
-    hasTtl: values.length > 1 && values.some((word) => NUMBER.test(word)),
+    hasTtl: values.length > 1 && values.some((word) => NUMBER.test(word) && (isProbing || Number(word) >= TTL_MIN)),
     offer: isOffer ? { value, ttl: Number(ttl) } : null,
     isOpaque: inner.length === 0,
   };

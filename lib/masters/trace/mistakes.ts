@@ -15,6 +15,8 @@ export type Mistake =
   | { readonly kind: "saturated"; readonly refusals: number; readonly holds: number; readonly busyShare: number }
   | { readonly kind: "data_key"; readonly content: string };
 
+/** An attempt this early may have found the key released since its reading. */
+const UNSURE_START_MS = 50;
 const SATURATED_SHARE = 0.8;
 const REFUSALS_MIN = 10;
 const REFUSALS_PER_HOLD_MIN = 5;
@@ -55,7 +57,10 @@ function findUncheckedDeletes({ steps, tenures }: Replay): Mistake | null {
     const isSure = isMissed || !tenure.addresses.has(use.address);
     const hasLapsed = before !== undefined && before.kind !== "refused" && lapsed.has(before.tenure);
     if (isSure && (hasLapsed || (afterLapse.has(tenure) && (isMissed || before === undefined)))) return "expired";
-    if (before?.kind === "refused" && (isMissed || (isSure && !isPooled && !retrying.has(use.address))))
+    if (
+      before?.kind === "refused" &&
+      (isMissed || (isSure && before.use.at >= UNSURE_START_MS && !isPooled && !retrying.has(use.address)))
+    )
       return "refused";
     return !tenure.addresses.has(use.address) && (isMissed || usuallyChecks) ? "other" : null;
   };

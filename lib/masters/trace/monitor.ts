@@ -25,6 +25,7 @@ export function monitor(
   socket: Socket,
   limits: MonitorLimits,
   onLine: (line: string) => "full" | undefined,
+  onStart: () => void,
 ): Promise<MonitorResult> {
   return new Promise((resolve) => {
     let startedAt: number | null = null;
@@ -60,6 +61,7 @@ export function monitor(
       startedAt = performance.now();
       clearTimeout(timer);
       timer = setTimeout(() => end("duration"), limits.durationMs);
+      onStart();
     }
     function receive(chunk: Buffer): void {
       const parts = chunk.toString("latin1").split("\n");

@@ -33,6 +33,8 @@ export type TraceAnswer =
   | { readonly kind: "refused"; readonly reason: string };
 
 const NAME_LENGTH_MAX = 200;
+/** Replies on two connections can overtake each other. */
+const ORDER_ERROR_MS = 20;
 
 /** Finds the connections that use a key, or that try to take any. @param servers one, or the shards of a Redis Cluster */
 export async function trace(
@@ -41,20 +43,34 @@ export async function trace(
   request: TraceRequest,
 ): Promise<TraceAnswer> {
   const traffic = new Traffic(request.reading?.resource);
-  let before = request.reading;
+  const reread = async (): Promise<KeyReading | undefined> => {
+    const answer = request.reading && (await master.read([request.reading.resource]));
+    return answer?.kind === "readings" ? answer.readings[0] : undefined;
+  };
+  // The key is read just before and just after MONITOR starts. The second reading is exact unless a command came first.
+  let early = request.reading;
+  let atStart: { readonly reading: KeyReading; readonly readAt: number } | undefined;
   const limits = { ...request, maxBytes: request.maxBytes / servers.length };
   const results = await Promise.all(
     servers.map((createClient) =>
       withConnection(master, createClient, async (connection, socket) => {
         if (socket === null) return { kind: "refused", reason: connection.reason } as const;
         const calls = new CallReader(master.database, (call) => traffic.add(call));
-        // Connecting takes longer than many holds do.
-        const fresh = before && (await master.read([before.resource]));
-        if (fresh?.kind === "readings") before = fresh.readings[0];
+        early = (await reread()) ?? early;
         const startedAt = performance.now();
-        const result = await monitor(socket, limits, (line) => {
+        const onLine = (line: string): "full" | undefined => {
           calls.add(line, performance.now() - startedAt);
           return traffic.isFull ? "full" : undefined;
+        };
+        const result = await monitor(socket, limits, onLine, () => {
+          const sentAt = performance.now() - startedAt;
+          void reread().then((reading) => {
+            const remainingMs = reading?.remainingMs ?? null;
+            atStart = reading && {
+              reading: { ...reading, remainingMs: remainingMs && remainingMs + sentAt },
+              readAt: performance.now() - startedAt,
+            };
+          });
         });
         calls.end();
         return { ...result, startedAt, showsScripts: calls.showsScripts };
@@ -77,6 +93,7 @@ export async function trace(
   const { endedBy, durationMs, startedAt } = shortest;
   const keys = followed.map(({ resource, field, uses }, index): TracedKey => {
     const reading = answer.kind === "readings" ? (answer.readings[index] ?? null) : null;
+    const before = atStart && (uses[0]?.at ?? durationMs) > atStart.readAt + ORDER_ERROR_MS ? atStart.reading : early;
     const story = tellStory(uses, { before, after: reading, isField: field !== null, durationMs });
     const clients = story.clients.map((user) => ({ ...user, name: nameOf(user.address) }));
     return { ...story, resource, field, reading, clients };

@@ -1,10 +1,18 @@
 import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
-import { resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/contract";
+import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
+import { readSettings } from "@/lib/config";
+import { holdListSchema, refusedKeysSchema, resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
+import { createMasters, type MasterNode } from "@/lib/masters";
+import { openSingleCluster } from "@/lib/server";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
-import { apiConsole, TOKEN } from "../../support/console/api-console";
+import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-console";
+import { traceDuring as endAfter } from "../../support/locks/trace-during";
+import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
 // The package does not export its types; the compat entry has the same interface.
@@ -30,13 +38,8 @@ async function startTrace(resource: string, signal?: AbortSignal) {
   return { result: dataOf(response, traceSchema) };
 }
 
-/** Ends the trace by closing its connection, so that no test depends on a duration. */
 async function traceDuring(resource: string, work: () => Promise<unknown>) {
-  const { result } = await startTrace(resource);
-  await work();
-  const [, id = ""] = /^id=(\d+) .*cmd=monitor/m.exec(String(await admin().client("LIST"))) ?? [];
-  await admin().client("KILL", "ID", id);
-  const trace = await result;
+  const trace = await endAfter(admin(), (await startTrace(resource)).result, work);
   return {
     ...trace,
     roles: Object.fromEntries(trace.clients.flatMap(({ name, role }) => (name === null ? [] : [[name, role]]))),
@@ -98,6 +101,66 @@ test("names only the new holder when the lock changes hands", async () => {
   });
   expect(roles).toEqual({ first: "other", second: "holder" });
   expect(notes.join()).toContain("holder changed");
+});
+
+test("a conclusion stays on the lock and on the deleted hold, also in a later process", async () => {
+  const [slow, next] = [connect("slow"), connect("next")];
+  const { steps, conclusions } = await traceDuring("lock:mail", async () => {
+    await slow.set("lock:mail", TOKEN.replace("0", "1"), "PX", 50, "NX");
+    await until(async () => !(await admin().exists("lock:mail")), "the expiry");
+    await next.set("lock:mail", TOKEN, "PX", 60_000, "NX");
+    await api.detail("lock:mail");
+    await slow.del("lock:mail");
+    await api.detail("lock:mail");
+  });
+  expect(steps.map(({ kind }) => kind)).toEqual(["acquired", "acquired", "deleted"]);
+  expect(conclusions).toMatchObject([{ kind: "unchecked_delete", text: expect.stringContaining("TTL had run out") }]);
+  await api.setByHand("lock:mail", "a", TOKEN.replace("0", "2"));
+  expect((await api.detail("lock:mail")).trace).toMatchObject({ steps, conclusions });
+  const { holds } = await dataOf(callApi("locks/lock%3Amail/holds"), holdListSchema);
+  expect(holds.filter((hold) => hold.conclusions)).toMatchObject([{ fingerprint: FINGERPRINT }]);
+  expect(api.recordText()).not.toContain(steps[0]?.address);
+
+  const viewer = createCaller({ name: "vi", role: "viewer", patterns: null, clusters: null });
+  const later = await openSingleCluster(readSettings().config, viewer, { measures: false });
+  onTestFinished(later.console.shutdown);
+  const { trace } = await createLocalCall(later, "test")("GET /locks/{id}", { params: { id: "lock%3Amail" } });
+  expect(trace).toMatchObject({ steps: [], conclusions });
+});
+
+test.each([
+  ["SET", '{"total":3}'],
+  ["SET", "42"],
+  ["HSET", "name", "Ann"],
+])("a key written by %s %s is data, and is not to be deleted", async (command, ...args) => {
+  await admin().call(command, "user:7", ...args);
+  const redlock = new Redlock([connect("web")], { retryCount: 2, retryDelay: 1, retryJitter: 0 });
+  const response = callApi("trace", { method: "POST", body: { durationMs: 30_000 } });
+  const { refused } = await endAfter(admin(), dataOf(response, refusedKeysSchema), () =>
+    redlock.acquire(["user:7"], 5000).catch(() => {}),
+  );
+  expect(refused).toMatchObject([{ attempts: 3, isConfirmed: false, conclusions: [{ kind: "data_key" }] }]);
+  expect((await api.detail("user:7")).advice.reason).toContain("another name");
+});
+
+test("lists refusals over a Unix socket, and says that its connections cannot be told apart", async () => {
+  const path = join(tmpdir(), `redlock-trace-${process.pid}.sock`);
+  const { servers, stop } = await startRedisServers(1, ["--unixsocket", path]);
+  const [master] = createMasters(servers.map(({ url }) => url)) as [MasterNode];
+  const client = new Redis({ path });
+  onTestFinished(async () => {
+    client.disconnect();
+    await master.close().then(stop);
+  });
+  await client.set("job", TOKEN, "EX", 60);
+  await until(() => master.status().isVoting, "the connection");
+  const request = { durationMs: 30_000, maxBytes: TRACE_BYTES_MAX, signal: new AbortController().signal };
+  const work = () =>
+    client.pipeline().setnx("job", "first-waiter-1").pexpire("job", 60_000).setnx("job", "other-waiter-2").exec();
+  expect(await endAfter(client, master.trace(request), work)).toMatchObject({
+    keys: [{ clients: [{ role: "holder", refused: { count: 2 } }] }],
+    notes: [expect.stringContaining("cannot be told apart")],
+  });
 });
 
 test("refuses a second trace, and ends with its request", async () => {

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
-import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
+import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
 import { readEnvironment } from "@/lib/config";
 import type { Stats } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
@@ -31,6 +31,8 @@ export interface RealSetup extends Pick<ClientTask, "library" | "seed" | "rate">
   readonly nodes: number;
   readonly nodesDown: number;
   readonly isPageOpen: boolean;
+  /** What an operator does meanwhile. */
+  readonly operate?: (call: LocalCall) => Promise<void>;
 }
 
 export interface RealResult {
@@ -79,7 +81,7 @@ export async function playRealWorkload(setup: RealSetup): Promise<RealResult> {
     const truth: TrueJob[] = [];
     cleanups.push(startApplication(setup, join(bundles, "client.mjs"), servers, truth));
     await sleep(BOOT_MS);
-    const issues = await sampleIssues(runtime, setup);
+    const [issues] = await Promise.all([sampleIssues(runtime, setup), setup.operate?.(call)]);
     await sleep(SETTLE_MS + RECORD_MS);
     const stats = await call("GET /stats", { query: { from: String(from) } });
     return { workload, truth, stats, issues, alerts: webhook.received.map(({ event, title }) => `${event} ${title}`) };

@@ -1,0 +1,97 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import type { KeyReading } from "@/lib/masters";
+import { CallReader } from "@/lib/masters/trace/calls";
+import { tellStory } from "@/lib/masters/trace/key-story";
+import { Traffic } from "@/lib/masters/trace/traffic";
+
+const reading = (value: string | null, remainingMs: number | null = 60_000, type = "string") =>
+  ({ resource: "k", type, value, remainingMs, elements: null }) as KeyReading;
+const NONE = reading(null, null, "none");
+
+/** @param script commands 100 ms apart, each after its connection. `#1` stands for a token. */
+function play(script: string, before = NONE, after = before) {
+  const traffic = new Traffic("k");
+  const reader = new CallReader(0, (call) => traffic.add(call));
+  const lines = script.replaceAll("#", "0a1b2c3d-").split("; ");
+  for (const [index, line] of lines.entries()) {
+    const [address, ...words] = line.split(" ");
+    reader.add(`+${1000 + index / 10} [0 ${address}] ${words.map((word) => JSON.stringify(word)).join(" ")}`, 0);
+  }
+  reader.end();
+  const uses = traffic.list(reader.showsScripts)[0]?.uses ?? [];
+  const { steps, mistakes } = tellStory(uses, { before, after, isField: false, durationMs: 100 * lines.length });
+  return {
+    steps: steps.map(({ address, kind }) => `${address} ${kind}`).join(", "),
+    found: mistakes.map(({ kind }) => kind).join(),
+  };
+}
+
+test.each([
+  ["A SET k #1 NX PX 50; B SET k #2 NX EX 9; A DEL k", "A acquired, B acquired, A deleted", "unchecked_delete"],
+  ["A SET k 1 NX PX 50; A SET k 1 NX EX 9; A DEL k; A DEL k", "A acquired, A acquired, A deleted", "unchecked_delete"],
+  ["A SET k 1 NX EX 9; B SET k 1 NX EX 9; B UNLINK k", "A acquired, B refused, B deleted", "unchecked_delete"],
+  ["A SET k #1 NX EX 9; B DEL k; A EVAL s 1 k #1; lua GET k", "A acquired, B deleted", "unchecked_delete"],
+  ["A SET k #1 NX EX 9; B DEL k", "A acquired, B deleted", ""],
+  ["A SET k #1 NX EX 9; A DEL k; A DEL k", "A acquired, A deleted", ""],
+  [
+    "A SET k #1 NX EX 9; B SETNX k #2; B WATCH k; B GET k; B MULTI; B DEL k; B EXEC",
+    "A acquired, B refused, B deleted",
+    "",
+  ],
+  [
+    "A SET k #1 NX PX 50; B SET k #2 NX EX 9; A DELIFEQ k #1; B DELEX k IFEQ #2",
+    "A acquired, B acquired, B deleted",
+    "",
+  ],
+  ["A SETNX k 1; A EXPIRE k 9; A EXPIRE k 9; A DEL k", "A acquired, A renewed, A deleted", "separate_expire"],
+  ["A MULTI; A SETNX k 1; A EXPIRE k 9; A EXEC", "A acquired", ""],
+  ["A SETNX k 0; A EXPIRE k 9; A INCR k", "A acquired", ""],
+  [
+    "A EVAL s 1 k #1 10 9000; lua MSETNX k #1; lua PEXPIRE k 9000; B EVAL s 1 k #2 10 9000; lua MSETNX k #2; lua GETRANGE k 0 9",
+    "A acquired, B refused",
+    "",
+  ],
+  [
+    "A EVAL s 1 k 9000 #1; lua EXISTS k; lua HINCRBY k #1 1; lua PEXPIRE k 9000; B EVAL s 1 k 9000 #2; lua EXISTS k; lua HEXISTS k #2; C EVAL s 1 k 9000 #1; lua HEXISTS k #1; lua HINCRBY k #1 -1; lua DEL k",
+    "A acquired, B refused, C deleted",
+    "",
+  ],
+  // The key was taken between its reading and the start.
+  ["B SET k #2 NX EX 9; A EVAL s 1 k #1; lua GET k; lua DEL k", "B refused, A deleted", ""],
+])("%s", (script, steps, found) => {
+  expect(play(script)).toEqual({ steps, found });
+});
+
+test.each([
+  [reading('{"id":1}'), "#1", "data_key"],
+  [reading("42", null), "#1", "data_key"],
+  [reading("42", null), "1", "data_key"],
+  [reading(null, null, "hash"), "#1", "data_key"],
+  [reading('{"owner":1}'), '{"owner":2}', ""],
+  [reading("4711", null), "4712", ""],
+  [reading("1", null), "1", ""],
+  [reading("1798420015958"), "#1", ""],
+  [reading("\x01\xfe\x80"), "#1", ""],
+])("%j, refused to %s: %s", (key, value, found) => {
+  expect(play(`A SET k ${value} NX EX 60`, key)).toEqual({ steps: "A refused", found });
+});
+
+test("waiting is saturation only if it outlasts a holder", () => {
+  const hold = (token: number) =>
+    `A SET k #${token} NX EX 9; ${"B SET k #0 NX EX 9; ".repeat(20)}A DELIFEQ k #${token}`;
+  expect(play(hold(1)).found).toBe("");
+  expect(play(`${hold(1)}; ${hold(2)}`).found).toBe("saturated");
+});
+
+test("a contended pool that releases with DEL over any connection is not accused", () => {
+  const connection = fc.constantFrom(..."ABCDEFGH");
+  const hold = fc.tuple(connection, fc.array(connection, { maxLength: 3 }), connection);
+  for (const holds of fc.sample(fc.array(hold, { minLength: 15, maxLength: 30 }), { seed: 1, numRuns: 300 })) {
+    const lines = holds.flatMap(([holder, refused, releaser]) => [
+      ...[holder, ...refused].map((name) => `${name} SET k 1 NX EX 9`),
+      `${releaser} DEL k`,
+    ]);
+    expect(play(lines.join("; ")).found).toBe("");
+  }
+});
