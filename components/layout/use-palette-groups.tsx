@@ -1,6 +1,22 @@
 import { ArrowRight, Boxes, Cpu, Plug, Plus, ScanSearch, Search, Server } from "lucide-react";
-import { readableKey, resourceIdOf } from "@/lib/contract";
-import { belowProxy, useClients, useCluster, useForbiddenReason, useLocksNamed, withCluster } from "@/lib/web";
+import {
+  isNameSearch,
+  type LockState,
+  looksLikeToken,
+  mayContainToken,
+  readableKey,
+  resourceIdOf,
+  searchWords,
+} from "@/lib/contract";
+import {
+  belowProxy,
+  useClients,
+  useCluster,
+  useForbiddenReason,
+  useHolderSearch,
+  useLocksNamed,
+  withCluster,
+} from "@/lib/web";
 import { formatProcess } from "../clients/client-identity";
 import { searchClients } from "../clients/client-list";
 import { usePathFor } from "../clusters/cluster-switch";
@@ -8,11 +24,12 @@ import { useClusters } from "../clusters/clusters-context";
 import { openConnectionDialog } from "../clusters/connection-dialog";
 import { AcquireDialog } from "../locks/acquire/acquire-dialog";
 import { KeySearchDialog } from "../locks/key-search";
+import { HOLDER_RESULTS_TITLE, HolderDialog } from "../locks/list/holder-results";
 import { useBlockedReason } from "../locks/use-blocked-reason";
 import { getLockLook } from "../locks/verdicts";
 import { nodeLook } from "../nodes/node-looks";
 import { useGoTo } from "../ui/link";
-import { openOverlay } from "../ui/overlay";
+import { closeOverlay, openOverlay } from "../ui/overlay";
 import { PAGES } from "./navigation";
 import { bestByName, fitsEntry, type PaletteEntry, parseActionQuery } from "./palette-entries";
 import { useClusterActions, useViewActions } from "./use-palette-actions";
@@ -39,7 +56,10 @@ export function useGroupsOfAll(query: string): readonly PaletteGroup[] {
     id: `action list ${id}`,
     label: `Force-expire or revoke a lock in ${label}`,
     icon: Boxes,
-    run: () => window.location.assign(belowProxy(withCluster(buildSearchPath(action.name), id))),
+    run: () =>
+      window.location.assign(
+        belowProxy(withCluster(buildSearchPath(mayContainToken(action.name) ? "" : action.name), id)),
+      ),
   }));
   return [...fitting(groups, query), { title: "Lock actions", entries }];
 }
@@ -55,16 +75,23 @@ export function useGroupsOfCluster(query: string): readonly PaletteGroup[] {
     words: `page ${href.slice(1)}`,
     run: go(href),
   }));
-  const locks = useLockEntries(query, go);
+  const text = parseActionQuery(query)?.name ?? query;
+  const found = useHolderSearch(mayContainToken(text) ? text : null).data;
+  const isSecret = mayContainToken(text) && !(found !== undefined && isNameSearch(text, found));
+  // Requests by name put the text in a URL. So does choosing an entry by name, which `order:<UUID>` still needs.
+  const name = isSecret ? "" : query;
+  const offeredName = isSecret && searchWords(text).some(looksLikeToken) ? "" : query;
+  const named = bestByName(useLocksNamed(name), name).filter((lock) => name !== "" || lock.severity !== null);
+  const locks = listLockEntries(isSecret ? (found?.locks ?? []) : named, go);
   const groups = [
     { title: "Actions", entries: [...useClusterActions(), ...useViewActions()] },
     { title: "Nodes", entries: useNodeEntries(go) },
     { title: "Clusters", entries: useClusterEntries() },
   ];
   const clients = useClientEntries(query, go);
-  const lockActions = useLockActionEntries(query);
-  const byName = useByNameEntries(query, go);
-  const keySearch = useKeySearchEntries(query);
+  const lockActions = useLockActionEntries(name);
+  const byName = useByNameEntries(offeredName, go);
+  const keySearch = useKeySearchEntries(offeredName, isSecret);
   return [
     ...fitting([{ title: "Pages", entries: pages }], query),
     { title: query === "" ? "Locks with issues" : "Locks", entries: locks },
@@ -73,6 +100,7 @@ export function useGroupsOfCluster(query: string): readonly PaletteGroup[] {
     { title: "Clients", entries: clients },
     { title: "By exact name", entries: byName },
     { title: "Key search", entries: keySearch },
+    { title: "Holds", entries: isSecret ? [createHolderEntry(text, go)] : [] },
   ].filter(({ entries }) => entries.length > 0);
 }
 
@@ -84,21 +112,32 @@ function fitting(groups: readonly PaletteGroup[], query: string): readonly Palet
 
 type Go = (href: string) => () => void;
 
-function useLockEntries(query: string, go: Go): readonly PaletteEntry[] {
-  return bestByName(useLocksNamed(query), query)
-    .filter((lock) => query !== "" || lock.severity !== null)
-    .slice(0, LOCKS_MAX)
-    .map((lock) => {
-      const { id, resource } = lock;
-      const { icon, word } = getLockLook(lock);
-      return { id: `lock ${id}`, label: readableKey(resource), icon, note: word, run: go(`/locks/${id}`) };
-    });
+function createHolderEntry(text: string, go: Go): PaletteEntry {
+  const searchName = (): void => {
+    closeOverlay();
+    go(buildSearchPath(text))();
+  };
+  return {
+    id: "holder search",
+    label: HOLDER_RESULTS_TITLE,
+    icon: Search,
+    note: "present and recorded holds",
+    run: () => openOverlay(<HolderDialog text={text} onSearchName={searchName} />),
+  };
+}
+
+function listLockEntries(locks: readonly LockState[], go: Go): readonly PaletteEntry[] {
+  return locks.slice(0, LOCKS_MAX).map((lock) => {
+    const { id, resource } = lock;
+    const { icon, word } = getLockLook(lock);
+    return { id: `lock ${id}`, label: readableKey(resource), icon, note: word, run: go(`/locks/${id}`) };
+  });
 }
 
 /** Offered when no listed lock matches the name, also in a query such as "unlock geo_bulk:7". */
-function useKeySearchEntries(query: string): readonly PaletteEntry[] {
+function useKeySearchEntries(query: string, isSecret: boolean): readonly PaletteEntry[] {
   const text = parseActionQuery(query)?.name ?? query;
-  const listed = bestByName(useLocksNamed(text), text);
+  const listed = bestByName(useLocksNamed(isSecret ? "" : text), text);
   const forbidden = useForbiddenReason("operator");
   if (text === "" || listed.length > 0) return [];
   return [

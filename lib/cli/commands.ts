@@ -3,6 +3,7 @@ import { acquire, extend, release } from "./commands/acquire";
 import { clients } from "./commands/clients";
 import { config } from "./commands/config";
 import { find } from "./commands/find";
+import { holder } from "./commands/holder";
 import { holds } from "./commands/holds";
 import { importAudit } from "./commands/import-audit";
 import { list } from "./commands/list";
@@ -26,6 +27,7 @@ export const COMMANDS: Readonly<Record<string, Command | LocalCommand>> = {
   why,
   watch,
   holds,
+  holder,
   stats,
   clients,
   trace,

@@ -21,6 +21,7 @@ export * from "./explain-overlaps";
 export * from "./family";
 export * from "./history";
 export * from "./hold-record";
+export * from "./holder-search";
 export * from "./holds";
 export * from "./impact";
 export * from "./incidents";

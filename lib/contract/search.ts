@@ -1,5 +1,6 @@
 import type { LockState } from "./answers";
 import { readDuration } from "./duration";
+import { type HolderMarks, mayContainToken, readHolderText } from "./holder-search";
 import type { VERDICTS } from "./inputs";
 import type { Evidence } from "./past";
 import { isFilterWord, type SearchWord, searchWords, spelledValues } from "./search-words";
@@ -18,6 +19,8 @@ export interface Searched<At> {
   readonly noExpiry: boolean;
   readonly revoked: boolean;
   readonly evidence: readonly Pick<Evidence, "kind">[];
+  /** Not everybody may search by this either. */
+  hasKeyOf?(holder: HolderMarks): boolean;
   /** @param name of the node, in any letter case if only one node matches */
   hasKeyOn(name: string): boolean;
   /** Longest remaining time on any node that answers, milliseconds; infinite without an expiry. */
@@ -47,14 +50,22 @@ export const SEVERITY = [
  * `age<1h` (since first seen), `no-expiry`, `revoked`, `evidence:uneven` (beginning of a kind), `is:problem`, `is:stuck`, `is:confirmed`,
  * `is:possible`; everything else, also in quotes, is part of the resource's name. An unknown qualifier is part of a name as well, since names often contain colons.
  *
- * @param maySeeValue where it does, plain text and `holder:` also match the name in a lock's value
+ * @param maySeeValue where it does, plain text and `holder:` also match the name in a lock's value, and a full token or client ID
+ * @param deriveMarks hashes a token, which only the server can
  */
-export function searchedTest(text: string, maySeeValue: (resource: string) => boolean = () => false): Test {
+export function searchedTest(
+  text: string,
+  maySeeValue: (resource: string) => boolean = () => false,
+  deriveMarks?: (text: string) => HolderMarks,
+): Test {
   const tests = searchWords(text).map((word): Test => {
     const test = wordTest(word);
     if (isFilterWord(word) && word.qualifier !== "holder:") return test;
-    const part = word.qualifier === "holder:" ? word.value : word.text;
-    return (lock, at) => test(lock, at) || (contains(lock.holderName ?? null, part) && maySeeValue(lock.resource));
+    const part = readHolderText(word);
+    const marks = word.qualifier === "holder:" || mayContainToken(part) ? deriveMarks?.(part) : undefined;
+    const fitsValue: Test = (lock) =>
+      contains(lock.holderName ?? null, part) || (marks !== undefined && lock.hasKeyOf?.(marks) === true);
+    return (lock, at) => test(lock, at) || (fitsValue(lock, at) && maySeeValue(lock.resource));
   });
   return (lock, at) => tests.every((test) => test(lock, at));
 }

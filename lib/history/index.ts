@@ -5,6 +5,7 @@ export type { AuditLog, Spooling } from "./audit/audit-log";
 export { followActions } from "./audit/new-actions";
 export { takeOverFile } from "./audit/old-record";
 export { type Figures, findRange, listDurations, selectVisibleFigures } from "./holds/figures";
+export { findHoldsBy } from "./holds/find-holds";
 export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { LearnedSync, readLearned } from "./holds/learned";
 export { readHolds } from "./holds/read-holds";

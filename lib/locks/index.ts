@@ -13,6 +13,7 @@ export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./inventory-options";
 export { findDataKeys } from "./key-search/find-data-keys";
 export { searchKeys } from "./key-search/search-keys";
+export { deriveHolderMarks } from "./list/holder-marks";
 export type { KeyFate } from "./mirror/continuity";
 export type { LockDifference } from "./publisher";
 export { isPatternWithin, LockRules } from "./rules";

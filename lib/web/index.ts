@@ -66,6 +66,7 @@ export { type ConnectionForm, removeConnection, submitConnection, useConnections
 export type { Loadable } from "./use-data";
 export { type DiscoveryState, useDiscovery } from "./use-discovery";
 export { type EventFilter, useDefaultStart, useHistory, useLastDay, useMoment } from "./use-history";
+export { useHolderSearch } from "./use-holder-search";
 export { type RangeRequest, useHolds, useStats } from "./use-holds";
 export { useKeySearch } from "./use-key-search";
 export { commandLabRun, isRunOn, startLabRun, stopLabRun, takeOverLabRun, useKeptRun, useLab } from "./use-lab";

@@ -29,7 +29,7 @@ export function formatSort({ column, isDescending }: Sort): string {
 /** Qualifiers of the search. Other words, and text in quotes, match the resource's name. */
 export const QUALIFIERS = [
   { example: "verdict:at_risk", meaning: "held, at_risk, possibly_held, split, leftover or free" },
-  { example: "holder:8f3a", meaning: "holder ID prefix, or part of the holder's name" },
+  { example: "holder:8f3a", meaning: "holder ID prefix, part of the holder's name, or a full token or client ID" },
   { example: "process:billing", meaning: "held by the client with this name, ID or PID" },
   { example: "host:worker-3", meaning: "held by a client on this host" },
   { example: "node:c", meaning: "has a key on this node" },

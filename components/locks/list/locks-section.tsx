@@ -1,14 +1,17 @@
 "use client";
 
 import { parseAsString, parseAsStringLiteral, useQueryStates } from "nuqs";
-import { listQuery, nameInSearch, PRESETS } from "@/lib/contract";
-import { formatSort, parseSort, useLocks } from "@/lib/web";
+import { useEffect, useState } from "react";
+import { isNameSearch, listQuery, mayContainToken, nameInSearch, PRESETS } from "@/lib/contract";
+import { formatSort, parseSort, useHolderSearch, useLocks } from "@/lib/web";
+import { Panel } from "../../ui/panel";
 import { FailedState, LoadingState } from "../../ui/states";
 import { AcquireButton } from "../acquire/acquire-dialog";
 import { KeySearch } from "../key-search";
 import { LocksHeader } from "../locks-header";
 import { PossibleLocksNotice } from "../possible-locks";
 import { ExportMenu } from "./export-menu";
+import { HOLDER_RESULTS_TITLE, HolderResults } from "./holder-results";
 import { PresetChips, ScanStatus, SEARCH_MAX, SearchBox } from "./list-controls";
 import { LocksEmpty } from "./locks-empty";
 import { LocksList } from "./locks-list";
@@ -29,10 +32,26 @@ export function LocksSection() {
   // Here and not in the list, so that the selection stays while rows are loading.
   const selection = useSelection();
   const state = useLocks(filter, shown);
+  // Text that may contain a token stays out of the URL, unless it turns out to be part of a name.
+  const [draft, setDraft] = useState<string | null>(null);
+  const secret = q === "" ? draft : null;
+  const found = useHolderSearch(secret);
+  const isName = secret !== null && found.kind === "ready" && isNameSearch(secret, found.data);
+  useEffect(() => {
+    if (isName) void setFilter({ q: secret });
+  }, [isName, secret, setFilter]);
+  useEffect(() => {
+    if (q !== "") setDraft(null);
+  }, [q]);
+  function search(text: string): void {
+    const isSecret = mayContainToken(text);
+    setDraft(isSecret ? text : null);
+    void setFilter({ q: isSecret ? null : text || null });
+  }
   return (
     <div className="grid grid-cols-1 gap-3">
       <LocksHeader current="/locks">
-        <ExportMenu filter={filter} total={state.data?.total ?? 0} />
+        <ExportMenu filter={filter} total={secret === null ? (state.data?.total ?? 0) : 0} />
         <AcquireButton look="primary">
           {/* Shorter on small screens, so that the header fits in one line. */}
           <span>
@@ -40,10 +59,15 @@ export function LocksSection() {
           </span>
         </AcquireButton>
       </LocksHeader>
-      <SearchBox value={q} onChange={(text) => void setFilter({ q: text || null })} />
-      {state.kind === "loading" && <LoadingState what="locks" />}
+      <SearchBox value={draft ?? q} onChange={search} />
+      {secret !== null && (
+        <Panel title={HOLDER_RESULTS_TITLE}>
+          <HolderResults text={secret} state={found} onSearchName={() => void setFilter({ q: secret })} />
+        </Panel>
+      )}
+      {secret === null && state.kind === "loading" && <LoadingState what="locks" />}
       {state.kind === "failed" && <FailedState error={state.error} />}
-      {state.kind === "ready" && (
+      {secret === null && state.kind === "ready" && (
         <>
           <div className="flex flex-wrap items-center justify-between gap-x-4 gap-y-2">
             <PresetChips chosen={show} page={state.data} onChoose={(preset) => void setFilter({ show: preset })} />

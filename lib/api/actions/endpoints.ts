@@ -43,6 +43,7 @@ import { release } from "./release";
 import { requestRelease } from "./request-release";
 import { revoke } from "./revoke";
 import { listRules, previewRule, removeRule, saveRule } from "./rules";
+import { searchHolds } from "./search-holds";
 import { trace, traceRefused } from "./trace";
 
 /** Every endpoint that answers with JSON. If several match a path, the first one is used. */
@@ -52,6 +53,7 @@ export const ENDPOINTS = [
   ...[listConnections, saveConnection, removeConnection],
   requestRelease,
   findKeys,
+  searchHolds,
   ...[trace, traceRefused, listHolds, listStats, readHoldTimes, listCauses, readCause, listNotes, addNote, endNote],
   ...[listClients, readClient],
   ...[reviewPossibleLocks, listRules, previewRule, saveRule, removeRule],

@@ -4,8 +4,10 @@ import {
   isAssumedHeld,
   type LockList,
   type LockState,
+  looksLikeToken,
   noteFormerHolder,
   noteUnextendable,
+  searchWords,
 } from "@/lib/contract";
 import { formatClient } from "../client-text";
 import { type Command, EXIT, type Output, UsageError } from "../command";
@@ -39,11 +41,14 @@ export const list: Command = {
     const found = await allLocks(session, query, limit);
     const terms = findHistoryTerms(query.q, query.sort);
     output.answer(found, () => printLocks(found, session, output, terms.length > 0));
-    if (found.total === 0) offerKeySearch(query.q, output, values);
+    const hasToken = searchWords(query.q).some(looksLikeToken);
+    if (hasToken)
+      output.note("For the recorded holds of a token or client ID, use the holder command. For key names, use find.");
+    else if (found.total === 0) offerKeySearch(query.q, output, values);
     for (const note of session.inventory.clients.listNotes()) output.note(plain(note));
     if (terms.length > 0) {
       output.note(`Incomplete for ${plain(terms.join(", "))}. ${READING_LIMITS}`);
-      output.note(referToConsole(`/locks?${new URLSearchParams(query)}`));
+      output.note(referToConsole(hasToken ? "/locks" : `/locks?${new URLSearchParams(query)}`));
     }
     return reportGaps(session, output) || terms.length > 0 ? EXIT.unknown : EXIT.done;
   },

@@ -2,6 +2,7 @@ import {
   dependsOnTime,
   type LOCK_SORTS,
   type LocksQuery,
+  mayContainToken,
   maySeeEveryKey,
   maySeeKey,
   maySeeLock,
@@ -14,6 +15,7 @@ import {
 } from "@/lib/contract";
 import type { ViewContext } from "../context";
 import { DueHeap } from "../due-heap";
+import { deriveHolderMarks } from "./holder-marks";
 import { KeptOrders } from "./kept-orders";
 import type { LockRow, Moment } from "./row";
 
@@ -113,8 +115,9 @@ export class LockRows {
     const order = orderOf(listing.sort);
     if (isWhole(listing) && this.#listHidden(listing.reader).length === 0) return this.#whole(order).rows;
     const fits = filterOf(listing);
-    // Such a list is valid at one moment only.
-    if (dependsOnTime(listing.q)) return this.#whole(order).rows.filter((row) => fits(row, context));
+    // Such a list is valid at one moment only, or would keep a token in memory.
+    if (dependsOnTime(listing.q) || mayContainToken(listing.q))
+      return this.#whole(order).rows.filter((row) => fits(row, context));
     const { q, verdict, certainty, layout, node, reader } = listing;
     const key = JSON.stringify([order.name, q, verdict, certainty, layout, node, reader?.role, reader?.patterns]);
     const fitsAlways = (row: LockRow) => fits(row, context);
@@ -184,7 +187,7 @@ export function isWhole({ q, verdict, certainty, layout, node }: Listing): boole
 }
 
 function filterOf({ q, verdict, certainty, layout, node, reader }: Listing): (row: LockRow, at: Moment) => boolean {
-  const fits = searchedTest(q, (resource) => reader !== undefined && maySeeKey(reader, resource));
+  const fits = searchedTest(q, (resource) => reader !== undefined && maySeeKey(reader, resource), deriveHolderMarks);
   return (row, at) =>
     (!verdict?.length || verdict.includes(row.verdict)) &&
     (certainty === undefined || row.certainty === certainty) &&

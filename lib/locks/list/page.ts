@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import {
   AppError,
   type LockList,
@@ -61,7 +62,8 @@ function steadyPage(rows: readonly LockRow[], { cursor, offset = 0, limit }: Loc
 function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery, context: ViewContext): Rows {
   const { q, verdict, certainty, layout, node, sort, cursor, offset = 0, limit } = query;
   const { keptOrders } = store.rows;
-  const listing = JSON.stringify([q, verdict, certainty, layout, node, sort]);
+  // Hashed, since `q` may contain a token.
+  const listing = hash("sha256", JSON.stringify([q, verdict, certainty, layout, node, sort]));
   if (cursor === undefined) {
     const page = rows.slice(offset, offset + limit);
     if (offset + page.length >= rows.length) return { page, nextCursor: null };

@@ -3,6 +3,7 @@ import {
   type Confirmation,
   type Evidence,
   type HolderClient,
+  type HolderMarks,
   type LockState,
   nodeMeant,
   type Searched,
@@ -170,6 +171,17 @@ export class LockRow implements Searched<Moment>, Proof {
     const meant = nodeMeant(name, this.states);
     return this.states.some(
       ({ node, key, silent }) => node === meant && silent === null && key !== null && earliestEnd(key) > this.at,
+    );
+  }
+
+  /** On any node: a token may have only a minority, and Redisson's RedLock has another client on each. */
+  hasKeyOf({ fingerprints, clientId, process }: HolderMarks): boolean {
+    return this.states.some(
+      ({ key }) =>
+        key !== null &&
+        (fingerprints.includes(key.ownFingerprint ?? key.fingerprint ?? "") ||
+          key.clientTag?.clientId === clientId ||
+          (process !== null && key.recognition?.holderProcess === process)),
     );
   }
 

@@ -60,21 +60,22 @@ const { paths } = openApi() as { readonly paths: Readonly<Record<string, object>
 const ROUTES = Object.entries(paths)
   .filter(([path]) => path.startsWith("/api/v1"))
   .flatMap(([path, methods]) => Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.slice(7)}`));
-const READS = ROUTES.filter((route) => route.startsWith("GET ") && !OF_SESSION.includes(route));
+const isRead = (route: string) => route.startsWith("GET ") || route === "POST /holds/search";
+const READS = ROUTES.filter((route) => isRead(route) && !OF_SESSION.includes(route));
 
 loginConsole();
 
 /** The error code of a refusal by role, mode or limit; `allowed` for every other answer, also to a request that asks for nothing sensible. */
 async function answerTo(route: string, headers: Record<string, string>, name?: string): Promise<string> {
   const [method = "", path = ""] = route.split(" ");
-  const { role = "viewer", bodyFor } = CHANGES[route] ?? {};
+  const { bodyFor } = CHANGES[route] ?? {};
   const filled = path
     .slice(1)
     .replace("{id}", encodeURIComponent(name ?? "x"))
     .replace(/\{\w+\}/g, "none");
   const body = name === undefined || method === "DELETE" ? undefined : bodyFor?.(name);
   // HEAD reads like GET, but does not open a stream.
-  const response = await callApi(filled, { method: role === "viewer" ? "HEAD" : method, headers, body });
+  const response = await callApi(filled, { method: method === "GET" ? "HEAD" : method, headers, body });
   // A name is only checked in a valid body.
   if (name !== undefined && response.status === 400) return await response.text();
   if (![401, 403].includes(response.status)) return "allowed";

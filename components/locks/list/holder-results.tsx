@@ -1,0 +1,79 @@
+import type { ReactNode } from "react";
+import { describeHoldEnd, formatLockStatus, type HolderSearch, readableKey } from "@/lib/contract";
+import { formatDuration, formatMoment, type Loadable, useHolderSearch, useZone } from "@/lib/web";
+import { Button } from "../../ui/button";
+import { Dialog } from "../../ui/dialog";
+import { Link } from "../../ui/link";
+import { closeOverlay } from "../../ui/overlay";
+import { PanelWaiting } from "../../ui/panel";
+
+type Props = { readonly text: string; readonly onSearchName: () => void };
+
+export const HOLDER_RESULTS_TITLE = "Search by token or client ID";
+
+export function HolderDialog(props: Props): ReactNode {
+  const state = useHolderSearch(props.text);
+  return (
+    <Dialog title={HOLDER_RESULTS_TITLE} description="The text is not stored, and is kept out of URLs.">
+      <HolderResults {...props} state={state} />
+    </Dialog>
+  );
+}
+
+export function HolderResults({
+  text,
+  state,
+  onSearchName,
+}: Props & { readonly state: Loadable<HolderSearch> }): ReactNode {
+  const zone = useZone();
+  if (state.kind !== "ready") return <PanelWaiting state={state} what="holds" />;
+  const { locks, holds, notes, complete, readAt } = state.data;
+  return (
+    <div className={`wrap-anywhere grid grid-cols-1 gap-3 ${state.staleBecause === null ? "" : "stale-look"}`}>
+      <p role="status">
+        {complete ? "Holds found" : "Incomplete"}: {locks.length} present, {holds.length} recorded
+      </p>
+      <ul className="grid gap-2 empty:hidden">
+        {locks.map((lock) => (
+          <Row key={lock.id} lock={lock}>
+            now: {formatLockStatus(lock)}
+            {lock.holder && ` · holder ${lock.holder.fingerprint}`}
+          </Row>
+        ))}
+        {holds.map((hold) => (
+          <Row key={`${hold.id} ${hold.startedAt}`} lock={hold}>
+            {formatMoment(hold.startedAt, zone, readAt)} · held{" "}
+            {(!hold.isStartExact || hold.end === "unknown") && "at least "}
+            {formatDuration((hold.endedAt ?? readAt) - hold.startedAt)} · {describeHoldEnd(hold)} · holder{" "}
+            {hold.fingerprint}
+          </Row>
+        ))}
+      </ul>
+      <p className="text-[13px] text-mute">{notes.join(" ")}</p>
+      {locks.length + holds.length === 0 && !/(^|\s)holder:/i.test(text) && (
+        <p className="flex flex-wrap items-center gap-3 text-[13px] text-mute">
+          <Button onClick={onSearchName}>Search as a lock name</Button>
+          For free locks and other keys. This puts the text in the page address.
+        </p>
+      )}
+    </div>
+  );
+}
+
+type RowProps = { readonly lock: { readonly id: string; readonly resource: string }; readonly children: ReactNode };
+
+function Row({ lock, children }: RowProps): ReactNode {
+  return (
+    <li>
+      <Link
+        href={`/locks/${lock.id}`}
+        prefetch={false}
+        onClick={closeOverlay}
+        className="mr-2 font-mono underline underline-offset-4"
+      >
+        {readableKey(lock.resource)}
+      </Link>{" "}
+      <span className="text-mute">{children}</span>
+    </li>
+  );
+}

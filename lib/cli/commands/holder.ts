@@ -1,0 +1,42 @@
+import { text } from "node:stream/consumers";
+import { describeHoldEnd, formatLockStatus } from "@/lib/contract";
+import { type Command, EXIT, UsageError } from "../command";
+import { formatName } from "../resource";
+import { plain, printTable } from "../text";
+import { formatMoment } from "../time-range";
+import { readingDone } from "./list";
+
+export const holder: Command = {
+  isRead: true,
+  takes: "TOKEN",
+  summary: "List the present and recorded holds of a full token or client ID. With -, read it from standard input.",
+  readsAll: true,
+  async run({ words: [given = ""], output, signal }, session) {
+    const token = (given === "-" ? await text(process.stdin) : given).trim();
+    if (token === "") throw new UsageError("The token or client ID is empty.");
+    await readingDone(session, output, signal);
+    const q = /\s/.test(token) ? `holder:"${token}"` : `holder:${token}`;
+    const found = await session.call("POST /holds/search", { body: { q } });
+    const rows = [
+      ...found.locks.map((lock) => [
+        formatName(lock.resource),
+        formatLockStatus(lock),
+        lock.holder?.fingerprint ?? "-",
+        "-",
+        "-",
+      ]),
+      ...found.holds.map((hold) => [
+        formatName(hold.resource),
+        describeHoldEnd(hold),
+        hold.fingerprint ?? "-",
+        `${hold.isStartExact ? "" : "before "}${formatMoment(hold.startedAt)}`,
+        hold.endedAt === null || hold.end === "unknown" ? "-" : formatMoment(hold.endedAt),
+      ]),
+    ];
+    output.answer(found, () => printTable(["LOCK", "STATUS", "HOLDER", "STARTED", "ENDED"], rows, output));
+    if (rows.length === 0) output.note("No holds found.");
+    for (const note of found.notes) output.note(plain(note));
+    if (!found.complete) return EXIT.unknown;
+    return rows.length === 0 ? EXIT.refused : EXIT.done;
+  },
+};

@@ -1,0 +1,59 @@
+// The search by a full token or client ID. A token is enough to release its lock, so it must stay out of URLs.
+
+import * as z from "zod";
+import { lockListSchema } from "./answers";
+import { holdSchema } from "./holds";
+import { type SearchWord, searchWords } from "./search-words";
+
+export const holderSearchSchema = lockListSchema.pick({ readAt: true, locks: true }).extend({
+  /** Recorded holds other than those in `locks`, latest first. */
+  holds: z.array(holdSchema.extend({ id: z.string(), resource: z.string() })),
+  /** All present locks and stored holds were searched, and every match is listed. Not every hold is stored. */
+  complete: z.boolean(),
+  notes: z.array(z.string()),
+});
+
+export type HolderSearch = z.infer<typeof holderSearchSchema>;
+
+/** What the console keeps of a token or client ID. Any one of them identifies a hold. */
+export interface HolderMarks {
+  readonly fingerprints: readonly string[];
+  readonly clientId: string | null;
+  readonly process: string | null;
+}
+
+const HOLDER_ID_LENGTH = 8;
+/** Hexadecimal, a UUID or base64, also unfinished. */
+const TOKEN_SHAPES = [/^(?!\d{9,11}\b)[0-9a-f]{8}[0-9a-f-]/i, /^(?=.*[a-z])(?=.*[A-Z])(?=.*\d|.{16})[\w+/-]{9,}=*$/];
+const EMBEDDED_TOKEN = /[0-9a-f]{20}|[0-9a-f]{8}(-[0-9a-f]{4}){3}/i;
+
+/** Removes what logs put around a value, as in `token=b'…',`. */
+export function unwrapToken(text: string): string {
+  return text.replace(/^(\w+=(?=.{9}))?(b?['"]|[([])?|['")\],.;]+$/g, "");
+}
+
+/** The text that a word compares with a holder. */
+export function readHolderText({ qualifier, value, text }: SearchWord): string {
+  return qualifier === "holder:" ? value : text;
+}
+
+export function looksLikeToken({ qualifier, value, text }: SearchWord): boolean {
+  if (qualifier === "holder:") return value.length > HOLDER_ID_LENGTH;
+  return TOKEN_SHAPES.some((shape) => shape.test(unwrapToken(text)));
+}
+
+/** The words of a search that may be or contain a token. */
+export function listSecretWords(search: string): readonly SearchWord[] {
+  return searchWords(search).filter((word) => looksLikeToken(word) || EMBEDDED_TOKEN.test(word.text));
+}
+
+export function mayContainToken(search: string): boolean {
+  return listSecretWords(search).length > 0;
+}
+
+/** Whether the result shows that a search only has parts of names, which are no secret. */
+export function isNameSearch(search: string, { locks, holds }: HolderSearch): boolean {
+  const names = locks.flatMap(({ resource, holder }) => [resource, holder?.label, holder?.client?.name]);
+  const isInName = (part: string): boolean => names.some((name) => name?.toLowerCase().includes(part.toLowerCase()));
+  return holds.length === 0 && listSecretWords(search).map(readHolderText).every(isInName);
+}

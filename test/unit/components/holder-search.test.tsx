@@ -1,0 +1,70 @@
+import { screen } from "@testing-library/react";
+import userEvent from "@testing-library/user-event";
+import { useQueryState } from "nuqs";
+import type { ReactNode } from "react";
+import { afterEach, expect, it, vi } from "vitest";
+import { useGroupsOfCluster } from "@/components/layout/use-palette-groups";
+import { LocksSection } from "@/components/locks/list/locks-section";
+import { createHold, mayContainToken, toApiHold } from "@/lib/contract";
+import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
+import { clusterOf, HELD_SPECS, lockList, lockView } from "../../support/fakes/view-fixtures";
+
+afterEach(clearBrowser);
+
+const UUID = "8743c9c0-0795-4907-87fd-6c719a6b4586";
+const PAST = { ...toApiHold(createHold("past", "0a1b2c3d", 1)), id: "past", resource: "past" };
+const SLOW = { timeout: 20_000 };
+
+function Address({ exposed, page }: { readonly exposed: string[]; readonly page: ReactNode }): ReactNode {
+  exposed.push(useQueryState("q")[0] ?? "");
+  return page;
+}
+
+function Labels(): ReactNode {
+  const entries = useGroupsOfCluster(UUID).flatMap((group) => group.entries);
+  return entries.map(({ label }) => label).join();
+}
+
+/** @returns every search that was in the page address or in a query */
+function open(page: ReactNode, resource: string, holds: readonly object[]): string[] {
+  const exposed: string[] = [];
+  const locks = [lockView("held", HELD_SPECS, { resource })];
+  stubApi({
+    "GET /cluster": () => [clusterOf()],
+    "GET /locks": ({ query }) => {
+      exposed.push(query.get("q") ?? "");
+      return [lockList([])];
+    },
+    "POST /holds/search": () => [{ readAt: 2, locks, holds, complete: true, notes: [] }],
+  });
+  show(<Address exposed={exposed} page={page} />);
+  return exposed;
+}
+
+it("tells possible tokens from ordinary searches", () => {
+  const tokens = [`${UUID}:52`, `older:${UUID}`, "b'0a1b2c3d4e5f',", "qUxTzPbnWkLmRsEa", "holder:any-value"];
+  const others = ["orders:42 is:stuck", "holder:0a1b2c3d", "nightly-report-2026", "syncOrders", "1234567890"];
+  expect([...tokens, ...others].filter(mayContainToken)).toEqual(tokens);
+});
+
+it.each([UUID, `holder:${UUID}`])("typing %s lists its holds, and keeps it out of URLs", SLOW, async (text) => {
+  const exposed = open(<LocksSection />, "present", [PAST]);
+  const box = screen.getByLabelText<HTMLInputElement>("Search locks");
+  await userEvent.type(box, text);
+  await screen.findByText("Holds found: 1 present, 1 recorded", {}, SLOW);
+  expect(box.value).toBe(text);
+  expect(exposed.join()).not.toContain(UUID.slice(0, 9));
+});
+
+it("a UUID in a lock's name becomes an ordinary search", SLOW, async () => {
+  const exposed = open(<LocksSection />, `order:${UUID}`, []);
+  await userEvent.click(screen.getByLabelText("Search locks"));
+  await userEvent.paste(UUID);
+  await vi.waitFor(() => expect(exposed).toContain(UUID), SLOW);
+});
+
+it("the palette offers a token's locks and holds, and nothing that puts it in a URL", SLOW, async () => {
+  const exposed = open(<Labels />, "present", []);
+  await screen.findByText("present,Search by token or client ID", {}, SLOW);
+  expect(exposed.join()).not.toContain(UUID);
+});
