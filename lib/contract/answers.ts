@@ -166,6 +166,8 @@ export const lockDetailSchema = lockSchema.extend({
   timeline: z.array(lockEventSchema),
   /** Sentences for the operator: what blocks the lock, and whether it ends by itself. */
   hints: z.array(z.string()),
+  /** A hint that the name is also held in another database or with another prefix. Its absence proves nothing. */
+  alsoHeld: z.string().optional(),
   /** Per node: whether a client could acquire the lock there now, and if not, why and when; null = never by itself, or not known. */
   obstacles: z.array(
     z.strictObject({

@@ -49,8 +49,8 @@ export interface HoldRecord extends Omit<Hold, "validUntil"> {
   firstVotes: number;
   /** The latest ones after the first. */
   verdicts: readonly VerdictChange[];
-  /** The latest renewals, with the TTL that each set. */
-  renewedAt: readonly { readonly at: number; readonly ttlMs: number | null }[];
+  /** The latest renewals, with the TTL that each set, and the TTL before it if that was far shorter. */
+  renewedAt: readonly { readonly at: number; readonly ttlMs: number | null; readonly fromMs?: number }[];
   /** It replaced another token, without a reading in between that found the lock free. */
   isHandedOver: boolean;
   /** It left the list because of a rule. */

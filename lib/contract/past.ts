@@ -42,7 +42,7 @@ export const EVIDENCE_KINDS = [
   "uneven_expiry",
   /** Its remaining time is longer than the operator allows. */
   "above_max_ttl",
-  /** A much longer TTL than is usual for the pattern, and no extension. */
+  /** A much longer TTL than is usual for the pattern or than before a renewal, or one of over a year. */
   "long_expiry",
   /** Clients have been waiting behind the same holder for too long. */
   "queue_stalled",

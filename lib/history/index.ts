@@ -23,3 +23,4 @@ export { BUCKET_MS, type Measurement, Measurements } from "./recording/measureme
 export { RetentionClock } from "./recording/retention-clock";
 export { trimStore } from "./recording/trim";
 export { trimHistory } from "./recording/trim-history";
+export { readSaturation } from "./holds/read-saturation";

@@ -6,6 +6,7 @@
 
 export { boundValidityMs } from "./assess/actions";
 export { explainFairQueue } from "./assess/phrases";
+export { addAlsoHeld } from "./detail/also-held";
 export { Discovery } from "./discovery/discovery";
 export { entriesByLock } from "./holds/operator-actions";
 export { IncidentLog } from "./incidents/incident-log";

@@ -41,6 +41,7 @@ import { entriesByLock } from "./holds/operator-actions";
 import type { InventoryOptions } from "./inventory-options";
 import { listActionOutcomes } from "./issues/action-outcomes";
 import { Causes, type CausesNow } from "./issues/issues";
+import { NamesakeReader } from "./key-search/namesake-reader";
 import { PageFeed, type PageView, pageOf } from "./list/page";
 import { nameHolder, toLockState } from "./lock-state";
 import { LockStore } from "./lock-store";
@@ -66,6 +67,7 @@ const NO_HOLDS: Promise<readonly HoldRecord[]> = Promise.resolve([]);
 /** What the rest of the console may ask about locks. The monitor keeps the answers current. */
 export class Inventory {
   readonly clients: ClientRegistry;
+  readonly namesakes: NamesakeReader;
   readonly #options: InventoryOptions;
   readonly #monitor: Monitor;
   readonly #mirror: Mirror;
@@ -74,6 +76,7 @@ export class Inventory {
 
   constructor(options: InventoryOptions) {
     this.#options = options;
+    this.namesakes = new NamesakeReader(options);
     this.#monitor = new Monitor(options);
     this.#mirror = this.#monitor.mirror;
     this.#store = this.#monitor.store;

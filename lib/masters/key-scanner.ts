@@ -6,6 +6,8 @@ import {
   resourceOf,
   withinLimit,
 } from "@/lib/engine/redis/node-api";
+import type { KeyReading } from "./master";
+import { PlainReader } from "./reading/plain-reader";
 
 type Failure = { readonly kind: "failed"; readonly reason: string };
 
@@ -24,12 +26,20 @@ export type NamePage =
   | { readonly kind: "no_database" }
   | Failure;
 
-/** Reads the key names of one server, one request at a time. Nothing rejects. */
+type NamedKeys =
+  | { readonly kind: "readings"; readonly readings: readonly KeyReading[] }
+  /** The server refuses SELECT. */
+  | { readonly kind: "refused" }
+  | Failure;
+
+/** Reads the keys in any database of one server, one request at a time. Nothing rejects. */
 export interface KeyScanner {
   /** Address of the shard; null unless the node is a Redis Cluster. */
   readonly shard: string | null;
   open(): Promise<ServerKeyspace | Failure>;
   scan(database: number, cursor: string, match: string | Buffer, count: number): Promise<NamePage>;
+  /** Missing keys are left out. */
+  read(database: number, resources: readonly string[]): Promise<NamedKeys>;
   close(): Promise<void>;
 }
 
@@ -95,6 +105,22 @@ export class ServerKeyScanner implements KeyScanner {
     return { kind: "page", cursor: String(next), names: names.map((name) => resourceOf(name.toString("latin1"))) };
   }
 
+  async read(database: number, resources: readonly string[]): Promise<NamedKeys> {
+    const reply = await this.#send("select", database);
+    if (reply.kind === "error") return { kind: "refused" };
+    if (reply.kind !== "answer") return { kind: "failed", reason: `SELECT failed: ${reply.reason}` };
+    this.#selected = database;
+    const reader = new PlainReader({
+      send: (command, ...args) => this.#send(command, ...args),
+      together: (sends) => this.#connection.together(sends),
+    });
+    try {
+      return { kind: "readings", readings: await reader.readExisting(resources) };
+    } catch (error) {
+      return { kind: "failed", reason: String(error) };
+    }
+  }
+
   close(): Promise<void> {
     return this.#connection.close();
   }
@@ -112,5 +138,5 @@ export class ServerKeyScanner implements KeyScanner {
 /** Stands for a shard or node that cannot be searched, so that the search is reported as incomplete. */
 export function createFailedScanner(shard: string | null, reason: string): KeyScanner {
   const fail = async (): Promise<Failure> => ({ kind: "failed", reason });
-  return { shard, open: fail, scan: fail, close: async () => {} };
+  return { shard, open: fail, scan: fail, read: fail, close: async () => {} };
 }

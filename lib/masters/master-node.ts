@@ -160,6 +160,13 @@ export class MasterNode extends VotingNode implements Master {
     );
   }
 
+  readGuessed(resources: readonly string[]): Promise<ReadAnswer> {
+    return this.#readKeys(
+      () => this.#keys.readGuessed(resources),
+      ({ reader }) => reader.readAvailable(resources),
+    );
+  }
+
   readIdle(resources: readonly string[]): Promise<readonly (IdleTime | null)[] | null> {
     const isCluster = this.#cluster !== null;
     const { send } = this.#route(this.reads);

@@ -169,6 +169,8 @@ export interface Master extends LockNode {
   read(resources: readonly string[]): Promise<ReadAnswer>;
   /** As `read`, but keys on unread shards of a Redis Cluster are left out instead of failing the call. */
   readAvailable?(resources: readonly string[]): Promise<ReadAnswer>;
+  /** As `readAvailable`, for names that are probably missing or forbidden. Those may be left out. */
+  readGuessed?(resources: readonly string[]): Promise<ReadAnswer>;
   /** Whether none of these keys exists, by one command. False also when that is not known. */
   areGone?(resources: readonly string[]): Promise<boolean>;
   /** What `scan` and `readAvailable` leave out now; null unless the node is a Redis Cluster. `onChange` reports changes. */

@@ -104,6 +104,11 @@ function Diagnosis({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
         <UnextendableWarning lock={lock} />
         {isPossibleLock(lock) && <p>{meaningOf(lock, lock.quorum === 1)}</p>}
         <LockEvidence lock={lock} />
+        {lock.alsoHeld !== undefined && (
+          <p>
+            <b className="font-semibold">Hint:</b> {lock.alsoHeld}
+          </p>
+        )}
         <Conclusions of={lock.trace?.conclusions} />
         {isAssessed(lock) && (
           <div className="flex flex-wrap items-center gap-x-4 gap-y-2">

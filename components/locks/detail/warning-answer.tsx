@@ -11,7 +11,9 @@ const MAY_BE_NORMAL: readonly string[] = ["queue_stalled", "clients_refused", "a
 
 /** Offers the rule that would explain the lock's issue. */
 export function WarningAnswer({ lock }: Props): ReactNode {
-  const kinds = lock.evidence.map(({ kind }) => kind);
+  // A jump of the TTL raises no issue, so it needs no answer.
+  const jump = lock.evidence.find(({ kind, numbers }) => kind === "long_expiry" && "fromMs" in numbers);
+  const kinds = lock.evidence.filter((each) => each !== jump).map(({ kind }) => kind);
   if (kinds.includes("expiring")) return mayExpireOnPurpose(lock) && <ExpiryAnswer lock={lock} />;
   // A leader's standbys make it `stuck` after a while.
   if (lock.severity === null || kinds.length === 0 || !kinds.every((kind) => MAY_BE_NORMAL.includes(kind))) return null;
@@ -27,8 +29,10 @@ export function WarningAnswer({ lock }: Props): ReactNode {
     <div className="flex flex-wrap items-center gap-2">
       <span className="text-[13px] text-mute">If this is intended, save a rule:</span>
       <HoldTimeButton lock={lock} />
-      <IntentButton intent="leader" pattern={escapeGlob(lock.resource)} lock={lock} />
-      {lock.renewals === 0 && <IntentButton intent="expire" pattern={escapeGlob(lock.resource)} lock={lock} />}
+      {!jump && <IntentButton intent="leader" pattern={escapeGlob(lock.resource)} lock={lock} />}
+      {(lock.renewals === 0 || jump) && (
+        <IntentButton intent="expire" pattern={escapeGlob(lock.resource)} lock={lock} />
+      )}
     </div>
   );
 }

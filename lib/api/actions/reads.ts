@@ -41,6 +41,7 @@ import {
   readMoment,
   readStats,
 } from "@/lib/history";
+import { addAlsoHeld } from "@/lib/locks";
 import { type ActionContext, type ConsoleContext, keyFilterOf } from "./context";
 import { lockParamsSchema } from "./input";
 
@@ -77,10 +78,11 @@ export const readLock = endpoint("GET /locks/{id}", {
   summary: "Get the per-node state of a lock, even if it is free",
   params: lockParamsSchema,
   answer: lockDetailSchema,
-  run({ params: { resource } }, { cluster: { inventory, store, wallClock }, caller }: ActionContext) {
+  async run({ params: { resource } }, { cluster: { inventory, rules, store, wallClock }, caller }: ActionContext) {
     const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
     const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
-    return inventory.detail(resource, caller.person, inTime);
+    const lock = await inventory.detail(resource, caller.person, inTime);
+    return addAlsoHeld(lock, caller.person, { namesakes: inventory.namesakes, rules });
   },
 });
 

@@ -58,12 +58,17 @@ export const why: Command = {
       params: { id },
       query: { limit: LATEST_HOLDS },
     });
+    const { readSaturation } = await import("@/lib/history");
+    const { store, inventory } = session;
+    const saturation = store.isAvailable && !lock.stuck ? await readSaturation(store, lock.resource, lock.readAt, inventory.familyOf).catch(() => undefined) : undefined;
     const holders = {
       holder,
       holderValidityMs,
       formerHolder,
       holding,
       overlaps,
+      saturation,
+      alsoHeld: lock.alsoHeld,
       conclusions: lock.trace?.conclusions ?? [],
     };
     const answer = { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline };
@@ -77,6 +82,10 @@ export const why: Command = {
         const name = obstacles.length === 1 && session.cluster().nodes[0]?.shards ? "Redis Cluster" : node;
         output.print(`  ${name}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}. ${plain(reason)}`);
       }
+      if (saturation !== undefined)
+        output.print(
+          `Saturated: held about ${Math.round(100 * saturation.busyShare)}% of the last ${time(saturation.observedMs)}, in ${countOf(saturation.holds, "hold")}. Shorten the work under the lock, or split the resource.`,
+        );
       printAssessment(lock, scope, output);
       for (const line of describeOverlaps(overlaps)) output.print(line);
     });
@@ -115,7 +124,9 @@ async function readLock(
         `For the key with literal backslashes, use ${codedIdOf(lock.resource)}.`,
     );
   }
-  return lock;
+  const { addAlsoHeld } = await import("@/lib/locks");
+  const { caller, cluster } = session.context;
+  return addAlsoHeld(lock, caller.person, { namesakes: session.inventory.namesakes, rules: cluster.rules });
 }
 
 function printAssessment(lock: LockDetail, scope: Scope | null, output: Output): void {
@@ -139,6 +150,7 @@ function printAssessment(lock: LockDetail, scope: Scope | null, output: Output):
       `Last trace, ${time(lock.readAt - lock.trace.at)} ago: ${countOf(lock.trace.waiters, "connection")} refused.`,
     );
   for (const text of [...lock.evidence.map((sign) => sign.text), ...lock.hints]) output.print(`- ${plain(text)}`);
+  if (lock.alsoHeld !== undefined) output.print(`Hint: ${plain(lock.alsoHeld)}`);
   const advice =
     (lock.advice.action === "none" && scope?.advice) || formatAdvice(lock.advice, labelAdvice(lock.advice, lock));
   output.print(`Advice: ${plain(advice)}`);

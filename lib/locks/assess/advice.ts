@@ -7,7 +7,7 @@ import { measureHolderValidityMs } from "../holds/validity";
 import { listActions } from "./actions";
 import { findRow } from "./assess";
 import { type Assessment, type Condition, has, isHeld, isSilent, type LockFacts, measureTimeLeft } from "./facts";
-import { findHoldLimitMs } from "./limits";
+import { findHoldLimitMs, keepsRenewing } from "./limits";
 import {
   describeNextSteps,
   EXPIRES_SOON_MS,
@@ -75,7 +75,7 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
 /** The rule that would answer a long hold. */
 function suggestRule({ hold }: LockFacts): string {
   if (hold.expected !== undefined) return "";
-  return hold.renewals > 0 && hold.usual.own === null
+  return keepsRenewing(hold) && hold.usual.own === null
     ? " If it is a leader, add a Leader rule; if the job takes this long, a rule with its hold time."
     : " If the job can take this long, add a rule with its hold time.";
 }
@@ -153,5 +153,5 @@ function expiresSoon(facts: LockFacts): boolean {
 /** Renewed before, and not overdue. Only the next renewal would prove that the holder is alive. */
 function isRenewing(facts: LockFacts, conditions: readonly Condition[]): boolean {
   const hasStopped = conditions.some(({ kind }) => ["stopped_renewing", "split", "leftover"].includes(kind));
-  return facts.hold.renewals > 0 && !isSilent(facts) && !hasStopped;
+  return facts.hold.renewals > 0 && !facts.hold.ttlJump && !isSilent(facts) && !hasStopped;
 }

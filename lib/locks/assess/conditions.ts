@@ -18,9 +18,18 @@ import {
   measureTimeLeft,
   type Rating,
 } from "./facts";
-import { findBaseline, findHoldLimitMs, findStuckLimitMs, hasLongTtl, UNEVEN_MS } from "./limits";
+import {
+  findBaseline,
+  findHoldLimitMs,
+  findStuckLimitMs,
+  hasLongTtl,
+  isOverYear,
+  keepsRenewing,
+  UNEVEN_MS,
+} from "./limits";
 import {
   adviseOnNodes,
+  CHECK_UNIT,
   describeNextSteps,
   describeSearch,
   forceExpire,
@@ -398,28 +407,44 @@ export const CONDITIONS: readonly ConditionRow[] = [
     explainedBy: ["outage", "leader", "expire"],
     rating: { status: "suspect", severity: "warning" },
     issue: "stuck",
-    evidence: ({ heldMs, hold: { renewals } }) => ({
+    evidence: ({ heldMs, hold: { renewals, ttlJump } }) => ({
       kind: "renewed_long",
-      text: `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
+      text: ttlJump
+        ? `Held for over ${formatDuration(ENDLESS_MS)}.`
+        : `Renewed for over ${formatDuration(ENDLESS_MS)}. A hung job keeps renewing, and so does a leader.`,
       numbers: { heldMs: Math.round(heldMs ?? 0), renewals },
     }),
     advice: adviseOnSlowHolder,
   },
   {
     kind: "long_expiry",
-    summary: "The TTL is ten times the typical one.",
-    detect: ({ heldMs, hold }) => heldMs !== null && hasLongTtl(hold),
-    explainedBy: ["leader", "expire"],
-    rating: { status: "expiry", severity: "warning" },
+    summary:
+      "The TTL is ten times the typical one (except for a leader) or over a year: a warning. A renewal that raises it tenfold is shown, but raises no issue.",
+    detect(facts, found) {
+      if (lastsOverYear(facts)) return true;
+      if (facts.heldMs === null || (facts.intent === "leader" && !has(found, ...ABANDONED))) return false;
+      return hasLongTtl(facts.hold) || (facts.certainty === "confirmed" && facts.hold.ttlJump !== undefined);
+    },
+    explainedBy: ["expire"],
+    rating: (facts) =>
+      lastsOverYear(facts) || hasLongTtl(facts.hold)
+        ? { status: "expiry", severity: "warning" }
+        : { status: null, severity: null },
     issue: "expiry",
-    evidence({ hold: { fullMs, length } }) {
+    evidence(facts): Evidence | null {
+      const { fullMs, length, ttlJump } = facts.hold;
+      if (ttlJump) return { kind: "long_expiry", text: describeJump(facts, ttlJump), numbers: { ...ttlJump } };
+      if (lastsOverYear(facts))
+        return { kind: "long_expiry", text: CHECK_UNIT, numbers: fullMs === null ? {} : { fullMs } };
       if (fullMs === null || length === null) return null;
       const text = `Unusually long TTL: ${formatDuration(fullMs)}. Typical TTL of ${readableKey(length.name)}: ${formatDuration(length.ms)}.`;
       return { kind: "long_expiry", text, numbers: { fullMs, usualMs: length.ms, locks: length.locks } };
     },
-    advice: () =>
+    advice: (facts) =>
       investigate(
-        "The TTL is unusually long, which says nothing about the holder. Check whether a long job or a time slot needs it.",
+        lastsOverYear(facts)
+          ? "With a TTL of over a year, the lock stays if its holder dies. Check the unit of the TTL in the client's code. The holder may still be working."
+          : "The TTL is unusually long, which says nothing about the holder. Check whether a long job or a time slot needs it.",
       ),
   },
   {
@@ -506,6 +531,23 @@ export const CONDITIONS: readonly ConditionRow[] = [
     advice: (facts) => adviseOnNodes(facts, true),
   },
 ];
+
+function lastsOverYear({ certainty, isRevoked, verdict }: LockFacts): boolean {
+  return (
+    certainty === "confirmed" &&
+    !isRevoked &&
+    !verdict.noExpiry &&
+    isOverYear(verdict.freeFromMs ?? verdict.heldForAtLeastMs)
+  );
+}
+
+/** In whole minutes, or the lock's row would change each second. */
+function describeJump({ now, hold }: LockFacts, { fromMs, toMs }: NonNullable<LockFacts["hold"]["ttlJump"]>): string {
+  const minutes = Math.floor((now - (hold.lastRenewedAt ?? now)) / 60_000);
+  const age = minutes < 1 ? "less than a minute" : formatDuration(minutes * 60_000);
+  const count = hold.renewals === 1 ? "once," : `${hold.renewals} times, last`;
+  return `Renewed ${count} ${age} ago. The TTL jumped from ${formatDuration(fromMs)} to ${formatDuration(toMs)}: check its unit.`;
+}
 
 function describeRisk(facts: LockFacts): string {
   if (isKeptOut(facts)) return "The quarantine keeps out clients that use the restart guard, but no others.";
@@ -611,6 +653,13 @@ function adviseOnMinority({ verdict, layout, nodes, lost }: LockFacts): SafeAdvi
 
 function adviseOnUnidentified(facts: LockFacts): SafeAdvice | null {
   if (facts.holder !== null || facts.hold.renewals === 0) return null;
+  if (!keepsRenewing(facts.hold)) {
+    const once = facts.hold.renewals === 1 ? " once" : "";
+    const jump = facts.hold.ttlJump ? ", and its TTL jumped: check the unit that the client passes" : "";
+    return investigate(
+      `The lock was renewed${once}${jump}. Its unidentified holder may have exited since, or still be working. ${describeNextSteps(facts)}`,
+    );
+  }
   return investigate(
     `An unidentified holder keeps renewing the lock${findBaseline(facts.hold) ? "" : ", and may be a leader"}. Check whether it is making progress. ${describeSearch(facts)} ${IF_HUNG}`,
   );

@@ -21,6 +21,9 @@ export const IF_EXITED =
 
 export const IF_HUNG = "If it hangs, stop its process: the lock then expires.";
 
+export const CHECK_UNIT =
+  "The TTL is over a year. Check its unit, and whether the client passes a timestamp instead of a duration.";
+
 export function workStopped(holder: string): string {
   return `Has the work of ${holder} stopped, or are its writes protected by a fencing token?`;
 }
@@ -34,13 +37,15 @@ export function describeNextSteps(facts: LockFacts): string {
   const { holder } = facts;
   if (holder?.client.status === "responsive") return "Its process is running, so look at its logs.";
   if (holder !== null) return `Look at the logs of its process. ${IF_EXITED}`;
-  return [describeSearch(facts), ...(facts.hold.renewals > 0 ? [IF_HUNG] : []), IF_EXITED].join(" ");
+  return [describeSearch(facts), ...(facts.hold.renewals > 0 && !facts.hold.ttlJump ? [IF_HUNG] : []), IF_EXITED].join(
+    " ",
+  );
 }
 
 /** How to find the process of a holder that does not identify itself. */
 export function describeSearch({ hold, trace }: LockFacts): string {
   if (trace?.clients?.some(({ role }) => role === "holder")) return "The last trace of the lock names its connection.";
-  const byTrace = hold.renewals > 0 ? "with a Trace (admin role) that spans a renewal, or " : "";
+  const byTrace = hold.renewals > 0 && !hold.ttlJump ? "with a Trace (admin role) that spans a renewal, or " : "";
   return `Find its process ${byTrace}by searching your application's logs for the lock name or its job.`;
 }
 

@@ -1,5 +1,7 @@
 import { isAssumedHeld, type LockState } from "@/lib/contract";
 import type { Layouts } from "@/lib/masters/layouts";
+import { isOverYear } from "../assess/limits";
+import { CHECK_UNIT } from "../assess/phrases";
 
 /** What no other field says of a lock: how its client differs from the rest. */
 export function hintsOf(lock: LockState, layouts: Layouts): string[] {
@@ -17,6 +19,8 @@ export function hintsOf(lock: LockState, layouts: Layouts): string[] {
       `${client} ${locks} (${alone.join(", ")}). The console acquires on a quorum, which may be free, so both could hold the lock.`,
     );
   }
+  const mayBeLock = lock.certainty === "possible" && lock.resemblance !== undefined;
+  if (mayBeLock && lock.nodes.some(({ remainingMs }) => isOverYear(remainingMs))) hints.push(CHECK_UNIT);
   if (isAssumedHeld(lock)) {
     hints.push(
       '"Held" is an assumption: only one node has the key. If its client locks on a quorum, the key is a leftover.',

@@ -2,6 +2,7 @@
 
 import { createHold } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
+import { isTtlJump } from "../assess/limits";
 import { isRenewed } from "../mirror/key-state";
 import type { Upset } from "../servers/upset";
 import { endCondition } from "./apply-reports";
@@ -192,7 +193,9 @@ function followExpiry(hold: Draft, seen: Reading): void {
   if (isRenewal) record.renewals += 1;
   const ttlMs = remainingMs === null ? null : roundTtl(remainingMs + at - seen.writtenAt);
   if (isRenewal || (remainingMs === null && hold.fullMs !== null)) {
-    record.renewedAt = append(record.renewedAt, { at, ttlMs });
+    const fromMs = record.ttlMs;
+    const isJump = fromMs !== null && isTtlJump(fromMs, ttlMs ?? 0, record.isStartExact || record.renewedAt.length > 0);
+    record.renewedAt = append(record.renewedAt, isJump ? { at, ttlMs, fromMs } : { at, ttlMs });
     record.ttlMs = ttlMs;
   }
   if (hasQuorum || record.kind !== "hold") {

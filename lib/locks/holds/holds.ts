@@ -46,6 +46,8 @@ export interface ResourceFacts {
   readonly renewals: number;
   /** When the present token was last seen renewed on a quorum; null if it never was. */
   readonly lastRenewedAt: number | null;
+  /** Set if one of the latest renewals raised the TTL far above the one before. */
+  readonly ttlJump?: { readonly fromMs: number; readonly toMs: number } | undefined;
   /** Largest remaining time seen of the present token, milliseconds. */
   readonly fullMs: number | null;
   /** Null when it is not known how often the lock is renewed. */
@@ -101,6 +103,7 @@ export class Holds {
       firstSeenAt,
       renewals,
       lastRenewedAt,
+      ttlJump: record && findTtlJump(record),
       fullMs,
       unrenewed,
       wasCritical,
@@ -180,8 +183,11 @@ export class Holds {
       slot = this.#findResumable(resource, seen) ?? this.#begin(resource, seen, before);
       this.#table.open(slot);
     }
-    const { renewalTimes } = slot.hold;
+    const { renewalTimes, record } = slot.hold;
     this.#step(slot, seen, seen.at);
+    // Commands learn of a jump of the TTL only from the stored hold.
+    const { renewedAt } = slot.hold.record;
+    if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(slot, seen.at);
     this.#intervals.noteRenewals(this.families.find(resource), renewalTimes, slot.hold.renewalTimes);
   }
 
@@ -433,6 +439,11 @@ export class Holds {
       record.actions.length > 0 || record.end === "lost" || (record.holderLostAt ?? record.releasedAt) !== null;
     this.ledger.offer(slot, isNotable || isRemarkable, now);
   }
+}
+
+function findTtlJump({ renewedAt }: HoldRecord): ResourceFacts["ttlJump"] {
+  const jump = renewedAt.findLast(({ fromMs }) => fromMs !== undefined);
+  return jump?.fromMs && jump.ttlMs ? { fromMs: jump.fromMs, toMs: jump.ttlMs } : undefined;
 }
 
 function createNews(): HoldNews {

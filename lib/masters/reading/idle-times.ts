@@ -1,6 +1,7 @@
 import { type Connection, keyArgument, runScript, withinLimit } from "@/lib/engine/redis/node-api";
 import { READ_IDLE } from "../lua/scripts.generated";
 import type { IdleTime, ReadAnswer, ScanAnswer } from "../master";
+import { toRemainingMs } from "./ttl";
 
 /** An LFU policy or a missing permission rarely changes, and each refusal is an entry in the server's ACL log. */
 const AGAIN_MS = 10 * 60_000;
@@ -50,7 +51,7 @@ export class IdleTimes {
     return resources.map((resource, index) => {
       const [seconds, pttl] = [Number(times[2 * index]), Number(times[2 * index + 1])];
       const readMsAgo = doReadsTouch ? sentAt - (this.#readAt.get(resource) ?? sentAt) : Number.POSITIVE_INFINITY;
-      return seconds < 0 ? null : { idleMs: 1000 * seconds, remainingMs: pttl < 0 ? null : pttl, readMsAgo };
+      return seconds < 0 ? null : { idleMs: 1000 * seconds, remainingMs: toRemainingMs(pttl), readMsAgo };
     });
   }
 }

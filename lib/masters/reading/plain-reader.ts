@@ -1,6 +1,7 @@
 import { type Argument, type Connection, keyArgument, type Reply, resourceOf } from "@/lib/engine/redis/node-api";
 import type { Bytes } from "@/lib/masters/layouts";
 import { ELEMENT_BYTES_MAX, ELEMENTS_MAX, type KeyReading, VALUE_BYTES_MAX } from "../master";
+import { toRemainingMs } from "./ttl";
 
 /** Most round trips that one reading takes. */
 export const PLAIN_TRIPS = 7;
@@ -53,6 +54,12 @@ export class PlainReader {
     return Promise.all(resources.map((resource) => this.#readKey(resource)));
   }
 
+  /** Leaves out missing and forbidden keys. @throws NoAnswer */
+  async readExisting(resources: readonly string[]): Promise<readonly KeyReading[]> {
+    const pttls = await this.readTtls(resources);
+    return this.read(resources.filter((_, index) => pttls[index] !== -2));
+  }
+
   /** The PTTL of each key; -2 also where the server replies with an error. @throws NoAnswer */
   readTtls(resources: readonly string[]): Promise<readonly number[]> {
     const asMissing = (error: unknown): number => {
@@ -71,7 +78,7 @@ export class PlainReader {
       // Together, so that the time is hardly ever that of another lock than the value.
       const [found, pttl] = await Promise.all([content, this.#ask("PTTL", key)]);
       if (pttl === -2) return { ...reading, type: "none" };
-      return { ...reading, type, ...found, remainingMs: Number(pttl) < 0 ? null : Number(pttl) };
+      return { ...reading, type, ...found, remainingMs: toRemainingMs(Number(pttl)) };
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
       if (error.says(KEY_REFUSED)) return { ...reading, type: "unknown" };

@@ -16,6 +16,7 @@ import type { KeyReading, ReadAnswer, ScanAnswer, ScanStep } from "../master";
 import type { NoTouch } from "./no-touch";
 import { KEY_REFUSED, NoAnswer, PLAIN_TRIPS, PlainReader, selectNames } from "./plain-reader";
 import { type ScanSelection, selectAll, selectByTtl } from "./scan-selection";
+import { toRemainingMs } from "./ttl";
 
 /** After a refusal, scripts are tried again after this time, since an operator may have granted the right, milliseconds. */
 const SCRIPTS_AGAIN_MS = 60_000;
@@ -57,6 +58,14 @@ export class KeyReader {
     const answer = await this.#read(resources);
     if (answer.kind !== "readings") return answer;
     return { ...answer, roundTripMs: wholeMicroseconds(performance.now() - sentAt) };
+  }
+
+  /** Uses no script, whose refusal for one forbidden name would switch all reads to ordinary commands. */
+  async readGuessed(resources: readonly string[]): Promise<ReadAnswer> {
+    if (!this.#connection.isUsable) return { kind: "unreachable", reason: this.#connection.reason };
+    this.#noTouch.request();
+    const request = new PlainReader(this.#connection).readExisting(resources);
+    return this.#awaitPlain(request.then((readings): ReadAnswer => ({ kind: "readings", readings, roundTripMs: 0 })));
   }
 
   /** See `Master.areGone`. */
@@ -207,7 +216,7 @@ export class KeyReader {
   #readingOf(resource: string, found: Word | undefined, pttl: Word | undefined): KeyReading | null {
     if (typeof pttl !== "number") return null;
     // -1: no expiry; -2: no key.
-    const remainingMs = pttl < 0 ? null : pttl;
+    const remainingMs = toRemainingMs(pttl);
     if (typeof found === "string") return { resource, type: "string", value: found, elements: null, remainingMs };
     if (found === null) return { resource, type: "none", value: null, elements: null, remainingMs };
     if (typeof found !== "object") return null;

@@ -1,4 +1,5 @@
 import type { KeyReading, KeyTtl, ScanStep } from "../master";
+import { toRemainingMs } from "./ttl";
 
 /** Which keys of one scan step are read. */
 export interface ScanSelection {
@@ -21,7 +22,7 @@ export function selectByTtl(
   const wanted = names.filter((resource, index) => {
     const pttl = pttls[index] ?? -2;
     if (pttl === -2) return true;
-    const key = { resource, remainingMs: pttl < 0 ? null : pttl };
+    const key = { resource, remainingMs: toRemainingMs(pttl) };
     existing.push(key);
     return needsContent(key);
   });
