@@ -9,6 +9,7 @@ export { findHoldsBy } from "./holds/find-holds";
 export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { LearnedSync, readLearned } from "./holds/learned";
 export { readHolds } from "./holds/read-holds";
+export { readSaturation } from "./holds/read-saturation";
 export { readStats } from "./holds/read-stats";
 export { readHoldTrend } from "./holds/read-trend";
 export { HoldRecorder } from "./holds/recorder";
@@ -23,4 +24,3 @@ export { BUCKET_MS, type Measurement, Measurements } from "./recording/measureme
 export { RetentionClock } from "./recording/retention-clock";
 export { trimStore } from "./recording/trim";
 export { trimHistory } from "./recording/trim-history";
-export { readSaturation } from "./holds/read-saturation";

@@ -60,7 +60,10 @@ export const why: Command = {
     });
     const { readSaturation } = await import("@/lib/history");
     const { store, inventory } = session;
-    const saturation = store.isAvailable && !lock.stuck ? await readSaturation(store, lock.resource, lock.readAt, inventory.familyOf).catch(() => undefined) : undefined;
+    const saturation =
+      store.isAvailable && !lock.stuck
+        ? await readSaturation(store, lock.resource, lock.readAt, inventory.familyOf).catch(() => undefined)
+        : undefined;
     const holders = {
       holder,
       holderValidityMs,

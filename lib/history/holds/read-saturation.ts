@@ -7,7 +7,12 @@ import { readSteps } from "./stats-rows";
 const MINUTE_MS = 60_000;
 
 /** Whether a lock was saturated in this and the previous minute, as a console recorded it. A command observes no holds itself. */
-export async function readSaturation(store: Store, resource: string, now: number, familyOf: FamilyOf): Promise<HoldList["saturation"]> {
+export async function readSaturation(
+  store: Store,
+  resource: string,
+  now: number,
+  familyOf: FamilyOf,
+): Promise<HoldList["saturation"]> {
   const from = (Math.floor(now / MINUTE_MS) - 1) * MINUTE_MS;
   const steps = await readSteps(store, { from, to: now }, MINUTE_MS, { family: familyOf(resource), familyOf });
   const figures = steps.flatMap((step) => [...step.figures.values()]);
@@ -17,7 +22,12 @@ export async function readSaturation(store: Store, resource: string, now: number
   const [, heldMs, holds, longestMs] = own;
   const usage = { heldMs, holds, longestMs };
   const quietMs = now - Math.max(...figures.map(({ busyUntil }) => busyUntil));
-  const observedMs = Math.round(findReportedMs(steps.reduce((sum, step) => sum + step.observedMs, 0), quietMs));
+  const observedMs = Math.round(
+    findReportedMs(
+      steps.reduce((sum, step) => sum + step.observedMs, 0),
+      quietMs,
+    ),
+  );
   if (observedMs <= END_DELAY_MS || !isSaturated(usage, observedMs)) return undefined;
   return { busyShare: findBusyShare(usage, observedMs), holds, observedMs };
 }

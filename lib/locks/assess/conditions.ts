@@ -61,6 +61,8 @@ const ENDLESS_RENEWALS = 10;
 const ENDLESS_MS = 5 * 60_000;
 /** A lock that has no TTL by design has outlived its normal hold after this time. */
 const BRIEF_MS = 60_000;
+/** A smaller jump of the TTL is common where a holder extends once for a long job. */
+const SUSPECT_JUMP_FACTOR = 50;
 /** How soon to look again while unread changes could disprove a condition. */
 const UNPROVEN_MS = 250;
 
@@ -419,11 +421,13 @@ export const CONDITIONS: readonly ConditionRow[] = [
   {
     kind: "long_expiry",
     summary:
-      "The TTL is ten times the typical one (except for a leader) or over a year: a warning. A renewal that raises it tenfold is shown, but raises no issue.",
+      "The TTL is ten times the typical one (except for a leader) or over a year: a warning. A renewal that raises it 50-fold, or tenfold on a lock with another condition, is shown but raises no issue.",
     detect(facts, found) {
       if (lastsOverYear(facts)) return true;
       if (facts.heldMs === null || (facts.intent === "leader" && !has(found, ...ABANDONED))) return false;
-      return hasLongTtl(facts.hold) || (facts.certainty === "confirmed" && facts.hold.ttlJump !== undefined);
+      const { ttlJump } = facts.hold;
+      if (ttlJump === undefined || facts.certainty !== "confirmed") return hasLongTtl(facts.hold);
+      return found.length > 0 || ttlJump.toMs >= SUSPECT_JUMP_FACTOR * ttlJump.fromMs;
     },
     explainedBy: ["expire"],
     rating: (facts) =>
