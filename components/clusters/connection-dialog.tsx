@@ -134,7 +134,7 @@ function Settings({ lines }: { readonly lines: readonly string[] }): ReactNode {
   const text = lines.join("\n");
   return (
     <section className="grid gap-1">
-      <h3 className="font-semibold">Settings for a deployment</h3>
+      <h3 className="font-semibold">Saved settings, for a deployment</h3>
       <div className="flex items-start gap-2 rounded-lg bg-track px-3 py-2 text-[13px]">
         <code className="min-w-0 flex-1 whitespace-pre-wrap break-all">{text}</code>
         <CopyButton text={text} what="settings" />

@@ -17,6 +17,9 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
   const { icon: Icon, color } = getCauseLook(cause);
   const nodes = cluster.nodes.filter(({ id }) => cause.nodes.includes(id));
   const losses = issues.filter((issue) => issue.kind === "lost" && issue.nodes.some((id) => cause.nodes.includes(id)));
+  // Only the outage keeps a second client from these locks.
+  const exposed =
+    cause.trouble === "down" ? issues.filter(({ kind, counts }) => kind === "lost" && counts.possibly_held > 0) : [];
   return (
     <article
       aria-label={causeTitle(cause)}
@@ -32,13 +35,19 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
       </Row>
       <Row title="Affected locks">
         <p className="font-semibold first-letter:uppercase">{causeFacts(cause)}</p>
-        {losses.map((loss) => (
+        {exposed.length > 0 && (
+          <p className="text-bad">
+            Before you restore a node, stop the holders of these lost locks or let their validity end. Otherwise a
+            second client can acquire them.
+          </p>
+        )}
+        {[...new Set([...exposed, ...losses])].map((loss) => (
           <AffectedLocks key={loss.id} cause={loss} />
         ))}
         {losses.length === 0 && <EarlierLosses nodes={cause.nodes} />}
         {cause.locks > 0 && (
           <>
-            <p className="text-mute">
+            <p hidden={exposed.length > 0} className="text-mute">
               Restore the {nodes.length === 1 ? "node" : "nodes"} first: the holders may still be working. If a lock
               blocks clients, open it to check its holder.
             </p>

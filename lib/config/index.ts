@@ -5,6 +5,7 @@ export { listSettings, maskedLines, settingsLines } from "./listing";
 export { FLAGS, nearest } from "./names";
 export {
   CONNECTIONS_FILE,
+  listHosts,
   readSavedConnections,
   removeUnusedTlsFiles,
   type SavedConnection,

@@ -36,6 +36,13 @@ export function readSavedConnections(dataDir: string): readonly SavedConnection[
   }
 }
 
+export function listHosts({ nodes }: SavedConnection): readonly { readonly host: string; readonly port: number }[] {
+  return nodes.map(readNodeUrl).flatMap((node) => {
+    if ("problem" in node || "path" in node.place) return [];
+    return "sentinels" in node.place ? node.place.sentinels : node.place;
+  });
+}
+
 export function isTlsUrl(url: string): boolean {
   return /^(rediss|sentinels):/i.test(url);
 }

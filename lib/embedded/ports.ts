@@ -12,6 +12,12 @@ const RANDOM_SPAN = 10_000;
 
 /** Ports reserved by this process. */
 const taken = new Set<number>();
+const avoided = new Set<number>();
+
+/** Keeps this process's servers off these ports. One that took the port of a stopped master would vote in its place. */
+export function avoidPorts(ports: readonly number[]): void {
+  for (const port of ports) avoided.add(port);
+}
 
 /**
  * The first free port from `from` upwards on 127.0.0.1. It is reserved until `givePortBack`, even while nothing listens on it, since a stopped node
@@ -19,7 +25,7 @@ const taken = new Set<number>();
  */
 export async function takePort(from: number): Promise<number> {
   for (let port = from; port <= PORT_MAX; port += 1) {
-    if (taken.has(port)) continue;
+    if (taken.has(port) || avoided.has(port)) continue;
     taken.add(port);
     if (reservePort(port)) {
       if (await isFree(port)) return port;

@@ -21,7 +21,7 @@ interface EmbeddedClusterOptions {
   readonly folder: string;
   /** In addition to the default arguments of the servers. */
   readonly serverArgs?: readonly string[];
-  /** For temporary clusters: random ports instead of those that are easy to remember. */
+  /** Random ports instead of those that are easy to remember. */
   readonly hasRandomPorts?: boolean;
   /** For faults of clocks and disks: the servers load the shim, if it can be compiled. */
   readonly hasShim?: boolean;

@@ -170,10 +170,12 @@ function engineOptions({ clockErrorMs }: Config, clocks: Clocks, maxTtlMs: numbe
   return { ...clocks, random: systemRandom, settings, onEvent: (event) => tally.noteEngine(event) };
 }
 
-export async function startEmbedded({ dataDir }: Config): Promise<EmbeddedCluster> {
+export async function startEmbedded({ dataDir, clusterCount }: ClusterConfig): Promise<EmbeddedCluster> {
   try {
     return await startEmbeddedCluster({
       folder: join(dataDir, "cluster"),
+      // Local shards and replicas often use the usual ports too, and their connection does not list them.
+      hasRandomPorts: clusterCount > 1,
       log: (line) => log("info", line),
     });
   } catch (cause) {

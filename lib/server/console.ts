@@ -92,7 +92,7 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
   try {
     for (const record of records.filter(({ config: { id } }) => (options.only ?? id) === id)) {
       const nodes = record.config.nodes ?? options.embeddedNodes ?? null;
-      const own = nodes === null ? await startEmbedded(config) : null;
+      const own = nodes === null ? await startEmbedded(record.config) : null;
       embedded ??= own;
       clusters.push(openCluster(console, { ...record, config: { ...record.config, nodes } }, own, options));
     }

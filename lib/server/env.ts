@@ -7,6 +7,7 @@ import {
 } from "@/lib/config";
 import { messageOf } from "@/lib/contract";
 import { EMBEDDED_CLUSTER } from "@/lib/database";
+import { avoidPorts } from "@/lib/embedded";
 
 export type { Config };
 
@@ -43,9 +44,10 @@ export function clusterConfigsOf(config: Config): readonly ClusterConfig[] {
   }
 }
 
-/** It inherits the cluster settings, except for credentials. */
+/** Reserves its ports and writes its TLS files. It inherits the cluster settings, except for credentials. */
 export function configureConnection(config: Config, connection: SavedConnection, clusterCount: number): ClusterConfig {
   const { id, keyPatterns, readOnly } = connection;
+  avoidPorts(listHosts(connection).map(({ port }) => port));
   return {
     ...config,
     id,

@@ -1,5 +1,6 @@
-import { listSettings, readSettings, settingsLines } from "@/lib/config";
+import { describeConnection, listSettings, readSavedConnections, readSettings, settingsLines } from "@/lib/config";
 import { EXIT, type LocalCommand } from "../command";
+import { plain } from "../text";
 
 export const config: LocalCommand = {
   summary: "Print every setting in effect and its source. Secrets are masked.",
@@ -9,6 +10,14 @@ export const config: LocalCommand = {
     output.answer({ settings: listSettings(settings), errors, warnings }, () =>
       output.print(settingsLines(settings).join("\n")),
     );
+    const { nodes, clusters, dataDir } = settings.config;
+    for (const saved of nodes === null && clusters === null ? readSavedConnections(dataDir) : []) {
+      const guard = settings.config.isGuardChosen ? [] : ["REDLOCK_GUARD=off"];
+      const own = [...describeConnection(saved).settings, ...guard].join(" ");
+      output.note(
+        `The settings above are those of the embedded nodes. The saved connection ${saved.id} has ${plain(own)}`,
+      );
+    }
     for (const warning of warnings) output.note(`Warning: ${warning}`);
     for (const error of errors) output.note(`Error: ${error}`);
     return errors.length === 0 ? EXIT.done : EXIT.usage;

@@ -395,7 +395,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
     }),
     advice: () =>
       investigate(
-        "This is only a hint that a client is blocked. Run Trace (admin role) to see which connections try, or look for failed acquires in your application's logs.",
+        "This is only a hint that a client is blocked. Trace the lock (under More actions, for admins) to see which connections try, or look for failed acquires in your application's logs.",
       ),
   },
   {

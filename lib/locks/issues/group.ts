@@ -77,7 +77,8 @@ export function listIssues(locks: Iterable<LockRow>, cluster: Cluster, grouping:
     group.freeAt = Math.max(group.freeAt, issue.loss?.until ?? lock.at + (lock.freeFromMs ?? Number.POSITIVE_INFINITY));
     if (issue.loss) group.nodes = [...new Set([...group.nodes, ...issue.loss.nodes])].sort();
     if (group === failure) continue;
-    if (failure !== undefined) failure.locksListedSeparately = (failure.locksListedSeparately ?? 0) + 1;
+    for (const each of new Set([failure, ...(issue.loss?.nodes ?? []).map((node) => byNode.get(node))]))
+      if (each !== undefined) each.locksListedSeparately = (each.locksListedSeparately ?? 0) + 1;
     if (issue.severity === "critical") group.severity = "critical";
     group.since = Math.min(group.since, issue.since);
   }

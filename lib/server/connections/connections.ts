@@ -6,6 +6,7 @@ import {
   CONNECTIONS_FILE,
   describeConnection,
   isLoopback,
+  listHosts,
   readConnectionForm,
   readSavedConnections,
   removeUnusedTlsFiles,
@@ -70,6 +71,10 @@ export class Connections implements ConnectionServices {
       form,
       this.#read().find(({ id }) => id === form.id),
     );
+    // The test cannot recognize one that is stopped.
+    const own = this.home.embedded?.nodes.map(({ address }) => address) ?? [];
+    const taken = listHosts(next).find(({ host, port }) => isLoopback(host) && own.includes(`127.0.0.1:${port}`));
+    if (taken) throw refusedField("body", "nodes", null, `port ${taken.port} belongs to one of the embedded nodes`);
     return {
       connection: describeConnection(next),
       test: () => this.#test(next),

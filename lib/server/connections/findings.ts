@@ -84,7 +84,9 @@ function describeServers(servers: readonly Server[], count: number): string[] {
   const slowestMs = Math.max(...servers.map(({ roundTripMs }) => roundTripMs));
   return [
     `${products}, ${count === 1 ? single : `${servers.length} of ${count} servers`}, ${slowestMs.toFixed(1)} ms`,
-    ...(servers.every(({ hasScripts, hasTracking }) => hasScripts && hasTracking) ? ["Scripts and tracking"] : []),
+    ...(servers.every(({ hasScripts, hasTracking }) => hasScripts && hasTracking)
+      ? ["Scripts and tracking are allowed, so locks can be freed and changes show at once"]
+      : []),
   ];
 }
 

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { readEnvironment, readSettings } from "@/lib/config";
 import type { Person } from "@/lib/contract";
+import { givePortBack, takePort } from "@/lib/embedded/ports";
 import { getCluster, metrics } from "@/lib/server";
 import { Connections } from "@/lib/server/connections/connections";
 import { callApi } from "../../support/console/api";
@@ -112,6 +113,12 @@ test("a minority that is down is saved only on request", async () => {
   await expectRefusal({ nodes: `${a.url},${b.url},${down}` }, /refused/);
   await connect({ nodes: `${a.url},${b.url},${down}`, allowUnreachable: true });
   expect((await send("GET", "cluster?cluster=own")).data).toMatchObject({ n: 3, embedded: false });
+  // An embedded node on that port would vote in place of the stopped master.
+  const port = Number(new URL(down).port);
+  givePortBack(port);
+  const next = await takePort(port);
+  givePortBack(next);
+  expect(next).toBeGreaterThan(port);
 });
 
 test("a master behind Sentinel is found", async () => {

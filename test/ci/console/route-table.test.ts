@@ -55,10 +55,12 @@ const CHANGES: Readonly<Record<string, Change>> = {
 const OF_SESSION = ["GET /session", "POST /session", "DELETE /session"];
 /** They are about the whole console. */
 const OF_CONSOLE = ["GET /me", "GET /clusters"];
+/** connections.test.ts has their other limits. */
+const OF_CONNECTIONS = ["POST /connections", "GET /connections", "DELETE /connections/{connection}"];
 
 const { paths } = openApi() as { readonly paths: Readonly<Record<string, object>> };
 const ROUTES = Object.entries(paths)
-  .filter(([path]) => path.startsWith("/api/v1"))
+  .filter(([path]) => path.startsWith("/api/v1") && !path.includes("/connections"))
   .flatMap(([path, methods]) => Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.slice(7)}`));
 const isRead = (route: string) => route.startsWith("GET ") || route === "POST /holds/search";
 const READS = ROUTES.filter((route) => isRead(route) && !OF_SESSION.includes(route));
@@ -110,6 +112,14 @@ test("the table has every request that changes something", () => {
 test("without a login configured everybody may do everything", async () => {
   await change({});
   expect(await answersTo([...READS, ...changes], {})).toEqual(all([...READS, ...changes], "allowed"));
+});
+
+test("nobody has connections where the nodes come from settings", async () => {
+  expect(await answersTo(OF_CONNECTIONS, {})).toEqual(all(OF_CONNECTIONS, "unauthenticated"));
+  const headers = await cookieOf("admin");
+  const body = { id: "own", nodes: "127.0.0.1:1" };
+  expect((await callApi("connections", { method: "POST", headers, body })).status).toBe(403);
+  expect(await answersTo(OF_CONNECTIONS.slice(1), headers)).toEqual(all(OF_CONNECTIONS.slice(1), "forbidden"));
 });
 
 test("a read-only console refuses every change", async () => {
