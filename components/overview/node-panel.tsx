@@ -47,10 +47,12 @@ export function NodePanel({ cause, cluster, issues }: Props): ReactNode {
         {losses.length === 0 && <EarlierLosses nodes={cause.nodes} />}
         {cause.locks > 0 && (
           <>
-            <p hidden={exposed.length > 0} className="text-mute">
-              Restore the {nodes.length === 1 ? "node" : "nodes"} first: the holders may still be working. If a lock
-              blocks clients, open it to check its holder.
-            </p>
+            {exposed.length === 0 && (
+              <p className="text-mute">
+                Restore the {nodes.length === 1 ? "node" : "nodes"} first: the holders may still be working. If a lock
+                blocks clients, open it to check its holder.
+              </p>
+            )}
             <PanelLink href={`/locks?q=${encodeURIComponent(cause.search)}`}>View locks</PanelLink>
           </>
         )}

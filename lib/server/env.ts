@@ -1,5 +1,6 @@
 import {
   type Config,
+  listHosts,
   readSavedConnections,
   readTraceSettings,
   type SavedConnection,

@@ -163,6 +163,15 @@ describe("the Overview", () => {
     expect(link.getAttribute("href")).toBe("/locks/first");
   });
 
+  it("does not advise restoring nodes whose return would expose a lost lock", async () => {
+    const outage = causeOf({ id: "n", kind: "nodes", trouble: "down", nodes: ["d", "e"], locks: 1 });
+    const lost: Cause = { ...first, kind: "lost", nodes: ["c"], counts: { ...first.counts, possibly_held: 1 } };
+    await open({ now: [outage, lost] });
+    const { textContent } = screen.getByRole("region", { name: "Affected locks" });
+    expect(textContent).toContain("Before you restore a node, stop the holders");
+    expect(textContent).not.toContain("Restore the nodes first");
+  });
+
   it("shows that nothing needs anybody with the numbers for it", async () => {
     await open({ now: [] });
     const calm = await screen.findByRole("region", { name: "No issues" });
