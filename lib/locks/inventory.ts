@@ -34,7 +34,7 @@ import type { ClientRegistry } from "./clients/registry";
 import { epochOffsetOf } from "./context";
 import { detailOf } from "./detail/detail";
 import { describeForcedLeftovers } from "./detail/hints";
-import { addTracedWaiters, describeTrace, suggestTraceMs } from "./detail/trace";
+import { addTracedWaiters, adviseAfterTrace, describeTrace, suggestTraceMs } from "./detail/trace";
 import { addWaitingClients } from "./detail/waiters";
 import { findForceExpire, listForced } from "./holds/forced-tokens";
 import { entriesByLock } from "./holds/operator-actions";
@@ -213,6 +213,8 @@ export class Inventory {
     const facts = { ...assessed.facts, hasSleepers };
     const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
     const detail = await detailOf({ ...assessed, facts }, holds, context, this.#options);
+    const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
+    const lastTrace = describeTrace(facts, this.conclusions, context, maySeeAddresses);
     return {
       ...nameHolder(detail, states, shownTo),
       hints: [...detail.hints, ...describeForcedLeftovers(lock, wasForced)],
@@ -222,12 +224,8 @@ export class Inventory {
         addWaitingClients(detail.waiters, this.clients.listWaiters(resource), holder?.client),
         trace,
       ),
-      trace: describeTrace(
-        assessed.facts,
-        this.conclusions,
-        context,
-        reader === undefined || maySeeKey(reader, resource),
-      ),
+      trace: lastTrace,
+      advice: adviseAfterTrace(detail.advice, lastTrace),
       traceMs: suggestTraceMs(holds.at(-1)),
     };
   }

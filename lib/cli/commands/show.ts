@@ -77,10 +77,11 @@ export const why: Command = {
     const answer = { verdict, status, severity, waiting, obstacles, nextChance, hints, evidence, advice, hasBaseline };
     const { scope, similarKeys } = await printSimilarKeys(lock, { values, output, signal }, session);
     output.answer({ ...answer, rule, ...holders, waiters, blocking, identityNote, similarKeys }, () => {
-      if (lock.status === "lost") output.print(`${formatName(lock.resource)}: ${formatLockStatus(lock)}`);
-      output.print(
-        plain(scope === null ? nextChance.text : `For this exact name in ${scope.place}: ${nextChance.text}`),
-      );
+      if (lock.status !== "free") output.print(`${formatName(lock.resource)}: ${formatLockStatus(lock)}`);
+      if (obstacles.length > 1 || nextChance.text !== obstacles[0]?.reason)
+        output.print(
+          plain(scope === null ? nextChance.text : `For this exact name in ${scope.place}: ${nextChance.text}`),
+        );
       for (const { node, canAcquire, reason } of obstacles) {
         const name = obstacles.length === 1 && session.cluster().nodes[0]?.shards ? "Redis Cluster" : node;
         output.print(`  ${name}: ${canAcquire === null ? "unknown" : canAcquire ? "yes" : "no"}. ${plain(reason)}`);

@@ -1,5 +1,6 @@
 import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
 import type { LockFacts } from "../assess/facts";
+import { investigate } from "../assess/phrases";
 import { toEpoch, type ViewContext } from "../context";
 import type { Conclusions } from "../waits/conclusions";
 import type { Traced } from "../waits/traces";
@@ -38,6 +39,12 @@ export function describeTrace(
     steps: isOfRun ? steps : [],
     conclusions: conclusions.map(toConclusion),
   };
+}
+
+/** A lock that is fine at this moment gets no all-clear while its code has a known mistake. */
+export function adviseAfterTrace(advice: LockDetail["advice"], trace: LockDetail["trace"]): LockDetail["advice"] {
+  if (advice.action !== "none" || !trace?.conclusions.length) return advice;
+  return investigate("Change the application as the trace concludes, unless that has been done since.");
 }
 
 /** What a library or a client says of the present comes before a trace. */
