@@ -99,7 +99,7 @@ export const LOCK_STATUS_LOOKS: Readonly<Record<LockStatusKind, VerdictLook>> = 
     "suspect",
     Hourglass,
     "warning",
-    "It keeps being renewed or accessed. A leader or a long job looks the same.",
+    "It is held unusually long, or another client may want it. A leader or a long job looks the same.",
   ),
   crash_loop: defineLook("crash_loop", RotateCw, "warning", "Its holders keep dying soon after they start."),
   expiring: defineLook("expiring", TimerOff, "warning", "Its holds keep expiring without a release."),

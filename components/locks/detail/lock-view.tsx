@@ -1,6 +1,6 @@
 import clsx from "clsx";
 import type { ReactNode } from "react";
-import { type Blocker, type LockDetail, readableKey } from "@/lib/contract";
+import { type Blocker, hasWaiterCount, type LockDetail, readableKey } from "@/lib/contract";
 import { type Timed, useLock } from "@/lib/web";
 import { RunbookLink } from "../../rules/runbook-link";
 import { CopyButton, CopyView } from "../../ui/copy-button";
@@ -184,7 +184,9 @@ function Details({ lock, isPage }: DetailsProps): ReactNode {
       {(!isFree || lock.formerHolder) && renderSection("Holder", <LockHolder lock={lock} />, "basis-80 @5xl:basis-3/5")}
       {(!isFree || (waiters.count ?? 0) > 0) &&
         renderSection("Waiters", <LockWaiters waiters={waiters} takenAt={takenAt} />, "basis-80 @5xl:basis-2/5")}
-      {lock.trace != null && renderSection("Last trace", <LastTrace trace={lock.trace} />)}
+      {lock.trace != null &&
+        (hasWaiterCount(lock.trace) || lock.trace.steps.length > 0) &&
+        renderSection("Last trace", <LastTrace trace={lock.trace} />)}
       {blocking != null &&
         // The cycle above already shows its locks.
         blocking.locks.length > getCycle(lock).length + 1 &&

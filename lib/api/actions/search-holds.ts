@@ -2,6 +2,7 @@ import * as z from "zod";
 import {
   closeAsUnknown,
   endpoint,
+  type Hold,
   type HoldRecord,
   hasRole,
   holderSearchSchema,
@@ -48,7 +49,7 @@ export const searchHolds = endpoint("POST /holds/search", {
       .map((hold) => ({
         id: resourceIdOf(hold.resource),
         resource: hold.resource,
-        ...toApiHold(closeAsUnknown(hold)),
+        ...(cluster.inventory.conclusions.annotate(hold.resource, [toApiHold(closeAsUnknown(hold))])[0] as Hold),
       }));
     const gaps = [...stored.gaps];
     if (total > locks.length) gaps.push(`Only ${locks.length} of ${total} present locks are listed.`);

@@ -3,12 +3,13 @@
 import { countOf, formatDuration, type StoredConclusion } from "@/lib/contract";
 import { asSighting, type Mistake, type TracedKey } from "@/lib/masters";
 import { confirmKey, type Layouts } from "@/lib/masters/layouts";
+import { WRITTEN_ONCE } from "./trace-findings";
 
 const ENDS_MAX = 50;
 
 const DELETERS = {
   expired: "a client whose own TTL had run out",
-  refused: "a client that had just been refused",
+  refused: "a client that had just been refused (or by its holder, through a pool)",
   other: "a client that did not hold it",
 };
 
@@ -22,7 +23,7 @@ export function conclude(
   const recognition = reading && (layouts.identify(asSighting(reading))?.recognition ?? null);
   const isLibraryLock = confirmKey(resource, { recognition, valueKind: "other" }) !== null;
   return mistakes
-    .filter(({ kind }) => kind !== "data_key" || !isLibraryLock)
+    .filter(({ kind }) => kind !== "data_key" || !(isLibraryLock || WRITTEN_ONCE.test(resource)))
     .map((mistake) => ({
       resource,
       kind: mistake.kind,
@@ -38,12 +39,12 @@ export function conclude(
 function describeMistake(mistake: Mistake, duration: string): string {
   switch (mistake.kind) {
     case "unchecked_delete":
-      return `The lock was deleted without comparing the token (${countOf(mistake.moments.length, "time")} in ${duration}), apparently by ${DELETERS[mistake.after]}, so two clients could work at once. Release only after a successful acquire, and delete the key only if it still has your own unique token, in one script.`;
+      return `The lock was deleted without comparing the token (${countOf(mistake.moments.length, "time")} in ${duration}), apparently by ${DELETERS[mistake.after]}, so two clients could work at once. ${mistake.after === "expired" ? "Renew the lock or raise its TTL" : "Release only after a successful acquire"}, and delete the key only if it still has your own unique token, in one script.`;
     case "separate_expire":
       return `The TTL was set in a second step (${countOf(mistake.moments.length, "time")} in ${duration}), so a crash in between leaves a lock that never expires. Set both at once, with SET key token NX PX milliseconds.`;
     case "saturated":
       return `The lock is saturated: ${countOf(mistake.holds, "hold")} took ${Math.round(100 * mistake.busyShare)}% of ${duration}, and ${countOf(mistake.refusals, "attempt")} were refused. Do less work under the lock, split it into several names, or queue the work.`;
     case "data_key":
-      return `This key is data, by its content: it holds ${mistake.content}, which is not what the refused clients would write. Give the lock another name, and do not delete this key.`;
+      return `This key is data, by its content: it holds ${mistake.content}, which is not what the refused clients would write. Give the lock another name, unless the key is meant to refuse a repeated request, and do not delete it.`;
   }
 }

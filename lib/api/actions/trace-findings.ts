@@ -8,7 +8,7 @@ import { classifyValue, isNamedLikeData, type Layouts } from "@/lib/masters/layo
 const ATTEMPTS_MIN = 3;
 const DURATION_MS_MIN = 900;
 /** Such keys refuse a second writer on purpose, and may hold the ID of a request. */
-const WRITTEN_ONCE = /idem|dedup|uniq|seen|processed|once|throttl|limit|cooldown|debounce/i;
+export const WRITTEN_ONCE = /idem|dedup|uniq|seen|processed|once|throttl|limit|cooldown|debounce/i;
 /** They also outlast any work, whatever their name. */
 const LOCK_TTL_MS_MAX = 60 * 60_000;
 

@@ -32,7 +32,7 @@ export function advise(facts: LockFacts, { conditions, issue }: Assessment): Adv
   const adviseOn = (condition: Pick<Condition, "kind">): SafeAdvice => findRow(condition).advice(facts, conditions);
   if (facts.isData)
     return investigate(
-      "A trace found that this key is data. Give the lock another name: deleting the key would lose that data.",
+      "A trace found that this key is data. If clients mean to lock it, give the lock another name. Deleting the key would lose that data.",
     );
   if (issue?.isForceExpireUnfinished) return adviseOn({ kind: "force_expire_unfinished" });
   // The risk of two holders comes before any wait.

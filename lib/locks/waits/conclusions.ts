@@ -15,6 +15,7 @@ const STEP_LISTS_MAX = 50;
 const KEPT_MS = 7 * 24 * 3_600_000;
 /** The console dates the end of a hold by a notification, which comes at about the same time as the traced command. */
 const SAME_END_MS = 250;
+const START_ERROR_MS = 25;
 
 const detailsSchema = z.object({ conclusions: z.array(storedConclusionSchema) });
 
@@ -58,7 +59,9 @@ export class Conclusions {
   annotate(resource: string, holds: HoldList["holds"]): HoldList["holds"] {
     const findEnded = (at: number): HoldList["holds"] => {
       const distance = ({ endedAt }: (typeof holds)[number]): number => Math.abs((endedAt ?? 0) - at);
-      const near = holds.filter((hold) => hold.end !== "expired" && distance(hold) <= SAME_END_MS);
+      const near = holds.filter(
+        (hold) => hold.end !== "expired" && hold.startedAt <= at + START_ERROR_MS && distance(hold) <= SAME_END_MS,
+      );
       return near.sort((a, b) => distance(a) - distance(b)).slice(0, 1);
     };
     const subjects = this.#list(resource).map((conclusion) => {

@@ -17,6 +17,9 @@ export type Mistake =
 
 /** An attempt this early may have found the key released since its reading. */
 const UNSURE_START_MS = 50;
+/** A client reserves the key in which its result will be stored. */
+const PLACEHOLDER = /^$|pending|processing|progress|started|loading/i;
+const AT_ONCE_MS = 5;
 const SATURATED_SHARE = 0.8;
 const REFUSALS_MIN = 10;
 const REFUSALS_PER_HOLD_MIN = 5;
@@ -45,8 +48,12 @@ function findUncheckedDeletes({ steps, tenures }: Replay): Mistake | null {
   const lapsed = new Set(tenures.slice(0, -1).filter(({ isDeleted }) => !isDeleted));
   const afterLapse = new Set(tenures.filter((_, index) => lapsed.has(tenures[index - 1] as Tenure)));
   const isOthers = ({ tenure, use }: Step): boolean => tenure.addresses.size > 0 && !tenure.addresses.has(use.address);
+  // Its holder went on to its next attempt without any release of its own.
+  const hasMovedOn = ({ tenure, use }: Step): boolean =>
+    [...tenure.addresses].some((address) => (latest.get(address)?.use.at ?? 0) > use.at);
   const isPooled = deletions.some(
-    ({ step, before }) => isOthers(step) && before?.kind !== "refused" && !missed.has(step.tenure),
+    ({ step, before }) =>
+      isOthers(step) && !missed.has(step.tenure) && (before?.kind !== "refused" || hasMovedOn(step)),
   );
   const usuallyChecks = steps.some(({ kind, isChecked }) => kind === "deleted" && isChecked);
 
@@ -59,7 +66,7 @@ function findUncheckedDeletes({ steps, tenures }: Replay): Mistake | null {
     if (isSure && (hasLapsed || (afterLapse.has(tenure) && (isMissed || before === undefined)))) return "expired";
     if (
       before?.kind === "refused" &&
-      (isMissed || (isSure && before.use.at >= UNSURE_START_MS && !isPooled && !retrying.has(use.address)))
+      (isMissed || (isSure && isCleanUp(before, step) && !isPooled && !retrying.has(use.address)))
     )
       return "refused";
     return !tenure.addresses.has(use.address) && (isMissed || usuallyChecks) ? "other" : null;
@@ -69,6 +76,12 @@ function findUncheckedDeletes({ steps, tenures }: Replay): Mistake | null {
     return after === null ? [] : { at: step.use.at, after };
   });
   return found[0] ? { kind: "unchecked_delete", moments: found.map(({ at }) => at), after: found[0].after } : null;
+}
+
+/** A `finally` block follows its refusal at once. When threads of a pool race, the winner's release follows only after its work. */
+function isCleanUp({ use: refusal, tenure }: Step, { use }: Step): boolean {
+  if (tenure.addresses.size === 0 && refusal.at < UNSURE_START_MS) return false;
+  return use.at - refusal.at <= Math.max(AT_ONCE_MS, 2 * (refusal.at - tenure.from));
 }
 
 function findSaturation({ steps, tenures }: Replay, durationMs: number): Mistake | null {
@@ -99,6 +112,7 @@ function findData({ steps }: Replay, { type, value, remainingMs }: KeyReading): 
   const outlastsLock = (remainingMs ?? Number.POSITIVE_INFINITY) > ttlMs;
   // Only a command shows for certain that the lock is a string.
   if (type !== "string") return created || outlastsLock ? { kind: "data_key", content: `a ${type}` } : null;
+  if (PLACEHOLDER.test(own)) return null;
   if (isStructured(value) && !isStructured(own)) return { kind: "data_key", content: "a document" };
   const isCount = value !== null && NUMBER.test(value) && classifyValue(value, undefined) === "other";
   // Other code may lock the same name with a flag or its PID.

@@ -32,6 +32,12 @@ test.each([
   ["A SET k 1 NX PX 50; A SET k 1 NX EX 9; A DEL k; A DEL k", "A acquired, A acquired, A deleted", "unchecked_delete"],
   ["A SET k 1 NX EX 9; B SET k 1 NX EX 9; B UNLINK k", "A acquired, B refused, B deleted", "unchecked_delete"],
   ["A SET k #1 NX EX 9; B DEL k; A EVAL s 1 k #1; lua GET k", "A acquired, B deleted", "unchecked_delete"],
+  ["A SET k #1 NX EX 9; B SET k #2 NX EX 9; C PING; C PING; B DEL k", "A acquired, B refused, B deleted", ""],
+  [
+    "A SET k #1 NX EX 9; B SET k #2 NX EX 9; B DEL k; A SET k #3 NX EX 9",
+    "A acquired, B refused, B deleted, A acquired",
+    "",
+  ],
   ["A SET k #1 NX EX 9; B DEL k", "A acquired, B deleted", ""],
   ["A SET k #1 NX EX 9; A DEL k; A DEL k", "A acquired, A deleted", ""],
   [
@@ -69,6 +75,7 @@ test.each([
   [reading("42", null), "1", "data_key"],
   [reading(null, null, "hash"), "#1", "data_key"],
   [reading('{"owner":1}'), '{"owner":2}', ""],
+  [reading('{"status":200}'), "pending", ""],
   [reading("4711", null), "4712", ""],
   [reading("1", null), "1", ""],
   [reading("1798420015958"), "#1", ""],
