@@ -4,8 +4,10 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { sql } from "kysely";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { webhooksById } from "@/lib/alerts/webhook";
+import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
+import { readSettings } from "@/lib/config";
 import type {
   AlertList,
   AuditEntry,
@@ -20,6 +22,7 @@ import type {
 } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
 import { identifyDatabase } from "@/lib/history";
+import { openSingleCluster } from "@/lib/server";
 import { callApi } from "./console/api";
 import { startConsoleForFile } from "./console/api-console";
 import { type Release, readRecording } from "./released";
@@ -119,6 +122,26 @@ export function testReleasedData(release: Release, kind: "sqlite" | "postgres"):
       });
     });
   }
+
+  test("embedded nodes see the same rules, notes, actions, history and holds", async () => {
+    if (kind === "postgres") await untilImported();
+    const admin = createCaller({ name: "ann", role: "admin", patterns: null, clusters: null });
+    const options = { measures: false, embeddedNodes: [`${redis.servers[0]?.url}#a`] };
+    const embedded = await openSingleCluster({ ...readSettings().config, nodes: null }, admin, options);
+    onTestFinished(embedded.console.shutdown);
+    const call = createLocalCall(embedded, "test");
+    expect((await call("GET /rules", {})).rules).toMatchObject(old.rules);
+    expect((await call("GET /locks/{id}/notes", { params: { id: "invoice%3A7" } })).notes).toMatchObject(old.notes);
+    expect((await call("GET /audit", {})).entries.slice(-old.audit.length)).toMatchObject(old.audit);
+    const { from, to, quorum, nodes } = old.history;
+    expect(await call("GET /history", { query: { from: `${from}`, to: `${to}` } })).toMatchObject({ quorum, nodes });
+    for (const [path, { holds }] of Object.entries(old.responses ?? {})) {
+      if (holds === undefined) continue;
+      const [, id = "", search] = /^locks\/(.+)\/holds(.*)$/.exec(path) ?? [];
+      const query = Object.fromEntries(new URLSearchParams(search));
+      expect(await call("GET /locks/{id}/holds", { params: { id }, query })).toMatchObject({ holds });
+    }
+  });
 
   test("rules apply, silences hold, and a firing alert is not sent again and later resolves", async () => {
     const client = redis.servers[0]?.client;

@@ -15,7 +15,7 @@ const STEP_LOOKS: Readonly<Record<Steps[number]["kind"], string>> = {
   acquired: "h-5 w-1 bg-ok",
   renewed: "size-2 rotate-45 border border-panel bg-accent",
   refused: "size-1.5 rounded-full bg-risk",
-  deleted: "size-3 border-2 border-bad bg-panel",
+  deleted: "size-3 border-2 border-ink bg-panel",
 };
 
 type Props = Pick<Trace, "steps" | "clients" | "startedAt" | "durationMs">;
