@@ -11,17 +11,16 @@ const program = bundleWorker();
 test("following all advice does no harm, while advice guessed from TTLs gives two holders and deletes data", async () => {
   const { resources, operate, isServed, findHarm } = await startScenario(api, program, 1);
   const operator = new Operator(api);
+  // A split is a lost lock if the console saw it with a quorum.
+  const isLost = (resource: string) => operator.lastSeen.get(resource)?.includes("[lost");
   await operate(
     operator,
     () =>
-      [...resources.abandoned, ...resources.cooperative].every(isServed) &&
+      resources.cooperative.every(isServed) &&
+      resources.abandoned.every((resource) => isServed(resource) || isLost(resource)) &&
       resources.hung.every((resource) => operator.performed.has(`revoke ${resource}`)) &&
       resources.busy.every((resource) => operator.declined.has(`revoke ${resource}`)) &&
-      // It is lost if the console saw it with a quorum.
-      resources.reliedOn.every(
-        (resource) =>
-          operator.declined.has(`force_expire ${resource}`) || operator.lastSeen.get(resource)?.includes("[lost"),
-      ),
+      resources.reliedOn.every((resource) => operator.declined.has(`force_expire ${resource}`) || isLost(resource)),
   );
   expect(await findHarm()).toEqual({ overlaps: [], changedKeys: [] });
 
