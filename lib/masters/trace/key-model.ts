@@ -83,6 +83,7 @@ class KeyModel implements Replay {
   #isAnchored = false;
   #acquiredIn: number | null = null;
   #lacksTtl = false;
+  #handedOver: Tenure | null = null;
 
   constructor(first: Snapshot | null, outcomes: ReadonlyMap<Effect, boolean>) {
     this.#outcomes = outcomes;
@@ -149,8 +150,16 @@ class KeyModel implements Replay {
     const tenure = held && (isOwn || kind === "join") ? held : this.#open(use.at, NEVER, [value]);
     tenure.values.add(value);
     if (ttlMs !== undefined) tenure.until = use.at + ttlMs;
+    // A fair lock's release writes the token of the next waiter, who then claims it.
+    if (held && tenure !== held && isComparing && mayBeToken(value) && !isAmong(value, use.script?.tokens ?? [])) {
+      held.isDeleted = true;
+      this.#handedOver = tenure;
+      note("deleted", held);
+      return;
+    }
+    const isClaim = tenure === this.#handedOver && tenure.addresses.size === 0;
     // A write without any condition is how data is stored.
-    if (use.script !== null || (isOwn && kind === "write")) note(isOwn ? "renewed" : "acquired", tenure);
+    if (use.script !== null || (isOwn && kind === "write")) note(isOwn && !isClaim ? "renewed" : "acquired", tenure);
   }
 
   /** A script that changed nothing was refused, or came too late. */

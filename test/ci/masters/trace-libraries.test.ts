@@ -20,6 +20,8 @@ startConsoleForFile((env) => {
 });
 const known = (await server.client.call("COMMAND", "INFO", "delex", "delifeq")) as (string[] | null)[];
 
+const hasQueue = async () => (await server.client.scan(0, "COUNT", 1000, "TYPE", "hash"))[1].length > 0;
+
 function trace(work: () => Promise<unknown>) {
   const response = callApi(`locks/${resourceIdOf(":1:job")}/trace`, { method: "POST", body: { durationMs: 30_000 } });
   return traceDuring(server.client, dataOf(response, traceSchema), work);
@@ -70,8 +72,28 @@ test.each([{}, { fencing: true }, { fair: true }])("the steps of the engine with
   const { steps, conclusions } = await trace(async () => {
     const lock = await first.acquire([":1:job"], 30_000, options);
     await expect(second.acquire([":1:job"], 30_000, { ...options, retryCount: 0 })).rejects.toThrow();
+    await until(async () => !(await hasQueue()), "the waiter to leave the queue");
     await (await lock.extend(60_000)).release();
   });
   expect(steps.map(({ kind }) => kind)).toEqual(["acquired", "refused", "renewed", "deleted"]);
   expect(conclusions).toEqual([]);
+});
+
+test("a fair lock that is handed over is deleted by one client and acquired by the next", async () => {
+  const clients = [new Redlock([server.url]), new Redlock([server.url])];
+  onTestFinished(async () => void (await Promise.all(clients.map((client) => client.quit()))));
+  const [first, second] = clients.map(
+    (client) => () => client.acquire([":1:job"], 30_000, { fair: true, waitMs: 20_000 }),
+  );
+  const { steps } = await trace(async () => {
+    const lock = await first?.();
+    const next = second?.();
+    await until(hasQueue, "the waiter to join the queue");
+    await lock?.release();
+    await (await next)?.release();
+  });
+  const changes = steps.filter(({ kind }) => kind !== "refused");
+  expect(changes.map(({ kind, address }) => `${address === steps[0]?.address ? "A" : "B"} ${kind}`).join()).toBe(
+    "A acquired,A deleted,B acquired,B deleted",
+  );
 });
