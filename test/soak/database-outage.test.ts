@@ -67,6 +67,8 @@ async function callEveryEndpoint(): Promise<Record<string, number>> {
     "POST /rules": { pattern: "orders:*", kind: "locks" },
     "POST /alerts/mutes": { until: new Date(Date.now() + 60_000).toISOString(), reason },
     "POST /alerts/test": { webhook: "a" },
+    "POST /connections": { id: "own", nodes: "127.0.0.1:1" },
+    "POST /holds/search": { q: `holder:${token}` },
     "POST /demonstration": { running: false },
   };
   const queries: Record<string, string> = {
