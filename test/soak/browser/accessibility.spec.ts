@@ -123,7 +123,11 @@ test.describe("full, with a node stopped", () => {
   }) => {
     await page.setViewportSize(PHONE);
     await openPage(page, running.url);
-    await page.getByRole("region", { name: "Incidents" }).getByRole("link", { name: "twice:held" }).press("Enter");
+    await page
+      .getByRole("region", { name: "Incidents" })
+      .getByRole("link", { name: "twice:held" })
+      .last()
+      .press("Enter");
     const card = page.getByRole("listitem").filter({ hasText: "Second hold" });
     await expect(card).toContainText("Force-expired by");
     await expect(card.getByRole("img")).toBeVisible();
