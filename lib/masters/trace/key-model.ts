@@ -142,6 +142,8 @@ class KeyModel implements Replay {
     use: KeyUse,
     note: (step: Step["kind"], tenure: Tenure) => void,
   ): void {
+    // Beside its holder's token, a lock may keep a marker such as `__write__`.
+    if (kind === "join" && !mayBeToken(value) && use.script?.tokens.length) return;
     const isComparing = hasEffect(use, "compare");
     // A script that writes after asking only whether the key exists has found none.
     const held =

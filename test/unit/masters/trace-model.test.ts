@@ -84,6 +84,11 @@ test.each([
   expect(play(`A SET k ${value} NX EX 60`, key)).toEqual({ steps: "A refused", found });
 });
 
+test("the marker beside a Symfony token is no second holder", () => {
+  const renewal = "A EVAL s 1 k #1 30000; lua ZSCORE k #1; lua ZADD k 9 #1; lua ZADD k 9 __write__";
+  expect(play(renewal, reading(null, 60_000, "zset")).steps).toBe("A renewed");
+});
+
 test("waiting is saturation only if it outlasts a holder", () => {
   const hold = (token: number) =>
     `A SET k #${token} NX EX 9; ${"B SET k #0 NX EX 9; ".repeat(20)}A DELIFEQ k #${token}`;
