@@ -54,7 +54,7 @@ export function StepLanes({ steps, clients, startedAt, durationMs }: Props): Rea
             )}
             {own.map(({ at, kind }, index) => (
               <i
-                // biome-ignore lint/suspicious/noArrayIndexKey: as above
+                // biome-ignore lint/suspicious/noArrayIndexKey: marks have no state, and several can have one time
                 key={index}
                 style={{ left: `${scale.shareOf(at)}%` }}
                 className={`absolute top-1/2 -translate-1/2 ${STEP_LOOKS[kind]}`}
