@@ -132,6 +132,12 @@ export class MasterNode extends VotingNode implements Master {
     return this.#cluster === null ? super.status() : this.#cluster.status(super.status());
   }
 
+  /** Resolves when the present attempt to connect has succeeded or failed. */
+  async whenTried(): Promise<void> {
+    await Promise.all([this.locks.whenOpen(), this.reads.whenOpen()]);
+    await this.#cluster?.members.ready;
+  }
+
   override async probe(): Promise<MasterStatus> {
     await super.probe();
     await this.#cluster?.probe();

@@ -10,7 +10,7 @@ import { EngineIdentity, type Guard, systemRandom } from "@/lib/engine/redis";
 import { HoldRecorder } from "@/lib/history";
 import { Demonstration, DemonstrationRoster } from "@/lib/lab";
 import { entriesByLock, waitAtMost } from "@/lib/locks";
-import { createMasters, type Master } from "@/lib/masters";
+import { createMasters, type Master, type MasterNode } from "@/lib/masters";
 import { layoutsWith } from "@/lib/masters/layouts";
 import { alertsOf } from "./alerting";
 import { clusterOf } from "./cluster-view";
@@ -187,7 +187,7 @@ function connect(
   urls: readonly string[],
   config: Config,
   embedded: EmbeddedCluster | null,
-): { readonly masters: readonly Master[]; readonly guard: Guard } {
+): { readonly masters: readonly MasterNode[]; readonly guard: Guard } {
   try {
     const guard = guardOf(config, embedded, urls);
     const { clockErrorMs } = config;
@@ -214,11 +214,14 @@ function onAnyChange(
   };
 }
 
-/** After this time the console starts even if some masters are not connected, milliseconds. */
+/** TLS and a login take several round trips, and a Redis Cluster needs them twice. */
+const FIRST_MASTER_MS_MAX = 3500;
+/** This long after the first master, the console starts even if others are not connected, milliseconds. */
 const CONNECT_MS_MAX = 1500;
 
-/** Waits until every master is known, for `CONNECT_MS_MAX` at most. */
-async function connected(masters: readonly Master[], clock: Clock): Promise<void> {
+/** Waits until every master is known, or has had its time. */
+async function connected(masters: readonly MasterNode[], clock: Clock): Promise<void> {
+  await waitAtMost(clock, FIRST_MASTER_MS_MAX, Promise.race(masters.map((master) => master.whenTried())));
   let unsubscribe = (): void => undefined;
   const known = new Promise<void>((resolve) => {
     unsubscribe = onAnyChange(masters, () => masters.every(isKnown) && resolve());

@@ -5,6 +5,8 @@ import { compareTopologies, countSlots, hashSlot, readTopology, SLOTS, servesSlo
 
 const REFRESH_MS = 500;
 const TIMEOUT_MS = 1000;
+/** TLS and a login take several round trips. The time of the other members starts when one is through. */
+const FIRST_MEMBER_MS = 3000;
 
 /** The connection on which cluster mode was detected. */
 interface Seed {
@@ -190,6 +192,7 @@ export class Members {
       return { member, info };
     });
     // A new member is not reported as unread just because it is still connecting.
+    if (this.all.length === 0 && connecting.length > 0) await withinLimit(Promise.race(connecting), FIRST_MEMBER_MS);
     await withinLimit(Promise.all(connecting), TIMEOUT_MS);
     await this.#checkClusterState(
       topology,
