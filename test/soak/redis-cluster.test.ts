@@ -64,6 +64,14 @@ test("a trace without a name finds refused keys on every shard", async () => {
   expect(refused).toEqual(expect.arrayContaining(names.map((resource) => expect.objectContaining({ resource }))));
 });
 
+test("a name that is also held under a library's prefix is found on another shard", async () => {
+  const { client } = redis();
+  const names = ["invoice:70", "redlock:invoice:70"];
+  for (const name of names) await client.set(name, crypto.randomUUID(), "PX", 600_000);
+  onTestFinished(async () => void (await Promise.all(names.map((name) => client.del(name)))));
+  await expect.poll(async () => (await readLock("invoice:70")).alsoHeld, EVENTUALLY).toContain("redlock:invoice:70");
+});
+
 test("a user who may not read the topology is told what to grant, and needs no restart", async () => {
   const grant = (...rules: string[]) =>
     Promise.all(redis().servers.map(({ client }) => client.call("ACL", "SETUSER", "limited", ...rules)));

@@ -395,3 +395,15 @@ test("force-expire --hold spares a later hold with the same value", async () => 
   expect(await confirm(await preview())).toMatchObject({ code: 0 });
   expect(await valuesOf("lock:job")).toEqual([null, null, null]);
 });
+
+test("holder finds the locks of a token from standard input, and never prints it", async () => {
+  const token = "5f1d7c0e9ab34c6d8e2f10a4b7c9d3e1";
+  await Promise.all([lockByOther("lock:mine", token), lockByOther("lock:other", TOKEN)]);
+  const { child, finished } = commands.start(["holder", "-"]);
+  child.stdin.end(`${token}\n`);
+  const { code, out, err } = await finished;
+  expect(out.match(/^lock:\S+ +\w+/gm), err).toEqual(["lock:mine  held"]);
+  expect(code).toBe(0);
+  expect(out + err).not.toContain(token);
+  expect(await run(["holder", "e".repeat(32)])).toMatchObject({ code: 1, err: expect.stringContaining("No holds") });
+});
