@@ -32,6 +32,8 @@ const stepsSchema = z.array(
     /** Unix time in milliseconds. */
     at: count,
     address: z.string(),
+    /** Of the connection, if it has one. */
+    name: z.string().optional(),
     kind: z.enum(["acquired", "refused", "renewed", "deleted"]),
     /** With `acquired` and `renewed`: when that hold ended, at most the end of the trace. */
     until: count.optional(),
@@ -57,7 +59,9 @@ export const CONCLUSION_LABELS: Readonly<Record<Conclusion["kind"], string>> = {
 /** A conclusion in the audit log. This is a stored format. */
 export const storedConclusionSchema = z.object({
   ...conclusionSchema.shape,
+  /** Empty if `nameHash` stands for it. */
   resource: z.string(),
+  nameHash: z.string().optional(),
   /** The start of its trace. */
   from: count,
   /** When the holds ended that it is about. Without it, it is about all holds of the trace. */
@@ -77,7 +81,8 @@ const runFields = {
 export const traceSchema = z.strictObject({
   clients: clientsSchema,
   steps: stepsSchema,
-  conclusions: z.array(conclusionSchema) /** Unix time in milliseconds. */,
+  conclusions: z.array(conclusionSchema),
+  /** Unix time in milliseconds. */
   startedAt: count,
   ...runFields,
 });
@@ -123,7 +128,7 @@ export const traceFindingSchema = z.object({
 });
 export type TraceFinding = z.infer<typeof traceFindingSchema>;
 
-/** The latest trace of a lock's current hold, or else the latest with a conclusion. Only the former has waiters and clients. */
+/** The latest trace of a lock's current hold, or else the latest of a lock that has a conclusion. Only the former has waiters and clients. */
 export const lastTraceSchema = z.strictObject({
   /** Its end, Unix time in milliseconds. */
   at: count,

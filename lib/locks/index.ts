@@ -20,4 +20,5 @@ export type { LockDifference } from "./publisher";
 export { isPatternWithin, LockRules } from "./rules";
 export { waitAtMost } from "./timing";
 export { readTopology, type Topology } from "./topology";
+export { concealName } from "./waits/conclusions";
 export { type FairQueue, readFairQueues } from "./waits/fair-queues";

@@ -53,7 +53,7 @@ export function LastTrace({ trace }: { readonly trace: NonNullable<LockDetail["t
         <ClockTime at={at} />, for {formatDuration(durationMs)}
         {hasWaiterCount(trace) && `: ${countOf(waiters, "connection")} refused`}.
       </p>
-      <StepLanes steps={steps} clients={clients ?? []} startedAt={at - durationMs} durationMs={durationMs} />
+      <StepLanes steps={steps} startedAt={at - durationMs} durationMs={durationMs} />
       {clients === null ? (
         steps.length === 0 && (
           <p className="text-mute">

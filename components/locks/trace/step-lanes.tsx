@@ -18,10 +18,10 @@ const STEP_LOOKS: Readonly<Record<Steps[number]["kind"], string>> = {
   deleted: "size-3 border-2 border-ink bg-panel",
 };
 
-type Props = Pick<Trace, "steps" | "clients" | "startedAt" | "durationMs">;
+type Props = Pick<Trace, "steps" | "startedAt" | "durationMs">;
 
 /** One lane per connection. Hidden from screen readers: the list below it has the same. */
-export function StepLanes({ steps, clients, startedAt, durationMs }: Props): ReactNode {
+export function StepLanes({ steps, startedAt, durationMs }: Props): ReactNode {
   // Earlier steps may have been left out, and their time would look idle.
   const scale = timeScaleOf(
     { from: (steps[0]?.at ?? startedAt) - durationMs / 50, to: startedAt + durationMs },
@@ -29,7 +29,7 @@ export function StepLanes({ steps, clients, startedAt, durationMs }: Props): Rea
   );
   const isNarrow = useIsNarrow();
   if (steps.length === 0) return null;
-  const nameOf = (address: string): string | null => clients.find((each) => each.address === address)?.name ?? null;
+  const nameOf = (address: string): string | undefined => steps.find((each) => each.address === address)?.name;
   return (
     <div className="grid grid-cols-1 gap-1.5">
       <div aria-hidden className="relative mr-3 pt-5 [--label:7.5rem] [--note:0rem] md:[--label:12rem]">

@@ -15,6 +15,7 @@ import {
   toConclusion,
   traceSchema,
 } from "@/lib/contract";
+import { concealName } from "@/lib/locks";
 import type { KeyReading, Master, TraceAnswer, TracedKey } from "@/lib/masters";
 import type { ActionContext, ConsoleServices } from "./context";
 import { lockParamsSchema } from "./input";
@@ -144,13 +145,15 @@ async function runTrace(
       durationMs: all.durationMs,
       connections,
       findings: findings.filter(isPublic),
-      conclusions: conclusions.filter(isPublic),
+      conclusions: conclusions.map((each) => (isPublic(each) ? each : concealName(each))),
     };
     const outcome = endedBy === "cancelled" ? "cancelled" : "traced";
     return { answer: { traced: { ...all, keys, startedAt, conclusions }, findings }, outcome, details };
   }).finally(() => tracing.delete(context.console));
   inventory.conclusions.add(traced.conclusions);
-  for (const key of traced.keys) inventory.conclusions.keepSteps(key.resource, toSteps(key, traced.startedAt));
+  const run = { at: traced.startedAt + traced.durationMs, durationMs: traced.durationMs };
+  for (const key of traced.keys)
+    inventory.conclusions.runs.set(key.resource, { ...run, steps: toSteps(key, traced.startedAt) });
   for (const finding of findings) {
     const key = traced.keys.find((each) => each.resource === finding.resource);
     inventory.noteTrace({
@@ -186,10 +189,12 @@ function toClients({ clients }: TracedKey): Trace["clients"] {
   return clients.map(({ address, name, role, commands }) => ({ address, name, role, commands }));
 }
 
-function toSteps({ steps }: TracedKey, startedAt: number): Trace["steps"] {
+function toSteps({ steps, clients }: TracedKey, startedAt: number): Trace["steps"] {
+  const names = new Map(clients.map(({ address, name }) => [address, name ? { name } : {}]));
   return steps.map(({ at, until, ...step }) => ({
     at: Math.round(startedAt + at),
     ...step,
+    ...names.get(step.address),
     ...(until !== undefined && { until: Math.round(startedAt + until) }),
   }));
 }

@@ -24,19 +24,19 @@ export function describeTrace(
 ): LockDetail["trace"] {
   const conclusions = found.listLatest(resource, context.readAt);
   const [latest] = conclusions;
-  const run = trace
-    ? { at: toEpoch(trace.at, context), durationMs: trace.durationMs }
-    : latest && { at: latest.at, durationMs: latest.at - latest.from };
+  const own = found.runs.get(resource);
+  const concluded = latest && { at: latest.at, durationMs: latest.at - latest.from };
+  const later = concluded && own && own.at > concluded.at ? own : concluded;
+  const run = trace ? { at: toEpoch(trace.at, context), durationMs: trace.durationMs } : later;
   if (run === undefined) return null;
-  const steps = maySeeAddresses ? found.listSteps(resource) : [];
-  const firstAt = steps[0]?.at ?? 0;
-  const isOfRun = firstAt <= run.at && firstAt >= run.at - run.durationMs - MARGIN_MS;
+  const hasSteps = maySeeAddresses && own !== undefined && Math.abs(own.at - run.at) <= MARGIN_MS;
   return {
-    ...run,
+    at: run.at,
+    durationMs: run.durationMs,
     waiters: trace?.waiters ?? 0,
     waitedMs: trace?.waitedMs ?? 0,
     clients: maySeeAddresses ? (trace?.clients ?? null) : null,
-    steps: isOfRun ? steps : [],
+    steps: hasSteps ? own.steps : [],
     conclusions: conclusions.map(toConclusion),
   };
 }

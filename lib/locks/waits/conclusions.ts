@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import * as z from "zod";
 import {
   type AuditEntry,
@@ -11,7 +12,7 @@ import { RecentMap } from "../recent-map";
 
 const RESOURCES_MAX = 1000;
 const PER_RESOURCE_MAX = 20;
-const STEP_LISTS_MAX = 50;
+const RUNS_MAX = 50;
 const KEPT_MS = 7 * 24 * 3_600_000;
 /** The console dates the end of a hold by a notification, which comes at about the same time as the traced command. */
 const SAME_END_MS = 250;
@@ -19,12 +20,24 @@ const START_ERROR_MS = 25;
 
 const detailsSchema = z.object({ conclusions: z.array(storedConclusionSchema) });
 
+interface Run extends Pick<Trace, "steps" | "durationMs"> {
+  /** Its end. */
+  readonly at: number;
+}
+
+/** For a name that not every reader of the audit log may see. */
+export function concealName(conclusion: StoredConclusion): StoredConclusion {
+  return { ...conclusion, resource: "", nameHash: hashName(conclusion.resource) };
+}
+
 /** What traces have concluded about each lock, whoever holds it now. Times are Unix milliseconds. */
 export class Conclusions {
   /** Oldest first. */
-  readonly #byResource = new RecentMap<readonly StoredConclusion[]>(RESOURCES_MAX);
-  /** Of the latest trace in this process: the audit log gets no addresses. */
-  readonly #steps = new RecentMap<Trace["steps"]>(STEP_LISTS_MAX);
+  readonly #byNameHash = new RecentMap<readonly StoredConclusion[]>(RESOURCES_MAX);
+  /** The latest trace of each lock in this process: the audit log gets no addresses. */
+  readonly runs = new RecentMap<Run>(RUNS_MAX);
+  /** Saves a hash for every assessed key. */
+  #hasAnyData = false;
 
   note({ action, details }: AuditEntry): void {
     if (action === "lock.traced") this.add(detailsSchema.safeParse(details).data?.conclusions ?? []);
@@ -32,17 +45,11 @@ export class Conclusions {
 
   add(conclusions: readonly StoredConclusion[]): void {
     for (const added of conclusions) {
-      const others = this.#list(added.resource).filter(({ kind, at }) => kind !== added.kind || at !== added.at);
-      this.#byResource.set(added.resource, [...others, added].sort((a, b) => a.at - b.at).slice(-PER_RESOURCE_MAX));
+      const key = added.nameHash ?? hashName(added.resource);
+      this.#hasAnyData ||= added.kind === "data_key";
+      const others = (this.#byNameHash.get(key) ?? []).filter(({ kind, at }) => kind !== added.kind || at !== added.at);
+      this.#byNameHash.set(key, [...others, added].sort((a, b) => a.at - b.at).slice(-PER_RESOURCE_MAX));
     }
-  }
-
-  keepSteps(resource: string, steps: Trace["steps"]): void {
-    this.#steps.set(resource, steps);
-  }
-
-  listSteps(resource: string): Trace["steps"] {
-    return this.#steps.get(resource) ?? [];
   }
 
   /** The latest of each kind, newest first. */
@@ -52,7 +59,7 @@ export class Conclusions {
 
   /** Whether a trace found data under this name. */
   hasFoundData(resource: string): boolean {
-    return this.#byResource.get(resource)?.at(-1)?.kind === "data_key";
+    return this.#hasAnyData && this.#list(resource).at(-1)?.kind === "data_key";
   }
 
   /** Adds to each hold the conclusions that are about it. */
@@ -78,8 +85,13 @@ export class Conclusions {
   }
 
   #list(resource: string): readonly StoredConclusion[] {
-    return this.#byResource.get(resource) ?? [];
+    return this.#byNameHash.get(hashName(resource)) ?? [];
   }
+}
+
+/** UTF-8 would lose the unpaired surrogates of a binary name. */
+function hashName(resource: string): string {
+  return hash("sha256", Buffer.from(resource, "utf16le")).slice(0, 16);
 }
 
 function selectLatest(oldestFirst: readonly StoredConclusion[]): StoredConclusion[] {

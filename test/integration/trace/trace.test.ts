@@ -46,6 +46,13 @@ async function traceDuring(resource: string, work: () => Promise<unknown>) {
   };
 }
 
+async function readAfterRestart(resource: string, role: "viewer" | "operator") {
+  const caller = createCaller({ name: "vi", role, patterns: null, clusters: null });
+  const later = await openSingleCluster(readSettings().config, caller, { measures: false });
+  onTestFinished(later.console.shutdown);
+  return createLocalCall(later, "test")("GET /locks/{id}", { params: { id: resourceIdOf(resource) } });
+}
+
 async function deny(command: string): Promise<void> {
   await admin().acl("SETUSER", "default", `-${command}`);
   onTestFinished(async () => void (await admin().acl("SETUSER", "default", "+@all")));
@@ -113,7 +120,7 @@ test("a conclusion stays on the lock and on the deleted hold, also in a later pr
     await slow.del("lock:mail");
     await api.detail("lock:mail");
   });
-  expect(steps.map(({ kind }) => kind)).toEqual(["acquired", "acquired", "deleted"]);
+  expect(steps.map(({ name, kind }) => `${name} ${kind}`)).toEqual(["slow acquired", "next acquired", "slow deleted"]);
   expect(conclusions).toMatchObject([{ kind: "unchecked_delete", text: expect.stringContaining("TTL had run out") }]);
   await api.setByHand("lock:mail", "a", TOKEN.replace("0", "2"));
   expect((await api.detail("lock:mail")).trace).toMatchObject({ steps, conclusions });
@@ -121,11 +128,7 @@ test("a conclusion stays on the lock and on the deleted hold, also in a later pr
   expect(holds.filter((hold) => hold.conclusions)).toMatchObject([{ fingerprint: FINGERPRINT }]);
   expect(api.recordText()).not.toContain(steps[0]?.address);
 
-  const viewer = createCaller({ name: "vi", role: "viewer", patterns: null, clusters: null });
-  const later = await openSingleCluster(readSettings().config, viewer, { measures: false });
-  onTestFinished(later.console.shutdown);
-  const { trace } = await createLocalCall(later, "test")("GET /locks/{id}", { params: { id: "lock%3Amail" } });
-  expect(trace).toMatchObject({ steps: [], conclusions });
+  expect((await readAfterRestart("lock:mail", "viewer")).trace).toMatchObject({ steps: [], conclusions });
 });
 
 test.each([
@@ -141,6 +144,8 @@ test.each([
   );
   expect(refused).toMatchObject([{ attempts: 3, isConfirmed: false, conclusions: [{ kind: "data_key" }] }]);
   expect((await api.detail("user:7")).advice.reason).toContain("another name");
+  expect(api.recordText()).not.toContain("user:7");
+  expect((await readAfterRestart("user:7", "operator")).trace?.conclusions).toEqual(refused[0]?.conclusions);
 });
 
 test("lists refusals over a Unix socket, and says that its connections cannot be told apart", async () => {

@@ -49,7 +49,7 @@ it("stops doubting a refused key once its pattern is marked as locks", async () 
 
 it("a lock's page keeps its last trace, and proposes a duration that spans a renewal", async () => {
   const clients = [{ ...CLIENT, role: "holder" as const, commands: 1 }];
-  const steps = [2000, 3500].map((at) => ({ at, address: CLIENT.address, kind: "renewed" as const }));
+  const steps = [2000, 3500].map((at) => ({ at, ...CLIENT, kind: "renewed" as const }));
   const conclusions = [{ kind: "separate_expire" as const, text: "Set both at once.", at: 6000 }];
   const trace = { at: 6000, durationMs: 5000, waiters: 2, waitedMs: 4000, clients, steps, conclusions };
   const lock = lockDetail(lockView("held", HELD_SPECS, { resource: "job" }), { trace, traceMs: 12_000 });
