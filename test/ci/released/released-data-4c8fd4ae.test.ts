@@ -1,0 +1,65 @@
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
+import { readSettings } from "@/lib/config";
+import { DemonstrationRoster } from "@/lib/lab/demonstration-roster";
+import { openSingleCluster } from "@/lib/server";
+import { findPsql, startPostgres } from "../../support/servers/postgres";
+import { startRedisServers } from "../../support/servers/redis-server";
+import { takeOverWallClock } from "../../support/wall-clock";
+
+const readSample = (name: string) => gunzipSync(readFileSync(`test/released/4c8fd4ae/${name}.gz`));
+
+test.each(["sqlite", "postgres"])("saved connections, losses and conclusions open whole from %s", async (kind) => {
+  const old = JSON.parse(String(readSample(`${kind}-console.json`)));
+  const dataDir = mkdtempSync(join(tmpdir(), "redlock-released-"));
+  const { servers, stop } = await startRedisServers(1);
+  const url = String(servers[0]?.url);
+  const clock = takeOverWallClock();
+  onTestFinished(async () => {
+    clock.restore();
+    vi.unstubAllEnvs();
+    await stop();
+    rmSync(dataDir, { recursive: true });
+  });
+  clock.step(old.stoppedAt - Date.now());
+  vi.stubEnv("REDLOCK_DATA_DIR", dataDir);
+  for (const [name, base64] of Object.entries<string>(old.files)) {
+    const bytes = Buffer.from(base64, "base64");
+    writeFileSync(join(dataDir, name), name === "connections.json" ? String(bytes).replace(old.url, url) : bytes);
+  }
+  if (kind === "postgres") {
+    const postgres = await startPostgres();
+    onTestFinished(() => postgres.stop());
+    const database = await postgres.newDatabase();
+    execFileSync(findPsql(), ["-q", "-v", "ON_ERROR_STOP=1", database], { input: readSample("postgres.sql") });
+    vi.stubEnv("REDLOCK_DATABASE_URL", database);
+  }
+
+  const admin = createCaller({ name: "ann", role: "admin", patterns: null, clusters: null });
+  const open = async (only: string) => {
+    const runtime = await openSingleCluster(readSettings().config, admin, {
+      measures: false,
+      only,
+      embeddedNodes: [url],
+    });
+    onTestFinished(runtime.console.shutdown);
+    return createLocalCall(runtime, "test") as (name: string, sent: object) => Promise<unknown>;
+  };
+  const [main, shop] = [await open("main"), await open("shop")];
+  for (const [request, expected] of Object.entries<object>(old.responses)) {
+    const [path = "", search] = request.split("?");
+    const { cluster, ...query } = Object.fromEntries(new URLSearchParams(search));
+    const id = path.split("/")[1];
+    const name = `GET /${id ? path.replace(id, "{id}") : path}`;
+    expect(await (cluster === "main" ? main : shop)(name, { params: id && { id }, query }), request).toMatchObject(
+      expected,
+    );
+  }
+  const [client] = JSON.parse(atob(old.files["demonstration.json"]));
+  expect(new DemonstrationRoster(dataDir).isRetired(client)).toBe(true);
+});
