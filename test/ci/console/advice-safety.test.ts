@@ -16,8 +16,7 @@ test("following all advice does no harm, while advice guessed from TTLs gives tw
   await operate(
     operator,
     () =>
-      resources.cooperative.every(isServed) &&
-      resources.abandoned.every((resource) => isServed(resource) || isLost(resource)) &&
+      [...resources.abandoned, ...resources.cooperative].every(isServed) &&
       resources.hung.every((resource) => operator.performed.has(`revoke ${resource}`)) &&
       resources.busy.every((resource) => operator.declined.has(`revoke ${resource}`)) &&
       resources.reliedOn.every((resource) => operator.declined.has(`force_expire ${resource}`) || isLost(resource)),

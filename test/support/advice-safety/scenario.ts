@@ -106,13 +106,13 @@ export async function startScenario(api: ApiConsole, program: string, seed: numb
   for (const { resource } of holders) waiting.start(plan({ resource, library: "engine", fair: true, workMs: 400 }));
 
   // Only the engine's tokens show by their format that a majority is needed.
-  const split = async (worker: Worker, resource: string): Promise<string[]> => {
-    await splitLock(servers, worker, plan({ resource, library: "engine", ttlMs: LONG_TTL_MS }));
+  const split = async (how: typeof splitLock, worker: Worker, resource: string): Promise<string[]> => {
+    await how(servers, worker, plan({ resource, library: "engine", ttlMs: LONG_TTL_MS }));
     waiting.start(plan({ resource, workMs: 400 }));
     return [resource];
   };
-  const abandoned = await split(killed, `lock:${prefix}:abandoned`);
-  const reliedOn = await split(healthy, `lock:${prefix}:relied-on`);
+  const abandoned = await split(leaveMinorities, killed, `lock:${prefix}:abandoned`);
+  const reliedOn = await split(splitLock, healthy, `lock:${prefix}:relied-on`);
 
   // The console needs a few renewals to notice that they have stopped.
   await sleep(3000 + 500 * random.fraction());
@@ -201,6 +201,19 @@ async function splitLock(servers: readonly TestServer[], worker: Worker, plan: J
   const running = worker.start(plan);
   await until(() => hasEntered(running), `the second job on ${resource} to start`);
   await loseKeys(servers.length - 1);
+}
+
+/** The same keys, copied from other names: a console that had seen them with a quorum would report a lost lock. */
+async function leaveMinorities(servers: readonly TestServer[], worker: Worker, plan: JobPlan): Promise<void> {
+  const half = Math.floor(servers.length / 2);
+  for (const [index, minority] of [servers.slice(0, half), servers.slice(half, -1)].entries()) {
+    const source = `${plan.resource}-source:${index}`;
+    const job = worker.start({ ...plan, resource: source, workMs: 0, skipsRelease: true });
+    await until(() => hasLeft(job), `the job on ${source} to finish`);
+    for (const { client } of minority)
+      await until(async () => (await client.copy(source, plan.resource)) === 1, `${source} to reach the node`);
+    Object.assign(job, { resource: plan.resource });
+  }
 }
 
 /** Writes keys that resemble locks in name or value. @returns their names */
