@@ -22,6 +22,8 @@ export interface Call extends Command {
 const HEADER = /^\+([\d.]+) \[(\d+) (.{1,200}?)\] (?=")/;
 const QUOTED = /"([^"\\]*(?:\\.[^"\\]*)*)"/g;
 const INNER_MAX = 1000;
+const NAMING = /^"(?:client|hello)" (?:.* )?"setname" "([^"]{1,200})/i;
+const NAMES_MAX = 50_000;
 const ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\\\",
   '"': '\\"',
@@ -55,6 +57,8 @@ export class CallReader {
   readonly #onCall: (call: Call) => void;
   /** Some servers do not print the commands of a script. */
   showsScripts = false;
+  /** By address: the names that connections gave themselves. Those over a Unix socket share one address. */
+  readonly names = new Map<string, string>();
   #script: Call | null = null;
   #startedAt: number | null = null;
   #units = 0;
@@ -69,6 +73,9 @@ export class CallReader {
   add(line: string, receivedAt: number): void {
     const [header = "", seconds, database, address = ""] = HEADER.exec(line) ?? [];
     if (address !== "lua") this.end();
+    const [, ownName] = NAMING.exec(line.slice(header.length)) ?? [];
+    if (ownName !== undefined && !address.startsWith("unix:") && this.names.size < NAMES_MAX)
+      this.names.set(address, unescapeBytes(ownName));
     if (Number(database) !== this.#database) return;
     const [name = "", ...args] = Array.from(line.slice(header.length).matchAll(QUOTED), ([, word = ""]) => word);
     const command = { name: name.toLowerCase(), args };

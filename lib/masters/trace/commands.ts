@@ -28,6 +28,8 @@ export interface Effect {
   readonly value?: string;
   /** The new TTL, infinite for none. Left out if it stays. */
   readonly ttlMs?: number;
+  /** A TTL that the key already has stays. */
+  readonly isFirstTtl?: boolean;
   /** The server acts only on this value; `true` if it compares a digest. */
   readonly only?: string | true;
   /** The lock is this field of a hash. */
@@ -58,7 +60,12 @@ const onPairs =
     args.flatMap((key, index) => (index % 2 === 0 ? { key, kind, value: args[index + 1], ttlMs: NO_TTL } : []));
 const expireIn =
   (unit: keyof typeof TTL_UNITS): Parse =>
-  ([key = "", time], now) => ({ key, kind: "expire", ttlMs: TTL_UNITS[unit](Number(time), now) });
+  ([key = "", time, option], now) => ({
+    key,
+    kind: "expire",
+    ttlMs: TTL_UNITS[unit](Number(time), now),
+    isFirstTtl: option?.toLowerCase() === "nx",
+  });
 
 /** By names, separated by spaces. Any other command is a use of its first argument. */
 const TABLE: Readonly<Record<string, Parse>> = {

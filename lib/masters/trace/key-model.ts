@@ -33,7 +33,7 @@ export interface Step {
 export interface Replay {
   readonly steps: readonly Step[];
   readonly tenures: readonly Tenure[];
-  /** When a key that had been created without a TTL got one from another command. */
+  /** When an attempt without a TTL was followed by a command that sets one. */
   readonly lateTtls: readonly number[];
 }
 
@@ -79,6 +79,8 @@ class KeyModel implements Replay {
   readonly #byValue = new Map<string, Tenure | null>();
   /** Connections whose last use read the value. */
   readonly #comparing = new Set<string>();
+  /** By connection: the unit of its last use, if that was a refused attempt without a TTL. */
+  readonly #refusedIn = new Map<string, number>();
   /** False until the traffic has shown a change of holder: the key may have changed between its reading and the start. */
   #isAnchored = false;
   #acquiredIn: number | null = null;
@@ -96,6 +98,7 @@ class KeyModel implements Replay {
     const isChecked = this.#comparing.has(use.address) || isComparing;
     for (const effect of use.effects) this.#applyEffect(effect, use, isChecked || effect.only !== undefined);
     if (use.script !== null && this.steps.length === count) this.#applyLook(use, use.script.tokens);
+    if (!hasEffect(use, "create", "other")) this.#refusedIn.delete(use.address);
     if (isComparing && use.script === null) this.#comparing.add(use.address);
     else if (!hasEffect(use, "other")) this.#comparing.delete(use.address);
   }
@@ -118,8 +121,11 @@ class KeyModel implements Replay {
       // A script may try twice.
       if (use.effects.find((each) => each.kind === kind && each.value === effect.value) !== effect) return;
       if (!this.#byValue.has(value)) this.#byValue.set(value, null);
-      if (!this.#isFree(effect, use.at)) note("refused", this.#assumeHeld(use.at));
-      else {
+      this.#refusedIn.delete(use.address);
+      if (!this.#isFree(effect, use.at)) {
+        note("refused", this.#assumeHeld(use.at));
+        if (ttlMs === NEVER && use.script === null) this.#refusedIn.set(use.address, use.unit);
+      } else {
         note("acquired", this.#open(use.at, use.at + (ttlMs ?? NEVER), [field ?? value]));
         this.#lacksTtl = ttlMs === NEVER;
       }
@@ -130,9 +136,15 @@ class KeyModel implements Replay {
       if (held && (kind !== "leave" || held.values.size === 0)) Object.assign(held, { until: use.at, isDeleted: true });
     } else if (kind === "write" || kind === "join") this.#applyWrite(effect, use, note);
     else if (held && (kind === "expire" || kind === "update")) {
+      if (effect.isFirstTtl && held.until !== NEVER) return;
       held.until = ttlMs === undefined ? held.until : use.at + ttlMs;
+      const refusedIn = isChecked ? undefined : this.#refusedIn.get(use.address);
       if (this.#acquiredIn !== use.unit && this.#lacksTtl) this.lateTtls.push(use.at);
-      else if (this.#acquiredIn !== use.unit) note("renewed", held);
+      else if (refusedIn !== undefined) {
+        // It sets the TTL whatever the reply was, which does not make it the holder.
+        if (refusedIn !== use.unit) this.lateTtls.push(use.at);
+        this.steps.push({ kind: "renewed", use, tenure: held, isChecked });
+      } else if (this.#acquiredIn !== use.unit) note("renewed", held);
       this.#lacksTtl = false;
     }
   }

@@ -38,6 +38,8 @@ export interface KeyStory {
   readonly hasSameHolder: boolean;
   /** It was deleted without a comparison, perhaps by its holder. */
   readonly hasPlainDelete: boolean;
+  /** Holders that tried to release or renew a lock that had ended without a deletion. */
+  readonly lateHolders: number;
 }
 
 interface Readings {
@@ -71,7 +73,7 @@ export function tellStory(uses: readonly KeyUse[], { before, after, isField, dur
   const replayed = replay(uses, first, last);
   const steps = replayed.steps.flatMap(({ kind, use: { at, address }, tenure }) => {
     if (kind === "missed") return [];
-    const isHolding = kind === "acquired" || kind === "renewed";
+    const isHolding = (kind === "acquired" || kind === "renewed") && tenure.addresses.has(address);
     return { at, address, kind, ...(isHolding && { until: Math.max(at, Math.min(tenure.until, durationMs)) }) };
   });
   const isThere = after === null ? first !== null : last !== null;
@@ -87,7 +89,12 @@ export function tellStory(uses: readonly KeyUse[], { before, after, isField, dur
     isTruncated: clients.length > CLIENTS_MAX,
     hasSameHolder: isThere && isUnchanged && steps.every(({ kind }) => kind === "refused" || kind === "renewed"),
     hasPlainDelete: replayed.steps.some(({ kind, isChecked }) => kind === "deleted" && !isChecked),
+    lateHolders: new Set(replayed.steps.filter(isLate).map(({ tenure }) => tenure)).size,
   };
+}
+
+function isLate({ kind, tenure, use, isChecked }: Step): boolean {
+  return kind === "missed" && !tenure.isDeleted && (isChecked || tenure.addresses.has(use.address));
 }
 
 function toSnapshot({ type, value, elements, remainingMs }: KeyReading, at: number): Snapshot | null {
@@ -114,9 +121,9 @@ function listUsers(uses: readonly KeyUse[], { steps, tenures }: Replay, isHeld: 
   const users = new Map<string, { commands: number; refused: Span; isWaiting: boolean }>();
   for (const { address } of uses)
     users.set(address, { commands: (users.get(address)?.commands ?? 0) + 1, refused: NEVER, isWaiting: false });
-  for (const { kind, use } of steps) {
+  for (const { kind, use, tenure } of steps) {
     const user = users.get(use.address);
-    if (user === undefined || kind === "missed") continue;
+    if (user === undefined || kind === "missed" || (kind === "renewed" && !tenure.addresses.has(use.address))) continue;
     user.isWaiting = kind === "refused";
     if (user.isWaiting) user.refused = joinSpans([user.refused, { count: 1, from: use.at, until: use.at }]);
   }

@@ -51,6 +51,10 @@ export async function trace(
   let early = request.reading;
   let atStart: { readonly reading: KeyReading; readonly readAt: number } | undefined;
   const limits = { ...request, maxBytes: request.maxBytes / servers.length };
+  const listNames = (): Promise<(Map<string, string> | null)[]> =>
+    Promise.all(servers.map((each) => withConnection(master, each, readNames)));
+  // A worker may exit before the trace ends.
+  const earlyNames = listNames();
   const results = await Promise.all(
     servers.map((createClient) =>
       withConnection(master, createClient, async (connection, socket) => {
@@ -73,7 +77,7 @@ export async function trace(
           });
         });
         calls.end();
-        return { ...result, startedAt, showsScripts: calls.showsScripts };
+        return { ...result, startedAt, showsScripts: calls.showsScripts, names: calls.names };
       }),
     ),
   );
@@ -86,7 +90,7 @@ export async function trace(
   const followed = traffic.list(ended.some(({ showsScripts }) => showsScripts));
   const answer = await master.read(followed.map(({ resource }) => resource));
   const needsNames = followed.length > 0 && !request.signal.aborted;
-  const names = needsNames ? await Promise.all(servers.map((each) => withConnection(master, each, readNames))) : [];
+  const names = needsNames ? [...(await listNames()), ...ended.map((each) => each.names), ...(await earlyNames)] : [];
   if (names.includes(null))
     notes.push("Client names are missing: CLIENT LIST failed. It needs the ACL permission +client|list.");
   const nameOf = (address: string): string | null => names.find((some) => some?.has(address))?.get(address) ?? null;

@@ -9,18 +9,24 @@ const reading = (value: string | null, remainingMs: number | null = 60_000, type
   ({ resource: "k", type, value, remainingMs, elements: null }) as KeyReading;
 const NONE = reading(null, null, "none");
 
-/** @param script commands 100 ms apart, each after its connection. `#1` stands for a token. */
-function play(script: string, before = NONE, after = before) {
+/** @param script commands 100 ms apart, each after its connection. `#1` stands for a token, and `&` for 1 ms in place of `;`. */
+function tell(script: string, before = NONE, after = before) {
   const traffic = new Traffic("k");
   const reader = new CallReader(0, (call) => traffic.add(call));
-  const lines = script.replaceAll("#", "0a1b2c3d-").split("; ");
-  for (const [index, line] of lines.entries()) {
-    const [address, ...words] = line.split(" ");
-    reader.add(`+${1000 + index / 10} [0 ${address}] ${words.map((word) => JSON.stringify(word)).join(" ")}`, 0);
+  const lines = script.replaceAll("#", "0a1b2c3d-").split(/; | (?=& )/);
+  let seconds = 1000;
+  for (const line of lines) {
+    seconds += line.startsWith("&") ? 0.001 : 0.1;
+    const [address, ...words] = line.replace("& ", "").split(" ");
+    reader.add(`+${seconds} [0 ${address}] ${words.map((word) => JSON.stringify(word)).join(" ")}`, 0);
   }
   reader.end();
   const uses = traffic.list(reader.showsScripts)[0]?.uses ?? [];
-  const { steps, mistakes } = tellStory(uses, { before, after, isField: false, durationMs: 100 * lines.length });
+  return tellStory(uses, { before, after, isField: false, durationMs: 100 * lines.length });
+}
+
+function play(script: string, before = NONE) {
+  const { steps, mistakes } = tell(script, before);
   return {
     steps: steps.map(({ address, kind }) => `${address} ${kind}`).join(", "),
     found: mistakes.map(({ kind }) => kind).join(),
@@ -87,6 +93,36 @@ test.each([
 test("the marker beside a Symfony token is no second holder", () => {
   const renewal = "A EVAL s 1 k #1 30000; lua ZSCORE k #1; lua ZADD k 9 #1; lua ZADD k 9 __write__";
   expect(play(renewal, reading(null, 60_000, "zset")).steps).toBe("A renewed");
+});
+
+test("a waiter that gives up and deletes is found, wherever the trace ends", () => {
+  const waiting = "A SET k #1 NX EX 9; B SET k #2 NX EX 9; B SET k #2 NX EX 9 & B DEL k";
+  const rest = ["C SET k #3 NX EX 9", "A DEL k", "C DEL k"];
+  for (const [length, deletions] of [1, 1, 2, 2].entries())
+    expect(tell([waiting, ...rest.slice(0, length)].join("; ")).mistakes).toMatchObject([
+      { after: "refused", moments: Array(deletions).fill(expect.any(Number)) },
+    ]);
+  // The holder released over the waiter's connection.
+  expect(play(`${waiting}; B SET k #2 NX EX 9`).found).toBe("");
+});
+
+test("a client that sets the TTL after its refusal is a waiter", () => {
+  const key = reading("0a1b2c3d-1");
+  expect(tell("A SETNX k #2; A EXPIRE k 9", key)).toMatchObject({
+    clients: [{ role: "waiter" }],
+    mistakes: [{ kind: "separate_expire" }],
+  });
+  expect(play("A MULTI; A SETNX k #2; A EXPIRE k 9 NX; A EXEC", key)).toEqual({ steps: "A refused", found: "" });
+});
+
+test("a release is late after the expiry, but not after a release or a refusal", () => {
+  expect(tell("A SET k #1 NX PX 50; B SET k #2 NX EX 9; A EVAL s 1 k #1; lua GET k").lateHolders).toBe(1);
+  expect(tell("A SET k #1 NX EX 9; B SETNX k #2; B DELIFEQ k #2; A DELIFEQ k #1; A DELIFEQ k #1").lateHolders).toBe(0);
+});
+
+test("a flag that producers set and a consumer clears is not saturated", () => {
+  const round = `${"A SET k 1 NX EX 9; ".repeat(20)}C DEL k`;
+  expect(play(`${round}; ${round}`).found).toBe("");
 });
 
 test("waiting is saturation only if it outlasts a holder", () => {
