@@ -57,7 +57,8 @@ export function explainIncident(incident: DoubleHolder): OverlapAnswer {
 function explainPossibility(first: Hold, second: Hold): OverlapAnswer | null {
   const cause = findPossibleCause(first, second);
   if (cause === null) return null;
-  const summary = "No overlap of these holds was observed. There was one only if the first holder was still working.";
+  const summary =
+    "The keys alone do not show whether these holds overlapped. They did only if the first holder was still working.";
   return { certainty: "unobserved", summary, first: fromHold(first), second: fromHold(second), overlapMs: null, cause };
 }
 

@@ -46,6 +46,8 @@ export const conclusionSchema = z.strictObject({
   text: z.string(),
   /** The end of its trace, Unix time in milliseconds. */
   at: count,
+  /** A later trace saw the lock used without this mistake. */
+  isOutdated: z.boolean().optional(),
 });
 export type Conclusion = z.infer<typeof conclusionSchema>;
 
@@ -55,6 +57,8 @@ export const CONCLUSION_LABELS: Readonly<Record<Conclusion["kind"], string>> = {
   saturated: "saturated",
   data_key: "blocked by a data key",
 };
+
+export const CONCLUSION_IS_OUTDATED = "A later trace saw the lock used without this mistake.";
 
 /** A conclusion in the audit log. This is a stored format. */
 export const storedConclusionSchema = z.object({
@@ -142,8 +146,8 @@ export const lastTraceSchema = z.strictObject({
   conclusions: z.array(conclusionSchema),
 });
 
-export function toConclusion({ kind, text, at }: StoredConclusion): Conclusion {
-  return { kind, text, at };
+export function toConclusion({ kind, text, at, isOutdated }: StoredConclusion): Conclusion {
+  return { kind, text, at, ...(isOutdated && { isOutdated }) };
 }
 
 /** A trace that is shown only for its conclusions says nothing about the waiters of the current hold. */

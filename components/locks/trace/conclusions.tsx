@@ -1,14 +1,14 @@
 import type { ReactNode } from "react";
-import type { Conclusion } from "@/lib/contract";
+import { CONCLUSION_IS_OUTDATED, type Conclusion } from "@/lib/contract";
 import { TimeAgo } from "../../ui/clock-time";
 
 export function Conclusions({ of = [] }: { readonly of: readonly Conclusion[] | undefined }): ReactNode {
-  return of.map(({ kind, text, at }) => (
-    <p key={kind} className="border-risk border-l-2 pl-3">
+  return of.map(({ kind, text, at, isOutdated }) => (
+    <p key={kind} className={`border-l-2 pl-3 ${isOutdated ? "border-line text-mute" : "border-risk"}`}>
       <b className="font-semibold">
         Inferred from a trace <TimeAgo at={at} />:
       </b>{" "}
-      {text}
+      {text} {isOutdated && <b className="font-semibold">{CONCLUSION_IS_OUTDATED}</b>}
     </p>
   ));
 }

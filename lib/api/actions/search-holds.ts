@@ -21,7 +21,7 @@ import type { ActionContext } from "./context";
 
 const LOCKS_MAX = 200;
 const SAMPLED =
-  "Recorded holds are a sample. They can lack very short holds, some of busy families, possible locks, the last ten seconds, and times when no console ran.";
+  "Recorded holds are a sample. They can lack very short or very frequent holds, locks that were not confirmed, the last ten seconds, and times when no console ran.";
 
 const limitSearches = createConcurrencyLimit(3, "holder searches");
 

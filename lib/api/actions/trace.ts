@@ -3,6 +3,7 @@ import {
   ALL_KEYS,
   AppError,
   type Conclusion,
+  countOf,
   endpoint,
   type RefusedKeys,
   refusedKeysSchema,
@@ -20,7 +21,7 @@ import type { KeyReading, Master, TraceAnswer, TracedKey } from "@/lib/masters";
 import type { ActionContext, ConsoleServices } from "./context";
 import { lockParamsSchema } from "./input";
 import { recorded } from "./record";
-import { conclude } from "./trace-conclusions";
+import { conclude, markOutdated } from "./trace-conclusions";
 import { countRefused, mayRefuse, toFinding } from "./trace-findings";
 
 const EARLY_END = {
@@ -134,7 +135,10 @@ async function runTrace(
       ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs) ?? []),
       ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
     ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
-    const conclusions = keys.flatMap((key) => conclude(key, startedAt, all.durationMs, layouts));
+    const conclusions = keys.flatMap((key) => [
+      ...conclude(key, startedAt, all.durationMs, layouts),
+      ...markOutdated(inventory.conclusions.listLatest(key.resource, startedAt), key),
+    ]);
     // Viewers can read the audit log, so it gets no addresses, and no names of keys that may not be locks.
     const isPublic = (each: { readonly resource: string; readonly confirms?: boolean }): boolean =>
       resource !== null || each.confirms === true || locks.get(each.resource)?.certainty === "confirmed";
@@ -200,14 +204,20 @@ function toSteps({ steps, clients }: TracedKey, startedAt: number): Trace["steps
 }
 
 function selectConclusions({ conclusions }: Concluded, resource: string): Conclusion[] {
-  return conclusions.filter((each) => each.resource === resource).map(toConclusion);
+  return conclusions.filter((each) => each.resource === resource && !each.isOutdated).map(toConclusion);
 }
 
 function describeLimits(key: TracedKey): string[] {
-  const { reading, hasSameHolder, clients, isTruncated, steps, stepCount, hasPlainDelete } = key;
+  const { reading, hasSameHolder, clients, isTruncated, steps, stepCount, hasPlainDelete, lateHolders } = key;
   const found = key.mistakes.map(({ kind }) => kind);
   const notes: string[] = [];
   const holders = clients.filter(({ role }) => role === "holder").length;
+  if (lateHolders > 0)
+    notes.push(
+      `${countOf(lateHolders, "holder")} tried to release or renew the lock after losing it, so two clients could work at once. Usually the work has outlasted the TTL: renew the lock or raise its TTL.`,
+    );
+  else if (found.length === 0 && !hasPlainDelete && steps.some(({ kind }) => kind === "deleted"))
+    notes.push("These steps show no mistake.");
   if (reading === null) notes.push("The key could not be read again. Roles refer to the start of the trace.");
   else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
   else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
@@ -216,7 +226,9 @@ function describeLimits(key: TracedKey): string[] {
   if (holders > 1)
     notes.push("Several connections look like the holder: a connection pool, a shared lock, or a constant token.");
   if (hasPlainDelete && !found.includes("unchecked_delete"))
-    notes.push("The key was deleted with a plain command. Nothing showed that this came from anyone but its holder.");
+    notes.push(
+      "The key was deleted with a plain command, which removes it whoever holds it. It may have come from the holder each time, since pools release over any connection.",
+    );
   if (stepCount > steps.length) notes.push(`Only the latest ${steps.length} of ${stepCount} steps are listed.`);
   if (isTruncated) notes.push(`Only the first ${clients.length} connections are listed.`);
   return notes;

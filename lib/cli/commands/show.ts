@@ -1,4 +1,5 @@
 import {
+  CONCLUSION_IS_OUTDATED,
   CONFIRMATION_TEXTS,
   codedIdOf,
   countOf,
@@ -147,8 +148,10 @@ function printAssessment(lock: LockDetail, scope: Scope | null, output: Output):
   const ageMs = lock.holder === null || lock.holding?.acquiredAt ? 0 : seenForMs(lock);
   if (ageMs >= 1000) output.print(`First seen ${time(ageMs)} ago.`);
   for (const line of describeClients(lock)) output.print(line);
-  for (const { at, text } of lock.trace?.conclusions ?? [])
-    output.print(`Inferred from a trace ${time(lock.readAt - at)} ago: ${plain(text)}`);
+  for (const { at, text, isOutdated } of lock.trace?.conclusions ?? [])
+    output.print(
+      `Inferred from a trace ${time(lock.readAt - at)} ago: ${plain(text)}${isOutdated ? ` ${CONCLUSION_IS_OUTDATED}` : ""}`,
+    );
   if (lock.trace && hasWaiterCount(lock.trace))
     output.print(
       `Last trace, ${time(lock.readAt - lock.trace.at)} ago: ${countOf(lock.trace.waiters, "connection")} refused.`,

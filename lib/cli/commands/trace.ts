@@ -48,6 +48,7 @@ export const trace: Command = {
     output.answer(answer, () => {
       for (const line of "refused" in answer ? formatRefused(answer) : formatTrace(answer)) output.print(line);
     });
+    if (session.cluster().n > 1) output.note(`Traced node: ${answer.node}`);
     for (const note of answer.notes) output.note(plain(note));
     return answer.endedBy === "duration" ? EXIT.done : EXIT.unknown;
   },
@@ -64,7 +65,7 @@ function formatTrace(trace: Trace): readonly string[] {
   return [
     ...(rows.length === 0 ? [] : [...table([["TIME", "ADDRESS", "NAME", "STEP"], ...rows]), STEPS_ARE_INFERRED, ""]),
     ...formatClients(trace),
-    ...trace.conclusions.flatMap(({ text }) => ["", plain(text)]),
+    ...trace.conclusions.flatMap(({ text }) => ["", `Conclusion: ${plain(text)}`]),
   ];
 }
 

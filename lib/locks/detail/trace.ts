@@ -43,8 +43,8 @@ export function describeTrace(
 
 /** A lock that is fine at this moment gets no all-clear while its code has a known mistake. */
 export function adviseAfterTrace(advice: LockDetail["advice"], trace: LockDetail["trace"]): LockDetail["advice"] {
-  if (advice.action !== "none" || !trace?.conclusions.length) return advice;
-  return investigate("Change the application as the trace concludes, unless that has been done since.");
+  if (advice.action !== "none" || !trace?.conclusions.some(({ isOutdated }) => !isOutdated)) return advice;
+  return investigate("Change the application as the trace concludes, then trace again to check the fix.");
 }
 
 /** What a library or a client says of the present comes before a trace. */

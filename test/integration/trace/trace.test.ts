@@ -131,6 +131,30 @@ test("a conclusion stays on the lock and on the deleted hold, also in a later pr
   expect((await readAfterRestart("lock:mail", "viewer")).trace).toMatchObject({ steps: [], conclusions });
 });
 
+test("only a trace of the whole cure ends the advice, and it names workers that have exited", async () => {
+  const old = connect("old");
+  await old.ping();
+  const first = await traceDuring("lock:fix", () =>
+    old.pipeline().setnx("lock:fix", TOKEN).expire("lock:fix", 60).del("lock:fix").exec(),
+  );
+  expect(first.conclusions).toMatchObject([{ kind: "separate_expire" }]);
+  await traceDuring("lock:fix", () => old.get("lock:fix"));
+  expect((await api.detail("lock:fix")).advice.action).toBe("investigate");
+
+  const { steps, conclusions, notes } = await traceDuring("lock:fix", async () => {
+    const client = connect("fixed");
+    await (await new Redlock([client]).acquire(["lock:fix"], 60_000)).release();
+    await client.quit();
+  });
+  expect({ steps, conclusions }).toMatchObject({ steps: [{ name: "fixed" }, { name: "fixed" }], conclusions: [] });
+  expect(notes).toContain("These steps show no mistake.");
+  expect((await api.detail("lock:fix")).trace?.steps).toEqual(steps);
+  expect(await readAfterRestart("lock:fix", "viewer")).toMatchObject({
+    advice: { action: "none" },
+    trace: { conclusions: [{ ...first.conclusions[0], isOutdated: true }] },
+  });
+});
+
 test.each([
   ["SET", '{"total":3}'],
   ["SET", "42"],
@@ -161,7 +185,12 @@ test("lists refusals over a Unix socket, and says that its connections cannot be
   await until(() => master.status().isVoting, "the connection");
   const request = { durationMs: 30_000, maxBytes: TRACE_BYTES_MAX, signal: new AbortController().signal };
   const work = () =>
-    client.pipeline().setnx("job", "first-waiter-1").pexpire("job", 60_000).setnx("job", "other-waiter-2").exec();
+    client
+      .pipeline()
+      .set("job", "first-waiter-1", "EX", 60, "NX")
+      .pexpire("job", 60_000)
+      .setnx("job", "other-waiter-2")
+      .exec();
   expect(await endAfter(client, master.trace(request), work)).toMatchObject({
     keys: [{ clients: [{ role: "holder", refused: { count: 2 } }] }],
     notes: [expect.stringContaining("cannot be told apart")],
