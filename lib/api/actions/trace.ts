@@ -222,7 +222,7 @@ function describeLimits(key: TracedKey): string[] {
   else if (reading.type === "none") notes.push("The key did not exist on this node when the trace ended.");
   else if (!hasSameHolder) notes.push("The holder changed during the trace. Roles refer to its end.");
   if (hasSameHolder && holders === 0 && !found.includes("data_key"))
-    notes.push("No renewal was recognized. The holder may still be running: it may renew less often, or never.");
+    notes.push("No renewal by the holder was recognized. It may still be running: it may renew less often, or never.");
   if (holders > 1)
     notes.push("Several connections look like the holder: a connection pool, a shared lock, or a constant token.");
   if (hasPlainDelete && !found.includes("unchecked_delete"))
