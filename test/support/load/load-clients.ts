@@ -3,7 +3,8 @@ import { Redlock } from "@/lib/engine/redis";
 import { paced } from "../paced";
 
 const CLIENTS = 4;
-const NAMES = 200;
+/** Few, because the console keeps 12 to 24 past holds of each, at about 3 kB. Filling those lists would look like a leak. */
+const NAMES = 50;
 const TTL_MS = 60_000;
 const HOLD_MS = 10 * TTL_MS;
 /** While nodes come back. */
