@@ -2,7 +2,6 @@
 
 const TITLES = {
   "engine-default": "**this engine**, default settings",
-  "engine-released": "last release, default settings",
   engine: "this engine, restart guard on",
   "engine-fencing": "this engine, guard and fencing tokens",
   "redlock-5": "redlock 5 beta",

@@ -9,12 +9,25 @@ const LEFT_OUT_OF_PAGE = /server|wheel|standing/;
 const MEASURED = /(Ms| ms|Seconds|Percent|Mb)$|(^p|P)er[A-Z]|^ratio$|^timesBareSet$/;
 
 const PUBLISHED = {
-  throughput: headlineOf,
-  lone: (rows) => markdownOf(guarded(rows)),
+  throughput: (rows) =>
+    headlineOf(rows.filter(({ masters, concurrency }) => masters === 5 && [1, 100].includes(concurrency))),
+  lone: (rows) => markdownOf(omitColumns(guarded(rows), /^timesBareSet$/)),
   degraded: (rows) => markdownOf(pivot(guarded(rows), "fault", acquiresOf)),
-  frameworks: (rows) => markdownOf(rows.filter((row) => "framework" in row).map(({ note: _, ...row }) => row)),
   contention: contentionOf,
-  cost: (rows) => markdownOf(rows.map(({ commands: _, ...row }) => row)),
+  cost: (rows) => markdownOf(omitColumns(rows, /^(commands|ratio|samples|countedWith)$/)),
+  accuracy: (rows) => markdownOf(pickColumns(rows, ["family", "trueHolds", "holds", "trueP50Ms", "p50Ms"])),
+  frameworks: (rows) =>
+    markdownOf(pickColumns(rows, ["framework", "fault", "issueAfterSeconds", "criticalAfterSeconds"])),
+  holders: (rows) =>
+    markdownOf(omitColumns(rows, /^(holds|reportedAsPossible|commandsPerSecond|heapAtStartMb|heapHalfwayMb)$/)),
+  cache: (rows) => markdownOf(omitColumns(rows, /^(expiries|reruns)$/)),
+  holds: (rows) =>
+    markdownOf(
+      omitColumns(
+        rows.filter(({ reading }) => /all data|oldest/.test(reading)),
+        /^(withAnHourMs|ratio)$/,
+      ),
+    ),
   // The larger size, all nodes, and under load.
   mirror: (rows) => markdownOf(rows.filter((row) => !LEFT_OUT_OF_MIRROR.test(`${row.method} ${row.what}`))),
   page: (rows) =>
@@ -33,30 +46,38 @@ function roundMeasurements(row) {
   return Object.fromEntries(Object.entries(row).map(([key, value]) => [key, round(key, value)]));
 }
 
-/** A table for each figure, and one for the guest. */
+/** These columns of the rows that have them all. @param {readonly object[]} rows @param {readonly string[]} keys */
+function pickColumns(rows, keys) {
+  return rows
+    .filter((row) => keys.every((key) => key in row))
+    .map((row) => Object.fromEntries(keys.map((key) => [key, row[key]])));
+}
+
+/** @param {readonly object[]} rows @param {RegExp} keys */
+function omitColumns(rows, keys) {
+  return rows.map((row) => Object.fromEntries(Object.entries(row).filter(([key]) => !keys.test(key))));
+}
+
+/** The setups in which the most calls give up: separate instances, and a guest beside callers that never pause. */
 function contentionOf(rows) {
-  const figures = {
-    "Grants, % of those possible": ({ share }) => Math.round(100 * share),
-    "Fairness between processes": ({ jain }) => (Number.isFinite(jain) ? jain.toFixed(2) : "–"),
-    "Calls that gave up, %": ({ failed }) => Math.round(100 * failed),
-  };
-  const tables = Object.entries(figures).map(([title, cellOf]) => {
-    const lines = [...new Set(rows.map(({ masters }) => masters))].flatMap((masters) => {
-      const some = rows.filter((row) => row.masters === masters && row.guestCalls === null);
-      return pivot(some, "callers", cellOf).map((line) => ({ masters, ...line }));
-    });
-    return `${title}:\n\n${markdownOf(lines)}`;
-  });
+  const competing = rows
+    .filter(({ callers }) => callers === "5 × 10 apart")
+    .map(({ masters, subject, share, jain, failed }) => ({
+      masters,
+      subject,
+      grantsPercent: Math.round(100 * share),
+      fairness: Number.isFinite(jain) ? jain.toFixed(2) : "–",
+      gaveUpPercent: Math.round(100 * failed),
+    }));
   const visited = rows
-    .filter(({ guestCalls }) => guestCalls !== null)
+    .filter(({ callers }) => callers === "10 without")
     .map((row) => ({
       masters: row.masters,
       busyProcess: row.subject,
-      itsCallers: row.callers,
       calls: row.guestCalls,
       granted: row.guestGranted,
     }));
-  return [...tables, `Calls of redlock 5 beside one busy process:\n\n${markdownOf(visited)}`].join("\n\n");
+  return `${markdownOf(competing)}\n\nCalls of redlock 5 beside one busy process:\n\n${markdownOf(visited)}`;
 }
 
 /** Without the guard the figures are nearly the same, see `throughput`. */

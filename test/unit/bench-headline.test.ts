@@ -22,16 +22,16 @@ test("the headline has a row per client that was measured and a column per numbe
 
 test("published measurements have two significant digits, and counts stay exact", () => {
   const row = { holds: 11_585, p50Ms: 146.4, cyclesPerSecond: 23_932, ratio: 1.67, p99Ms: Number.NaN };
-  expect(publishedOf("accuracy", [row])).toContain("| 11,585 | 150 | 24,000 | 1.7 | – |");
+  expect(publishedOf("incident", [row])).toContain("| 11,585 | 150 | 24,000 | 1.7 | – |");
 });
 
 test("the contention tables have one figure per column", () => {
-  const row = { subject: "engine", masters: 5, callers: "5 × 1", share: 0.936, jain: 0.991, failed: 0.012 };
+  const row = { subject: "engine", masters: 5, callers: "5 × 10 apart", share: 0.936, jain: 0.991, failed: 0.012 };
   const tables = publishedOf("contention", [
     { ...row, guestCalls: null },
-    { ...row, guestCalls: 231, guestGranted: 230 },
+    { ...row, callers: "10 without", guestCalls: 231, guestGranted: 230 },
   ]);
-  expect(tables.match(/(?<=^\| 5 \| engine \| ).*(?= \|$)/gm)).toEqual(["94", "0.99", "1", "5 × 1 | 231 | 230"]);
+  expect(tables.match(/(?<=^\| 5 \| engine \| ).*(?= \|$)/gm)).toEqual(["94 | 0.99 | 1", "231 | 230"]);
 });
 
 test("every measured figure in the project's README.md is in the benchmarks", () => {

@@ -1,6 +1,9 @@
+import { execFile } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import type { MetricOptions } from "@opentelemetry/api";
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { Pool } from "pg";
@@ -42,6 +45,12 @@ function untilKeys(count: number): Promise<void> {
 async function load<Program>(name: string): Promise<Program> {
   return (await manual.load(name)) as Program;
 }
+
+test("the README's example does its work and exits by itself", async () => {
+  const program = fileURLToPath(manual.urlOf("example"));
+  const { stdout } = await promisify(execFile)(process.execPath, [program], { timeout: 20_000 });
+  expect(stdout).toBe("Shipping order 42\n");
+});
 
 test("quick start", async () => {
   const { ship } = await load<{ ship(order: string, steps: readonly (() => Promise<void>)[]): Promise<void> }>(

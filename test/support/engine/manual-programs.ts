@@ -4,7 +4,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { build } from "vite";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url)).replace(/\/$/, "");
-const PAGES = ["engine", "recipes", "restart-guard"];
+const PAGES = ["README.md", "docs/engine.md", "docs/recipes.md", "docs/restart-guard.md"];
 
 /** The programs of the engine's manual. */
 export interface ManualPrograms {
@@ -23,7 +23,7 @@ export interface ManualPrograms {
  * @param urls of three masters
  */
 export async function compileManual(urls: readonly string[]): Promise<ManualPrograms> {
-  const manual = PAGES.map((page) => readFileSync(join(root, `docs/${page}.md`), "utf8")).join("\n");
+  const manual = PAGES.map((page) => readFileSync(join(root, page), "utf8")).join("\n");
   const programs = [...manual.matchAll(/^```ts\n\/\/ ([\w.-]+)\.ts\n(.*?)^```$/gms)];
   const blocks = manual.match(/^```ts$/gm)?.length;
   if (programs.length !== blocks) throw new Error(`${blocks} blocks, of which ${programs.length} name their file`);

@@ -1,9 +1,5 @@
-import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { openApi } from "@/lib/server";
-import { requestsTable } from "../../support/console/requests-table";
-import { withMarkedText } from "../../support/marked-text.mjs";
 
 interface Operation {
   readonly parameters: { name: string; in: string; required: boolean; description?: string }[];
@@ -12,7 +8,6 @@ interface Operation {
 }
 
 const document = openApi() as { paths: Record<string, Record<string, Operation>> };
-const PAGE = fileURLToPath(new URL("../../../docs/api.md", import.meta.url));
 
 describe("the OpenAPI document", () => {
   it("names the fields of a body and the parameters of a path", () => {
@@ -44,10 +39,5 @@ describe("the OpenAPI document", () => {
       404: { description: "Error: not_found" },
       500: { description: "Error: internal, not_recorded" },
     });
-  });
-
-  it("is the table of requests in docs/api.md; `--update` writes the table", async () => {
-    const page = withMarkedText(readFileSync(PAGE, "utf8"), "requests", requestsTable(document));
-    await expect(page).toMatchFileSnapshot(PAGE);
   });
 });

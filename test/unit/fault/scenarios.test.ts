@@ -37,8 +37,8 @@ describe("the table in docs/fault-tests.md", () => {
     for (const [, name, engine] of rowsOf(table)) expect(engine, name).toMatch(/^(ok|refuses)/);
   });
 
-  test("adds up to what the project's README.md says", () => {
-    expect(markedText(read("README.md"), "scenarios")).toBe(scenarioSummary(table));
+  test("adds up to its summary", () => {
+    expect(markedText(read("docs/fault-tests.md"), "summary")).toBe(scenarioSummary(table));
   });
 });
 

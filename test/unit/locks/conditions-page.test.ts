@@ -19,7 +19,8 @@ function listPurposes(): string {
     const initial = needsTtl ? "needs a TTL" : age ? times(age.initial.warningMs, age.initial.criticalMs) : "";
     return `| \`${kind}\` | ${meaning} | ${age ? times(age.unusualMs, age.stuckMs) : "never"} | ${initial} |`;
   });
-  const head = "| Purpose | While it is held | Earliest warning; alert for its age | The same without a baseline |";
+  const head =
+    "| Purpose | While it is held | Earliest warning; alert for its age | Without a baseline: warning; alert |";
   return [head, "|---|---|---|---|", ...rows].join("\n");
 }
 
