@@ -1,20 +1,17 @@
 import { FirstValues } from "@/components/layout/first-values";
-import { measureRoom, planExpansion } from "@/components/overview/expansion";
 import { OverviewSection } from "@/components/overview/overview-section";
 import { resourceIdOf, resourceOfId } from "@/lib/contract";
 import { type PageProps, pageApi, titled } from "@/lib/server";
 
 /** If the database takes longer, the browser requests the incidents itself. */
 const INCIDENTS_WAIT_MS = 500;
-/** A browser with a higher screen expands more families. */
-const SCREEN_HEIGHT = 720;
 
 export const generateMetadata = titled("Overview");
 
 export default async function HomePage({ searchParams }: PageProps) {
   const { cause, lock } = await searchParams;
   const call = await pageApi({ searchParams });
-  const [causes, { families }, incidents] = await Promise.all([
+  const [causes, families, incidents] = await Promise.all([
     call("GET /causes", {}),
     call("GET /families", {}),
     Promise.race([
@@ -22,19 +19,18 @@ export default async function HomePage({ searchParams }: PageProps) {
       new Promise<null>((resolve) => setTimeout(resolve, INCIDENTS_WAIT_MS, null)),
     ]),
   ]);
-  const expansion = planExpansion(families, measureRoom(SCREEN_HEIGHT, causes.total > 0));
   // The selected issue's lock comes with the page.
   const { items = [] } = causes.causes.find(({ id }) => id === cause) ?? causes.causes[0] ?? {};
   const shown = resourceOfId((items.find(({ id }) => id === lock) ?? items[0])?.id ?? "");
   return (
     <FirstValues
       cluster={await call("GET /cluster", {})}
-      families={await call("GET /families", { query: { open: Object.keys(expansion).join() } })}
+      families={families}
       causes={causes}
       {...(incidents !== null && { incidents })}
       {...(shown !== null && { lock: await call("GET /locks/{id}", { params: { id: resourceIdOf(shown) } }) })}
     >
-      <OverviewSection expansion={expansion} />
+      <OverviewSection />
     </FirstValues>
   );
 }

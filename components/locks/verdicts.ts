@@ -27,8 +27,7 @@ export interface VerdictLook {
 }
 
 const COLORS = {
-  // Not green: a hung holder's lock is held on every node too.
-  plain: { text: "text-ink", bar: "bg-mute" },
+  healthy: { text: "text-ok", bar: "bg-ok" },
   warning: { text: "text-risk", bar: "bg-risk" },
   failure: { text: "text-bad", bar: "bg-bad" },
   unknown: { text: "text-unk", bar: "bg-unk" },
@@ -47,7 +46,7 @@ function defineLook(
 }
 
 export const VERDICT_LOOKS: Readonly<Record<VerdictKind, VerdictLook>> = {
-  held: defineLook("held", Lock, "plain", "One client holds it on a quorum of nodes."),
+  held: defineLook("held", Lock, "healthy", "One client holds it on a quorum of nodes."),
   at_risk: defineLook(
     "at_risk",
     TriangleAlert,

@@ -1,30 +1,35 @@
 import { ChevronRight } from "lucide-react";
-import type { ReactNode } from "react";
-import { atLeast, type FamilySummary, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
-import { useServerTime } from "@/lib/web";
+import type { ComponentProps, ReactNode } from "react";
+import { atLeast, type FamilyList, type FamilySummary, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
+import { type Timed, timedWithin, useServerTime } from "@/lib/web";
 import { getShortLibraryName } from "../locks/library-names";
 import { getLockLook } from "../locks/verdicts";
 import { Badge } from "../ui/badge";
 import { ClockTime } from "../ui/clock-time";
 import { Link } from "../ui/link";
 import { Timer } from "../ui/time-left";
-import { hasManyNames } from "./expansion";
+import { VotesAndValidity } from "./votes-and-validity";
 
-/** The columns have fixed widths, so that no figure moves another. On a phone a row has two lines. */
+/** The columns have fixed widths, so that no figure moves another. Narrow screens get several lines. */
 export const ROW =
-  "grid grid-cols-[6.5rem_minmax(0,1fr)_minmax(3.5rem,auto)] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_7.5rem_8.5rem_4.5rem_7rem_8.5rem] xl:grid-cols-[minmax(0,1fr)_9.5rem_14rem_7rem_7.5rem_8.5rem]";
+  "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem_19.5rem] xl:grid-cols-[minmax(0,1fr)_10rem_11rem_6rem_22rem]";
+
+export function hasManyNames(family: string): boolean {
+  return family.includes("*");
+}
 
 type Props = {
   readonly family: FamilySummary;
+  readonly list: Timed<FamilyList>;
   readonly isExpanded: boolean;
   readonly onToggle: () => void;
 };
 
-export function FamilyRow({ family, isExpanded, onToggle }: Props): ReactNode {
-  const { id, family: name, held, problems, severity, library, purpose, typicalMs, oldestSince, estimated } = family;
+export function FamilyRow({ family, list, isExpanded, onToggle }: Props): ReactNode {
+  const { id, family: name, held, worst, severity, library, purpose, typicalMs, oldest, estimated } = family;
   const isOneName = !hasManyNames(name);
   return (
-    <tr className={`${ROW} relative h-16 content-center hover:bg-hover md:h-10`}>
+    <tr className={`${ROW} relative h-21 content-center hover:bg-hover md:h-16 lg:h-10`}>
       <th scope="row" className="flex min-w-0 items-center gap-2 text-left font-normal max-md:col-span-full">
         <ExpandButton name={name} isExpanded={isExpanded} onToggle={onToggle} />
         <span className="flex min-w-0 font-semibold text-[13.5px]">
@@ -51,21 +56,15 @@ export function FamilyRow({ family, isExpanded, onToggle }: Props): ReactNode {
         )}
       </th>
       <td className="flex items-center gap-2 tabular-nums">
-        {severity === null ? (
-          <span className={held === 0 ? "text-mute" : undefined}>
-            {held === 0 ? (isOneName ? "free" : "0") : held.toLocaleString("en-US")}
-            {(held > 0 || !isOneName) && <span className="text-mute md:hidden"> held</span>}
-          </span>
-        ) : (
-          <span
-            title={`${held.toLocaleString("en-US")} held. With issues: ${problems.toLocaleString("en-US")}`}
-            className="relative"
-          >
-            <Badge tone={severity === "critical" ? "bad" : "risk"}>
-              {family.worst > 1 && `${family.worst.toLocaleString("en-US")} `}
-              {getLockLook(family).word}
-            </Badge>
-          </span>
+        <span className={held === 0 ? "text-mute" : "whitespace-nowrap"}>
+          {held === 0 && isOneName ? "free" : held.toLocaleString("en-US")}
+          {(held > 0 || !isOneName) && <span className="text-mute lg:hidden"> held</span>}
+        </span>{" "}
+        {severity !== null && (
+          <Badge isSmall tone={severity === "critical" ? "bad" : "risk"}>
+            {worst !== held && !isOneName && `${worst.toLocaleString("en-US")} `}
+            {getLockLook(family).word}
+          </Badge>
         )}
       </td>
       <td className="flex items-center gap-2.5 whitespace-nowrap tabular-nums max-md:justify-end">
@@ -82,16 +81,33 @@ export function FamilyRow({ family, isExpanded, onToggle }: Props): ReactNode {
             >
               {estimated && "~"}
               {formatDuration(typicalMs)}
-              <span className="text-mute md:hidden"> each</span>
+              <span className="text-mute lg:hidden"> each</span>
             </span>
           )
         )}
       </td>
-      <td className="tabular-nums max-md:hidden">
-        {oldestSince !== null && <Age since={oldestSince} isLowerBound={family.isAgeLowerBound} />}
-      </td>
-      <td className="max-md:hidden" />
+      <HoldCell
+        lock={oldest && timedWithin(list, oldest)}
+        since={family.oldestSince}
+        isLowerBound={family.isAgeLowerBound}
+      />
     </tr>
+  );
+}
+
+type HoldProps = Partial<ComponentProps<typeof VotesAndValidity>> & {
+  readonly since: number | null;
+  readonly isLowerBound: boolean | undefined;
+};
+
+export function HoldCell({ lock, since, isLowerBound }: HoldProps): ReactNode {
+  return (
+    <td className="flex min-h-6 items-center gap-2 text-[13px] tabular-nums max-lg:col-span-full">
+      <span className="w-22 shrink-0 whitespace-nowrap">
+        {since !== null && <Age since={since} isLowerBound={isLowerBound} />}
+      </span>
+      {lock && <VotesAndValidity lock={lock} />}
+    </td>
   );
 }
 
@@ -143,7 +159,7 @@ function Activity({ family: { perSecond, minutes, partial, held, lastHeldAt } }:
   }
   return (
     <>
-      <span aria-hidden className="flex h-5 w-16 shrink-0 items-end gap-px border-line border-b xl:w-28">
+      <span aria-hidden className="flex h-5 w-16 max-sm:hidden shrink-0 items-end gap-px border-line border-b xl:w-24">
         {minutes.map((each, minute) => (
           <span
             // biome-ignore lint/suspicious/noArrayIndexKey: a bar stands for its place among the minutes
@@ -169,7 +185,7 @@ export function scaleRate(perSecond: number): { readonly count: number; readonly
   return perSecond >= 0.95 / 60 ? { count: Math.round(60 * perSecond), unit: "minute" } : null;
 }
 
-/** In whole seconds, so that a row rarely changes. @param since epoch milliseconds of the server */
+/** In whole seconds and then minutes, so that a row rarely changes. @param since epoch milliseconds of the server */
 export function Age({
   since,
   isLowerBound = false,
@@ -179,5 +195,7 @@ export function Age({
 }): ReactNode {
   const seconds = useServerTime((now) => Math.floor(((now ?? since) - since) / 1000));
   if (seconds < 1) return <Timer text={isLowerBound ? "unknown" : "< 1s"} />;
-  return <Timer text={atLeast(formatDuration(1000 * seconds), isLowerBound)} />;
+  return (
+    <Timer text={atLeast(formatDuration(1000 * (seconds < 60 ? seconds : seconds - (seconds % 60))), isLowerBound)} />
+  );
 }

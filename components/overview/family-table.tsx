@@ -1,36 +1,47 @@
-import { type ReactNode, useLayoutEffect, useRef, useState } from "react";
-import { FAMILY_LOCKS_MAX, type FamilySummary } from "@/lib/contract";
-import { useFamilies, useOwnLock, useStableOrder } from "@/lib/web";
+import { type ReactNode, useState } from "react";
+import { countOf, FAMILY_LOCKS_MAX, type FamilyList, type FamilySummary, readableKey } from "@/lib/contract";
+import { type Timed, useFamilies, useIdleFamilies, useOwnLock, useStableOrder } from "@/lib/web";
 import { inputLook } from "../ui/field";
 import { Loaded } from "../ui/states";
-import { type Expansion, hasManyNames, planExpansion } from "./expansion";
 import { FamilyLocks } from "./family-locks";
-import { FamilyRow, ROW } from "./family-row";
+import { ExpandButton, FamilyRow, hasManyNames, ROW } from "./family-row";
 
 /** The server takes no more. */
 const EXPANDED_MAX = 50;
-const COLUMNS = ["Family", "Held now", "Acquires, last 15 minutes", "Typical hold", "Oldest now"] as const;
+const COLUMNS = [
+  "Family",
+  "Held now",
+  "Acquires, last 15 minutes",
+  "Typical hold",
+  "Oldest lock: age, votes, validity",
+] as const;
 
 /** One row for each family of confirmed locks. A row expands to its first locks. */
-export function FamilyTable({ initial }: { readonly initial: Expansion }): ReactNode {
-  const [expansion, setExpansion] = useState(initial);
+export function FamilyTable(): ReactNode {
+  // The number of lock rows of each expanded family, by its ID.
+  const [expansion, setExpansion] = useState<Readonly<Record<string, number>>>({});
+  const [showsFree, setShowsFree] = useState(false);
   const [search, setSearch] = useState("");
   const state = useFamilies(search, Object.keys(expansion).slice(-EXPANDED_MAX));
   const families = state.data?.families ?? [];
   const { ordered, isFrozen, listeners } = useStableOrder(families);
   const expand = (id: string, rows: number | null): void =>
     setExpansion(({ [id]: _, ...others }) => (rows === null ? others : { ...others, [id]: rows }));
-  const head = useRef<HTMLTableSectionElement>(null);
-  const isPlanned = useRef(false);
-  // The server has planned for a small screen. An empty table plans when it gets its first locks.
-  useLayoutEffect(() => {
-    if (isPlanned.current || !families.some(({ held }) => held > 0)) return;
-    isPlanned.current = true;
-    const room = window.innerHeight - window.scrollY - (head.current?.getBoundingClientRect().bottom ?? 0);
-    if (Object.keys(expansion).length === 0 || window.innerHeight > 800)
-      setExpansion({ ...planExpansion(families, room), ...expansion });
-  });
   const own = useOwnLock((id) => setExpansion((before) => ({ [id]: 0, ...before })));
+  const idle = useIdleFamilies(state.data, isFrozen);
+  const folded = ordered.filter(({ id }) => search === "" && idle.includes(id));
+  const renderFamily = (family: FamilySummary, list: Timed<FamilyList>): ReactNode => {
+    const rows = expansion[family.id];
+    const onToggle = (): void => expand(family.id, rows === undefined ? countRows(family) : null);
+    return (
+      <tbody key={family.id} className="block border-line border-t max-lg:first-of-type:border-0">
+        <FamilyRow family={family} list={list} isExpanded={rows !== undefined} onToggle={onToggle} />
+        {rows !== undefined && (
+          <FamilyLocks {...{ family, list, rows, isFrozen }} ownId={own?.family === family.id ? own.id : null} />
+        )}
+      </tbody>
+    );
+  };
   return (
     <Loaded
       state={state}
@@ -56,36 +67,34 @@ export function FamilyTable({ initial }: { readonly initial: Expansion }): React
               </div>
             )}
             <table aria-label="Families" className="block" {...listeners}>
-              <thead ref={head} className="block">
-                <tr className={`${ROW} h-8 text-left text-[12.5px] text-mute max-md:sr-only`}>
+              <thead className="block">
+                <tr className={`${ROW} h-8 text-left text-[12.5px] text-mute max-lg:sr-only`}>
                   {COLUMNS.map((name) => (
                     <th key={name} scope="col" className="truncate font-medium">
                       {name}
                     </th>
                   ))}
-                  <th scope="col">
-                    <span className="sr-only">Actions</span>
-                  </th>
                 </tr>
               </thead>
-              {ordered.map((family) => {
-                const rows = expansion[family.id];
-                return (
-                  <tbody key={family.id} className="block border-line border-t max-md:first-of-type:border-0">
-                    <FamilyRow
-                      family={family}
-                      isExpanded={rows !== undefined}
-                      onToggle={() => expand(family.id, rows === undefined ? countRows(family) : null)}
-                    />
-                    {rows !== undefined && (
-                      <FamilyLocks
-                        {...{ family, list, rows, isFrozen }}
-                        ownId={own?.family === family.id ? own.id : null}
+              {ordered.filter((family) => !folded.includes(family)).map((family) => renderFamily(family, list))}
+              {folded.length > 0 && (
+                <tbody className="block border-line border-t">
+                  <tr className="relative block hover:bg-hover">
+                    <td colSpan={5} className="flex h-10 items-center gap-2 whitespace-nowrap px-4">
+                      <ExpandButton
+                        name="the free names"
+                        isExpanded={showsFree}
+                        onToggle={() => setShowsFree(!showsFree)}
                       />
-                    )}
-                  </tbody>
-                );
-              })}
+                      {countOf(folded.length, "free lock")}{" "}
+                      <code className="truncate text-[13px] text-mute">
+                        {folded.map(({ family }) => readableKey(family)).join(", ")}
+                      </code>
+                    </td>
+                  </tr>
+                </tbody>
+              )}
+              {showsFree && folded.map((family) => renderFamily(family, list))}
             </table>
           </>
         )

@@ -77,7 +77,9 @@ function Entry({ cause, isSelected, onOpen }: EntryProps): ReactNode {
         </span>{" "}
         <span className="col-span-full flex items-baseline gap-2 whitespace-nowrap">
           <span className={clsx("truncate", trouble === null && "font-mono")}>{nameSubject(cause)}</span>{" "}
-          <span className="text-mute">{describeImpact(cause)}</span>
+          {describeImpact(cause) !== null && (
+            <span className="text-mute">{cause.waiting?.count.toLocaleString("en-US")} waiting</span>
+          )}
         </span>
         {note !== undefined && (
           <span className="col-span-full flex items-center gap-1.5 text-mute">

@@ -5,14 +5,13 @@ import { getInsightsPath } from "../insights/paths";
 import { DeadlockCycle } from "../locks/detail/deadlock-cycle";
 import { isAboutSeries } from "../locks/detail/evidence-words";
 import { Fold } from "../locks/detail/fold";
-import { LockHolder } from "../locks/detail/holder-facts";
+import { LockHolder, OldHolderWarning } from "../locks/detail/holder-facts";
 import { AdviceSteps } from "../locks/detail/lock-advice";
-import { getCycle, LockWarnings } from "../locks/detail/lock-diagnosis";
-import { LockEvidence } from "../locks/detail/lock-evidence";
+import { getCycle } from "../locks/detail/lock-diagnosis";
+import { LockEvidence, Sentences, splitFacts } from "../locks/detail/lock-evidence";
 import { LockNotes } from "../locks/detail/lock-notes";
 import { StepButtons } from "../locks/detail/step-buttons";
 import { getHost } from "../locks/holder-connection";
-import { LockPips } from "../locks/pips";
 import { Conclusions } from "../locks/trace/conclusions";
 import { RunbookLink } from "../rules/runbook-link";
 import { Options } from "../ui/field";
@@ -27,12 +26,13 @@ import {
   getAdvisedLock,
   getIssueFamily,
   getSeriesPattern,
+  isAboutConnections,
 } from "./cause-words";
-import { Validity } from "./family-locks";
 import { FollowedList } from "./followed-list";
 import { assessLockIssue, IssueOutcome } from "./issue-outcome";
 import { NodePanel } from "./node-panel";
 import type { Selection } from "./use-chosen";
+import { VotesAndValidity } from "./votes-and-validity";
 
 type Item = Cause["items"][number];
 type Props = { readonly selection: Selection; readonly list: Timed<CauseList>; readonly cluster: Timed<Cluster> };
@@ -79,7 +79,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
     return (
       <IssueOutcome outcome={assessLockIssue(state, items, list)} next={list.causes[0]} onChoose={selection.choose}>
         {followed.length > 0 ? <FollowedList followed={followed} isInline /> : ending && <p>{ending.text}</p>}
-        {lock !== undefined && followed.length === 0 && <LockWarnings lock={lock} />}
+        {lock !== undefined && followed.length === 0 && <OldHolderWarning lock={lock} />}
         <PanelLink href={`/locks/${item.id}`}>Open {readableKey(item.resource)}</PanelLink>
       </IssueOutcome>
     );
@@ -101,8 +101,8 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
     >
       <h2 className="line-clamp-3 font-semibold text-[17px]">{describeHeadline(cause)}</h2>
       <Figures cause={cause} lock={hasAction ? lock : undefined} takenAt={list.takenAt} />
-      {lock !== undefined && isOwnAdvice && <LockWarnings lock={lock} />}
-      {lock !== undefined && isAboutLock && <LockEvidence lock={lock} />}
+      {lock !== undefined && isOwnAdvice && <OldHolderWarning lock={lock} />}
+      {lock !== undefined && usesDiagnosis(cause) && <LockEvidence lock={lock} />}
       {advice !== null && <AdviceSteps advice={advice} />}
       <FollowedList followed={followed} label="Action result" isInline />
       {cause.kind === "lost" && cause.locks > 1 && <AffectedLocks cause={cause} />}
@@ -135,7 +135,7 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
               </select>
             )}
             {state.kind === "ready" ? (
-              <Evidence lock={state.data} hasFacts={!isAboutLock} />
+              <Evidence cause={cause} lock={state.data} />
             ) : (
               <PanelWaiting state={state} what="lock" />
             )}
@@ -144,6 +144,16 @@ function LockIssue({ cause, first, selection, list }: LockIssueProps): ReactNode
       </div>
     </article>
   );
+}
+
+/** Its heading says what happened to the holder. */
+function isAboutHolder(cause: Cause): boolean {
+  return (cause.kind === "client" && cause.service === undefined) || isAboutConnections(cause);
+}
+
+/** The figures of one lock would not be true of a group. */
+function usesDiagnosis(cause: Cause): boolean {
+  return isAboutSeries(cause) || (cause.locks === 1 && !isAboutHolder(cause));
 }
 
 type FiguresProps = {
@@ -159,12 +169,11 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
   );
   const host = isSameHold ? getHost(lock?.holder?.connection) : null;
   return (
-    <div className="flex min-h-6 flex-wrap items-center gap-x-5 gap-y-1 text-[13px]">
+    <div className="flex min-h-6 flex-wrap items-center gap-x-5 gap-y-1 text-[13px] empty:hidden">
       {lock !== undefined && lock.verdict !== "free" && (
         <span className="flex min-w-0 flex-wrap items-center gap-x-4">
           {cause.locks > 1 && <code className="max-w-64 truncate">{readableKey(lock.resource)}</code>}
-          <LockPips lock={lock} />
-          <Validity lock={lock} />
+          <VotesAndValidity lock={lock} />
           {host !== null && (
             <span>
               Holder on <code>{host}</code>
@@ -172,8 +181,12 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
           )}
         </span>
       )}
-      <b className="font-semibold empty:hidden">{describeImpact(cause)}</b>
-      <span className="text-mute empty:hidden">{isAboutSeries(cause) ? "" : capitalize(causeFacts(cause))}</span>
+      {!usesDiagnosis(cause) && (
+        <>
+          <b className="font-semibold empty:hidden">{describeImpact(cause)}</b>
+          {!isAboutHolder(cause) && <span className="text-mute">{capitalize(causeFacts(cause))}</span>}
+        </>
+      )}
       {cause.past !== undefined && (
         <span className="text-mute">
           <TimeLeft before="Clears in " remainingMs={cause.past.clearsInMs} takenAt={takenAt} /> unless it happens again
@@ -183,11 +196,12 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
   );
 }
 
-function Evidence({ lock, hasFacts }: { readonly lock: Timed<LockDetail>; readonly hasFacts: boolean }): ReactNode {
+function Evidence({ lock, cause }: { readonly lock: Timed<LockDetail>; readonly cause: Cause }): ReactNode {
   const cycle = getCycle(lock);
   return (
     <>
-      {hasFacts && <LockEvidence lock={lock} />}
+      {!usesDiagnosis(cause) && <LockEvidence lock={lock} />}
+      <Sentences of={splitFacts(lock).folded} />
       <Conclusions of={lock.trace?.conclusions} />
       {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}
       <LockHolder lock={lock} />

@@ -66,9 +66,7 @@ function SampledDatabase({ database, keys, complete, groups, offer }: Database):
           </span>
         </p>
       ))}
-      {groups.length > GROUPS_SHOWN && (
-        <p className="text-mute">{countOf(groups.length - GROUPS_SHOWN, "more pattern")}</p>
-      )}
+      {groups.length > GROUPS_SHOWN && <p className="text-mute">and {groups.length - GROUPS_SHOWN} more</p>}
       <Offer database={database} offer={offer} />
     </div>
   );

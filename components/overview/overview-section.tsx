@@ -9,7 +9,6 @@ import { RefusedKeysButton } from "../locks/trace/refused-keys";
 import { Loaded } from "../ui/states";
 import { describeCandidates } from "./candidates";
 import { DemonstrationButton, DemonstrationInvitation } from "./demonstration";
-import type { Expansion } from "./expansion";
 import { FamilyTable } from "./family-table";
 import { FollowedList } from "./followed-list";
 import { IncidentsPanel } from "./incidents-panel";
@@ -23,7 +22,7 @@ import { useChosen } from "./use-chosen";
 import { useIsFirstRun } from "./use-first-run";
 
 /** The first page: health, issues, families of locks and incidents. */
-export function OverviewSection({ expansion = {} }: { readonly expansion?: Expansion }): ReactNode {
+export function OverviewSection(): ReactNode {
   const cluster = useCluster();
   const causes = useCauses();
   return (
@@ -32,7 +31,7 @@ export function OverviewSection({ expansion = {} }: { readonly expansion?: Expan
       <Loaded state={cluster} what="overview" className="">
         {(nodes) => (
           <Loaded state={causes} what="overview" className="-mt-1 grid grid-cols-1 gap-3">
-            {(list) => <Overview cluster={nodes} list={list} expansion={expansion} />}
+            {(list) => <Overview cluster={nodes} list={list} />}
           </Loaded>
         )}
       </Loaded>
@@ -40,9 +39,9 @@ export function OverviewSection({ expansion = {} }: { readonly expansion?: Expan
   );
 }
 
-type Props = { readonly cluster: Timed<Cluster>; readonly list: Timed<CauseList>; readonly expansion: Expansion };
+type Props = { readonly cluster: Timed<Cluster>; readonly list: Timed<CauseList> };
 
-function Overview({ cluster, list, expansion }: Props): ReactNode {
+function Overview({ cluster, list }: Props): ReactNode {
   const selection = useChosen(list.causes);
   const { cause, isOpen, isOver, choose } = selection;
   const hasPanel = cause !== null || isOver;
@@ -52,6 +51,10 @@ function Overview({ cluster, list, expansion }: Props): ReactNode {
   const review = useReview().data;
   const isFirstRun = useIsFirstRun(cluster, list.confirmed + list.possible + (total?.families ?? 0) > 0);
   const isInviting = list.total === 0 && isFirstRun;
+  // The demonstration's first issue comes after a few seconds, and would push the families down.
+  const { running } = cluster.demonstration;
+  const [awaitsIssue, setAwaitsIssue] = useState(!running);
+  if (awaitsIssue ? running && hasPanel : !running) setAwaitsIssue(!running);
   const panel = useRef<HTMLDivElement>(null);
   const [openCount, setOpenCount] = useState(0);
   // The focused entry is now hidden on a phone, and the top of the panel may be off screen.
@@ -67,12 +70,19 @@ function Overview({ cluster, list, expansion }: Props): ReactNode {
   return (
     <>
       <div className={outsidePanel}>
-        <StateLine cluster={cluster} list={list} total={total} candidates={describeCandidates(review, list.possible)} />
+        <StateLine cluster={cluster} list={list} total={total} candidates={describeCandidates(review, list.possible)}>
+          {isInviting === false && <DemonstrationButton cluster={cluster} />}
+        </StateLine>
       </div>
       <UnreadNotice cluster={cluster} />
       <DiscoveryNote cluster={cluster} />
+      {running && awaitsIssue && (
+        <p className="grid min-h-14 place-items-center rounded-xl border border-line bg-panel text-mute md:min-h-52">
+          One of the clients is about to crash.
+        </p>
+      )}
       {hasPanel && (
-        <div className="grid grid-cols-1 overflow-clip rounded-xl border border-line bg-panel md:min-h-60 md:grid-cols-[minmax(17rem,1fr)_minmax(0,2.1fr)]">
+        <div className="grid grid-cols-1 overflow-clip rounded-xl border border-line bg-panel md:min-h-52 md:grid-cols-[minmax(17rem,1fr)_minmax(0,2.1fr)]">
           <div className={clsx("relative border-line md:border-r", isOpen && "max-md:hidden")}>
             <IssueList list={list} selectedId={cause?.id ?? null} onSelect={choose} onOpen={open} />
           </div>
@@ -92,14 +102,11 @@ function Overview({ cluster, list, expansion }: Props): ReactNode {
       <div className={outsidePanel}>
         <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
         {isInviting && <DemonstrationInvitation cluster={cluster} />}
+        <FamilyTable />
         <PossibleRows groups={review?.groups ?? []} />
-        <FamilyTable initial={expansion} />
         <OtherDatabasesNotice cluster={cluster} />
         <IncidentsPanel />
-        <div className="flex flex-wrap items-center justify-between gap-2">
-          <RefusedKeysButton size="small" />
-          {isInviting === false && <DemonstrationButton cluster={cluster} />}
-        </div>
+        <div>{isInviting === false && <RefusedKeysButton size="small" />}</div>
       </div>
     </>
   );

@@ -29,7 +29,7 @@ export function PossibleRows({ groups }: Props): ReactNode {
   const { ordered, listeners } = useStableOrder(shown.map((group) => ({ ...group, id: group.pattern })));
   const likely = shown.flatMap(({ pattern, likelihood }) => (likelihood === "likely" ? pattern : []));
   const { isBusy, act } = useAct();
-  const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "checking the patterns" : null);
+  const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "checking the families" : null);
   if (shown.length === 0) return null;
   return (
     <section
@@ -44,7 +44,7 @@ export function PossibleRows({ groups }: Props): ReactNode {
         <PanelLink href={REVIEW_PATH}>Review all</PanelLink>
         {likely.length > 1 && (
           <Button size="small" disabledReason={blocked} onClick={() => act(() => markPatterns(likely, "locks"))}>
-            Confirm {countOf(likely.length, "likely pattern")}
+            Confirm {likely.length} likely families
             <span className="sr-only">: {likely.map(readableKey).join(", ")}</span>
           </Button>
         )}

@@ -28,12 +28,13 @@ type Props = {
   readonly total: FamilyList["total"] | undefined;
   /** See `describeCandidates`. */
   readonly candidates: string | null;
+  readonly children: ReactNode;
 };
 
 const TONE_COLORS: Readonly<Record<string, string>> = { ok: "text-mute", risk: "text-risk", unk: "text-unk" };
 
 /** Health, how busy the application is, the nodes and Acquire. */
-export function StateLine({ cluster, list, total, candidates }: Props): ReactNode {
+export function StateLine({ cluster, list, total, candidates, children }: Props): ReactNode {
   const { isClear, title } = assessAllClear(cluster, candidates !== null);
   const Icon = isClear ? Check : CircleQuestionMark;
   const [worst] = list.causes;
@@ -41,11 +42,12 @@ export function StateLine({ cluster, list, total, candidates }: Props): ReactNod
   const rate = scaleRate(total?.perSecond ?? 0);
   const missesLocks = cluster.nodes.some(({ mirror }) => mirror.mode === "polling" && mirror.discovery);
   const figures = [
-    waiting > 0 && `${countOf(waiting, "client")} waiting`,
+    // One client can wait in several calls.
+    waiting > 0 && `${countOf(waiting, "call")} waiting`,
     total &&
       (total.families === 0
         ? "No confirmed locks"
-        : `${atLeast(countOf(total.held, "lock"), missesLocks)} held in ${countFamilies(total.families)}`),
+        : `${atLeast(total.held.toLocaleString("en-US"), missesLocks)} held`),
     rate && `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}`,
   ];
   const { tone, title: quorumTitle, meaning } = clusterStatus(cluster);
@@ -62,7 +64,7 @@ export function StateLine({ cluster, list, total, candidates }: Props): ReactNod
         {worst === undefined && <Icon aria-hidden className="size-5" />}
         {worst === undefined ? title : countOf(list.total, "issue")}
       </h2>
-      <p className="min-w-0 grow basis-64 text-[13px] text-mute tabular-nums sm:truncate">
+      <p className="min-w-0 grow basis-44 text-[13px] text-mute tabular-nums leading-[18px] max-sm:min-h-9 max-sm:content-center">
         {candidates !== null && (
           <>
             <PanelLink href={REVIEW_PATH}>{candidates}</PanelLink> ·{" "}
@@ -79,12 +81,9 @@ export function StateLine({ cluster, list, total, candidates }: Props): ReactNod
         ))}
       </ul>
       <AcquireButton>Acquire</AcquireButton>
+      {children}
     </section>
   );
-}
-
-function countFamilies(count: number): string {
-  return `${count.toLocaleString("en-US")} ${count === 1 ? "family" : "families"}`;
 }
 
 function NodeTile({ node, label }: { readonly node: ClusterNode; readonly label: string }): ReactNode {

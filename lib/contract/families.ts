@@ -19,6 +19,17 @@ export const familiesQuerySchema = z.strictObject({
   open: idListSchema,
 });
 
+const oldestLockSchema = lockSchema.pick({
+  resource: true,
+  readAt: true,
+  verdict: true,
+  status: true,
+  severity: true,
+  heldForAtLeastMs: true,
+  fullMs: true,
+  nodes: true,
+});
+
 const familySummarySchema = z.strictObject({
   /** As the ID of a lock with this name. */
   id: z.string(),
@@ -37,6 +48,8 @@ const familySummarySchema = z.strictObject({
   oldestSince: epochMs.nullable(),
   /** That of the oldest current hold. */
   isAgeLowerBound: lockSchema.shape.isAgeLowerBound,
+  /** The votes and validity of that hold. */
+  oldest: oldestLockSchema.optional(),
   /** Recognized by the form of a key; null if none was read. */
   library: lockSchema.shape.layout.unwrap().pick({ id: true, label: true, confidence: true }).nullable(),
   purpose: z.enum(PURPOSE_KINDS),

@@ -103,3 +103,11 @@ function useTicksOf<Value extends Shown>({ subscribe, now }: Ticker, select: (no
     () => select(0),
   );
 }
+
+/** A part of a response that was read before the response itself. */
+export function timedWithin<Part extends { readonly readAt: number }>(
+  response: Timed<{ readonly readAt: number }>,
+  part: Part,
+): Timed<Part> {
+  return { ...part, takenAt: response.takenAt && response.takenAt - Math.max(0, response.readAt - part.readAt) };
+}

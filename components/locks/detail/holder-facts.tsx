@@ -9,6 +9,7 @@ import { Link } from "../../ui/link";
 import { Duration, TimeLeft, TimeSince } from "../../ui/time-left";
 import { ConnectionAddress, ConnectionStatus } from "../holder-connection";
 import { ClientName, getHolderLabel } from "../lock-cells";
+import { useTraceAction } from "../trace/lock-trace";
 import { ValiditySentence } from "../validity-note";
 import { Facts } from "./facts";
 import { LockWaiters } from "./lock-waiters";
@@ -53,6 +54,11 @@ export function LockHolder({ lock }: Props): ReactNode {
       : verdict === "leftover" || verdict === "split"
         ? "None: no token has a quorum"
         : null;
+  const trace = useTraceAction(lock);
+  // The first sentence about a healthy lock has its age and purpose.
+  const isTroubled = lock.status !== "held" || lock.severity !== null;
+  const since = holding?.acquiredAt ?? lock.firstSeenAt;
+  const isLowerBound = holding?.acquiredAt == null && lock.isAgeLowerBound === true;
   const formatTime = (at: number | null | undefined): ReactNode =>
     at != null && (
       <>
@@ -81,14 +87,44 @@ export function LockHolder({ lock }: Props): ReactNode {
               <StatusSince at={client.statusSince} />
             </span>
           ),
+          Waiting: (verdict !== "free" || Boolean(lock.waiters.count)) && (
+            <>
+              <LockWaiters waiters={lock.waiters} refusals={lock.refusals} takenAt={takenAt} />{" "}
+              {lock.waiters.count === null && trace.disabledReason === null && (
+                <button
+                  type="button"
+                  onClick={trace.open}
+                  className="min-h-6 font-semibold text-[13px] text-accent hover:underline"
+                >
+                  Find waiters…
+                </button>
+              )}
+            </>
+          ),
           "Former holder": lock.formerHolder && describeHolder(lock.formerHolder),
           "Acquired by": nobody && lock.formerHolder?.fingerprint !== holder?.fingerprint && (identity ?? name),
           Label: holding?.label,
           Note: ownedByConsole?.note,
-          Acquired: formatTime(holding?.acquiredAt),
-          "First seen": verdict !== "free" && holding?.acquiredAt == null && formatTime(lock.firstSeenAt),
+          Held: verdict !== "free" && since !== null && (
+            <>
+              {isTroubled && (
+                <TimeSince ageMs={Math.max(0, readAt - since)} takenAt={takenAt} isLowerBound={isLowerBound} />
+              )}{" "}
+              <span className={isTroubled ? "text-mute" : undefined}>
+                {isLowerBound ? "first seen" : "since"} <ClockTime at={since} />
+              </span>
+              {lock.usualHoldMs && (
+                <span className="text-mute">
+                  , normally <Duration ms={lock.usualHoldMs.p50} />
+                </span>
+              )}
+              {!isTroubled && !lock.hasBaseline && PURPOSES[lock.purpose].age !== null && (
+                <p className="text-[13px] text-mute">Typical hold not known yet: a long hold may go unnoticed.</p>
+              )}
+            </>
+          ),
           "Last renewed": formatTime(lock.lastRenewedAt),
-          Purpose: lock.purpose !== "mutex" && (
+          Purpose: lock.purpose !== "mutex" && isTroubled && (
             <span title={PURPOSES[lock.purpose].meaning}>{PURPOSES[lock.purpose].label}</span>
           ),
           Holders: sharers.length > 0 && (
@@ -131,18 +167,7 @@ export function LockHolder({ lock }: Props): ReactNode {
               All locks of this holder
             </Link>
           ),
-          Library: holder && !revoked && <ClientName lock={lock} />,
-          "Typical hold": lock.usualHoldMs ? (
-            <Duration ms={lock.usualHoldMs.p50} />
-          ) : (
-            verdict !== "free" &&
-            !lock.hasBaseline &&
-            PURPOSES[lock.purpose].age !== null &&
-            "not known yet: a long hold may go unnoticed"
-          ),
-          Waiting: (verdict !== "free" || Boolean(lock.waiters.count)) && (
-            <LockWaiters waiters={lock.waiters} refusals={lock.refusals} takenAt={takenAt} />
-          ),
+          Library: holder && !revoked && client === null && <ClientName lock={lock} />,
         }}
       />
       {identityNote != null && <IdentityNote text={identityNote} />}

@@ -6,13 +6,13 @@ import { TextWithDurations } from "../../ui/time-left";
 export function AdviceSteps({ advice }: { readonly advice: Advice }): ReactNode {
   const { reason, check, summary = reason, steps = check === null ? [] : [check] } = advice;
   return (
-    <section aria-label="Advice" className="wrap-anywhere grid max-w-[52rem] gap-1">
+    <section aria-label="Advice" className="wrap-anywhere grid max-w-5xl gap-1">
       {summary !== "" && (
         <p>
           <AdviceText text={summary} />
         </p>
       )}
-      <ol className="grid list-decimal gap-0.5 pl-5 empty:hidden">
+      <ol className={`grid gap-0.5 empty:hidden ${steps.length > 1 ? "list-decimal pl-5" : ""}`}>
         {steps.map((step) => (
           <li key={step}>
             <AdviceText text={step} />

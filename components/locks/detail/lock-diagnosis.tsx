@@ -5,13 +5,12 @@ import { Button } from "../../ui/button";
 import { TimeSince } from "../../ui/time-left";
 import { Conclusions } from "../trace/conclusions";
 import { useTraceAction } from "../trace/lock-trace";
-import { getLockLook, isPossibleLock, meaningOf } from "../verdicts";
+import { isPossibleLock, meaningOf } from "../verdicts";
 import { DeadlockCycle, findCycle } from "./deadlock-cycle";
 import { Fold } from "./fold";
 import { OldHolderWarning } from "./holder-facts";
 import { AdviceSteps } from "./lock-advice";
-import { LockEvidence } from "./lock-evidence";
-import { UnextendableWarning } from "./lock-validity";
+import { LockEvidence, Sentences, splitFacts } from "./lock-evidence";
 import { StepButtons } from "./step-buttons";
 
 type Props = { readonly lock: Timed<LockDetail> };
@@ -22,10 +21,11 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
   const trace = useTraceAction(lock);
   const isHealthy = severity === null && advice.action === "none";
   const cycle = getCycle(lock);
+  const { folded } = splitFacts(lock);
   const findings = (
     <>
-      <LockEvidence lock={lock} headlineLook={`text-[17px] ${getLockLook(lock).text}`} />
-      <LockWarnings lock={lock} />
+      <LockEvidence lock={lock} headlineLook="text-[18px]" />
+      <OldHolderWarning lock={lock} />
       {lock.alsoHeld !== undefined && (
         <p>
           <b className="font-semibold">Hint:</b> {lock.alsoHeld}
@@ -52,11 +52,18 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
   return (
     <>
       {lock.diagnosis.headline === null && <Summary lock={lock} />}
-      <div className="wrap-anywhere flex @max-5xl:flex-col gap-x-8 gap-y-3 rounded-xl border border-line bg-panel px-5 py-4">
+      <div className="wrap-anywhere flex @max-5xl:flex-col gap-x-8 gap-y-3 rounded-xl border border-line border-l-(--status) border-l-4 bg-panel px-5 py-4">
         <div className="grid min-w-0 flex-1 content-start gap-2">
           {findings}
           <AdviceSteps advice={advice} />
-          <StepButtons lock={lock} />
+          <div className="flex flex-wrap items-center gap-x-4 gap-y-2">
+            <StepButtons lock={lock} />
+            {folded.length > 0 && (
+              <Fold label="Evidence">
+                <Sentences of={folded} />
+              </Fold>
+            )}
+          </div>
         </div>
         {cycle.length > 0 && <DeadlockCycle cycle={cycle} />}
       </div>
@@ -68,6 +75,7 @@ export function LockDiagnosis({ lock }: Props): ReactNode {
 function Summary({ lock }: Props): ReactNode {
   const { status, purpose, renewals, firstSeenAt, sharers = [], quorum, margin, nodes, takenAt } = lock;
   if (lock.rule?.kind === "not_locks") return <p>A rule marks this key as not a lock.</p>;
+  if (status === "free") return null;
   // One key that holds a lock among several nodes needs its explanation.
   const isPlain = status === "held" && firstSeenAt !== null && (margin !== null || quorum === 1 || nodes.length === 1);
   if (!isPlain || isPossibleLock(lock)) return <p>{meaningOf(lock, quorum === 1)}</p>;
@@ -75,7 +83,7 @@ function Summary({ lock }: Props): ReactNode {
     <p>
       <span title={PURPOSES[purpose].meaning}>{KINDS[purpose]}</span>, held{" "}
       {sharers.length > 1 && `by ${countOf(sharers.length, "client")} `}for{" "}
-      <TimeSince ageMs={seenForMs(lock)} takenAt={takenAt} isLowerBound />
+      <TimeSince ageMs={seenForMs(lock)} takenAt={takenAt} isLowerBound={lock.isAgeLowerBound === true} />
       {renewals > 0 && ` and renewed ${renewals === 1 ? "once" : countOf(renewals, "time")}`}.
     </p>
   );
@@ -90,16 +98,6 @@ const KINDS: Readonly<Record<LockDetail["purpose"], string>> = {
   expire: "A lock that is left to expire",
   shared: "A shared lock",
 };
-
-/** Who may still rely on a lock that the nodes no longer confirm. */
-export function LockWarnings({ lock }: Props): ReactNode {
-  return (
-    <>
-      <OldHolderWarning lock={lock} />
-      <UnextendableWarning lock={lock} />
-    </>
-  );
-}
 
 /** Holders that wait for each other only for a moment are no deadlock, so the server's evidence decides. */
 export function getCycle({ blocking, evidence }: LockDetail): readonly Blocker[] {

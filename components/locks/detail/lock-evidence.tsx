@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { type LockDetail, readableKey, type Usual } from "@/lib/contract";
+import { type LockDetail, PURPOSES, readableKey, type Usual } from "@/lib/contract";
 import type { Timed } from "@/lib/web";
 import { Duration, TextWithDurations } from "../../ui/time-left";
 import { Facts } from "./facts";
@@ -52,22 +52,34 @@ function HoldTimes({ usual: { holds, holdMs, longestMs = 0, renewals } }: { read
   );
 }
 
-/** The server's headline and facts. */
+/** Where there is something to do, only the impact precedes the steps. Otherwise the facts are the answer. */
+export function splitFacts({
+  diagnosis: { facts },
+  advice,
+  purpose,
+}: LockDetail): Record<"shown" | "folded", string[]> {
+  const folded = advice.buttons?.length ? facts.filter((fact) => fact !== PURPOSES[purpose].impact) : [];
+  return { shown: facts.filter((fact) => !folded.includes(fact)), folded };
+}
+
+export function Sentences({ of }: { readonly of: readonly string[] }): ReactNode {
+  return (
+    <p className="basis-full text-mute empty:hidden">
+      <TextWithDurations>{of.join(" ")}</TextWithDurations>
+    </p>
+  );
+}
+
+/** The server's headline, and the facts that are not folded. */
 export function LockEvidence({ lock, headlineLook = "" }: Props & { readonly headlineLook?: string }): ReactNode {
   const { headline, facts } = lock.diagnosis;
   if (headline === null && facts.length === 0) return null;
   return (
-    <section aria-label="Evidence" className="grid max-w-[52rem] gap-0.5">
-      {headline !== null && (
-        <p className={`font-semibold ${headlineLook}`}>
-          <TextWithDurations>{headline}</TextWithDurations>
-        </p>
-      )}
-      {facts.length > 0 && (
-        <p className="text-mute">
-          <TextWithDurations>{facts.join(" ")}</TextWithDurations>
-        </p>
-      )}
+    <section aria-label="Evidence" className="grid gap-0.5">
+      <p className={`font-semibold empty:hidden ${headlineLook}`}>
+        {headline && <TextWithDurations>{headline}</TextWithDurations>}
+      </p>
+      <Sentences of={splitFacts(lock).shown} />
     </section>
   );
 }

@@ -28,12 +28,24 @@ import { Timeline } from "./timeline";
 /** Its children draw a line above themselves, which the first one does not need. */
 const CARD = "min-w-0 overflow-clip rounded-xl border border-line bg-panel *:first:-mt-px";
 
+/** The color of the diagnosis and of the current hold. */
+const STATUS_COLORS = {
+  healthy: "[--status:var(--ok)]",
+  warning: "[--status:var(--risk)]",
+  critical: "[--status:var(--bad)]",
+  other: "[--status:var(--mute)]",
+} as const;
+
 /** The page of one lock, also if it is free. */
 export function LockSection({ id, resource }: { readonly id: string; readonly resource: string }): ReactNode {
   const state = useLock(id);
   const family = state.data?.family ?? resource;
   return (
-    <article key={id} aria-label={readableKey(resource)} className="@container grid grid-cols-1 gap-3">
+    <article
+      key={id}
+      aria-label={readableKey(resource)}
+      className={`@container grid grid-cols-1 gap-3 ${STATUS_COLORS[state.data?.severity ?? (state.data?.status === "held" ? "healthy" : "other")]}`}
+    >
       <header className="flex flex-wrap items-center gap-x-4 gap-y-1">
         <nav aria-label="Breadcrumb" className="flex basis-full items-baseline gap-1.5 text-mute">
           <PanelLink href="/locks">Locks</PanelLink>
@@ -82,7 +94,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
           {isUnseen ? <KeySearch text={lock.resource} /> : <LockCertainty lock={lock} />}
         </div>
       )}
-      <div className="grid min-w-0 grid-cols-1 rounded-xl border border-line bg-panel @4xl:grid-cols-[minmax(0,1fr)_28rem]">
+      <div className="grid min-w-0 grid-cols-1 rounded-xl border border-line bg-panel @4xl:grid-cols-[minmax(0,1fr)_32rem]">
         <div className="grid grid-cols-1 content-start gap-2 px-5 py-4">
           <LockValidity lock={lock} />
           <NodeStates lock={lock} />

@@ -1,9 +1,7 @@
-import type { ReactNode } from "react";
 import { type LockDetail, noteFormerHolder, noteUnextendable } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
-import { ValiditySentence } from "../validity-note";
 import { arithmeticOf, marginSentence, silentNodes } from "../verdicts";
 
 /** The keys of one acquire may expire this far apart, since they are set one after the other. Milliseconds. */
@@ -12,32 +10,32 @@ const SPREAD_MS = 150;
 /** How long the lock is held at least, when others can acquire it, and the reason for a gap between the two. */
 export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
   const { takenAt, heldForAtLeastMs } = lock;
-  const note = noteUnextendable(lock) ?? (heldForAtLeastMs === 0 ? noteFormerHolder(lock) : null);
+  const note = noteUnextendable(lock);
   const held = note === null ? heldForAtLeastMs : note.remainingMs;
   const free = freeForOthersMs(lock);
   const dead = deadZone(lock);
   const mayBeRenewed =
     free !== null && free > 0 && !lock.revoked && (heldForAtLeastMs !== 0 || lock.verdict === "possibly_held");
   const hasMargin = lock.nodes.length > 1 && lock.quorum > 1 && (lock.verdict === "held" || lock.verdict === "at_risk");
+  const isSafeToAcquire = held === 0 && note === null && noteFormerHolder(lock) === null;
   const endsTogether = held === null ? free === null : held > 0 && free !== null && free > 0 && isSameTime(held, free);
   return (
     <section aria-label="Validity" className="grid gap-1">
       <div className="flex flex-wrap items-baseline gap-x-5">
-        {(lock.verdict !== "free" || note !== null) && (
-          <h2 className="font-semibold text-[18px] tabular-nums">
-            <TimeLeft
-              before={held === 0 ? "" : lock.revoked ? "Blocked for " : "Valid for "}
-              remainingMs={held}
-              takenAt={takenAt}
-              never={lock.revoked ? "Blocked without a limit" : "No TTL"}
-              over={held === 0 ? noTimeWord(lock) : "0s"}
-            />
-          </h2>
-        )}
-        {!endsTogether && (
+        <h2 className="font-semibold text-[18px] tabular-nums">
+          <TimeLeft
+            before={held === 0 ? "" : lock.revoked ? "Blocked for " : "Valid for "}
+            remainingMs={held}
+            takenAt={takenAt}
+            never={lock.revoked ? "Blocked without a limit" : "No TTL"}
+            over={held === 0 ? noTimeWord(lock) : "0s"}
+          />
+          {note !== null && <span className="text-risk">{note.after}</span>}
+        </h2>
+        {!endsTogether && (free !== 0 || isSafeToAcquire) && (
           <p className="font-semibold tabular-nums">
             {free === 0 ? (
-              `Available ${note === null ? "now" : "but not safely"}`
+              "Available now"
             ) : (
               <TimeLeft before="Available in " remainingMs={free} takenAt={takenAt} never={neverWord(lock)} />
             )}
@@ -62,7 +60,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
         <p className="text-[13px] text-risk first-letter:uppercase">{marginSentence(lock)}</p>
       )}
       <p className="text-[13px] text-mute empty:hidden">
-        {(held === 0 || (note !== null && free !== 0) || (held !== null && free === null)) && (
+        {free !== 0 && (held === 0 || note !== null || (held !== null && free === null)) && (
           <TextWithDurations>{lock.nextChance.text}</TextWithDurations>
         )}
       </p>
@@ -70,23 +68,12 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
   );
 }
 
-/** The validity of a hold whose quorum does not respond. Renders nothing for other locks. */
-export function UnextendableWarning({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
-  const note = noteUnextendable(lock);
-  return (
-    note && (
-      <p className="font-semibold text-risk">
-        <ValiditySentence note={note} takenAt={lock.takenAt} />
-      </p>
-    )
-  );
-}
-
 function isSameTime(heldMs: number, freeMs: number): boolean {
   return Math.abs(freeMs - heldMs) <= driftMs(freeMs) + SPREAD_MS;
 }
 
-function noTimeWord({ verdict }: LockDetail): string {
+function noTimeWord({ verdict, status }: LockDetail): string {
+  if (status === "free") return "Free";
   return verdict === "possibly_held" ? "Validity unknown" : "Not held";
 }
 

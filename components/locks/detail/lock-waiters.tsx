@@ -1,12 +1,12 @@
-import { useState } from "react";
 import { countOf, type LockDetail, type WaitingClient } from "@/lib/contract";
 import { ClientIdentity } from "../../clients/client-identity";
 import { StatusBadge } from "../../clients/client-status";
-import { Button } from "../../ui/button";
 import { Paged } from "../../ui/paged";
 import { TimeSince } from "../../ui/time-left";
+import { Fold } from "./fold";
 
 const LISTED_MAX = 10;
+const UNFOLDED_MAX = 4;
 
 type Props = {
   readonly waiters: LockDetail["waiters"];
@@ -18,18 +18,13 @@ type Props = {
 export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
   const { visible, count, atMost, order, note, clients = [] } = waiters;
   if (clients.length > 0) {
-    const unlisted = (count ?? 0) - clients.length;
+    const list = <WaitingClients clients={clients} takenAt={takenAt} />;
+    const total = Math.max(count ?? 0, clients.length);
+    const label = `${atMost ? "at most " : ""}${countOf(total, "call")}`;
     return (
-      <>
-        <WaitingClients clients={clients} takenAt={takenAt} />
-        {unlisted > 0 && (
-          <p className="text-mute">
-            and {atMost && "at most "}
-            {unlisted.toLocaleString("en-US")} more
-          </p>
-        )}
-        <p className="text-[13px] text-mute">{note}</p>
-      </>
+      <div title={note}>
+        {total > Math.min(UNFOLDED_MAX, clients.length) ? <Fold label={label}>{list}</Fold> : list}
+      </div>
     );
   }
   const refused = refusals?.count ? `refused ${refusals.count === 1 ? "once" : countOf(refusals.count, "time")}` : null;
@@ -58,7 +53,7 @@ export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
         </ol>
       )}
       {count > listed.length && listed.length > 0 && <p className="text-mute">and {count - listed.length} more</p>}
-      <p className="text-mute">{note}</p>
+      <p className="text-[13px] text-mute">{note}</p>
     </>
   );
 }
@@ -66,33 +61,25 @@ export function LockWaiters({ waiters, refusals, takenAt = null }: Props) {
 type WaitingProps = { readonly clients: readonly WaitingClient[]; readonly takenAt: number | null };
 
 function WaitingClients({ clients, takenAt }: WaitingProps) {
-  const [isExpanded, setIsExpanded] = useState(false);
   return (
-    <div>
-      <Paged items={isExpanded ? clients : clients.slice(0, LISTED_MAX)} what="waiters">
-        {(page) => (
-          <ul aria-label="Waiting clients" className="divide-y divide-line">
-            {page.map((client, index) => (
-              // biome-ignore lint/suspicious/noArrayIndexKey: one client can wait in several calls, and calls have no ID
-              <li key={`${client.id} ${index}`} className="flex items-baseline justify-between gap-3 py-1">
-                <span className="flex min-w-0 flex-wrap items-baseline gap-x-2">
-                  <ClientIdentity client={client} />
-                  {client.label != null && <bdi className="wrap-anywhere text-[13px]">{client.label}</bdi>}
-                  {client.status !== undefined && client.status !== "responsive" && (
-                    <StatusBadge status={client.status} />
-                  )}
-                </span>
-                <TimeSince ageMs={client.waitingMs} takenAt={takenAt} />
-              </li>
-            ))}
-          </ul>
-        )}
-      </Paged>
-      {clients.length > LISTED_MAX && (
-        <Button size="small" aria-expanded={isExpanded} onClick={() => setIsExpanded(!isExpanded)}>
-          {isExpanded ? "Show fewer" : `Show ${(clients.length - LISTED_MAX).toLocaleString("en-US")} more`}
-        </Button>
+    <Paged items={clients} what="waiters">
+      {(page) => (
+        <ul aria-label="Waiting clients">
+          {page.map((client, index) => (
+            // biome-ignore lint/suspicious/noArrayIndexKey: one client can wait in several calls, and calls have no ID
+            <li key={`${client.id} ${index}`} className="flex items-baseline justify-between gap-3">
+              <span className="flex min-w-0 flex-wrap items-baseline gap-x-2">
+                <ClientIdentity client={client} />
+                {client.label != null && <bdi className="wrap-anywhere text-[13px]">{client.label}</bdi>}
+                {client.status !== undefined && client.status !== "responsive" && (
+                  <StatusBadge status={client.status} />
+                )}
+              </span>
+              <TimeSince ageMs={client.waitingMs} takenAt={takenAt} />
+            </li>
+          ))}
+        </ul>
       )}
-    </div>
+    </Paged>
   );
 }

@@ -5,6 +5,7 @@ import { CopyButton } from "../../ui/copy-button";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
 import { getPipFill, Pip, tokensOf } from "../pips";
 import { ValidityBar } from "../validity-bar";
+import { getLockLook } from "../verdicts";
 import { redisCliCommand } from "./redis-cli";
 
 type Props = { readonly lock: Timed<LockDetail> };
@@ -38,7 +39,7 @@ export function NodeStates({ lock }: Props): ReactNode {
                   <span className="min-w-20 flex-1">
                     <ValidityBar
                       {...{ remainingMs, takenAt, fullMs }}
-                      fill={rank === 0 ? getPipFill(lock) : "bg-edge"}
+                      fill={rank === 0 ? getLockLook(lock).bar : "bg-edge"}
                     />
                   </span>
                 )}

@@ -14,7 +14,7 @@ import { getHost } from "../holder-connection";
  * `late`: from the end of a hold to its release. `valid`: from there to the end of its validity, if no release is known. `overlap` and
  * `possible_overlap`: the parts of those times in which another hold lasted.
  */
-export type MarkKind = "waiting" | "held" | "expired" | "late" | "valid" | "overlap" | "possible_overlap";
+export type MarkKind = "waiting" | "held" | "current" | "expired" | "late" | "valid" | "overlap" | "possible_overlap";
 /** Ends other than a release or an expiry, and the loss of the holder. */
 export type PinKind = Exclude<NonNullable<Hold["end"]>, "released" | "expired"> | "disconnected" | "connection_closed";
 
@@ -61,7 +61,11 @@ export function buildLanes({ holds, readAt }: Pick<HoldList, "holds" | "readAt">
   for (const hold of holds) {
     const { startedAt, endedAt, end, releasedAt, holderLostAt } = hold;
     const { marks, pins } = getLane(hold.client, hold.label ?? getHost(hold.connection));
-    marks.push({ kind: end === "expired" ? "expired" : "held", from: startedAt, until: endedAt ?? readAt });
+    marks.push({
+      kind: end === "expired" ? "expired" : endedAt === null ? "current" : "held",
+      from: startedAt,
+      until: endedAt ?? readAt,
+    });
     if (holderLostAt !== null) pins.push({ kind: "disconnected", at: holderLostAt });
     if (hold.connection?.closedAt) pins.push({ kind: "connection_closed", at: hold.connection.closedAt });
     const pin = findPinKind(hold);

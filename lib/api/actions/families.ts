@@ -5,6 +5,7 @@ import {
   type FamilySummary,
   familiesQuerySchema,
   familyListSchema,
+  type LockState,
   OTHER_PATTERNS,
   resourceIdOf,
 } from "@/lib/contract";
@@ -13,7 +14,7 @@ import { type ActionContext, share } from "./context";
 
 const FREE: Omit<HeldFamily, "family"> = {
   ...{ held: 0, problems: 0, worst: 0, status: "free", severity: null, oldestSince: null },
-  ...{ library: null, purpose: "mutex", resources: [], normalMs: null },
+  ...{ library: null, purpose: "mutex", resources: [], normalMs: null, oldestResource: undefined },
 };
 const byName = new Intl.Collator("en", { numeric: true }).compare;
 
@@ -37,7 +38,7 @@ export async function readFamilies(
   // What a viewer may not see is no confirmed lock, so it is left out for everybody.
   const isLock = inventory.createKeyFilter({ role: "viewer", patterns: null });
   const all = [...new Set([...listed.keys(), ...byFamily.keys()])].flatMap((family): FamilySummary[] => {
-    const { resources, normalMs, ...now } = listed.get(family) ?? { ...FREE, family };
+    const { resources, normalMs, oldestResource: _, ...now } = listed.get(family) ?? { ...FREE, family };
     const isListed = resources.length + now.problems > 0;
     if (!isListed && !(byFamily.has(family) && isLock(family))) return [];
     const trend = byFamily.get(family) ?? quiet;
@@ -56,10 +57,18 @@ export async function readFamilies(
     .sort((a, b) => rankIssue(a) - rankIssue(b) || byName(a.family, b.family));
   const listLocks = ({ family }: FamilySummary) =>
     inventory.findListed(listed.get(family)?.resources ?? [], caller.person);
+  const findOldest = ({ family }: FamilySummary): FamilySummary["oldest"] => {
+    const resource = listed.get(family)?.oldestResource;
+    return inventory.findListed(resource === undefined ? [] : [resource], caller.person).map(summarizeLock)[0];
+  };
   const rates = all.flatMap(({ perSecond }) => perSecond ?? []);
   return {
     readAt,
-    families: shown.map((each) => (isOpen(each) ? { ...each, locks: listLocks(each) } : each)),
+    families: shown.map((each) => ({
+      ...each,
+      oldest: findOldest(each),
+      ...(isOpen(each) && { locks: listLocks(each) }),
+    })),
     matches: matches.length,
     total: {
       families: named.length,
@@ -68,6 +77,11 @@ export async function readFamilies(
     },
     ...(!isStored && { historyUnavailable: true as const }),
   };
+}
+
+function summarizeLock(lock: LockState): FamilySummary["oldest"] {
+  const { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes } = lock;
+  return { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes };
 }
 
 function rankIssue({ severity }: FamilySummary): number {

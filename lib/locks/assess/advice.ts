@@ -19,6 +19,7 @@ import {
   nameHolder,
   nameHost,
   none,
+  restate,
   revoke,
   type SafeAdvice,
   toText,
@@ -127,10 +128,13 @@ function escalate(facts: LockFacts, conditions: readonly Condition[]): SafeAdvic
   const actions = listActions(facts);
   const askedMsAgo = facts.holder?.client.status === "responsive" ? facts.holder.releaseRequestedMsAgo : null;
   if (askedMsAgo === null && actions.request_release.allowed) {
-    const reason = isDeadlock
-      ? `Possible deadlock. Releasing one lock breaks a cycle: ask ${nameHolder(facts)} to stop its work and release.`
-      : "The holder responds, but has kept other clients waiting for a long time. Unless this is a slow job that should finish, ask it to stop and release.";
-    return { action: "request_release", reason, check: null, buttons: ["request_release"] };
+    const text = isDeadlock
+      ? `Releasing one lock breaks a cycle: ask ${nameHolder(facts)} to stop its work and release.`
+      : "Unless this is a slow job that should finish, ask the holder to stop and release.";
+    return restate(
+      isDeadlock ? "Possible deadlock." : "The holder responds, but has kept other clients waiting for a long time.",
+      addStep({ action: "request_release", reason: "", check: null }, { text, buttons: ["request_release"] }),
+    );
   }
   if (askedMsAgo !== null && askedMsAgo < CLEANUP_MS)
     return wait("A release was requested. Give the holder time to clean up.");

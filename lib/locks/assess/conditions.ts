@@ -53,6 +53,7 @@ import {
   nameHolder,
   nameHost,
   none,
+  restate,
   type SafeAdvice,
   workStopped,
 } from "./phrases";
@@ -283,9 +284,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
       return { kind: "crash_loop", text, numbers: { crashes } };
     },
     advice: () =>
-      investigate(
+      restate(
         "The holders of this lock keep dying soon after they start.",
-        "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
+        investigate(
+          "",
+          "Find out why from their logs and exit codes. Removing the lock only helps until the next crash.",
+        ),
       ),
   },
   {
@@ -323,14 +327,20 @@ export const CONDITIONS: readonly ConditionRow[] = [
     }),
     advice: (facts, found) =>
       has(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
-        ? forceExpire(
-            "The holder is disconnected and other clients wait. A partitioned process may still be working.",
-            `Has ${nameHolder(facts)} exited, and is the lock meant to end with it (not handed over or left to expire)?`,
+        ? restate(
+            "The holder is disconnected and other clients wait.",
+            forceExpire(
+              "A partitioned process may still be working.",
+              `Has ${nameHolder(facts)} exited, and is the lock meant to end with it (not handed over or left to expire)?`,
+            ),
           )
-        : investigate(
-            "The holder is disconnected, which does not prove that it has stopped.",
-            `Check whether ${nameHolder(facts)} is still running.`,
-            describeRemoval(facts),
+        : restate(
+            "The holder is disconnected.",
+            investigate(
+              "A lost connection does not prove that it has stopped.",
+              `Check whether ${nameHolder(facts)} is still running.`,
+              describeRemoval(facts),
+            ),
           ),
   },
   {
@@ -346,9 +356,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
       numbers: { forMs: Math.round(holder?.statusForMs ?? 0) },
     }),
     advice: (facts) =>
-      investigate(
-        "The holder does not respond and may resume at any time.",
-        `Check whether ${nameHolder(facts)} is paused, busy or partitioned, then resume or stop it.`,
+      restate(
+        "The holder does not respond.",
+        investigate(
+          "It may resume at any time.",
+          `Check whether ${nameHolder(facts)} is paused, busy or partitioned, then resume or stop it.`,
+        ),
       ),
   },
   {
@@ -373,9 +386,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
       },
     }),
     advice: (facts) =>
-      forceExpire(
-        "The holder's connection closed. Its process may have exited, or have lost only its connection.",
-        `Has the work on ${nameHost(facts)} stopped?`,
+      restate(
+        "The holder's connection closed.",
+        forceExpire(
+          "Its process may have exited, or have lost only its connection.",
+          `Has the work on ${nameHost(facts)} stopped?`,
+        ),
       ),
   },
   {
@@ -416,9 +432,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
       return { kind: "stopped_renewing", text, numbers: { forMs, limitMs, everyMs, renewals } };
     },
     advice: (facts) =>
-      investigate(
-        "Renewals have stopped. The holder may have exited, or be paused or partitioned and still working.",
-        ...listNextSteps(facts),
+      restate(
+        "Renewals have stopped.",
+        investigate(
+          "The holder may have exited, or be paused or partitioned and still working.",
+          ...listNextSteps(facts),
+        ),
       ),
   },
   {
@@ -471,10 +490,12 @@ export const CONDITIONS: readonly ConditionRow[] = [
     },
     advice: (facts) =>
       adviseOnUnidentified(facts) ??
-      investigate(
+      restate(
         "Clients are waiting and the queue is not moving.",
-        `Check whether ${nameHolder(facts)} is ${isSilent(facts) ? "still running: it cannot be reached" : "making progress"}.`,
-        ...listNextSteps(facts),
+        investigate(
+          `Check whether ${nameHolder(facts)} is ${isSilent(facts) ? "still running: it cannot be reached" : "making progress"}.`,
+          ...listNextSteps(facts),
+        ),
       ),
   },
   {
@@ -573,7 +594,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       if (lastsOverYear(facts))
         return { kind: "long_expiry", text: CHECK_UNIT, numbers: fullMs === null ? {} : { fullMs } };
       if (fullMs === null || length === null) return null;
-      const text = `Unusually long TTL: ${formatDuration(fullMs)}. Typical TTL of ${readableKey(length.name)}: ${formatDuration(length.ms)}.`;
+      const text = `Its TTL is ${formatDuration(fullMs)}, normally ${formatDuration(length.ms)} for ${readableKey(length.name)}.`;
       return { kind: "long_expiry", text, numbers: { fullMs, usualMs: length.ms, locks: length.locks } };
     },
     advice: (facts) =>
@@ -583,10 +604,13 @@ export const CONDITIONS: readonly ConditionRow[] = [
             "Check the unit of the TTL in the client's code. The holder may still be working.",
             describeRemoval(facts),
           )
-        : investigate(
-            "The TTL is unusually long, which says nothing about the holder.",
-            "Check whether a long job or a time slot needs it.",
-            describeRemoval(facts, "If not, and its holder has exited"),
+        : restate(
+            "The TTL is unusually long.",
+            investigate(
+              "A long TTL says nothing about the holder.",
+              "Check whether a long job or a time slot needs it.",
+              describeRemoval(facts, "If not, and its holder has exited"),
+            ),
           ),
   },
   {
@@ -600,7 +624,8 @@ export const CONDITIONS: readonly ConditionRow[] = [
       const text = `TTL ${formatDuration(fullMs)} exceeds REDLOCK_MAX_TTL_MS (${formatDuration(maxTtlMs)}): the restart quarantine does not cover it.`;
       return { kind: "above_max_ttl", text, numbers: { fullMs, maxTtlMs } };
     },
-    advice: () => investigate("The TTL exceeds REDLOCK_MAX_TTL_MS.", "Lower the client's TTL or raise the setting."),
+    advice: () =>
+      restate("The TTL exceeds REDLOCK_MAX_TTL_MS.", investigate("", "Lower the client's TTL or raise the setting.")),
   },
   {
     kind: "expiring",
@@ -928,8 +953,8 @@ function adviseOnUnidentified(facts: LockFacts): SafeAdvice | null {
   }
   return investigate(
     `${facts.connection ? "The" : "An unidentified"} holder has renewed the lock repeatedly${findBaseline(facts.hold) ? "" : ", and may be a leader"}.`,
-    "Check whether it is making progress.",
     describeSearch(facts),
+    "Check whether it is making progress.",
     IF_HUNG,
   );
 }
@@ -938,10 +963,9 @@ function adviseOnSlowHolder(facts: LockFacts): SafeAdvice {
   return (
     adviseByPurpose(facts) ??
     adviseOnUnidentified(facts) ??
-    investigate(
-      "The lock was expected to be released sooner, but this may be a slow job.",
-      "Check whether the holder is making progress.",
-      ...listNextSteps(facts),
+    restate(
+      "The lock was expected to be released sooner.",
+      investigate("This may be a slow job: check whether the holder is making progress.", ...listNextSteps(facts)),
     )
   );
 }

@@ -73,7 +73,8 @@ export function diagnose(
     .sort((a, b) => rank(a) - rank(b));
   const sentences = conditions.flatMap((condition) => describeCondition(condition, facts, assessment));
   sentences.push(...describeStated(facts, conditions));
-  const waiters = `${countOf(count, "client")} ${count === 1 ? "is" : "are"} waiting`;
+  // Clients of this engine report each call, and one of them can wait in several.
+  const waiters = `${countOf(count, facts.holder !== null && count > 1 ? "call" : "client")} ${count === 1 ? "is" : "are"} waiting`;
   const restarts = describeRestarts(facts);
   if (assessment.issue === null)
     return { headline: null, facts: [...sentences, ...(count > 0 ? [`${waiters}.`] : []), ...restarts] };

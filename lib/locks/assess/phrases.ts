@@ -47,6 +47,11 @@ export function investigate(summary: string, ...steps: readonly (string | Step)[
   return steps.reduce<SafeAdvice>(addStep, { action: "investigate", reason: summary, check: null });
 }
 
+/** Adds what the diagnosis already says. Only `reason` gets it, because that is also read without the diagnosis. */
+export function restate(fact: string, advice: SafeAdvice): SafeAdvice {
+  return { ...advice, reason: `${fact} ${advice.reason}`, summary: advice.summary ?? advice.reason };
+}
+
 export function addStep(advice: SafeAdvice, step: string | Step): SafeAdvice {
   const { reason, summary = reason, steps = [], buttons = [] } = advice;
   return {

@@ -20,6 +20,7 @@ export interface HeldFamily
     > {
   /** The median of its normal holds, which stuck ones do not change. */
   readonly normalMs: number | null;
+  readonly oldestResource: string | undefined;
   /** Those with the worst issues first, then the oldest. */
   readonly resources: readonly string[];
 }
@@ -66,6 +67,7 @@ export class HeldFamilies {
         worst: count(({ status }) => status === worst?.status),
         severity: worst?.severity ?? null,
         oldestSince: oldest?.firstSeenAt == null ? null : toEpoch(oldest.firstSeenAt, context),
+        oldestResource: oldest?.resource,
         isAgeLowerBound: (oldest && !holds.factsOf(oldest.resource).isStartExact) || undefined,
         normalMs: holds.expectations.find(family, PURPOSES[traits.purpose].age).normal?.holdMs.p50 ?? null,
         resources: first.flatMap(({ resource, verdict }) => (verdict === "free" ? [] : resource)),

@@ -82,7 +82,7 @@ test("afterwards the Overview says whether another client has taken it", async (
   await expect(followed).toContainText("No new holder observed");
   await onNodes("SET", "order:137", "ab".repeat(20), "PX", "1800000");
   await expect(followed).toContainText(/Acquired by another client after \d/);
-  await expect(page.getByRole("region", { name: "State" })).toContainText("No issues300 locks held in 1 family");
+  await expect(page.getByRole("region", { name: "State" })).toContainText("No issues300 held");
   await page.getByRole("button", { name: "Dismiss" }).click();
   await expect(families().getByRole("img").first()).toBeInViewport();
   await expect(page.getByRole("button", { name: "Acquire", exact: true })).toBeInViewport();
@@ -101,6 +101,9 @@ end end`;
   await next();
   await expect(families().getByRole("button", { name: /^Locks of/ })).toHaveCount(10);
   await openPage(page, running.url);
+  await families()
+    .getByRole("button", { name: `Locks of ${names[0]}:*` })
+    .dispatchEvent("click");
   for (const last = round + 10; round < last; await next())
     await expect(families().getByRole("link", { name: `${names[0]}:${2 * round + 1}`, exact: true })).toBeVisible();
   const shift = await page.evaluate(() => {

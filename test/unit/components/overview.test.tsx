@@ -71,18 +71,57 @@ async function open(
 }
 
 describe("the Overview", () => {
-  it("shows each family with its locks, its rate and what is wrong, and expands the first that has locks", async () => {
+  it("shows each family with its locks, its rate and what is wrong, and the votes of its oldest lock", async () => {
     const stuck = { held: 9, problems: 3, worst: 2, status: "stuck", severity: "critical" } as const;
     const now = [
-      familyOf("order:*", { ...stuck, perSecond: 6.2, minutes: [6, 7], typicalMs: 1200, locks: [held("order:1")] }),
+      familyOf("order:*", {
+        ...stuck,
+        perSecond: 6.2,
+        minutes: [6, 7],
+        typicalMs: 1200,
+        oldest: held("order:2"),
+        locks: [held("order:1")],
+      }),
       familyOf("report"),
     ];
     await open({ now: [] }, { families: { now } });
     const table = await screen.findByRole("table", { name: "Families" });
+    const family = within(table).getByRole("row", { name: /order:/ });
+    expect(within(family).getByRole("img").getAttribute("aria-label")).toMatch(/^a holds/);
+    expect(family.textContent).toMatch(/\ds left$/);
+    await userEvent.click(within(family).getByRole("button"));
     const lock = await within(table).findByRole("row", { name: /order:1/ });
     expect(within(lock).getByRole("img").getAttribute("aria-label")).toMatch(/^a holds/);
     expect(within(lock).getByRole("button", { name: "Force-expire order:1" })).toBeTruthy();
-    expect(table.textContent).toMatch(/order:\*2 stuck6\/s1\.2s.*All 9 locks.*reportfreenone/);
+    expect(table.textContent).toMatch(/order:\*9 held 2 stuck6\/s1\.2s.*All 9 locks.*reportfreenone/);
+  });
+
+  it.each([
+    [5, ["busy", "dead", "a", "b", "c", "d", "e"]],
+    [6, ["busy", "dead"]],
+  ])("folds free names without an issue once there are more than five: %d", async (count, shown) => {
+    const free = Array.from("abcdef".slice(0, count), (name) => familyOf(name));
+    const now = [
+      familyOf("busy", { held: 1 }),
+      familyOf("dead", { status: "no_leader", severity: "warning" }),
+      ...free,
+    ];
+    await open({ now: [] }, { families: { now } });
+    const table = within(await screen.findByRole("table", { name: "Families" }));
+    expect(table.getAllByRole("link").map((link) => link.textContent)).toEqual(shown);
+  });
+
+  it("gives a folded name its row when it is acquired, and keeps the row after the release", async () => {
+    const free = Array.from("abcdefg", (name) => familyOf(name));
+    const families = { now: free };
+    await open({ now: [] }, { families });
+    await screen.findByText(/7 free locks/);
+    families.now = [familyOf("a", { held: 1 }), ...free.slice(1)];
+    const row = (await screen.findByRole("link", { name: "a" })).closest("tr");
+    families.now = free;
+    await expect.poll(() => row?.textContent).toContain("free");
+    await userEvent.click(within(screen.getByRole("row", { name: /6 free locks/ })).getByRole("button"));
+    expect(screen.getByRole("link", { name: "g" })).toBeTruthy();
   });
 
   it("draws no bar for a minute in which nothing was counted", async () => {
@@ -99,6 +138,8 @@ describe("the Overview", () => {
     ];
     const families = { now: withLock(1) };
     await open({ now: [] }, { families });
+    await userEvent.click(await screen.findByRole("button", { name: "Locks of order:*" }));
+    await userEvent.click(document.body);
     await userEvent.hover(await screen.findByRole("button", { name: "Force-expire order:1" }));
     families.now = [familyOf("new:*"), ...withLock(2)];
     await screen.findByText("no longer listed");
@@ -115,7 +156,8 @@ describe("the Overview", () => {
     await open({ now: [{ ...first, kind: "stuck", advice, waiting: { count: 10, longestMs: 420_000 } }] }, { advice });
     const issue = screen.getByRole("article", { name: "first" });
     expect(within(issue).getByRole("heading").textContent).toBe("first is stuck");
-    expect(issue.textContent).toContain("10 waiting for at least 7m");
+    expect(screen.getByRole("list", { name: "Issues" }).textContent).toContain("10 waiting");
+    expect(screen.getByRole("region", { name: "State" }).textContent).toContain("10 calls waiting");
     expect(
       within(issue)
         .getAllByRole("listitem")
@@ -230,7 +272,7 @@ describe("the Overview", () => {
     await open({ now: [] });
     const calm = screen.getByRole("region", { name: "State" });
     expect((await screen.findByText(/^No outages/)).textContent + calm.textContent).not.toMatch(/overlap|holders/i);
-    await expect.poll(() => calm.textContent).toContain("No issues2 locks held in 1 family · 12 acquires a minute");
+    await expect.poll(() => calm.textContent).toContain("No issues2 held · 12 acquires a minute");
   });
 
   it("says what could not be read and what to change, once for nodes with the same problem", async () => {
@@ -268,7 +310,12 @@ describe("a lock's page", () => {
   const page = <LockSection id="first" resource="first" />;
 
   it("is one sentence for a healthy lock, without advice", async () => {
-    serveLock({ purpose: "leader", renewals: 3, advice: { action: "none", reason: "No baseline yet.", check: null } });
+    serveLock({
+      isAgeLowerBound: true,
+      purpose: "leader",
+      renewals: 3,
+      advice: { action: "none", reason: "No baseline yet.", check: null },
+    });
     show(page);
     const kind = await screen.findByText("A leader lock");
     expect(kind.parentElement?.textContent).toMatch(/^A leader lock, held for at least .* and renewed 3 times\.$/);
@@ -299,6 +346,26 @@ describe("a lock's page", () => {
     const buttons = screen.getAllByRole("button", { name: /^(Force-expire|Revoke)/ });
     const colored = buttons.filter(({ className }) => /bg-(accent|bad)/.test(className));
     expect(colored.map((button) => button.textContent)).toEqual(highlighted);
+  });
+
+  it("calls a force-expired lock free, with one line about its former holder", async () => {
+    serveLock({
+      ...lockView("free", ["-", "-", "-"], { resource: "first", heldForAtLeastMs: 0, freeFromMs: 0 }),
+      nextChance: { inMs: 0, text: "" },
+      formerHolder: {
+        end: "force_expired",
+        lostBy: null,
+        endedAt: 1,
+        fingerprint: "8f3a91c2",
+        label: null,
+        client: null,
+        validityMs: 204_000,
+      },
+    });
+    show(page);
+    await screen.findByRole("heading", { name: "Free" });
+    expect(screen.getByText(/^Force-expired, but its holder may rely on it/).textContent).toMatch(/3m/);
+    expect(document.body.textContent).not.toMatch(/Valid for|Available/);
   });
 
   it("shows the time of the last renewal and does not guess whether the holder is alive", async () => {

@@ -68,7 +68,7 @@ it("confirms the likely patterns together, and undoes them together", async () =
 
 it("on the Overview, one click confirms the likely patterns, an unclear one needs its own, and data is not offered", async () => {
   const saved = open(null, null, true);
-  await userEvent.click(screen.getByRole("button", { name: /^Confirm 2 likely patterns/ }));
+  await userEvent.click(screen.getByRole("button", { name: /^Confirm 2 likely families/ }));
   await waitFor(() => expect([...saved]).toEqual(["invoice", "printer"]));
   await userEvent.click(screen.getByTitle("Mark u as locks"));
   await waitFor(() => expect([...saved]).toEqual(["invoice", "printer", "u"]));

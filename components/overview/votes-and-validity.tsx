@@ -1,0 +1,33 @@
+import type { ReactNode } from "react";
+import type { FamilySummary } from "@/lib/contract";
+import type { Timed } from "@/lib/web";
+import { Pips } from "../locks/pips";
+import { ValidityBar } from "../locks/validity-bar";
+import { getLockLook, LOCK_STATUS_LOOKS } from "../locks/verdicts";
+import { TimeLeft } from "../ui/time-left";
+
+type Props = { readonly lock: Timed<NonNullable<FamilySummary["oldest"]>> };
+
+/** A lock's votes, and the time for which its holder can rely on it. */
+export function VotesAndValidity({ lock }: Props): ReactNode {
+  const { verdict, status, heldForAtLeastMs: remainingMs, fullMs, takenAt } = lock;
+  const { bar } = LOCK_STATUS_LOOKS[status === "possible" ? status : verdict];
+  return (
+    <span className="flex items-center gap-2.5 whitespace-nowrap tabular-nums">
+      <Pips readings={lock.nodes} holder={null} fill={bar} />
+      {verdict === "held" || verdict === "at_risk" ? (
+        <>
+          <span className="w-8 shrink-0 *:min-w-0 xl:w-16">
+            <ValidityBar {...{ remainingMs, takenAt, fullMs }} fill={getLockLook(lock).bar} />
+          </span>
+          <span>
+            <TimeLeft remainingMs={remainingMs} takenAt={takenAt} />
+            {remainingMs !== null && <span className="text-mute"> left</span>}
+          </span>
+        </>
+      ) : (
+        <span className="text-mute">{verdict === "possibly_held" ? "validity unknown" : "not held"}</span>
+      )}
+    </span>
+  );
+}
