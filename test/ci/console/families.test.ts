@@ -27,6 +27,11 @@ test("the families show what is held now and what is wrong, and keep those that 
     ["lock:mail:*", 0, "free", undefined],
     ["lock:order:*", 8, "held", 5],
   ]);
+  expect(families.map(({ oldest }) => oldest && [oldest.resource, oldest.nodes[0]?.reading])).toEqual([
+    ["lock:report", "token"],
+    undefined,
+    [families[2]?.locks?.[0]?.resource, "token"],
+  ]);
   expect(total).toMatchObject({ families: 3, held: 9 });
   expect(await read({ limit: "1" })).toMatchObject({ matches: 3, families: [{ family: "lock:report" }] });
   expect(await read({ q: "ORDER" })).toMatchObject({ matches: 1, total: { families: 3 } });

@@ -93,7 +93,7 @@ describe("the Overview", () => {
     const lock = await within(table).findByRole("row", { name: /order:1/ });
     expect(within(lock).getByRole("img").getAttribute("aria-label")).toMatch(/^a holds/);
     expect(within(lock).getByRole("button", { name: "Force-expire order:1" })).toBeTruthy();
-    expect(table.textContent).toMatch(/order:\*9 held 2 stuck6\/s1\.2s.*All 9 locks.*reportfreenone/);
+    expect(table.textContent).toMatch(/order:\*9 held 2 stuck6\/s1\.2s.*All 9 locks.*reportfree none/);
   });
 
   it.each([
@@ -352,10 +352,10 @@ describe("a lock's page", () => {
     serveLock({
       ...lockView("free", ["-", "-", "-"], { resource: "first", heldForAtLeastMs: 0, freeFromMs: 0 }),
       nextChance: { inMs: 0, text: "" },
+      obstacles: [],
       formerHolder: {
         end: "force_expired",
         lostBy: null,
-        endedAt: 1,
         fingerprint: "8f3a91c2",
         label: null,
         client: null,

@@ -23,7 +23,7 @@ test("a leaked lock with a long TTL opens with its age, and its TTL is a second 
   await simulation.advanceTo(40 + 9 * 60);
   const { diagnosis, advice, severity } = await read();
   expect(diagnosis.headline).toMatch(/^Held 9m, normally [56]\d\dms$/);
-  expect(diagnosis.facts.join(" ")).toContain("Unusually long TTL");
+  expect(diagnosis.facts.join(" ")).toContain("Its TTL is 1h, normally 10s");
   expect([severity, advice.summary]).toEqual(["warning", expect.stringContaining("expected to be released sooner")]);
   expect(advice.buttons).toContain("force_expire");
 });
