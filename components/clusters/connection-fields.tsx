@@ -41,7 +41,7 @@ export function ConnectionFields({ form, saved, nameError, onChange }: Props): R
         "nodes",
         "Addresses",
         "rediss://cache.example.com:6380",
-        "A URL, host:port, a redis-cli line or a connection string. One line for each independent master.",
+        "A URL, host:port, redis-cli line or connection string for each independent master, or REDIS_* lines.",
       )}
       <div className="grid gap-3 sm:grid-cols-2">
         <TextField

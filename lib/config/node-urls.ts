@@ -1,7 +1,7 @@
 // REDLOCK_NODES: a list of URLs, one per independent master, each with a `#label`.
 
 import { type NodeUrl, readNodeUrl } from "@/lib/engine/node-url";
-import { ALWAYS_VERIFIED, normalizeUrl, turnsVerificationOff } from "./other-client-urls";
+import { findOptionProblem, normalizeUrl } from "./other-client-urls";
 import { convertPastedNodes } from "./pasted-nodes";
 import { bareText, QUOTED } from "./quotes";
 import type { ReadContext } from "./setting";
@@ -71,7 +71,8 @@ function problemOf(url: string, labels: Set<string>, places: Set<string>): strin
       "In a password, encode a comma as %2C and a semicolon as %3B."
     );
   }
-  if (turnsVerificationOff(url)) return ALWAYS_VERIFIED;
+  const optionProblem = findOptionProblem(url);
+  if (optionProblem !== null) return optionProblem;
   const read = readNodeUrl(url);
   if ("problem" in read) return read.problem;
   const { place, label, database } = read;

@@ -1,8 +1,9 @@
-// Turns the addresses that providers show for copying into URLs: a host, a line of a `.env` file, a redis-cli line, or a connection string of StackExchange.Redis.
+// Turns the addresses that providers show for copying into URLs: a host, lines of a `.env` file, a redis-cli line, or a connection string of StackExchange.Redis.
 
 import { parseArgs } from "node:util";
 import { ALWAYS_VERIFIED, normalizeUrl } from "./other-client-urls";
 import { listItems, QUOTED } from "./quotes";
+import { hasRedisVariables, type RedisVariables, readRedisVariables } from "./redis-variables";
 
 const HOST = "(?:\\[[\\da-fA-F:.]+\\]|[\\w.-]+)";
 const ENDPOINT = new RegExp(`^${HOST}(:\\d+)?$`);
@@ -54,6 +55,10 @@ type Converted = { readonly urls: string } | { readonly problem: string };
  * @returns the text with URLs in place of the other forms; anything else is left as it is
  */
 export function convertPastedNodes(pasted: string, hasPassword: boolean): Converted {
+  if (hasRedisVariables(pasted)) {
+    const variables = readRedisVariables(pasted);
+    return "problem" in variables ? variables : convertVariables(variables, hasPassword);
+  }
   const text = pasted.replace(VARIABLE, "");
   const items = ONLY_QUOTED.test(text) ? listItems(text) : [text.replace(/\\\r?\n/g, " ")];
   const urls: string[] = [];
@@ -86,6 +91,16 @@ function addDefaultPort(host: string): string {
 
 function defaultsToTls(endpoint: string, hasPassword: boolean): boolean {
   return TLS_ENDPOINTS.some((pattern) => pattern.test(endpoint)) || (hasPassword && AWS_ENDPOINT.test(endpoint));
+}
+
+function convertVariables(
+  { address, isTls, username, password, database }: RedisVariables,
+  hasPassword: boolean,
+): Converted {
+  const endpoint = /:\d+$/.test(address) ? address : addDefaultPort(address);
+  const scheme = (isTls ?? defaultsToTls(endpoint, hasPassword || Boolean(password))) ? "rediss" : "redis";
+  const url = address.startsWith("/") ? `redis+unix://${encodeURI(address)}` : `${scheme}://${endpoint}`;
+  return { urls: completeUrl(url, username, password, { db: database }) };
 }
 
 function convertCliLine(line: string, hasPassword: boolean): Converted {

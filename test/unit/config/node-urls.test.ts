@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { readEnvironment } from "@/lib/config";
 import { readConnectionForm } from "@/lib/config/connection-form";
 import { describeInvocation } from "@/lib/config/invocation";
+import { parseNodes } from "@/lib/config/node-urls";
 import { connectionBodySchema } from "@/lib/contract";
 import { Redlock } from "@/lib/engine/redis";
 
@@ -78,6 +79,21 @@ test.each([
   ['REDIS_URL="rediss://:Wc9@a:1"', "rediss://:Wc9@a:1"],
   ["export CELERY_BROKER_URL=rediss://:Wc9@a:1/2?ssl_cert_reqs=required", "rediss://:Wc9@a:1/2"],
   ["redis://:Wc9@a:1?family=0&db=2#x", "redis://:Wc9@a:1?db=2#x"],
+  ["redis://:Wc9@a:1?tls=true", "rediss://:Wc9@a:1"],
+  ["redis://a:1/2?ssl=True&ssl_cert_reqs=required#x", "rediss://a:1/2#x"],
+  ["sentinel://a:1,b:2/main?tls=1", "sentinels://a:1,b:2/main"],
+  ["redis://a:1?protocol=3&ssl=false, redis://b:2?socket_timeout=5", "redis://a:1 redis://b:2"],
+  ["redis://a?health_check_interval=30&decode_responses=True&max_connections=9", "redis://a"],
+  ["redis://a?dial_timeout=3s&pool_size=9&maxRetriesPerRequest=null&clientName=web&database=2", "redis://a?db=2"],
+  ["REDIS_HOST=127.0.0.1\nREDIS_PASSWORD=null\nREDIS_PORT=6379", "redis://127.0.0.1:6379"],
+  ["REDIS_HOST=aREDIS_PASSWORD=Wc9REDIS_PORT=1", "redis://:Wc9@a:1"],
+  ['REDIS_HOST="a"REDIS_PASSWORD="Wc9"REDIS_PORT="1"', "redis://:Wc9@a:1"],
+  ["export REDIS_PORT=1 export REDIS_PASSWORD= export REDIS_HOST=::1", "redis://[::1]:1"],
+  ["REDIS_HOST: a\nREDIS_SCHEME: tls\nREDIS_PASSWORD: 'Wc9,;'", "rediss://:Wc9%2C%3B@a:6379"],
+  [
+    '# Redis\r\nCACHE_STORE=redis\r\nREDIS_CLIENT=phpredis\r\nREDIS_HOST=tls://a # primary\r\n\r\n#REDIS_PORT=9\r\nREDIS_USERNAME=u\r\nREDIS_PASSWORD="Wc9#@"\r\nREDIS_PORT=1\r\nREDIS_DB=2\r\n',
+    "rediss://u:Wc9%23%40@a:1?db=2",
+  ],
   ["a:1#eu, [::1]:2/3", "redis://a:1#eu redis://[::1]:2/3"],
   ["rediss://a:1,\n b:2", "rediss://a:1 rediss://b:2"],
   ["a:6380,password=Wc9/3z+=,ssl=True,abortConnect=False", "rediss://:Wc9%2F3z%2B%3D@a:6380"],
@@ -99,6 +115,7 @@ test.each([
   const { errors, config, displayed } = read(text);
   expect([errors, config.nodes?.join(" ")]).toEqual([[], urls]);
   expect(JSON.stringify([displayed, describeInvocation({ REDLOCK_NODES: text }, {})])).not.toContain("Wc9");
+  expect(parseNodes(text, { errors: [] }).join(" ")).toBe(urls);
   const REDLOCK_CLUSTERS = JSON.stringify([{ id: "x", nodes: [text.replace("\\\n", "")] }]);
   expect(readEnvironment({ REDLOCK_CLUSTERS }).config.clusters?.[0]?.nodes.join(" ")).toBe(urls);
 });
@@ -115,6 +132,23 @@ test.each([
 test.each([
   "REDIS_PASSWORD=wc9.abc",
   "Wc9",
+  "rediss://:Wc9@a?tls=false",
+  "redis://a?tls=Wc9",
+  "redis://a?protocol=rediss",
+  "redis://a?keyPrefix=Wc9",
+  "redis://a?addr=b:1",
+  "redis://a?pool_password=Wc9",
+  "redis://a/1?database=2",
+  "redis://a?timeout=5?tls=true",
+  "redis://a?timeout=5,b",
+  "REDIS_HOST=a\nREDIS_PORT=Wc9",
+  "REDIS_HOST=a\nREDIS_PORT=1\nLOCK_REDIS_HOST=b",
+  "REDIS_HOST=a\nREDIS_PASSWORD=x Wc9",
+  "REDIS_HOST=a\nREDIS_PORT=1\nREDIS_HOST=b",
+  "REDIS_HOST=a\nREDIS_PORT=1\nredis://:Wc9@b",
+  "REDIS_HOST=a\nREDIS_PORT=1\nREDIS_URL=redis://:Wc9@b",
+  "REDIS_HOST=a\nREDIS_SENTINEL_SERVICE=Wc9",
+  "REDIS_HOST=tls://a\nREDIS_SCHEME=tcp",
   "Wc9:x@a:1",
   "a:1 Wc9",
   "a:1:Wc9",
@@ -150,4 +184,11 @@ test.each([
   expect(withFile.config.nodes?.[0]).toMatch(/^rediss:/);
   for (const text of [host, `redis://:Wc9@${host}`, `${host},password=Wc9,ssl=False`])
     expect(read(text).config.nodes?.[0]).toMatch(/^redis:/);
+});
+
+test("a quoted REDIS_PASSWORD keeps its spaces and quotes, in the form and in a setting", () => {
+  const nodes = 'REDIS_HOST=a\nREDIS_PASSWORD="x #\\"" # rotated\nREDIS_PORT=1';
+  const urls = ["redis://:x%20%23%22@a:1"];
+  expect(readConnectionForm(connectionBodySchema.parse({ id: "x", nodes })).nodes).toEqual(urls);
+  expect(read(nodes).config.nodes).toEqual(urls);
 });
