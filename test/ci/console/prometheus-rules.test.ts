@@ -38,3 +38,35 @@ test.each([
   expect(amtool("check-config", file)).toContain("SUCCESS");
   expect(amtool("config", "routes", "test", `--config.file=${file}`, ...labels.split(" "))).toBe(receiver);
 });
+
+test("the dashboard's queries are valid, and its variable selects the cluster that has no label", () => {
+  const dashboard = readFileSync("lib/server/deploy/grafana-dashboard.json", "utf8").replace(
+    /\$__(range|rate_interval)/g,
+    "5m",
+  );
+  const { query, regex } = JSON.parse(dashboard).templating.list[1];
+  const option = '{cluster="(default cluster)?"}';
+  const selected = new RegExp(regex.slice(1, -1)).exec(option)?.groups?.value ?? "none";
+  const panels: { targets: { expr: string }[] }[] = JSON.parse(
+    dashboard.replace(/\$\{cluster:pipe\}/g, selected),
+  ).panels;
+  const expectSeries = (expr: string, series: string[]) => ({
+    expr,
+    exp_samples: series.map((labels) => ({ labels, value: 1 })),
+  });
+  const only = {
+    interval: "1m",
+    input_series: ["redlock_quorum", 'redlock_quorum{cluster="default"}'].map((series) => ({ series, values: "1" })),
+    promql_expr_test: [
+      expectSeries(query.query.replace("query_result", ""), [option, '{cluster="default"}']),
+      ...panels
+        .flatMap(({ targets }) => targets)
+        .map(({ expr }) => expectSeries(expr, expr.startsWith("redlock_quorum{") ? ["redlock_quorum"] : [])),
+    ],
+  };
+  const folder = mkdtempSync(join(tmpdir(), "redlock-promtool-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "cases.json");
+  writeFileSync(file, JSON.stringify({ tests: [only] }));
+  expect(execFileSync("promtool", ["test", "rules", file], { encoding: "utf8" })).toContain("SUCCESS");
+});
