@@ -22,16 +22,35 @@ jobs:
       # Tests kill processes, whose orphans must be reaped.
       options: --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       # The checkout belongs to the runner's user, not to the container's.
       - run: chown -R "$(id -u):$(id -g)" . "$HOME"
-      # Provides the other versions of Node.js.
-      - uses: mamba-org/setup-micromamba@v2
+      # Provides Docker Compose and the other versions of Node.js.
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: test-results
           path: test-results
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+      - run: npm run package
+      - run: docker build -f lib/server/deploy/Containerfile -t redlock-console .
+      - name: Start the image, and check that it can write its database
+        run: |
+          docker run -d --name console --read-only -p 127.0.0.1:3000:3000 \
+            -e REDLOCK_NODES=redis://127.0.0.1:6379 -e REDLOCK_ALLOW_INSECURE=1 redlock-console
+          trap 'docker logs console' EXIT
+          curl --fail --max-time 5 --retry 30 --retry-delay 2 --retry-all-errors 'http://127.0.0.1:3000/readyz?require=database'

@@ -34,8 +34,9 @@ const BENCH_PROGRAMS = {
   frameworks: ["php", "python", ...FRAMEWORKS],
 };
 
-const CI_PROGRAMS = ALL_PROGRAMS.filter((name) => !FRAMEWORKS.includes(name));
-const SOAK_PROGRAMS = CI_PROGRAMS.filter((name) => !name.startsWith("node-") && name !== "python-queues");
+const LONG_TEST_PROGRAMS = ALL_PROGRAMS.filter((name) => !FRAMEWORKS.includes(name));
+const CI_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => name !== "firefox");
+const SOAK_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => !name.startsWith("node-") && name !== "python-queues");
 
 /** What each npm script does. @type {Record<string, () => Promise<number | undefined>>} a number is the exit code */
 const VERBS = {
