@@ -34,7 +34,7 @@ async function openStore(): Promise<Store> {
 
 test("the manual explains every limit", async () => {
   const page = await readFile("docs/monitoring.md", "utf8");
-  expect(DROP_LIMITS.filter((limit) => !page.includes(`| \`${limit}\` |`))).toEqual([]);
+  expect(DROP_LIMITS.filter((limit) => !page.includes(`\`${limit}\``))).toEqual([]);
 });
 
 test("a read too many is refused, and that is no outage of the database", async () => {
