@@ -1,9 +1,11 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Cluster, LockDetail } from "@/lib/contract";
 import { runProgram } from "@/lib/setup/children.mjs";
+import { POD_SETTINGS, runProbes, startDeployed } from "../../support/console/deployed";
 import {
   environment,
   INSTALL_MS_MAX,
@@ -15,6 +17,7 @@ import {
   startConsole,
 } from "../../support/console/installed";
 import { makePackages } from "../../support/console/packages";
+import { startRedisServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
 const base = mkdtempSync(join(tmpdir(), "redlock-console-package-"));
@@ -62,6 +65,72 @@ describe("the console from its package", () => {
     expect(held.verdict).toBe("held");
     await request("/locks/orders:42/force-expire", { fingerprint: held.holder?.fingerprint, reason: "test" });
     expect((await request<LockDetail>("/locks/orders:42")).verdict).toBe("free");
+  });
+
+  describe("with a container's settings", () => {
+    const password = "a password for this test";
+    const command = (): string => join(folder, "node_modules/.bin/redlock-console");
+    const hashPassword = (): string =>
+      execFileSync(command(), ["password"], { input: password, encoding: "utf8" }).trim();
+    const createVolume = (): string => mkdtempSync(join(base, "volume-"));
+
+    /** As a browser does through a forwarded port. */
+    async function logInAndAcquire(url: string): Promise<string> {
+      const post = (path: string, body: object, cookie = "") =>
+        fetch(`${url}/api/v1${path}`, { method: "POST", body: JSON.stringify(body), headers: { origin: url, cookie } });
+      const lock = { resources: ["orders:42"], ttlMs: 60_000, waitMs: 20_000 };
+      expect((await post("/locks", lock)).status).toBe(401);
+      const [cookie = ""] = (await post("/session", { name: "admin", password })).headers.getSetCookie();
+      expect(cookie).not.toMatch(/; Secure/i);
+      expect(await (await post("/locks", lock, cookie)).json()).toMatchObject({ data: { outcome: "acquired" } });
+      return cookie;
+    }
+
+    test("refuses the placeholders of the Kubernetes Secret", async () => {
+      const { url, output } = await startDeployed(command(), createVolume(), POD_SETTINGS);
+      expect(url).toBe("");
+      expect(output).toContain("REDLOCK_NODES");
+      expect(output).toContain("password must be a hash");
+    });
+
+    test("passes the Kubernetes probes, also without Redis, and keeps its records through a kill", async ({
+      onTestFinished,
+    }) => {
+      const { servers, stop } = await startRedisServers(2);
+      onTestFinished(stop);
+      const volume = createVolume();
+      mkdirSync(join(volume, "lost+found"), { mode: 0 });
+      const settings = {
+        ...POD_SETTINGS,
+        REDLOCK_NODES: servers.map(({ url }) => url).join(),
+        REDLOCK_USERS: String(POD_SETTINGS.REDLOCK_USERS).replace("REPLACE_WITH_HASH", hashPassword),
+      };
+      const first = await startDeployed(command(), volume, settings);
+      await expect.poll(() => runProbes(first.url)).toEqual([200, 200, 200]);
+      const cookie = await logInAndAcquire(first.url);
+      servers[0]?.pause();
+      await servers[1]?.kill();
+      expect(await runProbes(first.url)).toEqual([200, 200, 200]);
+      first.child.kill("SIGKILL");
+      await first.closed;
+
+      const second = await startDeployed(command(), volume, settings);
+      await expect.poll(() => runProbes(second.url)).toEqual([200, 200, 200]);
+      expect(await (await fetch(`${second.url}/api/v1/audit`, { headers: { cookie } })).text()).toContain("orders:42");
+      second.child.kill("SIGTERM");
+      expect(await second.closed).toEqual([0, null]);
+    });
+
+    test("has a login with the manual's `docker run` line", async ({ onTestFinished }) => {
+      const { servers, stop } = await startRedisServers(1);
+      onTestFinished(stop);
+      const [, line] = /^docker run (-d .+?)```/ms.exec(readFileSync("docs/deployment.md", "utf8")) ?? [];
+      const env = { ...environment, HASH: hashPassword() };
+      const words = execFileSync("sh", ["-c", `printf '%s\\n' ${line}`], { env, encoding: "utf8" });
+      const pairs = words.replace(/redis:\/\/.+/, String(servers[0]?.url)).matchAll(/^-e\n(\w+)=(.*)$/gm);
+      const settings = Object.fromEntries(Array.from(pairs, (pair) => pair.slice(1)));
+      await logInAndAcquire((await startDeployed(command(), createVolume(), settings)).url);
+    });
   });
 
   test("keeps its data below the folder where the command was typed", () => {

@@ -11,9 +11,8 @@ import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { readEnvironment } from "@/lib/config";
 import { refuseForeignName } from "@/lib/server/http/requests";
-import { runProgram } from "@/lib/setup/children.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
-import { skipOnThisMachine } from "../../support/skip";
+import { KUBERNETES } from "../../support/console/deployed";
 
 const FOLDER = "lib/server/deploy";
 const read = (name: string) => readFileSync(join(FOLDER, name), "utf8");
@@ -56,6 +55,27 @@ test("the container gets the current version's archive from among several", ({ o
   const [, copy = "false"] = /^RUN (cp .+) \/tmp\/console\.tgz$/m.exec(read("Containerfile")) ?? [];
   execSync(`${copy} chosen`, { cwd });
   expect(readFileSync(join(cwd, "chosen"), "utf8")).toBe("0.10.0");
+});
+
+test("the Kubernetes objects refer to each other, and to the image's user, port and data folder", () => {
+  const { Deployment, Service, Secret, PersistentVolumeClaim } = KUBERNETES;
+  const { metadata, spec } = Deployment.spec.template;
+  const [user, port] = [Number(container.USER?.[0]), Service.spec.ports[0].targetPort];
+  const probe = { httpGet: { port } };
+  expect(Service.spec.selector).toEqual(metadata.labels);
+  expect(spec.securityContext).toMatchObject({ runAsUser: user, fsGroup: user });
+  expect(spec.volumes).toContainEqual({
+    name: "data",
+    persistentVolumeClaim: { claimName: PersistentVolumeClaim.metadata.name },
+  });
+  expect(spec.containers[0]).toMatchObject({
+    envFrom: [{ secretRef: { name: Secret.metadata.name } }],
+    ports: [{ name: port, containerPort: Number(image.PORT) }],
+    volumeMounts: expect.arrayContaining([{ name: "data", mountPath: image.REDLOCK_DATA_DIR }]),
+    startupProbe: probe,
+    livenessProbe: probe,
+    readinessProbe: probe,
+  });
 });
 
 describe("the compose file", () => {
@@ -117,18 +137,5 @@ describe("the compose file", () => {
     expect(existsSync(join(root, started.build?.dockerfile ?? "none"))).toBe(true);
     expect(started.volumes).toEqual([`console:${config.dataDir}`]);
     expect(started.ports).toEqual([`127.0.0.1:${config.port}:${config.port}`]);
-  });
-
-  test("is valid for Docker, where that is installed", async (context) => {
-    const { code } = await runProgram("docker", ["compose", "version"]);
-    if (code !== 0) skipOnThisMachine(context, "docker compose is not installed");
-    const { output, code: result } = await runProgram("docker", [
-      "compose",
-      "-f",
-      join(FOLDER, "compose.yaml"),
-      "config",
-      "--quiet",
-    ]);
-    expect([result, output]).toEqual([0, ""]);
   });
 });

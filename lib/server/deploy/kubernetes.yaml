@@ -1,0 +1,124 @@
+# One console on SQLite. In a copy of this file, set the image and fill in the Secret, then:
+#   kubectl apply -f kubernetes.yaml
+# docs/deployment.md has the steps, and what changes with PostgreSQL and behind an Ingress.
+
+apiVersion: v1
+kind: Secret
+metadata:
+  name: redlock-console
+# Any setting can go here. After a change: kubectl rollout restart deployment/redlock-console
+# The console refuses to start until both placeholders are replaced.
+stringData:
+  # One URL for each independent master, such as redis://:password@redis.default.svc:6379
+  REDLOCK_NODES: "REPLACE_WITH_URLS"
+  # `redlock-console password` prints the hash.
+  REDLOCK_USERS: '[{ "name": "admin", "role": "admin", "password": "REPLACE_WITH_HASH" }]'
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: redlock-console
+spec:
+  # SQLite needs block storage or a local disk, not NFS.
+  accessModes: [ReadWriteOnce]
+  resources:
+    requests:
+      storage: 2Gi
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: redlock-console
+spec:
+  # The old pod must give up the volume before the new one starts.
+  replicas: 1
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: redlock-console
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: redlock-console
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # The console exits within eight seconds of SIGTERM.
+      terminationGracePeriodSeconds: 15
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        # Otherwise each start would open the console's private files to the group.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: console
+          # Build it from the Containerfile, and push it to your registry.
+          image: registry.example.com/redlock-console:TAG
+          envFrom:
+            - secretRef:
+                name: redlock-console
+          env:
+            # The console lists only as many locks as fit in its heap. Keep the heap at about two thirds of the memory limit.
+            - name: NODE_OPTIONS
+              value: --max-old-space-size=1024
+          # There is no CPU limit, because throttling delays votes.
+          resources:
+            requests:
+              cpu: 250m
+              memory: 512Mi
+            limits:
+              memory: 1536Mi
+          ports:
+            - name: http
+              containerPort: 3000
+          # No probe fails because Redis or PostgreSQL is down: that is when the console is needed.
+          # The startup probe allows ten minutes for a database migration.
+          startupProbe:
+            httpGet: { path: /healthz, port: http }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: { path: /healthz, port: http }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: http }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 6
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - name: data
+              mountPath: /data
+            # Backup commands need room for a temporary copy of the database.
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: data
+          persistentVolumeClaim:
+            claimName: redlock-console
+        - name: tmp
+          emptyDir: {}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: redlock-console
+spec:
+  selector:
+    app.kubernetes.io/name: redlock-console
+  ports:
+    - name: http
+      port: 3000
+      targetPort: http
