@@ -1,6 +1,6 @@
 import { FlaskConical, Play, Plug, ServerOff, Square } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Cluster, countOf } from "@/lib/contract";
+import type { Cluster } from "@/lib/contract";
 import { change, useForbiddenReason } from "@/lib/web";
 
 import { useClusters } from "../clusters/clusters-context";
@@ -14,21 +14,16 @@ type Props = { readonly cluster: Cluster; readonly isProminent?: boolean };
 
 /** Starts and stops the demonstration clients on the embedded nodes. */
 export function DemonstrationButton({ cluster, isProminent = false }: Props) {
-  const { available, running, clients } = cluster.demonstration;
+  const { available, running } = cluster.demonstration;
   const { isBusy, problem, act } = useAct();
   const forbidden = useForbiddenReason("admin");
   if (!available) return null;
   const reason = isBusy ? "in progress" : cluster.readOnly ? "this console is read-only" : forbidden;
   const toggle = async () => {
     await change("POST /demonstration", { body: { running: !running } });
-    // The issues appear at the top of the page.
-    if (!running) window.scrollTo({ top: 0 });
   };
   return (
     <div className="flex flex-wrap items-center gap-3">
-      {running && (
-        <span className="text-[13px] text-mute max-sm:sr-only">{countOf(clients, "demonstration client")} running</span>
-      )}
       <Problem text={problem} />
       <Button look={isProminent ? "primary" : "plain"} disabledReason={reason} onClick={() => act(toggle)}>
         {running ? <Square aria-hidden className="size-4" /> : <Play aria-hidden className="size-4" />}
@@ -51,8 +46,8 @@ export function DemonstrationInvitation({ cluster }: { readonly cluster: Cluster
       </h2>
       <ul className="grid gap-x-8 gap-y-5 @2xl:grid-cols-2">
         <Way title="Try the demonstration" action={<DemonstrationButton cluster={cluster} isProminent={!mayConnect} />}>
-          {cluster.n} embedded Redis nodes are running. Of the demonstration clients, one crashes, one hangs, two
-          deadlock and two outlast their TTL. This page shows what to do about each.
+          {cluster.n} embedded Redis nodes are running. Of the demonstration clients, one crashes, one hangs and one
+          outlasts its TTL. This page shows what to do about each.
         </Way>
         {mayConnect && (
           <Way

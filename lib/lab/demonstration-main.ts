@@ -1,125 +1,112 @@
 // One process of the demonstration. Like an application, it takes locks through the package's public entry.
 
 import { randomInt } from "node:crypto";
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redlock, type RedlockSettings } from "@/lib/engine/package";
-import { systemClock } from "@/lib/engine/redis";
-import { createWorkload, generateJobs, playEvents, WORKLOAD_TTL_MS } from "./workload";
+import { PlainClient } from "./demonstration-plain-client";
 
 export interface ServiceTask {
-  readonly name:
-    | "checkout-api"
-    | "invoice-worker"
-    | "report-builder"
-    | "payment-service"
-    | "refund-service"
-    | "mail-worker";
+  readonly name: "checkout-api" | "invoice-worker" | "report-builder" | "mail-worker" | "image-resizer";
   readonly urls: readonly string[];
   readonly settings: RedlockSettings;
   /** The longest TTL that it may request. */
   readonly maxTtlMs: number;
 }
 
-const INVOICES = ["invoices:2041", "invoices:2042"];
+const INVOICES = Array.from({ length: 12 }, (_, index) => `invoices:${2041 + index}`);
 const REPORT = "reports:daily-sales";
 const WAIT = { retryCount: -1, retryDelay: 400 };
-/** It chooses the names of the healthy locks. */
-const WORKLOAD_SEED = 1;
-/** More jobs of one family would make the list flicker. */
-const JOBS_PER_SECOND_MAX = 1;
-/** A longer job could add a warning to the staged issues. */
-const JOB_MS_MAX = 15_000;
+/** A numeric ID forms a family from its first name on. Each worker holds one lock at a time. */
+const HEALTHY_JOBS = [
+  { prefix: "lock:cart:", label: "update cart", workers: 3, typicalMs: 1500 },
+  { prefix: "lock:payment:", label: "capture payment", workers: 2, typicalMs: 4000 },
+  { prefix: "lock:export:", label: "export orders", workers: 2, typicalMs: 12_000 },
+];
 
 const task: ServiceTask = JSON.parse(process.argv[2] ?? "");
 const ttlMs = Math.min(15_000, task.maxTtlMs);
-const redlock = new Redlock(task.urls, { ...task.settings, ...WAIT, clientName: task.name });
 
 /** Runs a job forever. It may fail, for example while nodes are stopped. */
 async function repeat(job: () => Promise<unknown>): Promise<never> {
   for (;;) {
+    await sleep(randomInt(300, 900));
     await job().catch(() => {});
-    await sleep(randomInt(500, 1500));
   }
 }
 
-function runJob(resource: string, label: string, durationMs: number): Promise<void> {
-  const work = (signal: AbortSignal): Promise<void> => sleep(durationMs, undefined, { signal });
-  return redlock.using([resource], ttlMs, { label }, work);
+/** The durations stay close to the typical one, because an outlier would be an issue. */
+function startWorkers(count: number, typicalMs: number, job: (id: number, durationMs: number) => Promise<void>): void {
+  for (let worker = 0; worker < count; worker += 1)
+    void repeat(() => job(randomInt(10_000, 100_000), (typicalMs * randomInt(70, 130)) / 100));
 }
 
-function waitForAbort(signal: AbortSignal): Promise<unknown> {
-  return new Promise((resolve) => signal.addEventListener("abort", resolve));
+/** The only message is the request to stop. */
+function onStop(shutdown: () => Promise<unknown>): void {
+  process.on("message", () => void shutdown().finally(() => process.exit()));
 }
 
-/** Plays one process's share of the healthy workload, with arrivals of its own. */
-function startHealthyJobs(): void {
-  const workload = createWorkload(WORKLOAD_SEED, 1);
-  const families = workload.families.flatMap(({ arrivals, ...family }) =>
-    "perSecond" in arrivals
-      ? { ...family, arrivals: { perSecond: Math.min(arrivals.perSecond, JOBS_PER_SECOND_MAX) } }
-      : [],
-  );
-  const jobs = generateJobs({ ...workload, families, seed: randomInt(2 ** 31) });
-  playEvents(jobs, systemClock, systemClock.now(), ({ replica, resource, family, holdMs }) => {
-    if (replica !== 0) return;
-    // Its retries are limited, so that jobs do not pile up while nodes are stopped.
-    const options = { label: family.label, retryCount: 10 };
-    const work = (signal: AbortSignal): Promise<void> => sleep(Math.min(holdMs, JOB_MS_MAX), undefined, { signal });
-    redlock.using([resource], Math.min(WORKLOAD_TTL_MS, ttlMs), options, work).catch(() => {});
-  });
+function connect(): Redlock {
+  const redlock = new Redlock(task.urls, { ...task.settings, ...WAIT, clientName: task.name });
+  onStop(() => redlock.shutdown({ graceMs: 0 }));
+  return redlock;
 }
 
 /** Healthy, but needs the locks of the crashed and the hung process. */
-function serveCheckouts(): Promise<unknown> {
-  startHealthyJobs();
-  return Promise.all([
-    repeat(() => runJob(REPORT, "add sale", 400)),
-    ...INVOICES.map((invoice) => repeat(() => runJob(invoice, "add line item", 400))),
+async function serveCheckouts(): Promise<void> {
+  const redlock = connect();
+  const runJob = (resource: string, label: string, durationMs: number): Promise<void> =>
+    redlock.using([resource], ttlMs, { label }, (signal) => sleep(durationMs, undefined, { signal }));
+  const queueFor = async (resource: string, label: string): Promise<void> => {
+    // The faulty process gets the lock first, however late it starts.
+    while (!(await redlock.inspect(resource).catch(() => null))?.holder) await sleep(200);
+    await repeat(() => runJob(resource, label, 400));
+  };
+  for (const { prefix, label, workers, typicalMs } of HEALTHY_JOBS)
+    startWorkers(workers, typicalMs, (id, durationMs) => runJob(prefix + id, label, durationMs));
+  await Promise.all([
+    queueFor(REPORT, "add sale"),
+    ...INVOICES.slice(0, 2).map((name) => queueFor(name, "add line item")),
   ]);
 }
 
 /** The console kills this process after the message, and keeps the token to clean up when the demonstration stops. */
 async function renderInvoices(): Promise<void> {
-  const lock = await redlock.acquire(INVOICES, task.maxTtlMs, { label: "render invoices" });
+  const lock = await connect().acquire(INVOICES, task.maxTtlMs, { label: "render invoices" });
   await sleep(Math.min(1000, task.maxTtlMs / 4));
   process.send?.({ resources: INVOICES, token: lock.value, remainingMs: lock.remaining() });
 }
 
 /** Hangs like a query without a timeout, while the engine keeps extending the lock. */
 function buildReport(): Promise<unknown> {
-  return redlock.using([REPORT], ttlMs, { label: "query sales warehouse" }, waitForAbort);
+  const hang = (signal: AbortSignal): Promise<unknown> => once(signal, "abort");
+  return connect().using([REPORT], ttlMs, { label: "query sales warehouse" }, hang);
 }
 
-/** The TTL is shorter than the work and is never extended, so the other worker starts before this one has finished. */
-async function sendNewsletter(): Promise<void> {
-  const lock = await redlock.acquire(["newsletter:weekly"], Math.min(3000, ttlMs), { label: "send newsletter" });
-  await sleep(5000);
-  await lock.release();
+/** The TTL is shorter than the work and is never extended. There is only one such worker, so no holds overlap. */
+function sendNewsletters(): Promise<never> {
+  const redlock = connect();
+  return repeat(async () => {
+    const lock = await redlock.acquire(["newsletter:weekly"], Math.min(4000, ttlMs), { label: "send newsletter" });
+    await sleep(5000);
+    await lock.release();
+  });
 }
 
-/** Two transfers in opposite directions deadlock. */
-function transfer(from: string, to: string, label: string): Promise<unknown> {
-  const work = async (signal: AbortSignal): Promise<void> => {
-    // Makes the race certain, however late the other process starts.
-    while ((await redlock.inspect(to)).holder === null) await sleep(200, undefined, { signal });
-    await sleep(500, undefined, { signal });
-    await redlock.using([to], ttlMs, { label, signal }, (inner) => sleep(500, undefined, { signal: inner }));
-  };
-  // Ends at once when it is stopped: a shutdown leaves the lock of a running function to expire.
-  return redlock.using([from], ttlMs, { label }, (signal) => Promise.race([work(signal), waitForAbort(signal)]));
+async function resizeImages(): Promise<void> {
+  const client = new PlainClient(task.urls, task.name);
+  onStop(() => client.shutdown());
+  startWorkers(3, ttlMs / 2, (id, durationMs) => client.using(`lock:image:${id}`, ttlMs, () => sleep(durationMs)));
 }
 
 const SERVICES: Record<ServiceTask["name"], () => Promise<unknown>> = {
   "checkout-api": serveCheckouts,
   "invoice-worker": renderInvoices,
   "report-builder": buildReport,
-  "payment-service": () => transfer("accounts:1001", "accounts:1002", "payment 7731"),
-  "refund-service": () => transfer("accounts:1002", "accounts:1001", "refund 518"),
-  "mail-worker": () => repeat(sendNewsletter),
+  "mail-worker": sendNewsletters,
+  "image-resizer": resizeImages,
 };
 
-// The only message is the request to stop.
-process.on("message", () => void redlock.shutdown({ graceMs: 0 }).finally(() => process.exit()));
 process.on("disconnect", () => process.exit());
 // A job rejects when an operator ends it. The service keeps running.
 SERVICES[task.name]().catch(() => {});

@@ -10,18 +10,16 @@ import type { ServiceTask } from "./demonstration-main";
 import type { DemonstrationRoster } from "./demonstration-roster";
 
 const SERVICES: readonly ServiceTask["name"][] = [
-  "report-builder",
   "invoice-worker",
-  "payment-service",
-  "refund-service",
+  "report-builder",
   "checkout-api",
   "checkout-api",
   "mail-worker",
-  "mail-worker",
+  "image-resizer",
 ];
 /** A hung node or client must not block `stop`. */
 const STOP_TIMEOUT_MS = 2000;
-const TTL_MS_MAX = 600_000;
+const TTL_MS_MAX = 45 * 60_000;
 
 const abandonedLockSchema = z.object({ resources: z.array(z.string()), token: z.string(), remainingMs: z.number() });
 type AbandonedLock = z.infer<typeof abandonedLockSchema>;
@@ -32,11 +30,13 @@ interface DemonstrationOptions {
   readonly masters: readonly Master[];
   /** The restart guard of the console. */
   readonly guard: Guard;
+  /** The longest TTL that the console accepts. */
+  readonly maxTtlMs: number;
   /** See `MastersOptions`. */
   readonly nodeTimeoutMs: number | undefined;
 }
 
-/** Runs client processes on the embedded nodes: healthy ones, one that crashes, one that hangs, two that deadlock and two that outlast their TTL. */
+/** Runs client processes on the embedded nodes: healthy ones, one that crashes, one that hangs and one that outlasts its TTL. */
 export class Demonstration {
   readonly #options: DemonstrationOptions;
   readonly #program = programFile(".next/demonstration-client.mjs");
@@ -99,14 +99,15 @@ export class Demonstration {
   }
 
   #spawn(name: ServiceTask["name"]): void {
-    const { embedded, guard, nodeTimeoutMs, roster } = this.#options;
+    const { embedded, guard, nodeTimeoutMs, roster, maxTtlMs } = this.#options;
+    // The guard would remember the long TTL of the crashed holder, and lengthen every later quarantine to it.
+    const isGuarded = name !== "invoice-worker";
     const task: ServiceTask = {
       name,
       // The guard knows the servers by these addresses, not by those of the console's fault proxies.
       urls: embedded.nodes.map(({ id, address }) => `redis://${address}#${id}`),
-      settings: { nodeTimeoutMs, guard: { mode: guard.mode, maxTtlMs: guard.maxTtlMs } },
-      // A TTL above the guard's would lengthen every later quarantine.
-      maxTtlMs: Math.min(guard.maxTtlMs, TTL_MS_MAX),
+      settings: { nodeTimeoutMs, guard: isGuarded ? { mode: guard.mode, maxTtlMs: guard.maxTtlMs } : { mode: "off" } },
+      maxTtlMs: isGuarded ? guard.maxTtlMs : Math.min(maxTtlMs, TTL_MS_MAX),
     };
     let markExited = (): void => {};
     const exited = new Promise<void>((resolve) => {

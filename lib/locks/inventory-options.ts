@@ -30,8 +30,8 @@ export interface InventoryOptions extends LockStoreOptions {
   readonly patterns: readonly string[];
   /** Gets the overlaps of holds; null when nobody reads them. */
   readonly incidents: IncidentLog | null;
-  /** Whether a continuous trace runs on every master. */
-  readonly identifiesHolders?: boolean;
+  /** Whether a continuous trace runs on every master. The answer may change. */
+  readonly identifiesHolders?: () => boolean;
   /** The client of a lost lock is asked to verify it. */
   readonly notifiesHolders?: boolean;
   /** Logs an exception that the loop has survived. Without it, the exception is thrown again, so that a test fails. */

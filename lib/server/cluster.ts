@@ -78,7 +78,7 @@ export function openCluster(
   // Demonstration clients exit with their console, also when that is killed.
   if (embedded !== null && measures) roster.retireAll();
   const demonstration =
-    embedded === null ? null : new Demonstration({ embedded, masters, guard, nodeTimeoutMs, roster });
+    embedded === null ? null : new Demonstration({ embedded, masters, guard, maxTtlMs, nodeTimeoutMs, roster });
   const inventory = inventoryOf(config, clocks, {
     masters,
     embedded,
@@ -87,6 +87,7 @@ export function openCluster(
     layouts,
     rules,
     waitsForStatus: !measures,
+    identifiesHolders: () => config.identifyHolders || demonstration?.isRunning === true,
     isRetired,
   });
   const recorder = new HoldRecorder(store, wallClock, inventory);

@@ -8,6 +8,7 @@ import { log } from "./telemetry/log";
 
 type InventoryParts = Pick<ClusterRuntime, "masters" | "embedded" | "holdings" | "incidents" | "layouts" | "rules"> & {
   readonly waitsForStatus: boolean;
+  readonly identifiesHolders: () => boolean;
   readonly isRetired: IsRetired;
 };
 
@@ -37,7 +38,7 @@ export function inventoryOf(config: ClusterConfig, clocks: Clocks, parts: Invent
     incidents: parts.incidents,
     onFailure: (message, error) => log("error", message, {}, error),
     notifiesHolders: !config.readOnly && !parts.waitsForStatus,
-    identifiesHolders: config.identifyHolders,
+    identifiesHolders: parts.identifiesHolders,
     idleCheckMs: config.idleCheckMs,
     waitsForStatus: parts.waitsForStatus,
     rules: parts.rules,

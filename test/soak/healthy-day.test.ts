@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { createWorkload } from "@/lib/lab/workload";
 import { playSimulatedWorkload } from "@/test/support/workload/simulated";
+import { createWorkload } from "../support/workload/jobs";
 
 test.for([
   { seed: 1, nodeCount: 1, library: "unidentified" },

@@ -285,7 +285,8 @@ function mayBeConnected(
   { cluster }: ActionContext,
   { client, connection }: Partial<NonNullable<LockState["holder"]>>,
 ): boolean {
-  return client == null && connection?.status !== "closed" && cluster.config.identifyHolders === true;
+  const isIdentifying = cluster.config.identifyHolders === true || cluster.demonstration?.isRunning === true;
+  return client == null && connection?.status !== "closed" && isIdentifying;
 }
 
 /** @throws AppError status_changed; lock_changed if the status is that of another holder */

@@ -71,7 +71,7 @@ export class Holders {
 
   /** A command runs no continuous trace. */
   get #isContinuous(): boolean {
-    return this.#setup.identifiesHolders === true && !this.#setup.waitsForStatus;
+    return this.#setup.identifiesHolders?.() === true && !this.#setup.waitsForStatus;
   }
 
   get #isTracing(): boolean {
@@ -84,7 +84,7 @@ export class Holders {
 
   /** Undefined for a command, which cannot know what the console's trace does. */
   describe(node: string, epochOffsetMs: number): Identification | undefined {
-    if (!this.#setup.identifiesHolders) return { state: "off", since: null, reason: null };
+    if (!this.#setup.identifiesHolders?.()) return { state: "off", since: null, reason: null };
     if (!this.#isContinuous) return undefined;
     if (this.#traces.all.length === 0) this.#traces.update();
     return this.#traces.describe(node, epochOffsetMs);
@@ -108,6 +108,7 @@ export class Holders {
   /** Call it in each turn of the loop. */
   async turn(): Promise<void> {
     const { clock, mirror, failures } = this.#setup;
+    if (!this.#isContinuous) this.stop();
     if (!this.#isContinuous && !this.#isTracing && this.#connected.size + this.#refusing.size === 0) return;
     const now = clock.now();
     this.#traces.update();

@@ -92,8 +92,10 @@ export class ServerTrace {
       end = await this.server.watch({ ...listener, started }, this.#watching.signal);
     } finally {
       const now = this.#clock.now();
-      this.stop = { ...end, since: this.stop?.since ?? now };
-      this.#retryAt = now + RETRY_MS[end.kind];
+      if (!this.#watching.signal.aborted) {
+        this.stop = { ...end, since: this.stop?.since ?? now };
+        this.#retryAt = now + RETRY_MS[end.kind];
+      }
       this.#watching = null;
     }
   }

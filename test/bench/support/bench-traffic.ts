@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Page } from "@playwright/test";
 import { Redis } from "ioredis";
 import { systemClock } from "@/lib/engine/redis";
-import { createWorkload, generateJobs, type Job, playEvents, WORKLOAD_TTL_MS } from "@/lib/lab/workload";
+import { createWorkload, generateJobs, type Job, playEvents, WORKLOAD_TTL_MS } from "../../support/workload/jobs";
 import { type BenchRow, rounded, sleep } from "./bench";
 import { metrics } from "./bench-scroll";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { createWorkload } from "@/lib/lab/workload";
 import { playSimulatedWorkload } from "@/test/support/workload/simulated";
+import { createWorkload } from "../../support/workload/jobs";
 
 // The engine's clients report their waits and their exits, so more conditions apply to them. test/soak plays days, also with another library.
 test("an hour of healthy traffic raises nothing that could alert", async () => {

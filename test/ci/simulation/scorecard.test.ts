@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { createWorkload } from "@/lib/lab/workload";
 import { play } from "@/test/support/scorecard/play";
 import { describeSetup, rotateSetups } from "@/test/support/scorecard/world";
 import { WORLDS } from "@/test/unit/scorecard/all-worlds";
+import { createWorkload } from "../../support/workload/jobs";
 
 /** A hung holder, a killed one, a deadlock and a short TTL. */
 const IN_TRAFFIC = [5, 6, 9, 16].map((row) => WORLDS.find((world) => world.row === row));

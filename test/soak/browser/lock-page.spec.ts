@@ -52,14 +52,18 @@ for (const [what, id, status] of [
   ["healthy", "payroll", "held"],
   ["free", "unused", "free"],
   ["stuck", "invoices%3A2041", "stuck"],
-  ["deadlocked", "accounts%3A1001", "stuck"],
+  ["blocking", "reports%3Adaily-sales", "blocking"],
 ] as const) {
   test(`a ${what} lock has its nodes and validity on the first screen`, ({ page }) =>
     expectFirstScreen(page, id, status));
 }
 
 test("rows lead with the advised action or Release, and sort by waiters", async ({ page }) => {
-  await until(async () => (await five.lock("accounts%3A1001")).status === "stuck", "the deadlock", 90_000);
+  await until(
+    async () => (await five.lock("reports%3Adaily-sales")).advice?.action === "request_release",
+    "the hung holder",
+    90_000,
+  );
   await openPage(page, `${five.url}/locks`);
   await page.getByRole("button", { name: "Acquire a lock" }).click();
   await page
@@ -77,7 +81,7 @@ test("rows lead with the advised action or Release, and sort by waiters", async 
   await expect(page).toHaveURL(/sort=-waiting/);
   await page.mouse.move(0, 0);
   await expect(page.locator("[data-row]").first()).toContainText("invoices:2041");
-  const actions = page.getByRole("row", { name: "accounts:1001" }).getByRole("cell").last().getByRole("button");
+  const actions = page.getByRole("row", { name: "reports:daily-sales" }).getByRole("cell").last().getByRole("button");
   await expect(actions).toHaveText(["Request release…", "Force-expire…", ""]);
   // A fading toast has too little contrast.
   await expect(page.getByText("Released.")).toBeHidden();

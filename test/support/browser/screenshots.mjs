@@ -99,8 +99,7 @@ async function testConnection(page) {
 
 const dataFolder = await mkdtemp(join(tmpdir(), "redlock-console-screenshots-"));
 const child = spawn(process.execPath, ["lib/setup/main.mjs", "start"], {
-  // The crashed worker's locks must outlast the run.
-  env: { ...process.env, PORT, REDLOCK_DATA_DIR: dataFolder, REDLOCK_MAX_TTL_MS: "10m" },
+  env: { ...process.env, PORT, REDLOCK_DATA_DIR: dataFolder },
   stdio: ["ignore", "ignore", "inherit"],
 });
 try {
@@ -127,10 +126,9 @@ try {
     await page.getByRole("region", { name: "Holds", exact: true }).evaluate((holds) => holds.scrollIntoView(false));
   });
   await wait(TREND_MS);
-  await photograph(tab, "overview-light", "/", async (page) => {
-    await page.getByRole("button", { name: /^Disconnected client/ }).click();
-    await page.getByRole("button", { name: /^Force-expire 2 locks/ }).waitFor();
-  });
+  await photograph(tab, "overview-light", "/", (page) =>
+    page.getByRole("button", { name: /^Force-expire 12 locks/ }).waitFor(),
+  );
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   await send("POST", "/api/v1/cluster/nodes/a/faults", { fault: "stop" });
   await tab.setViewportSize({ width: 1280, height: 720 });

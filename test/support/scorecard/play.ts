@@ -1,6 +1,6 @@
 import { quorumOf } from "@/lib/engine/core";
-import type { Workload } from "@/lib/lab/workload";
 import type { Inventory } from "@/lib/locks";
+import type { Workload } from "../workload/jobs";
 import { startWorkload } from "../workload/simulated";
 import { findDisagreements, findUnsafeAdvice } from "./invariants";
 import {

@@ -103,7 +103,7 @@ export class Simulation {
       notifiesHolders: !this.#setup.isReadOnly,
       maxTtlMs: maxTtl === undefined ? null : 1000 * maxTtl,
       isRetired,
-      identifiesHolders: this.#setup.identifiesHolders,
+      identifiesHolders: () => this.#setup.identifiesHolders === true,
       onFailure: this.#setup.onFailure,
       ownedByConsole: () => null,
     });

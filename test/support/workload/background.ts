@@ -1,7 +1,7 @@
-// What happens around the jobs of lib/lab/workload.ts. Times are milliseconds from the start of the traffic.
+// What happens around the jobs of test/support/workload/jobs.ts. Times are milliseconds from the start of the traffic.
 
 import { SeededRandom } from "@/lib/engine/testing";
-import { REPLICAS } from "@/lib/lab/workload";
+import { REPLICAS } from "./jobs";
 
 const MINUTE_MS = 60_000;
 const RESTART_STEP_MS = 15_000;

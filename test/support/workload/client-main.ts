@@ -5,8 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { Redlock } from "@/lib/engine/package";
 import { systemClock } from "@/lib/engine/redis";
-import { createWorkload, generateJobs, type Job, playEvents, WORKLOAD_TTL_MS } from "@/lib/lab/workload";
 import type { Lifetime } from "./background";
+import { createWorkload, generateJobs, type Job, playEvents, WORKLOAD_TTL_MS } from "./jobs";
 import type { TrueJob } from "./truth";
 
 export interface ClientTask extends Lifetime {

@@ -10,13 +10,13 @@ import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-end
 import { readEnvironment } from "@/lib/config";
 import type { Stats } from "@/lib/contract";
 import { systemClock } from "@/lib/engine/redis";
-import { createWorkload, playEvents, type Workload } from "@/lib/lab/workload";
 import { openSingleCluster, type Runtime } from "@/lib/server/console";
 import { startRedisServers, type TestServer } from "../servers/redis-server";
 import { startWebhookReceiver } from "../servers/webhook-receiver";
 import { generateDataWrites, generateLifetimes } from "./background";
 import type { ClientTask } from "./client-main";
 import { type IssueShare, IssueShares } from "./issue-shares";
+import { createWorkload, playEvents, type Workload } from "./jobs";
 import type { TrueJob } from "./truth";
 
 /** A process is started this long before its first job. */

@@ -1,12 +1,12 @@
 // Plays the healthy workload on virtual time.
 
-import { generateJobs, type Job, playEvents, WORKLOAD_TTL_MS, type Workload } from "@/lib/lab/workload";
 import { globMatcher } from "@/lib/masters/layouts";
 import { describeIncident, readIssues } from "../scorecard/observe";
 import { Simulation } from "../scorecard/simulation";
 import type { Library, Worker } from "../scorecard/worker";
 import { generateDataWrites, generateLifetimes } from "./background";
 import { type IssueShare, IssueShares } from "./issue-shares";
+import { generateJobs, type Job, playEvents, WORKLOAD_TTL_MS, type Workload } from "./jobs";
 import type { TrueJob } from "./truth";
 
 const TTL = WORKLOAD_TTL_MS / 1000;
