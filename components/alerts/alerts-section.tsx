@@ -2,14 +2,15 @@
 
 import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Alert, resourceIdOf } from "@/lib/contract";
+import { type Alert, type AlertCause, type HistoryKind, resourceIdOf } from "@/lib/contract";
 import { useAlerts } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
+import { rangeAround, withRange } from "../history/use-range";
 import { RunbookLink } from "../rules/runbook-link";
 import { Badge } from "../ui/badge";
 import { ClockTime, TimeAgo } from "../ui/clock-time";
 import { Link } from "../ui/link";
-import { Panel } from "../ui/panel";
+import { Panel, PanelLink } from "../ui/panel";
 import { EmptyState, Loaded } from "../ui/states";
 import { Duration, TextWithDurations } from "../ui/time-left";
 import { Messages } from "./messages";
@@ -86,6 +87,22 @@ function AlertLocks({ resources }: { readonly resources: readonly string[] }): R
   );
 }
 
+const EVENT_KINDS: Readonly<Record<AlertCause, HistoryKind>> = {
+  no_quorum: "outage",
+  one_failure_away: "node",
+  two_holders: "double_holder",
+  stuck: "stuck",
+  no_expiry: "ttl",
+  quarantined: "node",
+};
+
+function EarlierLink({ alert: { cause, firstSince, since } }: { readonly alert: Alert }): ReactNode {
+  if (firstSince === undefined) return null;
+  const range = { from: rangeAround(firstSince).from, to: rangeAround(since).to };
+  const path = withRange(`/history?kind=${EVENT_KINDS[cause]}`, range, firstSince);
+  return <PanelLink href={path}>Earlier occurrences</PanelLink>;
+}
+
 function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
   const { title, text, nextStep, page, since, endedAt, runbookUrl } = alert;
   return (
@@ -99,6 +116,7 @@ function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
             {title}
           </Link>
           <RunbookLink url={runbookUrl} />
+          <EarlierLink alert={alert} />
         </p>
         {endedAt !== null ? (
           <AlertLocks resources={alert.resources ?? []} />

@@ -7,34 +7,23 @@ import { MENU_ITEM, MenuContent, MenuSeparator } from "../ui/menu";
 import { type ClusterName, useClusters } from "./clusters-context";
 import { openConnectionDialog } from "./connection-dialog";
 
-const DEMO = (
-  <Badge tone="unk" isSmall>
-    Demo
-  </Badge>
-);
-
 /** Shows the same page for another cluster, and leads to the connection form. */
 export function ClusterSwitch() {
   const { all, current, mayConnect } = useClusters();
   const pathFor = usePathFor();
   const isEmbedded = useCluster().data?.embedded;
-  if (current === null && !mayConnect) return isEmbedded ? DEMO : null;
+  const label = current?.label ?? "Embedded";
+  if (current === null && !mayConnect) return isEmbedded ? <Badge isSmall>{label}</Badge> : null;
   return (
     <DropdownMenu.Root modal={false}>
       <DropdownMenu.Trigger
-        aria-label={`Cluster: ${current === null || current.isDemo ? "Demo" : current.label}`}
+        aria-label={`Cluster: ${label}`}
         className="inline-flex min-h-8 min-w-0 max-w-[min(20rem,78vw)] items-center gap-0.5 rounded-lg border border-line bg-panel px-1 sm:gap-1.5 sm:px-2.5 font-semibold hover:bg-hover"
       >
-        {current?.isDemo || current === null ? (
-          DEMO
-        ) : (
-          <>
-            <span title={current.label} className="truncate">
-              {current.label}
-            </span>
-            <EnvironmentBadge of={current} />
-          </>
-        )}
+        <span title={label} className="truncate max-sm:text-[12px]">
+          {label}
+        </span>
+        {current && <EnvironmentBadge of={current} />}
         <ChevronsUpDown aria-hidden className="size-3.5 shrink-0 text-mute" />
       </DropdownMenu.Trigger>
       <MenuContent align="start">
@@ -77,8 +66,7 @@ export function ClusterSwitch() {
 }
 
 /** Nothing where the label has the same word. */
-function EnvironmentBadge({ of: { label, environment, isDemo } }: { readonly of: ClusterName }) {
-  if (isDemo) return DEMO;
+function EnvironmentBadge({ of: { label, environment } }: { readonly of: ClusterName }) {
   if (environment === null || label.toLowerCase().includes(environment.toLowerCase())) return null;
   return (
     <Badge tone={environment === "production" ? "alarm" : "plain"} isSmall>

@@ -73,7 +73,6 @@ function Card({ name: { id, label, environment, isDemo } }: { readonly name: Clu
           </a>
         </h2>
         {environment !== null && <Badge tone={environment === "production" ? "alarm" : "plain"}>{environment}</Badge>}
-        {isDemo && <Badge tone="unk">Demo</Badge>}
         {mayConnect && !isDemo && (
           <Button
             size="small"

@@ -60,7 +60,7 @@ export function DiscoveryPanel(): ReactNode {
 
 function summarize({ nodes, groups }: DiscoveryAnswer): string {
   if (nodes.every(({ sampled, reason }) => sampled === 0 && reason !== null)) return "No node could be sampled";
-  return groups.length === 0 ? "No keys found" : `Sampled ${countOf(groups.length, "pattern")}`;
+  return groups.length === 0 ? "No keys found" : `Sampled ${countOf(groups.length, "family")}`;
 }
 
 function SampleCoverage({ answer: { nodes, readAt, current } }: { readonly answer: DiscoveryAnswer }): ReactNode {

@@ -24,15 +24,15 @@ export function PatternList({ rows, moreGroups }: Props): ReactNode {
   const chosen = [...new Set(selected.map(({ pattern }) => pattern))];
   const choose = (patterns: readonly string[]): void => setOwn({ order, chosen: patterns });
   const { isBusy, act } = useAct();
-  const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "checking the patterns" : null);
-  const reason = blocked ?? (chosen.length === 0 ? "select a pattern" : null);
+  const blocked = useBlockedReason(null, "admin") ?? (isBusy ? "checking the families" : null);
+  const reason = blocked ?? (chosen.length === 0 ? "select a family" : null);
   const mark = (kind: Rule["kind"]): void => {
     choose(chosen);
     act(() => markPatterns(chosen, kind));
   };
   return (
     <>
-      <ul aria-label="Patterns" className="mt-1 divide-y divide-line">
+      <ul aria-label="Families" className="mt-1 divide-y divide-line">
         {shown.map((group) => (
           <Pattern
             key={group.id}
@@ -44,10 +44,10 @@ export function PatternList({ rows, moreGroups }: Props): ReactNode {
           />
         ))}
       </ul>
-      {moreGroups > 0 && <p className="pb-2 text-mute">{countOf(moreGroups, "less likely pattern")} not shown</p>}
+      {moreGroups > 0 && <p className="pb-2 text-mute">{countOf(moreGroups, "less likely family")} not shown</p>}
       <div className="sticky bottom-0 -mb-2 flex flex-wrap items-center gap-2 border-line border-t bg-panel py-2">
         <Button look="primary" disabledReason={reason} onClick={() => mark("locks")}>
-          Confirm {countOf(chosen.length, "pattern")}
+          Confirm {countOf(chosen.length, "family")}
         </Button>
         <Button disabledReason={reason} onClick={() => mark("not_locks")}>
           Mark as not locks

@@ -19,7 +19,6 @@ import { PatternTable } from "./pattern-table";
 import { PercentileChart } from "./percentile-chart";
 
 const CARD = "rounded-xl border border-line bg-panel";
-const LEGEND = "Busy is the share of the observed time for which the busiest lock was held. ~ marks an estimate.";
 const METRIC_LABELS = Object.fromEntries(METRIC_NAMES.map((name) => [name, METRICS[name].label]));
 
 /** Which locks cost time, and whether their TTLs fit: all patterns, or the one in the URL. */
@@ -29,7 +28,7 @@ export function InsightsSection(): ReactNode {
   // A new key, so that the figures of one pattern are not shown as those of all while they load.
   return (
     <div key={pattern} className="grid grid-cols-1 gap-3">
-      {pattern !== null && <BackLink href={keepRange(getInsightsPath({ by }))}>All patterns</BackLink>}
+      {pattern !== null && <BackLink href={keepRange(getInsightsPath({ by }))}>All families</BackLink>}
       <Insights pattern={pattern} />
     </div>
   );
@@ -53,9 +52,12 @@ function Insights({ pattern }: { readonly pattern: string | null }): ReactNode {
         {(stats) => (
           <>
             {stats.patterns.length === 0 ? <Empty stats={stats} /> : <Figures stats={stats} isOne={pattern !== null} />}
-            <p className="text-[13px] text-mute">
-              {stats.patterns.length > 0 && LEGEND} {stats.notes.join(" ")}
-            </p>
+            <details className="text-[13px] text-mute">
+              <summary className="w-fit cursor-pointer py-0.5">What these figures leave out</summary>
+              {stats.notes.map((note) => (
+                <p key={note}>{note}</p>
+              ))}
+            </details>
           </>
         )}
       </Loaded>
@@ -106,7 +108,7 @@ function Empty({ stats }: { readonly stats: Stats }): ReactNode {
         actions={<ButtonLink href="/discovery">Open Discovery</ButtonLink>}
       >
         Insights counts the holds of confirmed locks while a console runs. If your locks are listed as possible locks,
-        mark their pattern as locks under Discovery. Locks taken with this engine are confirmed automatically.
+        confirm their family under Discovery. Locks taken with this engine are confirmed automatically.
       </EmptyState>
     </div>
   );

@@ -120,7 +120,7 @@ export function LoadChart({ stats, metric }: { readonly stats: Stats; readonly m
             </li>
           )}
         </ul>
-        {unknown > 0 && !isUnknown && <p className="text-mute">Unknown for {countOf(unknown, "pattern")}</p>}
+        {unknown > 0 && !isUnknown && <p className="text-mute">Unknown for {countOf(unknown, "family")}</p>}
       </section>
     </div>
   );

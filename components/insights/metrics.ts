@@ -87,7 +87,7 @@ export function sum(values: readonly number[]): number {
 }
 
 export function formatPattern(pattern: string): string {
-  return pattern === OTHER_PATTERNS ? "Other patterns" : readableKey(pattern);
+  return pattern === OTHER_PATTERNS ? "Other families" : readableKey(pattern);
 }
 
 /** A small value keeps two digits, so that it does not read as zero. */

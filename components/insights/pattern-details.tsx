@@ -71,7 +71,7 @@ function PatternRule({ pattern }: { readonly pattern: string }): ReactNode {
         <PanelWaiting state={state} what="rule" />
       ) : (
         <div className="flex flex-wrap items-center gap-x-3 gap-y-1">
-          {rule ? <RuleSettings rule={rule} /> : <p className="text-mute">No rule has exactly this pattern.</p>}
+          {rule ? <RuleSettings rule={rule} /> : <p className="text-mute">This family has no rule of its own.</p>}
         </div>
       )}
     </Panel>

@@ -4,6 +4,11 @@ import { Duration } from "../ui/time-left";
 import { formatShare } from "./metrics";
 
 const UNKNOWN = <span className="text-mute">unknown</span>;
+const NO_HOLDS = <span className="text-mute">–</span>;
+
+export function isKnown(fact: ReactNode): boolean {
+  return fact !== UNKNOWN && fact !== NO_HOLDS;
+}
 
 function formatTime(ms: number | null): ReactNode {
   if (ms === null) return UNKNOWN;
@@ -17,7 +22,11 @@ export function formatHoldTime(ms: number | null, { estimated }: PatternStats): 
 function formatBusy({ busyShare, saturated, estimated, partial }: PatternStats): ReactNode {
   if (busyShare === null || (partial && busyShare < 0.01)) return UNKNOWN;
   const share = `${partial ? "≥" : estimated && busyShare >= 0.01 ? "~" : ""}${formatShare(busyShare, 1)}`;
-  return saturated ? <b className="font-semibold text-risk">{share} saturated</b> : share;
+  return (
+    <span title="Share of the observed time for which the busiest lock was held">
+      {saturated ? <b className="font-semibold text-risk">{share} saturated</b> : share}
+    </span>
+  );
 }
 
 /** A pattern's figures by their labels, for its row, its card and its page. */
@@ -26,7 +35,7 @@ export function getPatternFacts(stats: PatternStats) {
   const [top] = holders;
   const count = holds.toLocaleString("en-US");
   // Not unknown: without an ended hold, there is nothing to measure.
-  const ofHolds = (figure: ReactNode): ReactNode => (holds === 0 ? <span className="text-mute">–</span> : figure);
+  const ofHolds = (figure: ReactNode): ReactNode => (holds === 0 ? NO_HOLDS : figure);
   return {
     Holds: partial ? (
       <>

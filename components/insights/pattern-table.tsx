@@ -7,7 +7,7 @@ import { Cell, ColumnHead, SortableColumnHead, Table } from "../ui/table";
 import { useIsNarrow } from "../ui/use-media";
 import { HoldTimes } from "./hold-times";
 import { formatPattern, type MetricName, rankPatterns } from "./metrics";
-import { getPatternFacts } from "./pattern-facts";
+import { getPatternFacts, isKnown } from "./pattern-facts";
 
 type Props = {
   readonly patterns: readonly PatternStats[];
@@ -16,91 +16,91 @@ type Props = {
   readonly getPath: (pattern: string) => string;
 };
 
-/** Patterns ranked by a metric: a table, or cards on a narrow screen. */
+type Column = {
+  readonly label: keyof ReturnType<typeof getPatternFacts> | typeof HISTOGRAM;
+  readonly look: string;
+  readonly ranks?: MetricName;
+};
+
+const HISTOGRAM = "Hold time against TTL";
+const COLUMNS: readonly Column[] = [
+  { label: "Holds", look: "w-22", ranks: "holds" },
+  { label: HISTOGRAM, look: "w-41 max-lg:hidden" },
+  { label: "p50", look: "w-21 whitespace-nowrap" },
+  { label: "p99", look: "w-21 whitespace-nowrap" },
+  { label: "TTL", look: "w-21 whitespace-nowrap max-lg:hidden" },
+  { label: "Expired", look: "w-22 xl:w-26", ranks: "expired" },
+  { label: "Waiting", look: "w-24 whitespace-nowrap", ranks: "waiting" },
+  { label: "Busy", look: "w-22 xl:w-34" },
+  { label: "Top holder", look: "w-44 normal-nums max-xl:hidden" },
+];
+
+/** Families ranked by a metric: a table, or cards on a narrow screen. A figure that no family has is left out. */
 export function PatternTable({ patterns, metric, onRank, getPath }: Props): ReactNode {
   const isNarrow = useIsNarrow();
+  const rows = rankPatterns(patterns, metric).map((stats) => ({ stats, facts: getPatternFacts(stats) }));
+  const columns = COLUMNS.filter(({ label }) =>
+    rows.some(({ stats, facts }) => (label === HISTOGRAM ? stats.durations.length > 0 : isKnown(facts[label]))),
+  );
   const renderName = ({ pattern }: PatternStats): ReactNode => (
     <Link
       href={getPath(pattern)}
       prefetch={false}
       title={formatPattern(pattern)}
-      className={`wrap-anywhere line-clamp-2 font-semibold text-accent leading-6 underline-offset-4 hover:underline ${pattern === OTHER_PATTERNS ? "" : "font-mono"}`}
+      className={`line-clamp-2 break-all font-semibold text-accent leading-6 underline-offset-4 hover:underline ${pattern === OTHER_PATTERNS ? "" : "font-mono"}`}
     >
       {formatPattern(pattern)}
     </Link>
   );
-  const renderHead = (name: MetricName, label: string, width: string): ReactNode => (
-    <SortableColumnHead
-      direction={name === metric ? "descending" : "none"}
-      onSort={() => onRank(name)}
-      className={width}
-    >
-      {label}
-    </SortableColumnHead>
+  const renderHead = ({ label, look, ranks }: Column): ReactNode =>
+    ranks === undefined ? (
+      <ColumnHead key={label} className={look}>
+        {label}
+      </ColumnHead>
+    ) : (
+      <SortableColumnHead
+        key={label}
+        direction={ranks === metric ? "descending" : "none"}
+        onSort={() => onRank(ranks)}
+        className={look}
+      >
+        {label}
+      </SortableColumnHead>
+    );
+  const renderCard = ({ stats, facts }: (typeof rows)[number]): ReactNode => (
+    <li key={stats.pattern} className="grid grid-cols-1 gap-1 px-4 py-2.5 text-[13px]">
+      <div className="flex flex-wrap items-center justify-between gap-x-3 text-[14px]">
+        {renderName(stats)}
+        {stats.durations.length > 0 && <HoldTimes stats={stats} />}
+      </div>
+      <Facts facts={Object.fromEntries(columns.map(({ label }) => [label, label !== HISTOGRAM && facts[label]]))} />
+    </li>
   );
-  const renderCard = (stats: PatternStats): ReactNode => {
-    const { p50, p99, TTL, ...facts } = getPatternFacts(stats);
-    return (
-      <li key={stats.pattern} className="grid grid-cols-1 gap-1 px-4 py-2.5 text-[13px]">
-        <div className="flex items-center justify-between gap-3 text-[14px]">
-          {renderName(stats)}
-          {(stats.durations.length > 0 || stats.holds === 0) && <HoldTimes stats={stats} />}
-        </div>
-        <Facts
-          facts={{
-            ...facts,
-            "Hold time": (
-              <>
-                p50 {p50} · p99 {p99} · TTL {TTL}
-              </>
-            ),
-          }}
-        />
-      </li>
-    );
-  };
-  const renderRow = (stats: PatternStats): ReactNode => {
-    const facts = getPatternFacts(stats);
-    return (
-      <tr key={stats.pattern} className="border-line border-t tabular-nums hover:bg-hover">
-        <th scope="row" className="px-2.5 py-1.5 text-left">
-          {renderName(stats)}
-        </th>
-        <Cell isWrapping>{facts.Holds}</Cell>
-        <Cell className="max-lg:hidden">
-          <HoldTimes stats={stats} />
+  const renderRow = ({ stats, facts }: (typeof rows)[number]): ReactNode => (
+    <tr key={stats.pattern} className="border-line border-t tabular-nums hover:bg-hover">
+      <th scope="row" className="px-2.5 py-1.5 text-left">
+        {renderName(stats)}
+      </th>
+      {columns.map(({ label, look }) => (
+        <Cell key={label} isWrapping className={look}>
+          {label === HISTOGRAM ? <HoldTimes stats={stats} /> : facts[label]}
         </Cell>
-        <Cell>{facts.p50}</Cell>
-        <Cell>{facts.p99}</Cell>
-        <Cell className="max-lg:hidden">{facts.TTL}</Cell>
-        <Cell isWrapping>{facts.Expired}</Cell>
-        <Cell>{facts.Waiting}</Cell>
-        <Cell isWrapping>{facts.Busy}</Cell>
-        <Cell className="normal-nums max-xl:hidden">{facts["Top holder"]}</Cell>
-      </tr>
-    );
-  };
+      ))}
+    </tr>
+  );
   return (
-    <Paged key={metric} items={rankPatterns(patterns, metric)} what="patterns">
+    <Paged key={metric} items={rows} what="families">
       {(page) =>
         isNarrow ? (
-          <ol aria-label="Patterns" className="divide-y divide-line">
+          <ol aria-label="Families" className="divide-y divide-line">
             {page.map(renderCard)}
           </ol>
         ) : (
-          <Table caption="Patterns" isFixed isWideOnly>
+          <Table caption="Families" isFixed isWideOnly>
             <thead>
               <tr>
-                <ColumnHead>Pattern</ColumnHead>
-                {renderHead("holds", "Holds", "w-22 xl:w-26")}
-                <ColumnHead className="w-44 max-lg:hidden">Hold time against TTL</ColumnHead>
-                <ColumnHead className="w-21">p50</ColumnHead>
-                <ColumnHead className="w-21">p99</ColumnHead>
-                <ColumnHead className="w-21 max-lg:hidden">TTL</ColumnHead>
-                {renderHead("expired", "Expired", "w-22 xl:w-26")}
-                {renderHead("waiting", "Waiting", "w-24")}
-                <ColumnHead className="w-22 xl:w-34">Busy</ColumnHead>
-                <ColumnHead className="w-44 max-xl:hidden">Top holder</ColumnHead>
+                <ColumnHead>Family</ColumnHead>
+                {columns.map(renderHead)}
               </tr>
             </thead>
             <tbody>{page.map(renderRow)}</tbody>

@@ -72,16 +72,17 @@ function Frame({ environment, children }: { readonly environment: string | null;
       className={`sticky top-0 z-30 border-b ${environment === "production" ? "border-bad border-t-4 bg-bad-soft" : "border-line bg-panel"}`}
     >
       <div className="mx-auto flex max-w-[1600px] flex-wrap items-center gap-x-2 gap-y-1 px-4 py-2 md:gap-x-4 xl:flex-nowrap md:px-6">
-        <Brand isBrief={useClusters().current !== null} />
+        <Brand />
         {children}
       </div>
     </header>
   );
 }
 
-function Brand({ isBrief }: { readonly isBrief: boolean }) {
+/** Takes only the spare width of its row. A name that does not fit wraps out of view. */
+function Brand(): ReactNode {
   return (
-    <span className="flex min-w-5 items-center gap-2 font-semibold">
+    <span className="flex h-5 w-5 max-w-max shrink-0 grow flex-wrap gap-2 overflow-hidden whitespace-nowrap font-semibold leading-5">
       <svg aria-hidden viewBox="0 0 32 32" className="size-5 shrink-0">
         <title>Redlock Console</title>
         <rect width="32" height="32" rx="8" className="fill-accent" />
@@ -92,8 +93,7 @@ function Brand({ isBrief }: { readonly isBrief: boolean }) {
           <rect x="23.7" y="13.7" width="4.6" height="4.6" rx="1.4" fill="none" strokeWidth="1.4" />
         </g>
       </svg>
-      {/* On the smallest screens, and beside the switch, there is only room for the logo. */}
-      <span className={isBrief ? "sr-only" : "truncate max-[480px]:sr-only"}>Redlock Console</span>
+      <span>Redlock Console</span>
     </span>
   );
 }

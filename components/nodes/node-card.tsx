@@ -60,15 +60,7 @@ export function NodeCard({ node, cluster, onHide }: Props) {
       {node.faults.length > 0 && (
         <ul aria-label={`Faults of node ${node.id}`} className="mt-2 grid gap-1.5">
           {node.faults.map((fault) => (
-            <li
-              key={fault}
-              className="grid grid-cols-[auto_1fr] gap-2 rounded-lg bg-risk-soft px-2.5 py-1.5 text-[13.5px]"
-            >
-              <TriangleAlert aria-hidden className="mt-0.5 size-4 text-risk" />
-              <span className="min-w-0 break-words">
-                <TextWithDurations>{fault}</TextWithDurations>
-              </span>
-            </li>
+            <Fault key={fault} fault={fault} />
           ))}
         </ul>
       )}
@@ -79,6 +71,18 @@ export function NodeCard({ node, cluster, onHide }: Props) {
       {quarantineMs > 0 && <DrainControls node={node} />}
       {embedded && <FaultControls node={node} quarantineMs={quarantineMs} />}
     </article>
+  );
+}
+
+export function Fault({ fault, node }: { readonly fault: string; readonly node?: string }): ReactNode {
+  return (
+    <li className="flex gap-2 rounded-lg bg-risk-soft px-3 py-1.5 text-[13.5px]">
+      <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
+      <span className="wrap-anywhere">
+        {node && <b>Node {node}: </b>}
+        <TextWithDurations>{fault}</TextWithDurations>
+      </span>
+    </li>
   );
 }
 
@@ -164,17 +168,15 @@ function IdentificationLine({ state, since, reason }: Identification): ReactNode
   );
 }
 
-/** Why the node is polled, and how many of its keys have been read. */
+/** Why not all changes on the node are tracked, and how many of its keys have been read. */
 function MirrorLine({ mirror }: { readonly mirror: ClusterNode["mirror"] }) {
-  const { mode, modeReason, progress, keysPerSecond } = mirror;
-  if (progress === null && mode === "tracking") return null;
+  const { mode, modeReason, narrowedReason, progress, keysPerSecond } = mirror;
   const rate = keysPerSecond === null ? "" : ` at ${keysPerSecond.toLocaleString("en-US")} keys/s`;
-  const reading = progress === null ? null : `${Math.floor(progress * 100)}% of keys scanned${rate}.`;
-  const polled = mode === "tracking" ? null : "Polling for changes";
   return (
-    <p className="mt-2 text-[12.5px] text-mute">
-      {polled !== null && `${polled}${modeReason === null ? "" : `: ${modeReason}`}. `}
-      {reading}
+    <p className="mt-2 text-[12.5px] text-mute empty:hidden">
+      {mode === "polling" && `Polling for changes${modeReason === null ? "" : `: ${modeReason}`}. `}
+      {narrowedReason && `Tracking only the prefixes of known locks: ${narrowedReason}. Other locks may appear late. `}
+      {progress !== null && `${Math.floor(progress * 100)}% of keys scanned${rate}.`}
     </p>
   );
 }

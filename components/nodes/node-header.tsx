@@ -1,7 +1,6 @@
 import { ChevronDown } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Cluster, ClusterNode } from "@/lib/contract";
-import { formatRoundTrip } from "@/lib/web";
 import { PowerButton } from "./fault-controls";
 import { shortenNodeIds } from "./node-labels";
 import { nodeLook } from "./node-looks";
@@ -32,10 +31,7 @@ export function NodeHeader({ node, cluster, isOpen, onToggle }: Props): ReactNod
           <span className="wrap-anywhere">{shortenNodeIds(cluster.nodes.map(({ id }) => id)).get(node.id)}</span>
           <ChevronDown aria-hidden className="size-3.5 shrink-0 text-mute" />
         </span>{" "}
-        <span className={`max-w-full truncate text-[12.5px] ${WORD_COLORS[tone] ?? "text-unk"}`}>
-          {word}
-          {word === "up" && <span className="max-sm:hidden"> {formatRoundTrip(node.roundTripMs)}</span>}
-        </span>
+        <span className={`max-w-full truncate text-[12.5px] ${WORD_COLORS[tone] ?? "text-unk"}`}>{word}</span>
       </button>
       {cluster.embedded && <PowerButton node={node} />}
     </div>

@@ -1,17 +1,16 @@
 "use client";
 
-import { Presentation, TriangleAlert } from "lucide-react";
+import { Presentation } from "lucide-react";
 import { useQueryState } from "nuqs";
 import { type ReactNode, useEffect, useRef } from "react";
 import { assessAvailability, type Cluster, type ClusterNode } from "@/lib/contract";
 import { type Timed, useCluster } from "@/lib/web";
 import { AcquireButton } from "../locks/acquire/acquire-dialog";
-import { ButtonLink, Link } from "../ui/link";
+import { ButtonLink } from "../ui/link";
 import { Loaded } from "../ui/states";
-import { TextWithDurations } from "../ui/time-left";
 import { GuardNote } from "./guard-note";
 import { HiddenNodesNotice, useHiddenNodes } from "./hidden-nodes";
-import { NodeCard } from "./node-card";
+import { Fault, NodeCard } from "./node-card";
 import { NodeMatrix } from "./node-matrix";
 import { QuorumPips, QuorumWords } from "./quorum-pips";
 
@@ -64,27 +63,8 @@ function Nodes({ cluster }: { readonly cluster: Timed<Cluster> }) {
         ))}
       </div>
       <NodeFaults nodes={shown.filter((node) => !detailed.includes(node))} />
-      {!cluster.embedded && <NoStopNote isReadOnly={cluster.readOnly} />}
       <GuardNote cluster={cluster} />
     </>
-  );
-}
-
-function NoStopNote({ isReadOnly }: { readonly isReadOnly: boolean }): ReactNode {
-  return (
-    <p className="px-1 text-[13px] text-mute">
-      There is no Stop button, because the console never stops your servers.
-      {!isReadOnly && (
-        <>
-          {" "}
-          To demonstrate a failure,{" "}
-          <Link href="/stage" className="text-accent underline underline-offset-4">
-            disconnect a node in Present mode
-          </Link>
-          . Applications are not affected.
-        </>
-      )}
-    </p>
   );
 }
 
@@ -111,18 +91,11 @@ function NodeFaults({ nodes }: { readonly nodes: readonly ClusterNode[] }): Reac
       ({ process }) =>
         process === null || process.state === "dead" || (process.state === "running" && process.link === "open"),
     )
-    .flatMap(({ id, faults }) => faults.map((fault) => ({ id, fault })));
+    .flatMap(({ id, faults }) => faults.map((fault) => <Fault key={`${id} ${fault}`} node={id} fault={fault} />));
   if (faults.length === 0) return null;
   return (
     <ul aria-label="Faults" className="grid gap-1.5">
-      {faults.map(({ id, fault }) => (
-        <li key={`${id} ${fault}`} className="flex gap-2 rounded-lg bg-risk-soft px-3 py-1.5 text-[13.5px]">
-          <TriangleAlert aria-hidden className="mt-0.5 size-4 shrink-0 text-risk" />
-          <span className="wrap-anywhere">
-            <b>Node {id}:</b> <TextWithDurations>{fault}</TextWithDurations>
-          </span>
-        </li>
-      ))}
+      {faults}
     </ul>
   );
 }

@@ -23,7 +23,7 @@ export function WarningsDialog<Checked extends { readonly pattern: string; reado
     onSave(accepted);
   };
   return (
-    <Dialog title={title} description="Nothing is saved yet. Each pattern becomes a rule; no key is changed.">
+    <Dialog title={title} description="Nothing is saved yet. Each family gets a rule; no key is changed.">
       <ul aria-label="Warnings" className="grid gap-2 pb-3">
         {checked.flatMap(({ pattern, warnings }) =>
           warnings.map((warning) => (

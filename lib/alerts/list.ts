@@ -31,6 +31,7 @@ export function alertListOf(
       runbookUrl,
       page,
       since,
+      firstSince: alert.firstSince,
       endedAt: goneAt,
       raisedAt: hasSilencedLocks ? null : (told[browsers]?.since ?? null),
       isUnconfirmed: goneAt === null && alert.isUnconfirmed === true,

@@ -194,6 +194,7 @@ export function lookedAt(
     told: alert.told,
     growth: overflow && (alert.growth ?? 0) + Number(overflow.hasGrown),
     since: alert.goneAt === null ? alert.since : now,
+    firstSince: alert.firstSince ?? (alert.goneAt === null ? undefined : alert.since),
     goneAt: null,
   };
 }

@@ -58,6 +58,8 @@ const toldSchema = z.object({
 
 const alertSchema = problemSchema.extend({
   since: epochMs,
+  /** When it first began, if it has ended and returned since. */
+  firstSince: epochMs.optional(),
   /** Since when it is known to be over. */
   goneAt: epochMs.nullable(),
   /** Neither observed nor known to be resolved; `text` already says so. */

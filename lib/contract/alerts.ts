@@ -25,6 +25,8 @@ const alertSchema = z.strictObject({
   /** Path of the page about it. */
   page: z.string(),
   since: epochMs,
+  /** When it first began, if it has ended and returned since. */
+  firstSince: epochMs.optional(),
   /** Null while it lasts, and while it cannot be known. */
   endedAt: epochMs.nullable(),
   /** Since when browsers show it as a notification; null = not yet, muted, or no longer. */

@@ -25,6 +25,8 @@ export const nodeScanSchema = z.strictObject({
   mode: z.enum(["tracking", "polling"]),
   /** Why it is not tracking, or not yet; null when it is. */
   modeReason: z.string().nullable(),
+  /** Why only the prefixes of known locks are tracked; left out unless that is so. */
+  narrowedReason: z.string().optional(),
   /** Keys of the node in the list. */
   keys: z.number().int().nonnegative(),
   /** Progress of the current pass, 0 to 1; null when there is none. */

@@ -8,7 +8,7 @@ export const CLUSTER_ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$/;
 export const connectionIdSchema = z
   .string()
   .regex(CLUSTER_ID, "use up to 32 letters, digits, dots, dashes or underscores")
-  .refine((id) => id !== "main", "main is the name of the embedded nodes");
+  .refine((id) => id !== "main", "main is the ID of the embedded cluster");
 
 const pemSchema = z.string().trim().max(300_000).optional();
 

@@ -73,7 +73,7 @@ export const acquire = endpoint("POST /locks", {
     checkResources(details.resources);
     const engine = chooseEngine(context.cluster, body.skipNodes);
     const target = details.resources[0] ?? "";
-    const skipped = body.skipNodes?.length ? `Demonstration without ${body.skipNodes.join(", ")}` : undefined;
+    const skipped = body.skipNodes?.length ? `Presentation without ${body.skipNodes.join(", ")}` : undefined;
     const intent = { action: "lock.acquired", target, reason: note ?? skipped, details } as const;
     let acquired: Lock | null = null;
     const answer = await recorded(context, intent, async () => {

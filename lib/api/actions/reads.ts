@@ -145,7 +145,7 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
 });
 
 export const listStats = endpoint("GET /stats", {
-  summary: "Get holds, expiries and waiting by name pattern for a time range",
+  summary: "Get holds, expiries and waiting by family for a time range",
   query: statsQuerySchema,
   answer: statsSchema,
   async run({ query }, context: ActionContext) {
@@ -228,7 +228,7 @@ export const discover = endpoint("GET /discovery", {
 });
 
 export const reviewPossibleLocks = endpoint("GET /review", {
-  summary: "List possible locks by name pattern with their evidence, the likeliest first",
+  summary: "List possible locks by family with their evidence, the likeliest first",
   answer: reviewSchema,
   run: (_, context: ActionContext) =>
     share(context, ["review"], () => context.cluster.inventory.review(context.caller.person)),

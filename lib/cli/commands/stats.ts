@@ -14,10 +14,10 @@ const SORTS = new Map<unknown, (row: PatternStats) => number>([
 
 export const stats: Command = {
   isRead: true,
-  summary: "Rank name patterns by waiting, holds, busy time or expiries, as a console has recorded them.",
+  summary: "Rank families by waiting, holds, busy time or expiries, as a console has recorded them.",
   options: {
     ...rangeOptions("1h"),
-    pattern: { type: "string", takes: "PATTERN", help: "one pattern of the table, with its holders and examples" },
+    pattern: { type: "string", takes: "FAMILY", help: "one family of the table, with its holders and examples" },
     sort: { type: "string", takes: "COLUMN", help: "waiting, holds, busy or expired (default: waiting)" },
   },
   async run({ values, output }, session) {
@@ -34,7 +34,7 @@ export const stats: Command = {
 
 function printStats({ from, to, observed, patterns }: Stats, pattern: string | undefined, output: Output): void {
   const rows = patterns.map(formatRow);
-  printTable(["PATTERN", "WAITING", "HOLDS", "EXPIRED", "P50", "P99", "TTL", "TOP HOLDER", "BUSY"], rows, output);
+  printTable(["FAMILY", "WAITING", "HOLDS", "EXPIRED", "P50", "P99", "TTL", "TOP HOLDER", "BUSY"], rows, output);
   for (const { holders, examples } of patterns) {
     if (examples === undefined) continue;
     const tables = [
@@ -58,7 +58,7 @@ function printStats({ from, to, observed, patterns }: Stats, pattern: string | u
   output.note(
     pattern === undefined
       ? "No holds of confirmed locks were recorded."
-      : "Nothing was recorded for this pattern. Write it exactly as stats lists it.",
+      : "Nothing was recorded for this family. Write it exactly as stats lists it.",
   );
 }
 

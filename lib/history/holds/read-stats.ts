@@ -144,7 +144,7 @@ function describeCoverage(steps: readonly Slice[], rangeMs: number): Pick<Stats,
     unobservedMs >= UNOBSERVED_MS_MIN && `No console was recording for ${formatDuration(unobservedMs)} of this range.`,
     polledMs > 0 &&
       `Short holds may be missing for ${formatDuration(polledMs)} of this range, when a server sent no change notifications.`,
-    skipped > 0 && `${skipped.toLocaleString("en-US")} holds of busy patterns are counted, but not stored one by one.`,
+    skipped > 0 && `${skipped.toLocaleString("en-US")} holds of busy families are counted, but not stored one by one.`,
   ];
   return { sampled: polledMs > 0 || isPartial || skipped > 0, notes: notes.filter((note) => note !== false) };
 }

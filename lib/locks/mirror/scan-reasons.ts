@@ -63,11 +63,12 @@ export function scanSignature({ nodes, unjudged = 0, failure }: Scan): string {
   return JSON.stringify([
     unjudged > 0,
     failure,
-    ...nodes.map(({ state, reason, mode, modeReason, progress }) => [
+    ...nodes.map(({ state, reason, mode, modeReason, narrowedReason, progress }) => [
       state,
       reason,
       mode,
       modeReason,
+      narrowedReason,
       progress === null ? null : Math.round(progress * 10),
     ]),
   ]);

@@ -118,6 +118,7 @@ export class NodeWatch {
       ...(scan.state === "complete" ? this.#elsewhere.scan : scan),
       mode: reason === null ? "tracking" : "polling",
       modeReason: reason,
+      ...(reason === null && narrowedBecause !== null && { narrowedReason: narrowedBecause }),
       keys: this.column.keys,
       progress: this.#isRead ? null : (this.#scanner.progress ?? this.#nameScanner.progress),
       keysPerSecond: this.#scanner.keysPerSecond,

@@ -34,7 +34,7 @@ test("from an empty data folder to a freed node-redlock lock behind a password a
   cleanUps.push(() => running.stop());
 
   await openPage(page, running.url);
-  await expect(page.getByRole("button", { name: "Cluster: Demo" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Cluster: Embedded" })).toBeVisible();
   await page.getByRole("button", { name: "Connect your Redis" }).click();
   const dialog = page.getByRole("dialog");
   const press = (name: string) => dialog.getByRole("button", { name, exact: true }).click();
@@ -84,5 +84,5 @@ test("from an empty data folder to a freed node-redlock lock behind a password a
   await page.getByRole("button", { name: "Edit my-redis" }).click();
   await press("Remove…");
   await press("Remove");
-  await expect(page.getByRole("button", { name: "Cluster: Demo" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Cluster: Embedded" })).toBeVisible();
 });

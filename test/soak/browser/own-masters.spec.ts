@@ -66,7 +66,7 @@ test("Alice and Bob lose and regain the quorum on external masters, while an app
   };
   try {
     await openPage(page, `${running.url}/nodes`);
-    await page.getByRole("link", { name: "disconnect a node in Present mode" }).click();
+    await page.getByRole("link", { name: "Present", exact: true }).click();
     await expect(page.getByRole("button", { name: /^Node .*: free/ })).toHaveCount(5);
 
     await press("345", "Quorum lost: 2 of 5 nodes can vote, 3 needed");

@@ -72,7 +72,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await dialog.getByRole("button", { name: "Cancel" }).click();
   });
 
-  const patterns = page.getByRole("list", { name: "Patterns" }).getByRole("listitem");
+  const patterns = page.getByRole("list", { name: "Families" }).getByRole("listitem");
   const hideSessions = page
     .getByRole("region", { name: "Review possible locks" })
     .getByRole("button", { name: "Mark as not locks" });

@@ -86,7 +86,7 @@ async function testConnection(page) {
     stdio: "ignore",
   });
   try {
-    await page.getByRole("button", { name: "Cluster: Demo" }).click();
+    await page.getByRole("button", { name: "Cluster: Embedded" }).click();
     await page.getByRole("menuitem", { name: "Connect your Redis" }).click();
     await page.getByLabel("Addresses").fill(`redis://127.0.0.1:${port}`);
     await page.getByLabel("Key patterns").fill("lock:*");

@@ -87,3 +87,13 @@ test("no quorum replaces one failure away, without an all-clear or a new message
   expect(firingAt(100, null)).toEqual([]);
   expect(messages).toEqual(["began no_quorum", "ended no_quorum"]);
 });
+
+test("an alert that returns keeps the time at which it first began", () => {
+  let alerts: readonly StoredAlert[] = [];
+  const times = [true, true, false, true, false, true].map((isSeen, index) => {
+    const sight: Sight = { problems: isSeen ? [PROBLEM] : [], isOver: () => !isSeen };
+    ({ alerts } = progress(alerts, sight, { channels: [CHAT], isMuted: () => false, now: 1000 + index * 60_000 }));
+    return alerts[0]?.firstSince;
+  });
+  expect(times).toEqual([undefined, undefined, undefined, 1000, 1000, 1000]);
+});

@@ -122,3 +122,11 @@ it("links a resolved alert to its locks, and says how long it lasted", async () 
   expect(link.getAttribute("href")).toBe("/locks/report");
   expect(link.closest("li")?.textContent).toContain("lasted 45s");
 });
+
+it("links an alert that has returned to its earlier occurrences", async () => {
+  const alerts = [{ ...LIST.alerts[0], firstSince: AT - 600_000 }];
+  stubApi({ "GET /alerts": () => [{ ...LIST, alerts }], "GET /cluster": () => [clusterOf()] });
+  show(<AlertsSection />);
+  const link = await screen.findByRole("link", { name: /Earlier occurrences/ });
+  expect(link.getAttribute("href")).toMatch(/^.history.kind=outage&from=2027-01-15T07:49.*&to=2027-01-15T08:00/);
+});

@@ -77,7 +77,7 @@ it("samples nothing before it is asked to", async () => {
 
 it("says what looks like locks and why, the other groups too, and what is read now", async () => {
   await sampled([answerOf()]);
-  const list = within(await screen.findByRole("list", { name: "Patterns" }));
+  const list = within(await screen.findByRole("list", { name: "Families" }));
   const [locks, cache] = list.getAllByRole("listitem").map(({ textContent }) => textContent);
   expect(locks).toMatch(/^jobs:\*Confirmed locks · 12 sampled keys.*12 keys not monitored.*12 of 12 look.*jobs:3$/);
   expect(cache).toMatch(/^session:\*Probably data.*7 with TTL.*Neither/);
@@ -135,7 +135,7 @@ it("says that it is at work and when it is done, and takes no second order meanw
   expect(fetched.mock.calls.filter(([url]) => url.includes("/discovery"))).toHaveLength(1);
   settle(new Response(JSON.stringify({ data: answerOf() })));
   expect(await screen.findByText("jobs:*")).toBeTruthy();
-  expect(screen.getByText("Sampled 2 patterns").getAttribute("role")).toBe("status");
+  expect(screen.getByText("Sampled 2 families").getAttribute("role")).toBe("status");
   // Who pressed it with the keyboard is still there.
   expect(document.activeElement?.textContent).toBe("Sample again");
 });

@@ -34,7 +34,7 @@ describe("the chart of Insights", () => {
       "c 1",
       "d 1",
       "e 1",
-      "Other patterns 2",
+      "Other families 2",
     ]);
   });
 });
@@ -82,12 +82,12 @@ describe("the Insights page", () => {
     });
     open(statsOf([patternOf("*", { holds: 500 }), patternOf("orders:*", { waitMs: 0 }), invoices]), "?range=8h");
     const row = await screen.findByRole("row", { name: /invoice/ });
-    expect(listPatterns()).toEqual(["invoice:*", "orders:*", "Other patterns"]);
+    expect(listPatterns()).toEqual(["invoice:*", "orders:*", "Other families"]);
     expect(row.textContent).toMatch(/11% \(11\)5s10%billing 42s/);
     expect(within(row).getByRole("link").getAttribute("href")).toBe("/insights?pattern=invoice:*&range=8h");
     expect(within(screen.getByRole("row", { name: /Other/ })).getAllByRole("cell")[6]?.textContent).toBe("unknown");
     await userEvent.click(screen.getByRole("button", { name: "Holds" }));
-    expect(listPatterns()[0]).toBe("Other patterns");
+    expect(listPatterns()[0]).toBe("Other families");
   });
 
   it("shows a pattern's rule, and links an expired hold to its lock at that time", async () => {
@@ -116,6 +116,12 @@ describe("the Insights page", () => {
     open(statsOf([patternOf("user:*", { steps })]), `?pattern=user:ann&at=${new Date(minute(0.5)).toISOString()}`);
     expect((await screen.findByRole("region", { name: "Percentiles" })).textContent).toMatch(/p99 7sp50 3s/);
     expect(screen.getByRole("heading", { level: 1 }).textContent).toBe("user:*");
+  });
+
+  it("leaves out the columns that are unknown in every row", async () => {
+    open(statsOf([patternOf("sku:*", { estimated: true, ttlMs: null }), patternOf("job:*", { holds: 0 })]));
+    await screen.findByRole("columnheader", { name: "p50" });
+    expect(screen.queryAllByRole("columnheader", { name: /^(TTL|Waiting|Top holder)$/ })).toEqual([]);
   });
 
   it("says how to confirm locks when nothing was counted", async () => {

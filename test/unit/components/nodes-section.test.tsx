@@ -224,3 +224,9 @@ describe("the restart guard", () => {
     expect(screen.getByText("REDLOCK_GUARD=full")).toBeTruthy();
   });
 });
+
+it("a node says that only some prefixes are tracked, and has no time beside its state", async () => {
+  const { card } = await open(withNode({ mirror: { ...clusterNode("e").mirror, narrowedReason: "many writes" } }));
+  expect(card.getByText(/only the prefixes of known locks: many writes/)).toBeTruthy();
+  expect(screen.getByRole("button", { name: /^Node e/ }).textContent).toBe("Node e up");
+});

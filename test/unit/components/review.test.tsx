@@ -55,7 +55,7 @@ function open(warned: string | null, refused: string | null = null, isOverview =
   return saved;
 }
 
-const confirm = async (): Promise<void> => userEvent.click(await screen.findByText("Confirm 2 patterns"));
+const confirm = async (): Promise<void> => userEvent.click(await screen.findByText("Confirm 2 families"));
 
 it("confirms the likely patterns together, and undoes them together", async () => {
   const saved = open(null);
