@@ -8,6 +8,7 @@ import {
 } from "@/lib/contract";
 import { readLock, refresh, type TakeAwayVerb } from "./actions";
 import { type ApiError, asApiError } from "./api-error";
+import { heldLocks } from "./held-locks";
 import { call } from "./request";
 
 /** A selected lock, with the token it had then. */
@@ -114,8 +115,17 @@ export async function bulkTakeAway(
     }
   };
   const reports = await sendInBatches(items, size, send, { signal, onProgress });
+  if (!options.dryRun) forgetOwnLocks(reports);
   const rest = items.slice(reports.length);
   return [...reports, ...rest.map((item) => report(item, "untouched", stoppedBecause ?? "Stopped before this lock."))];
+}
+
+/** A lock that this tab both held and removed is no loss to report. Its token is kept while it has other resources. */
+function forgetOwnLocks(reports: readonly BulkReport[]): void {
+  const removed = reports.flatMap(({ item, outcome }) => (outcome === "expired" || outcome === "revoked" ? item : []));
+  for (const { token, fingerprint, resources } of heldLocks.get())
+    if (resources.every((name) => removed.some((item) => item.resource === name && item.fingerprint === fingerprint)))
+      heldLocks.forget(token);
 }
 
 /** Force-expires or revokes one lock. Never throws. */
@@ -130,7 +140,9 @@ export async function takeAway(
       params: { id },
       body: { fingerprint, expiry, holdId, reason, dryRun },
     });
-    return report(item, outcomeOf(answer), null, answer);
+    const result = report(item, outcomeOf(answer), null, answer);
+    if (!dryRun) forgetOwnLocks([result]);
+    return result;
   } catch (cause) {
     const error = asApiError(cause);
     const { code, requestId, details } = error;

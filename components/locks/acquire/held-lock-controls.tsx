@@ -94,16 +94,12 @@ function HeldClock({ held, state }: { readonly held: HeldLock; readonly state: H
     case "lost":
       return <Lost {...state} />;
     case "ended":
-      return <Ended why={state.why} />;
+      return <span className="font-semibold">Ended: {state.why}</span>;
     case "held":
       return <HeldTime remainingMs={state.remainingMs} takenAt={state.takenAt} fullMs={held.ttlMs} />;
     default:
       return state satisfies never;
   }
-}
-
-export function Ended({ why }: { readonly why: string }): ReactNode {
-  return <span className="font-semibold text-bad">Ended: {why}</span>;
 }
 
 function Lost({ why, votes }: Extract<HeldState, { readonly kind: "lost" }>): ReactNode {

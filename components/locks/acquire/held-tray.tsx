@@ -7,7 +7,7 @@ import { countOf, readableKey } from "@/lib/contract";
 import { type HeldLock, heldLocks, useHeldEnd, useHeldLocks } from "@/lib/web";
 import { Link } from "../../ui/link";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
-import { Ended, HeldLockControls } from "./held-lock-controls";
+import { HeldLockControls } from "./held-lock-controls";
 import { announceRelease } from "./release-button";
 import { type HeldState, useHeldState, useHeldStates } from "./use-held-state";
 
@@ -42,7 +42,7 @@ function EndNotice({ held }: { readonly held: HeldLock }): ReactNode {
       if (isCurrent) heldLocks.forget(held.token);
     };
     const id = toast(<span className="line-clamp-2 break-all">{held.resources.map(readableKey).join(", ")}</span>, {
-      description: <Ended why={why} />,
+      description: `Ended: ${why}`,
       duration: END_NOTICE_MS,
       onAutoClose: forget,
       onDismiss: forget,

@@ -5,7 +5,7 @@ import { type Command, lockWord } from "../../ui/command-line";
 import { ReasonedForm } from "../../ui/reasoned-form";
 import { DatabaseNotice } from "../database-notice";
 import { useBlockedReason } from "../use-blocked-reason";
-import { Cautions, ConnectionLine, listCautions, OverlapWarning } from "./cautions";
+import { Cautions, ConnectionLine, findSharedCautions, listCautions, OverlapWarning } from "./cautions";
 import { LocksTable } from "./locks-table";
 import { NodesTable } from "./nodes-table";
 import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
@@ -15,6 +15,9 @@ type Props = {
   readonly preview: readonly BulkReport[];
   readonly onConfirm: (reason: string, ignoresExpiry: boolean) => void;
 };
+
+/** Leaves room for the fields and buttons below it. */
+export const BULK_BODY = "-m-1 flex flex-col gap-3 overflow-y-auto p-1 sm:max-h-[max(14rem,100dvh-23.5rem)]";
 
 /** The result of the dry run, and the form that confirms the action. */
 export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
@@ -58,15 +61,17 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
           : "Submit to get an emergency command to run on the console's host. If the database is back by then, the action is applied."}
       </DatabaseNotice>
       {only?.answer && <ConnectionLine answer={only.answer} />}
-      {only?.answer && <Cautions answer={only.answer} />}
+      {only?.answer && <Cautions cautions={listCautions(only.answer)} />}
       {only?.answer?.mayRepeat && (
         <label className="flex items-center gap-2">
           <input type="checkbox" checked={ignoresExpiry} onChange={(event) => setIgnoresExpiry(event.target.checked)} />
           Ignore the expiry: act even if the console cannot tell a renewal from a new hold
         </label>
       )}
-      <OverlapWarning verb={verb} reports={targets} />
-      {only ? <NodesTable report={only} /> : <BulkPreview verb={verb} preview={preview} />}
+      <div className={only ? "contents" : BULK_BODY}>
+        <OverlapWarning verb={verb} reports={targets} />
+        {only ? <NodesTable report={only} /> : <BulkPreview verb={verb} preview={preview} />}
+      </div>
     </ReasonedForm>
   );
 }
@@ -77,6 +82,7 @@ export function BulkPreview({ verb, preview }: Omit<Props, "onConfirm">): ReactN
   const countCautions = ({ answer }: BulkReport): number => (answer === null ? 0 : listCautions(answer).length);
   // A warning that most keys share must not bury the keys that have others too.
   const flagged = targets.filter((one) => countCautions(one) > 0).sort((a, b) => countCautions(b) - countCautions(a));
+  const shared = findSharedCautions(targets);
   const possible = targets.filter(({ answer }) => answer?.warnings?.some(({ kind }) => kind === "may_not_be_lock"));
   return (
     <>
@@ -85,7 +91,7 @@ export function BulkPreview({ verb, preview }: Omit<Props, "onConfirm">): ReactN
           {targets.length.toLocaleString("en-US")} {OUTCOME_LOOKS[verb === "revoke" ? "revoked" : "expired"].will}
         </b>
         {skipped.length > 0 && <span>{skipped.length.toLocaleString("en-US")} skipped</span>}
-        {flagged.length > 0 && (
+        {flagged.length > 0 && flagged.length < preview.length && (
           <b className="text-risk">{flagged.length.toLocaleString("en-US")} with warnings, listed first</b>
         )}
         {possible.length > 0 && (
@@ -98,7 +104,8 @@ export function BulkPreview({ verb, preview }: Omit<Props, "onConfirm">): ReactN
         ))}
         <span className="text-mute">Other tokens are not affected.</span>
       </p>
-      <LocksTable reports={[...new Set([...flagged, ...skipped, ...targets])]} isPreview />
+      <Cautions cautions={[...shared.values()]} />
+      <LocksTable stated={[...shared.keys()]} reports={[...new Set([...flagged, ...skipped, ...targets])]} isPreview />
     </>
   );
 }

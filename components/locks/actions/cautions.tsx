@@ -1,6 +1,6 @@
 import { TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
-import { summarizeConnection } from "@/lib/contract";
+import { append, readableKey, summarizeConnection } from "@/lib/contract";
 import {
   ageOf,
   type BulkReport,
@@ -31,8 +31,22 @@ export function ConnectionLine({ answer: { connection } }: { readonly answer: An
   );
 }
 
-export function Cautions({ answer }: { readonly answer: Answer }) {
-  const cautions = listCautions(answer);
+const SHARED_MAX = 3;
+
+/** The most frequent warnings that several locks have, each with a text that also says which locks. */
+export function findSharedCautions(reports: readonly BulkReport[]): ReadonlyMap<string, string> {
+  const names = new Map<string, string[]>();
+  for (const { item, answer } of reports)
+    for (const text of answer ? listCautions(answer) : []) append(names, text, readableKey(item.resource));
+  const shared = [...names].filter(([, own]) => own.length > 1).sort(([, a], [, b]) => b.length - a.length);
+  const nameLocks = (own: string[]): string =>
+    own.length === reports.length
+      ? "each lock"
+      : `${own[0]} and ${own.length === 2 ? own[1] : `${own.length - 1} more`}`;
+  return new Map(shared.slice(0, SHARED_MAX).map(([text, own]) => [text, `${text} (${nameLocks(own)})`]));
+}
+
+export function Cautions({ cautions }: { readonly cautions: readonly string[] }) {
   if (cautions.length === 0) return null;
   return (
     <ul aria-label="Warnings" className="grid gap-1.5 text-[13.5px]">

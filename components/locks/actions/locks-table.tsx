@@ -2,24 +2,25 @@ import type { BulkReport } from "@/lib/web";
 import { Paged } from "../../ui/paged";
 import { ResourceName } from "../../ui/resource-name";
 import { Cell, ColumnHead, Table } from "../../ui/table";
-import { TimeLeft } from "../../ui/time-left";
-import { Cautions, ConnectionLine } from "./cautions";
-import { detailOf, getCountdownStart, isApplied, OUTCOME_LOOKS } from "./outcomes";
+import { Cautions, ConnectionLine, listCautions } from "./cautions";
+import { detailOf, isApplied, OUTCOME_LOOKS } from "./outcomes";
 
 type Props = {
   readonly reports: readonly BulkReport[];
   /** The reports are from a dry run. */
   readonly isPreview?: boolean;
+  /** The warnings that are stated above the table. */
+  readonly stated?: readonly string[];
 };
 
-export function LocksTable({ reports, isPreview = false }: Props) {
+export function LocksTable({ reports, isPreview = false, stated = [] }: Props) {
   const caption = isPreview ? "Preview per lock" : "Result per lock";
   return (
     <section
       aria-label={caption}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region without controls is reached by the keyboard only so.
       tabIndex={0}
-      className="max-h-64 sm:max-h-[clamp(10rem,100dvh-31rem,28rem)] overflow-y-auto overscroll-contain rounded-lg border border-line"
+      className="max-h-64 min-h-24 sm:max-h-[clamp(10rem,100dvh-31rem,28rem)] overflow-y-auto rounded-lg border border-line"
     >
       <Paged items={reports} what="locks">
         {(page) => (
@@ -28,12 +29,11 @@ export function LocksTable({ reports, isPreview = false }: Props) {
               <tr>
                 <ColumnHead className="w-1/3">Lock</ColumnHead>
                 <ColumnHead>{isPreview ? "Preview" : "Result"}</ColumnHead>
-                <ColumnHead className="w-28 max-sm:hidden">Possible overlap</ColumnHead>
               </tr>
             </thead>
             <tbody>
               {page.map((report) => (
-                <Row key={report.item.id} report={report} isPreview={isPreview} />
+                <Row key={report.item.id} report={report} isPreview={isPreview} stated={stated} />
               ))}
             </tbody>
           </Table>
@@ -43,16 +43,10 @@ export function LocksTable({ reports, isPreview = false }: Props) {
   );
 }
 
-function Row({ report, isPreview }: { readonly report: BulkReport; readonly isPreview: boolean }) {
+function Row({ report, isPreview, stated }: { readonly report: BulkReport } & Required<Omit<Props, "reports">>) {
   const { item, outcome, answer } = report;
-  const takenAt = getCountdownStart(report);
   const look = OUTCOME_LOOKS[outcome];
-  const isTouched = outcome === "expired" || outcome === "partial";
   const detail = detailOf(report);
-  const mayAct =
-    isTouched && answer !== null ? (
-      <TimeLeft remainingMs={answer.oldHolderMayActForMs} takenAt={takenAt} never="unbounded" over="none" />
-    ) : null;
   return (
     <tr className="border-line border-b align-top last:border-b-0">
       <th scope="row" className="px-2.5 py-2 text-left align-top font-normal">
@@ -67,11 +61,9 @@ function Row({ report, isPreview }: { readonly report: BulkReport; readonly isPr
         </span>
         {detail !== "" && <span className="block text-[13px] text-mute">{detail}</span>}
         {isPreview && answer !== null && <ConnectionLine answer={answer} />}
-        {isPreview && answer !== null && <Cautions answer={answer} />}
-        {mayAct !== null && <span className="block text-[13px] text-mute sm:hidden">Possible overlap: {mayAct}</span>}
-      </Cell>
-      <Cell isWrapping className="align-top max-sm:hidden">
-        {mayAct ?? <span className="text-mute">–</span>}
+        {isPreview && answer !== null && (
+          <Cautions cautions={listCautions(answer).filter((text) => !stated.includes(text))} />
+        )}
       </Cell>
     </tr>
   );

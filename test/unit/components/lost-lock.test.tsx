@@ -4,7 +4,7 @@ import { Toaster } from "sonner";
 import { mutate } from "swr";
 import { afterEach, expect, it } from "vitest";
 import { HeldTray } from "@/components/locks/acquire/held-tray";
-import { heldLocks } from "@/lib/web";
+import { heldLocks, takeAway } from "@/lib/web";
 import { keys } from "@/lib/web/keys";
 import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { HELD_SPECS, lockDetail, lockList, lockPageOf, lockView } from "../../support/fakes/view-fixtures";
@@ -63,6 +63,16 @@ it.each([
   expect(screen.getByText("1 lock lost")).toBeTruthy();
   await userEvent.click(screen.getByRole("button", { name: "Dismiss" }));
   expect(screen.queryByRole("region", { name: "Held here" })).toBeNull();
+});
+
+it("forgets a lock that this tab has force-expired itself, but not after a preview", async () => {
+  await open(false, null);
+  const { id, resource } = successor;
+  stubApi({ [`POST /locks/${id}/force-expire`]: () => [{ outcome: "expired", nodes: [] }] });
+  for (const dryRun of [true, false]) {
+    await takeAway("force-expire", { id, resource, fingerprint }, { reason: "test", dryRun });
+    expect(heldLocks.get()).toHaveLength(dryRun ? 1 : 0);
+  }
 });
 
 it("does not call a release from elsewhere a loss", async () => {
