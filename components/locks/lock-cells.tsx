@@ -32,7 +32,10 @@ type Props = { readonly lock: LockState };
 type TimedProps = { readonly lock: Timed<LockState>; readonly times: RowTimes };
 
 /** Link to the lock's page. `SoftLinks` handles the click. */
-export const ResourceLink = memo(function ResourceLink({ lock }: Props) {
+export const ResourceLink = memo(function ResourceLink({
+  lock,
+  mayWrap = false,
+}: Props & { readonly mayWrap?: boolean }) {
   const path = usePath()(`/locks/${lock.id}`);
   return (
     <a
@@ -41,7 +44,7 @@ export const ResourceLink = memo(function ResourceLink({ lock }: Props) {
       aria-label={readableKey(lock.resource)}
       className="block min-w-0 leading-6 underline-offset-2 hover:underline hover:**:underline"
     >
-      <ShortName name={lock.resource} />
+      <ShortName name={lock.resource} mayWrap={mayWrap} />
     </a>
   );
 });

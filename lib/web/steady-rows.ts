@@ -1,12 +1,12 @@
-// The server sends a list in its present order. This gives each lock a row that stays where it is, until the user asks for the present order.
+// The server sends a list in its present order. This gives each lock a row that stays where it is, and gives the rows of ended locks to new ones.
 
 import type { LockState } from "@/lib/contract";
 import type { Timed } from "./ticker";
 import type { LockPage } from "./use-locks";
 
-/** A row shows that its hold has ended for at least this long before the next hold of that name may have it. */
+/** A row shows that its hold has ended for at least this long before another hold may have it. */
 const SUCCESSOR_AFTER_MS = 3000;
-/** A screen on which every lock has been gone for this long starts over. */
+/** A screen on which every lock has been gone for this long starts over, and such rows leave the end of the list. */
 const ABANDONED_AFTER_MS = 15_000;
 /** The server converts the start of a hold to Unix time for each event, so it varies a little. */
 const START_JITTER_MS = 100;
@@ -53,10 +53,8 @@ export interface Screen {
 export interface Viewer extends Screen {
   /** Monotonic milliseconds. */
   readonly now: number;
-  /** Id of the row under the pointer. */
-  readonly pointed: string | undefined;
-  /** Whether the user may be about to act on a row: it has the pointer or the focus, or is selected. */
-  isChosen(id: string): boolean;
+  /** The user may be about to act on a row. No row then moves or changes its lock, except for a lock that they acquire. */
+  readonly isInUse: boolean;
   /** The locks that this tab holds and that match. They may be outside the loaded rows. */
   readonly own: readonly Timed<LockState>[];
 }
@@ -72,7 +70,7 @@ export function advanceRows(before: SteadyRows, page: LockPage, viewer: Viewer):
   const places = new Map(page.rows.map(({ id }, index) => [id, index]));
   const updated = { ...before, rows: updateRows(before.rows, page, places, viewer) };
   if (mustStartOver(updated, page, viewer)) return startRows(page, viewer.now);
-  const { start, rows, total } = admit(extend(updated, page, places, viewer), page, viewer);
+  const { start, rows, total } = admit(reuseRows(extend(updated, page, places, viewer), page, viewer), page, viewer);
   // At the top, fewer locks may be left than there is room for above the first row.
   if (page.place.offset === 0 && viewer.first < start) return startRows(page, viewer.now);
   const shown = new Set(rows.flatMap(({ lock, gone }) => (gone === null ? lock.id : [])));
@@ -108,12 +106,12 @@ function isSameHold({ lock, fingerprint }: SteadyRow, { holder, firstSeenAt }: L
   return holder.fingerprint === fingerprint ? !isLater : fingerprint === undefined && lock.verdict !== "free";
 }
 
-function isUrgent(lock: LockState, { own }: Viewer): boolean {
+function isUrgent(lock: LockState, { own, isInUse }: Viewer): boolean {
   // While nodes are down or quarantined, every new lock has their issue, which is no news.
   const isOfNodes =
     (lock.status === "at_risk" || lock.status === "possibly_held") &&
     lock.nodes.some(({ reading, quarantined }) => reading === "unknown" || quarantined);
-  return (lock.severity !== null && !isOfNodes) || own.some(({ id }) => id === lock.id);
+  return (lock.severity !== null && !isOfNodes && !isInUse) || own.some(({ id }) => id === lock.id);
 }
 
 type Places = ReadonlyMap<string, number>;
@@ -136,8 +134,8 @@ function updateRows(rows: readonly SteadyRow[], page: LockPage, places: Places, 
     }
     if (isSameHold(row, lock)) return { ...toRow(lock, now), fingerprint: lock.holder?.fingerprint ?? row.fingerprint };
     const seenAt = row.gone === null ? now : row.seenAt;
-    const isDue = isUrgent(lock, viewer) || (places.has(id) && now - seenAt >= SUCCESSOR_AFTER_MS);
-    return isDue && !viewer.isChosen(id) ? toRow(lock, now) : { ...row, gone: "succeeded", seenAt };
+    const isDue = isUrgent(lock, viewer) || (!viewer.isInUse && places.has(id) && now - seenAt >= SUCCESSOR_AFTER_MS);
+    return isDue ? toRow(lock, now) : { ...row, gone: "succeeded", seenAt };
   });
 }
 
@@ -146,9 +144,27 @@ function mustStartOver({ page: before, start, rows }: SteadyRows, page: LockPage
   const { first, last, now } = viewer;
   const visible = rows.slice(Math.max(0, first - start), Math.max(0, last + 1 - start));
   if (visible.length === 0) return rows.length === 0 || hasMoved(before, page);
-  return visible.every(
-    ({ lock, gone, seenAt }) => gone !== null && now - seenAt >= ABANDONED_AFTER_MS && !viewer.isChosen(lock.id),
-  );
+  return !viewer.isInUse && visible.every(({ gone, seenAt }) => gone !== null && now - seenAt >= ABANDONED_AFTER_MS);
+}
+
+/** Gives the rows of ended locks to new ones, from the top of the screen on. */
+function reuseRows(steady: SteadyRows, page: LockPage, viewer: Viewer): SteadyRows {
+  const { start, total } = steady;
+  const { first, now, isInUse } = viewer;
+  if (isInUse) return steady;
+  const isVacant = ({ gone, seenAt }: SteadyRow, forMs: number): boolean =>
+    gone !== null && gone !== "unloaded" && now - seenAt >= forMs;
+  const ids = new Set(steady.rows.map(({ lock }) => lock.id));
+  const firstKnown = start === 0 ? 0 : page.rows.findIndex(({ id }) => ids.has(id));
+  // A vacant row may be below the screen, so `admit` places the urgent locks.
+  const fresh = page.rows.slice(Math.max(0, firstKnown)).filter((lock) => !ids.has(lock.id) && !isUrgent(lock, viewer));
+  const rows = steady.rows.map((row, at) => {
+    const lock = start + at >= first && isVacant(row, SUCCESSOR_AFTER_MS) ? fresh.shift() : undefined;
+    return lock === undefined ? row : toRow(lock, now);
+  });
+  if (start + rows.length < total) return { ...steady, rows };
+  const length = rows.findLastIndex((row) => !isVacant(row, ABANDONED_AFTER_MS)) + 1;
+  return { ...steady, rows: rows.slice(0, length), total: start + length };
 }
 
 /** Fills the rows that were not loaded before, above and below those that were. */
@@ -178,7 +194,7 @@ function extend(steady: SteadyRows, page: LockPage, places: Places, { first, las
 /** Gives a row to new locks while the screen has room, and always to those that must not wait. */
 function admit(steady: SteadyRows, page: LockPage, viewer: Viewer): SteadyRows {
   const { start, rows, total } = steady;
-  const { first, last, pointed, now } = viewer;
+  const { first, last, now } = viewer;
   const ids = new Set(rows.map(({ lock }) => lock.id));
   const isNew = ({ id }: LockState): boolean => !ids.has(id);
   // An issue outside the rows so far gets its own place when it is scrolled to.
@@ -190,10 +206,7 @@ function admit(steady: SteadyRows, page: LockPage, viewer: Viewer): SteadyRows {
   const room = first === 0 && rows.length === total ? Math.max(0, last - total) : 0;
   const appended = [...new Set([...urgent, ...fresh])].slice(0, room);
   const inserted = urgent.slice(room);
-  // With the pointer on a row, they go to the bottom of the screen, so that nothing moves under it.
-  const pointedAt = rows.findIndex(({ lock }) => lock.id === pointed);
-  const at =
-    pointedAt < 0 ? Math.max(0, first - start + (first > 0 ? 2 : 0)) : Math.max(pointedAt + 1, last - 1 - start);
+  const at = Math.max(0, first - start + (first > 0 ? 2 : 0));
   const toRows = (locks: typeof fresh): SteadyRow[] => locks.map((lock) => toRow(lock, now));
   return {
     ...steady,

@@ -27,13 +27,13 @@ export function useDrawnRows(
 ): readonly { readonly index: number; readonly row: RowProps | undefined }[] {
   const { total, pinned, onRange } = props;
   const top = useTopOf(body);
-  // The selection bar may cover one more row.
-  const coveredPx = useHeaderHeight() + rowPx;
   const screen = useScreen(top, rowPx);
   const { first, last } = clamped(screen, total);
   const scrollTo = (index: number) => {
     const y = top + index * rowPx;
-    const [above, below] = [y - coveredPx, y + rowPx - window.innerHeight];
+    // The page's header covers the top, and the selection bar may cover a row at the bottom.
+    const above = y - (document.querySelector("header")?.offsetHeight ?? 0);
+    const below = y + 2 * rowPx - window.innerHeight;
     if (window.scrollY > above) window.scrollTo({ top: above });
     else if (window.scrollY < below) window.scrollTo({ top: below });
   };
@@ -45,19 +45,6 @@ export function useDrawnRows(
   useRowKeys(body, { count: total, first, last, scrollTo, focused: pinned?.index ?? null });
   useEffect(() => onRange({ first, last: first + screen.last - screen.first }));
   return drawnRows(first, last, total, pinned?.index ?? null).map((index) => ({ index, row: rowAt(props, index) }));
-}
-
-/** Height of the page's header, pixels. It wraps on narrow screens. */
-export function useHeaderHeight(): number {
-  const [height, setHeight] = useState(0);
-  useEffect(() => {
-    const header = document.querySelector("header");
-    if (header === null) return;
-    const observer = new ResizeObserver(() => setHeight(header.getBoundingClientRect().height));
-    observer.observe(header);
-    return () => observer.disconnect();
-  }, []);
-  return height;
 }
 
 /** Indexes of the rows to render, in order. */

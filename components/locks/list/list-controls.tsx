@@ -89,7 +89,10 @@ export function FamilyChip({
 
 export function PresetChips({ chosen, page, onChoose, children }: ChipsProps) {
   const presets = PRESETS.filter(
-    (preset) => page.possible > 0 || preset === chosen || (preset !== "confirmed" && preset !== "possible"),
+    (preset) =>
+      preset === "all" ||
+      preset === chosen ||
+      (formatCount(preset, page) !== "0" && (preset !== "confirmed" || page.possible > 0)),
   );
   return (
     <fieldset className="flex min-w-0 flex-wrap gap-1 sm:gap-1.5">

@@ -26,7 +26,7 @@ export function LocksCards(props: RowsProps) {
           aria-setsize={props.total}
           aria-posinset={index + 1}
           style={{ top: index * CARD_PX, height: CARD_PX }}
-          className={`absolute inset-x-0 flex flex-col justify-between border-line border-t px-2 py-1.5 text-[13px] leading-4 contain-strict ${row === undefined || row.gone ? "text-mute" : ""}`}
+          className={`absolute inset-x-0 flex flex-col justify-between border-line not-first:border-t px-2 py-1.5 text-[13px] leading-4 contain-strict ${row === undefined || row.gone ? "text-mute" : ""}`}
         >
           {row === undefined ? "…" : <LockCard {...row} />}
         </li>
@@ -49,7 +49,7 @@ const LockCard = memo(function LockCard({ lock, gone, isSelected, onToggle }: Ro
         <>
           <div className="flex h-8 items-center gap-3">
             <StatusLabel lock={lock} />
-            <LockPips lock={lock} />
+            {lock.nodes.length > 1 && <LockPips lock={lock} />}
             <span className="ml-auto shrink-0 text-right">
               <HeldFor hasLabel lock={lock} times={times} />
             </span>

@@ -1,4 +1,4 @@
-import { type FocusEvent, type ReactNode, useEffect, useMemo, useRef } from "react";
+import { type FocusEvent, type PointerEvent, type ReactNode, useEffect, useMemo, useRef } from "react";
 import { countOf, type ListFilter, listQuery } from "@/lib/contract";
 import { formatSort, type LockPage, parseSort, presetCounts, type Screen, useSteadyRows } from "@/lib/web";
 import { Button } from "../../ui/button";
@@ -7,7 +7,6 @@ import { useVerdictTooltip } from "../verdict-tooltip";
 import { LocksCards } from "./locks-cards";
 import { LocksTable } from "./locks-table";
 import { listWithLibrary, usePinnedRow } from "./rows";
-import { SelectAllBox } from "./select-box";
 import { type Selection, useSelectAll } from "./selection";
 import { SelectionBar } from "./selection-bar";
 import { SortMenu } from "./sort-menu";
@@ -26,22 +25,29 @@ type Props = {
   readonly children: ReactNode;
 };
 
-/** The list. Its rows stay where they are until the user asks for the new ones. */
+const AFTER_TOUCH_MS = 5000;
+
+/** The list. Its rows hold still while the user may be about to act on one. */
 export function LocksList({ page, isPending, isStale, filter, selection, onSort, onRange, chips, children }: Props) {
   const asked = listQuery(filter);
   const list = useRef<HTMLDivElement>(null);
   const screen = useRef<Screen>({ first: 0, last: 0 });
+  const touchedAt = useRef<number | null>(null);
   const isNarrow = useIsNarrow();
   const { rows, offset, gone, total, waiting, shift, refresh } = useSteadyRows(page, filter, () => {
-    const [pointed, ...used] = [":hover", ":focus-within", ":has([aria-expanded=true])"].map(
-      (state) => list.current?.querySelector<HTMLElement>(`[data-row]${state}`)?.dataset.id,
+    // After a touch, `:hover` and the focus stay on a row that the user has long left.
+    const isAimed =
+      touchedAt.current === null
+        ? list.current?.querySelector(":hover, [data-row] :focus")
+        : performance.now() - touchedAt.current < AFTER_TOUCH_MS || list.current?.querySelector(":focus-visible");
+    const isInUse = Boolean(
+      isAimed || selection.items.size > 0 || document.querySelector("[role=dialog], [role=menu]"),
     );
-    return {
-      ...screen.current,
-      pointed,
-      isChosen: (id) => id === pointed || used.includes(id) || selection.items.has(id),
-    };
+    return { ...screen.current, isInUse };
   });
+  const notePointer = ({ pointerType }: PointerEvent): void => {
+    touchedAt.current = pointerType === "touch" ? performance.now() : null;
+  };
   const withLibrary = useMemo(() => listWithLibrary(rows), [rows]);
   const all = useSelectAll({ filter, page, rows: rows.filter(({ id }) => !gone.has(id)), selection });
   const { pinned, onFocus, onBlur } = usePinnedRow(rows, offset);
@@ -66,7 +72,6 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
     onRange(next, shift);
   };
   const common = { rows, gone, withLibrary, offset, total, pinned, selection, all, onRange: noteScreen };
-  const ended = [...gone.values()].filter((why) => why !== "unloaded").length;
   return (
     <>
       <div className="flex items-center gap-x-3 gap-y-2 text-[13px] text-mute max-lg:flex-wrap">
@@ -76,12 +81,11 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
         </span>
         <Button
           size="small"
-          look={waiting > 0 ? "primary" : "plain"}
           className="min-w-32 shrink-0"
           title="Shows the present locks in order, without the ended ones"
           onClick={refresh}
         >
-          {waiting > 0 ? countOf(waiting, "new lock") : ended > 0 ? `Clear ${countOf(ended, "row")}` : "Sort again"}
+          {waiting > 0 ? countOf(waiting, "new lock") : "Sort again"}
         </Button>
         <SortMenu sort={filter.sort} onSort={onSort} />
       </div>
@@ -89,13 +93,13 @@ export function LocksList({ page, isPending, isStale, filter, selection, onSort,
         ref={list}
         aria-busy={isPending}
         {...watching}
+        onPointerEnter={notePointer}
+        onPointerDown={notePointer}
         // The browser would otherwise scroll along with a row that it has chosen as its anchor.
-        className={`rounded-xl border border-line bg-panel px-2 [overflow-anchor:none] ${isStale ? "stale-look" : ""}`}
+        className={`flex flex-col rounded-xl border border-line bg-panel px-2 [overflow-anchor:none] ${isStale ? "stale-look" : ""}`}
       >
-        {(total > 0 || selection.items.size > 0) && (
-          <SelectionBar rows={rows} selection={selection} all={all}>
-            {isNarrow && <SelectAllBox all={all} />}
-          </SelectionBar>
+        {(selection.items.size > 0 || selection.matchesOf !== undefined) && (
+          <SelectionBar rows={rows} selection={selection} all={all} />
         )}
         {total === 0 && children}
         {total > 0 && isNarrow && <LocksCards {...common} />}

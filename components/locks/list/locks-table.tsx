@@ -6,7 +6,7 @@ import { StatusLabel } from "../lock-status";
 import { LockPips } from "../pips";
 import { useRowTimes } from "../row-times";
 import { useDrawnRows } from "./drawn-rows";
-import { hasLeadingAction, RowActions } from "./row-actions";
+import { RowActions } from "./row-actions";
 import { GONE_WORDS, type RowProps, type RowsProps } from "./rows";
 import { SelectAllBox, SelectRow } from "./select-box";
 import type { SelectAll } from "./selection";
@@ -25,11 +25,16 @@ const COLUMNS = {
   holder: "w-[168px] shrink-0 truncate pl-2.5 max-[70rem]:hidden min-[96rem]:w-[300px]",
   waiting: "w-[72px] shrink-0 pl-2.5 max-[52rem]:hidden",
   remaining: "w-[104px] shrink-0 pl-2.5",
-  since: "w-[128px] shrink-0 pl-2.5 max-xl:hidden",
+  since: "w-[104px] shrink-0 pl-2.5 max-xl:hidden",
 } as const;
 
 /** The columns that depend on the rows. */
-type Layout = { readonly hasWaiting: boolean; readonly hasAge: boolean; readonly actions: string };
+type Layout = {
+  readonly hasNodes: boolean;
+  readonly hasWaiting: boolean;
+  readonly hasAge: boolean;
+  readonly actions: string;
+};
 type HeadProps = { readonly all: SelectAll; readonly sort: Sort; readonly onSort: (sort: Sort) => void };
 
 /** The locks as a table. Narrower screens hide the columns Age, Holder, Nodes and Waiting. */
@@ -62,18 +67,19 @@ function placeRow(index: number) {
 /** A column is hidden while it would say nothing but "unknown" and 0. Once shown it stays, so that the others move only once. */
 function useLayout(rows: RowsProps["rows"]): Layout {
   const held = useHeldLocks();
-  const seen = useRef({ hasWaiting: false, hasAge: false, hasButtons: false }).current;
+  const seen = useRef({ hasWaiting: false, hasAge: false, hasRelease: false }).current;
   return useMemo(() => {
     const areAllKnown = rows.length > 0 && rows.every(({ waiting }) => waiting !== null);
     seen.hasWaiting ||= rows.some(({ waiting }) => waiting?.count) || areAllKnown;
     seen.hasAge ||= rows.some(({ firstSeenAt }) => firstSeenAt !== null);
-    seen.hasButtons ||= rows.some((lock) => hasLeadingAction(lock, held));
-    const { hasWaiting, hasAge, hasButtons } = seen;
-    return { hasWaiting, hasAge, actions: `shrink-0 ${hasButtons ? "w-[262px]" : "w-[136px]"}` };
+    seen.hasRelease ||= held.length > 0;
+    const { hasWaiting, hasAge, hasRelease } = seen;
+    const hasNodes = rows[0]?.nodes.length !== 1;
+    return { hasNodes, hasWaiting, hasAge, actions: `shrink-0 ${hasRelease ? "w-[204px]" : "w-[164px]"}` };
   }, [rows, held, seen]);
 }
 
-const Head = memo(function Head({ all, sort, onSort, hasWaiting, hasAge, actions }: HeadProps & Layout) {
+const Head = memo(function Head({ all, sort, onSort, hasNodes, hasWaiting, hasAge, actions }: HeadProps & Layout) {
   const head = (column: SortColumn & keyof typeof COLUMNS, label: string) => {
     const isSorted = sort.column === column;
     // `since` orders by the start, so the age runs the other way.
@@ -96,7 +102,7 @@ const Head = memo(function Head({ all, sort, onSort, hasWaiting, hasAge, actions
         </ColumnHead>
         {head("resource", "Resource")}
         {head("verdict", "Status")}
-        {head("votes", "Nodes")}
+        {hasNodes && head("votes", "Nodes")}
         {head("holder", "Holder")}
         {hasWaiting && head("waiting", "Waiting")}
         {head("remaining", "Validity left")}
@@ -108,7 +114,7 @@ const Head = memo(function Head({ all, sort, onSort, hasWaiting, hasAge, actions
 });
 
 const LockRow = memo(function LockRow(props: RowProps & Layout) {
-  const { index, lock, gone, hasLibrary, isSelected, onToggle, hasWaiting, hasAge, actions } = props;
+  const { index, lock, gone, hasLibrary, isSelected, onToggle, hasNodes, hasWaiting, hasAge, actions } = props;
   const isLive = gone === undefined;
   return (
     <tr
@@ -121,13 +127,13 @@ const LockRow = memo(function LockRow(props: RowProps & Layout) {
         <SelectRow lock={lock} isGone={!isLive} isSelected={isSelected} onToggle={onToggle} />
       </td>
       <td className={COLUMNS.resource}>
-        <ResourceLink lock={lock} />
+        <ResourceLink mayWrap lock={lock} />
       </td>
       <td className={COLUMNS.verdict}>
         {isLive ? <StatusLabel lock={lock} /> : GONE_WORDS[gone]}
         {isLive && <StatusDetails lock={lock} maxLength={STATUS_LENGTH_MAX} className="-mt-1 mb-1" />}
       </td>
-      <td className={COLUMNS.votes}>{isLive && <LockPips lock={lock} />}</td>
+      {hasNodes && <td className={COLUMNS.votes}>{isLive && <LockPips lock={lock} />}</td>}
       <td className={COLUMNS.holder}>
         <HolderName hasProcess hasLibrary={hasLibrary} lock={lock} />
       </td>

@@ -1,6 +1,6 @@
 import { memo, type ReactNode } from "react";
 import { type LockState, readableKey } from "@/lib/contract";
-import { type HeldLock, useHeldLocks } from "@/lib/web";
+import { useHeldLocks } from "@/lib/web";
 import { Button } from "../../ui/button";
 import { findOwnHold, ReleaseButton } from "../acquire/release-button";
 import { ActionMenu } from "../action-menu";
@@ -17,14 +17,9 @@ function listButtons(lock: LockState, isOwn: boolean): readonly QuickAction["kin
   return advised === undefined || advised === "force-expire" ? ["force-expire"] : [advised, "force-expire"];
 }
 
-/** Whether the row has a button before Force-expire. */
-export function hasLeadingAction(lock: LockState, held: readonly HeldLock[]): boolean {
-  return findOwnHold(lock, held) !== undefined || listButtons(lock, false).length > 1;
-}
-
 type Props = { readonly lock: LockState; readonly hasOneButton?: boolean };
 
-/** Release or the advised action, Force-expire, and a menu with the rest. */
+/** The advised action or Force-expire, Release for an own lock, and a menu with the rest. */
 export const RowActions = memo(function RowActions({ lock, hasOneButton = false }: Props): ReactNode {
   const blocked = useBlockedReason(lock.resource);
   const own = findOwnHold(lock, useHeldLocks());
@@ -34,7 +29,7 @@ export const RowActions = memo(function RowActions({ lock, hasOneButton = false 
     disabledReason: blocked ?? action.disabledReason,
   }));
   const all = listButtons(lock, own !== undefined).flatMap((kind) => actions.filter((each) => each.kind === kind));
-  const buttons = !hasOneButton ? all : own === undefined ? all.slice(-1) : [];
+  const buttons = !hasOneButton ? all.slice(0, 1) : own === undefined ? all.slice(-1) : [];
   return (
     <span className="flex shrink-0 items-center justify-end gap-1">
       <span className="flex flex-wrap justify-end gap-1 py-0.5">

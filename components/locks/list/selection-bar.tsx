@@ -1,4 +1,4 @@
-import { type ReactNode, useCallback } from "react";
+import { useCallback } from "react";
 import type { LockState } from "@/lib/contract";
 import { findCommonHolder, getBulkLimit, type TakeAwayVerb } from "@/lib/web";
 import { Button } from "../../ui/button";
@@ -6,22 +6,18 @@ import { openOverlay } from "../../ui/overlay";
 import { ActionDialog } from "../actions/action-dialog";
 import { openMatchesDialog } from "../actions/matches-dialog";
 import { useBlockedReason } from "../use-blocked-reason";
-import { useHeaderHeight } from "./drawn-rows";
 import type { SelectAll, Selection } from "./selection";
 
 type Props = {
   readonly rows: readonly LockState[];
   readonly selection: Selection;
   readonly all: SelectAll;
-  /** The checkbox for all, if there is no table head. */
-  readonly children?: ReactNode;
 };
 
-/** The selection and its actions. Also shown while it is empty, so that rows do not move when one is selected. */
-export function SelectionBar({ rows, selection, all, children }: Props) {
+/** The selection and its actions. It is shown below the rows, so that they do not move when it appears. */
+export function SelectionBar({ rows, selection, all }: Props) {
   const { size } = selection.items;
   const shown = rows.filter(({ id }) => selection.items.has(id)).length;
-  const headerHeight = useHeaderHeight();
   const isMatches = selection.matchesOf !== undefined;
   const items = [...selection.items.values()];
   const [limit, holder] = [getBulkLimit(items), findCommonHolder(items)];
@@ -32,16 +28,15 @@ export function SelectionBar({ rows, selection, all, children }: Props) {
       ? openMatchesDialog(verb, all.filter)
       : openOverlay(<ActionDialog verb={verb} items={items} onDone={selection.drop} />);
   // The button that selects all matches goes away when it is pressed.
-  const focus = useCallback((button: HTMLElement | null) => (isMatches ? button?.focus() : undefined), [isMatches]);
+  const focus = useCallback(
+    (button: HTMLElement | null) => (isMatches ? button?.focus({ preventScroll: true }) : undefined),
+    [isMatches],
+  );
   return (
-    <div
-      style={{ top: headerHeight }}
-      className={`-mx-2 flex min-h-10 items-center gap-2 rounded-t-xl border-line border-b bg-panel px-3 text-[13px] max-md:flex-wrap max-md:gap-1.5 max-md:px-2 max-md:py-1.5 ${size > 0 ? "sticky z-10" : ""}`}
-    >
-      {children}
+    <div className="-mx-2 sticky bottom-[var(--tray-height,0px)] z-10 order-last flex flex-wrap items-center gap-2 rounded-b-xl border-accent border-t bg-raised px-3 py-1.5 text-[13px] shadow-float">
       <p aria-live="polite" className="min-w-0 md:truncate">
         {isMatches && <b>All {count(all.total)} matches selected</b>}
-        {!isMatches && size > 0 && <b>{count(size)} selected</b>}
+        {!isMatches && <b>{count(size)} selected</b>}
         {!isMatches && shown < size && <span className="text-mute"> · {count(size - shown)} not in view</span>}
       </p>
       {!isMatches && all.total > 1 && (
@@ -54,19 +49,15 @@ export function SelectionBar({ rows, selection, all, children }: Props) {
           Select all of this holder
         </Button>
       )}
-      {(size > 0 || isMatches) && (
-        <>
-          <Button ref={focus} size="small" look="danger" disabledReason={blocked} onClick={() => open("force-expire")}>
-            Force-expire…
-          </Button>
-          <Button size="small" disabledReason={blocked} onClick={() => open("revoke")}>
-            Revoke…
-          </Button>
-          <Button size="small" look="quiet" onClick={() => selection.replace([])}>
-            Clear
-          </Button>
-        </>
-      )}
+      <Button ref={focus} size="small" look="danger" disabledReason={blocked} onClick={() => open("force-expire")}>
+        Force-expire…
+      </Button>
+      <Button size="small" disabledReason={blocked} onClick={() => open("revoke")}>
+        Revoke…
+      </Button>
+      <Button size="small" look="quiet" onClick={() => selection.replace([])}>
+        Clear
+      </Button>
     </div>
   );
 }

@@ -82,7 +82,7 @@ test("rows lead with the advised action or Release, and sort by waiters", async 
   await page.mouse.move(0, 0);
   await expect(page.locator("[data-row]").first()).toContainText("invoices:2041");
   const actions = page.getByRole("row", { name: "reports:daily-sales" }).getByRole("cell").last().getByRole("button");
-  await expect(actions).toHaveText(["Request release…", "Force-expire…", ""]);
+  await expect(actions).toHaveText(["Request release…", ""]);
   // A fading toast has too little contrast.
   await expect(page.getByText("Released.")).toBeHidden();
   await expectAccessibleAtBothSizes(page);

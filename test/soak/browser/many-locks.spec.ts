@@ -116,6 +116,7 @@ test("all that fits is selected and saved, also what was never on screen", async
   await search.fill("many:000 9");
   const count = Array.from({ length: 999 }, (_, index) => String(index + 1)).filter((id) => id.includes("9")).length;
   await expect(page.getByText(`${count} of ${LOCKS.toLocaleString("en-US")} match the filter`)).toBeVisible();
+  await all.click();
   await page.getByRole("button", { name: `Select all ${count} matches` }).click();
   await expect(page.getByText(`All ${count} matches selected`)).toBeVisible();
   await expect(all).toBeChecked();
@@ -130,13 +131,13 @@ test("all that fits is selected and saved, also what was never on screen", async
 });
 
 test("an ended lock keeps its row without actions, until the list is brought up to date", async () => {
-  await expect(link(NAMES.first)).toBeVisible();
+  await link(NAMES.first).hover();
   const { nodes } = await running.cluster();
   await Promise.all(nodes.map(({ address }) => redisCli(address, "DEL", NAMES.first)));
   const row = rows().filter({ has: link(NAMES.first) });
   await expect(row).toContainText("ended");
   await expect(row.getByRole("button")).toHaveCount(0);
-  await page.getByRole("button", { name: "Clear 1 row" }).click();
+  await page.getByRole("button", { name: /^Sort again$|new locks?$/ }).click();
   await expect(link(NAMES.first)).toHaveCount(0);
   await expect(page.getByRole("table")).toHaveAttribute("aria-rowcount", String(LOCKS));
 });

@@ -129,7 +129,7 @@ async function areRight(console: RunningConsole, query: string, pages: readonly 
 
 /** Whether the first rows of the page Locks are those of a new request, once the user has asked for the present order. */
 async function isRight(console: RunningConsole, page: Page | undefined): Promise<boolean> {
-  await page?.getByRole("button", { name: /new locks?$|^Clear \d|^Sort again$/ }).click();
+  await page?.getByRole("button", { name: /new locks?$|^Sort again$/ }).click();
   const { locks } = await console.get<LockList>(`/api/v1/locks?sort=resource&limit=${ROWS}`);
   const rows = (await page?.locator("[data-row]").allInnerTexts()) ?? [];
   return locks.every(

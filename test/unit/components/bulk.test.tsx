@@ -135,7 +135,7 @@ describe("selecting locks", () => {
   it("has its boxes on the cards of a narrow screen too", async () => {
     vi.stubGlobal("matchMedia", () => ({ matches: true, addEventListener() {}, removeEventListener() {} }));
     open();
-    await userEvent.click(await box("Select all"));
+    for (const { resource } of orders) await userEvent.click(await box(`Select ${resource}`));
     expect(await screen.findByText("3 selected")).toBeTruthy();
     expect(screen.queryByRole("table")).toBeNull();
   });

@@ -70,6 +70,7 @@ describe("the list of locks", () => {
         .map(({ textContent }) => textContent),
     ).toEqual(["cron:nightly", "orders:42"]);
     expect(screen.getByRole("button", { name: "with issues 1" })).toBeTruthy();
+    expect(screen.queryByRole("button", { name: /^leftover/ })).toBeNull();
     expect(screen.getByText("All 5 nodes scanned")).toBeTruthy();
   });
 
@@ -142,7 +143,7 @@ describe("the list of locks", () => {
       answer = resolve;
     });
     open(({ query }) => (query.has("q") ? later : [lockList([risky, held])]));
-    await userEvent.click(await screen.findByRole("button", { name: /^leftover/ }));
+    await userEvent.click(await screen.findByRole("button", { name: /^with issues/ }));
     expect(screen.getByRole("link", { name: "orders:42" })).toBeTruthy();
     answer([lockList([risky, held], { locks: [], total: 0 })]);
     expect(await screen.findByText("No matching locks")).toBeTruthy();
@@ -156,13 +157,13 @@ describe("the list of locks", () => {
     });
     show(<LocksSection />, { cache: "shared" });
     await userEvent.hover(await screen.findByRole("link", { name: "orders:42" }));
-    await userEvent.click(screen.getByRole("button", { name: /^leftover/ }));
+    await userEvent.click(screen.getByRole("button", { name: /^with issues/ }));
     expect(screen.getByRole("link", { name: "orders:42" })).toBeTruthy();
     const left = lockView("leftover", [token, "-", "-", "-", "-"], { resource: "left:1" });
     const { scan, readAt } = part;
     const page = pageNowOf([left]);
     const url = keys.eventsOf(
-      `${listQuery({ q: "", include: "free", preset: "leftover", sort: "attention" })}&offset=0&limit=200`,
+      `${listQuery({ q: "", include: "free", preset: "problems", sort: "attention" })}&offset=0&limit=200`,
     );
     act(() => applyEvent("snapshot", { cluster: clusterOf(), locks: [left], total: 9000, scan, readAt, page }, url));
     expect(await screen.findByRole("link", { name: "left:1" })).toBeTruthy();

@@ -42,6 +42,7 @@ const listMatches = (query: URLSearchParams): LockList =>
 describe("selecting all of a list", { timeout: 20_000 }, () => {
   it("acts on the stuck matches beyond the loaded rows, and on another status only by choice", async () => {
     const listBatches = open(listMatches);
+    await userEvent.click(await screen.findByLabelText("Select all"));
     await userEvent.click(await screen.findByText("Select all 501 matches"));
     await userEvent.keyboard("{Enter}");
     expect((await screen.findByLabelText<HTMLInputElement>("499 stuck", {}, { timeout: 10_000 })).checked).toBe(true);
@@ -65,6 +66,7 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
       (query) => lockList(matches.slice(2, query.get("limit") === "1000" ? 5 : 4), { total: 3 }),
       "orders:002",
     );
+    await userEvent.click(await screen.findByLabelText("Select all"));
     await userEvent.click(await screen.findByText("Select all 3 matches"));
     await userEvent.keyboard("{Enter}");
     const choice = await screen.findByLabelText("Include connected holders (1 hold)", {}, { timeout: 10_000 });
@@ -81,6 +83,7 @@ describe("selecting all of a list", { timeout: 20_000 }, () => {
 
   it("gives up all matches when a row is deselected or the search changes", async () => {
     open(listMatches);
+    await userEvent.click(await screen.findByLabelText("Select all"));
     await userEvent.click(await screen.findByText("Select all 501 matches"));
     await userEvent.click(screen.getByLabelText("Select orders:002"));
     expect(screen.getByText(/selected$/).textContent).toBe("4 selected");

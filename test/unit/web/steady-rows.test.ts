@@ -15,7 +15,7 @@ function pageOf(all: readonly LockState[], offset = 0, limit = 160): LockPage {
 }
 
 function viewer(over: Partial<Viewer> = {}): Viewer {
-  return { first: 0, last: 4, now: 0, pointed: undefined, isChosen: () => false, own: [], ...over };
+  return { first: 0, last: 4, now: 0, isInUse: false, own: [], ...over };
 }
 
 test("rows keep their places, an ended lock stays, and new locks wait once the screen is full", () => {
@@ -28,26 +28,39 @@ test("rows keep their places, an ended lock stays, and new locks wait once the s
   expect(next.waiting).toBe(2);
 });
 
-test("an own lock and a lock with an issue never wait, and move no row under the pointer", () => {
+test("an own lock never waits, and a lock with an issue only while the list is in use", () => {
   const old = many("a", 8);
   const page = pageOf([lock("stuck", { severity: "warning" }), lock("new"), ...old, lock("mine")]);
   const own = page.rows.slice(-1);
-  const advance = (pointed?: string) => advanceRows(startRows(pageOf(old), 0), page, viewer({ own, pointed }));
+  const advance = (isInUse = false) => advanceRows(startRows(pageOf(old), 0), page, viewer({ own, isInUse }));
   expect(names(advance()).slice(0, 3)).toEqual(["mine", "stuck", "a0"]);
-  expect(names(advance("a1")).slice(0, 5)).toEqual(["a0", "a1", "a2", "mine", "stuck"]);
+  expect(names(advance(true)).slice(0, 2)).toEqual(["mine", "a0"]);
   expect(advance().waiting).toBe(1);
+});
+
+test("a new lock takes the row of one that ended a few seconds ago, unless the list is in use", () => {
+  const old = many("a", 4);
+  const page = pageOf([lock("n"), ...old.toSpliced(1, 1)]);
+  const ended = advanceRows(startRows(pageOf(old), 0), page, viewer());
+  const advance = (over: Partial<Viewer>) => names(advanceRows(ended, page, viewer(over)));
+  expect(advance({ now: 1000 })).toEqual(["a0", "a1 ended", "a2", "a3"]);
+  expect(advance({ now: 60_000, isInUse: true })).toEqual(["a0", "a1 ended", "a2", "a3"]);
+  expect(advance({ now: 3000 })).toEqual(["a0", "n", "a2", "a3"]);
 });
 
 test.each([
   ["another token", { holder: { fingerprint: "ffffffff", label: null } }],
   ["the same value", { firstSeenAt: (base.firstSeenAt ?? 0) + 5000 }],
-])("a successor with %s gets the row only after it has shown the end, and never while it is chosen", (_, change) => {
-  const page = pageOf([lock("a", change)]);
-  const ended = advanceRows(startRows(pageOf([lock("a")]), 0), page, viewer());
-  expect(names(ended)).toEqual(["a succeeded"]);
-  expect(names(advanceRows(ended, page, viewer({ now: 60_000, isChosen: () => true })))).toEqual(["a succeeded"]);
-  expect(advanceRows(ended, page, viewer({ now: 3000 })).rows).toMatchObject([{ gone: null, lock: change }]);
-});
+])(
+  "a successor with %s gets the row only after it has shown the end, and never while the list is in use",
+  (_, change) => {
+    const page = pageOf([lock("a", change)]);
+    const ended = advanceRows(startRows(pageOf([lock("a")]), 0), page, viewer());
+    expect(names(ended)).toEqual(["a succeeded"]);
+    expect(names(advanceRows(ended, page, viewer({ now: 60_000, isInUse: true })))).toEqual(["a succeeded"]);
+    expect(advanceRows(ended, page, viewer({ now: 3000 })).rows).toMatchObject([{ gone: null, lock: change }]);
+  },
+);
 
 test("a lock that is only missing from the loaded rows is not said to have ended", () => {
   const all = many("a", 500);
