@@ -24,7 +24,7 @@ export function ClusterSwitch() {
           {label}
         </span>
         {current && <EnvironmentBadge of={current} />}
-        <ChevronsUpDown aria-hidden className="size-3.5 shrink-0 text-mute" />
+        <ChevronsUpDown aria-hidden className="size-3.5 shrink-0 text-mute max-sm:hidden" />
       </DropdownMenu.Trigger>
       <MenuContent align="start">
         {all.map((cluster) => (

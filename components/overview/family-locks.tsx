@@ -80,9 +80,9 @@ function LockRow({ lock, isGone }: { readonly lock: Timed<LockState>; readonly i
       </th>
       <td colSpan={3} className="col-span-3 flex items-center justify-between gap-2">
         <span className="truncate text-mute">{isGone ? "no longer listed" : <HolderName lock={lock} />}</span>
-        {!isGone && <RowActions lock={lock} hasOneButton />}
+        {!isGone && <RowActions lock={lock} />}
       </td>
-      {!isGone && <HoldCell lock={lock} since={lock.firstSeenAt} isLowerBound={lock.isAgeLowerBound} />}
+      {!isGone && <HoldCell lock={lock} />}
     </tr>
   );
 }

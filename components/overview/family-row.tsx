@@ -12,7 +12,7 @@ import { VotesAndValidity } from "./votes-and-validity";
 
 /** The columns have fixed widths, so that no figure moves another. Narrow screens get several lines. */
 export const ROW =
-  "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem_19.5rem] xl:grid-cols-[minmax(0,1fr)_10rem_11rem_6rem_22rem]";
+  "grid grid-cols-[minmax(0,1fr)_auto_auto] items-center gap-x-3 px-4 md:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem] lg:grid-cols-[minmax(0,1fr)_10rem_9.5rem_5rem_18.5rem] xl:grid-cols-[minmax(0,1fr)_10rem_11rem_6rem_22rem]";
 
 export function hasManyNames(family: string): boolean {
   return family.includes("*");
@@ -86,25 +86,16 @@ export function FamilyRow({ family, list, isExpanded, onToggle }: Props): ReactN
           )
         )}
       </td>
-      <HoldCell
-        lock={oldest && timedWithin(list, oldest)}
-        since={family.oldestSince}
-        isLowerBound={family.isAgeLowerBound}
-      />
+      <HoldCell lock={oldest && timedWithin(list, oldest)} />
     </tr>
   );
 }
 
-type HoldProps = Partial<ComponentProps<typeof VotesAndValidity>> & {
-  readonly since: number | null;
-  readonly isLowerBound: boolean | undefined;
-};
-
-export function HoldCell({ lock, since, isLowerBound }: HoldProps): ReactNode {
+export function HoldCell({ lock }: Partial<ComponentProps<typeof VotesAndValidity>>): ReactNode {
   return (
     <td className="flex min-h-6 items-center gap-2 text-[13px] tabular-nums max-lg:col-span-full">
       <span className="w-22 shrink-0 whitespace-nowrap">
-        {since !== null && <Age since={since} isLowerBound={isLowerBound} />}
+        {lock?.firstSeenAt && <Age since={lock.firstSeenAt} isLowerBound={lock.isAgeLowerBound} />}
       </span>
       {lock && <VotesAndValidity lock={lock} />}
     </td>

@@ -55,6 +55,7 @@ function Overview({ cluster, list }: Props): ReactNode {
   const { running } = cluster.demonstration;
   const [awaitsIssue, setAwaitsIssue] = useState(!running);
   if (awaitsIssue ? running && hasPanel : !running) setAwaitsIssue(!running);
+  const hasFooter = isInviting === false && !(running && awaitsIssue);
   const panel = useRef<HTMLDivElement>(null);
   const [openCount, setOpenCount] = useState(0);
   // The focused entry is now hidden on a phone, and the top of the panel may be off screen.
@@ -105,8 +106,8 @@ function Overview({ cluster, list }: Props): ReactNode {
         <FamilyTable />
         <PossibleRows groups={review?.groups ?? []} />
         <OtherDatabasesNotice cluster={cluster} />
-        <IncidentsPanel />
-        <div>{isInviting === false && <RefusedKeysButton size="small" />}</div>
+        {hasFooter && <IncidentsPanel />}
+        <div>{hasFooter && <RefusedKeysButton size="small" />}</div>
       </div>
     </>
   );

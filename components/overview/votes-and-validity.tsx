@@ -13,11 +13,11 @@ export function VotesAndValidity({ lock }: Props): ReactNode {
   const { verdict, status, heldForAtLeastMs: remainingMs, fullMs, takenAt } = lock;
   const { bar } = LOCK_STATUS_LOOKS[status === "possible" ? status : verdict];
   return (
-    <span className="flex items-center gap-2.5 whitespace-nowrap tabular-nums">
+    <span className="flex min-w-0 items-center gap-2.5 *:first:max-w-32 *:first:shrink-0 whitespace-nowrap tabular-nums">
       <Pips readings={lock.nodes} holder={null} fill={bar} />
       {verdict === "held" || verdict === "at_risk" ? (
         <>
-          <span className="w-8 shrink-0 *:min-w-0 xl:w-16">
+          <span className="w-16 min-w-0 *:min-w-0 lg:max-xl:hidden">
             <ValidityBar {...{ remainingMs, takenAt, fullMs }} fill={getLockLook(lock).bar} />
           </span>
           <span>

@@ -22,6 +22,8 @@ export const familiesQuerySchema = z.strictObject({
 const oldestLockSchema = lockSchema.pick({
   resource: true,
   readAt: true,
+  firstSeenAt: true,
+  isAgeLowerBound: true,
   verdict: true,
   status: true,
   severity: true,
@@ -48,7 +50,7 @@ const familySummarySchema = z.strictObject({
   oldestSince: epochMs.nullable(),
   /** That of the oldest current hold. */
   isAgeLowerBound: lockSchema.shape.isAgeLowerBound,
-  /** The votes and validity of that hold. */
+  /** The votes and validity of that hold, or of the next if it has just ended. */
   oldest: oldestLockSchema.optional(),
   /** Recognized by the form of a key; null if none was read. */
   library: lockSchema.shape.layout.unwrap().pick({ id: true, label: true, confidence: true }).nullable(),

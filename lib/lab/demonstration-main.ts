@@ -17,11 +17,11 @@ export interface ServiceTask {
 const INVOICES = Array.from({ length: 12 }, (_, index) => `invoices:${2041 + index}`);
 const REPORT = "reports:daily-sales";
 const WAIT = { retryCount: -1, retryDelay: 400 };
-/** A numeric ID forms a family from its first name on. Each worker holds one lock at a time. */
+/** A numeric ID forms a family from its first name on. The names sort after the faulty ones, so that a new issue moves few rows. */
 const HEALTHY_JOBS = [
-  { prefix: "lock:cart:", label: "update cart", workers: 3, typicalMs: 1500 },
-  { prefix: "lock:payment:", label: "capture payment", workers: 2, typicalMs: 4000 },
-  { prefix: "lock:export:", label: "export orders", workers: 2, typicalMs: 12_000 },
+  { prefix: "shop:lock:cart:", label: "update cart", workers: 3, typicalMs: 1500 },
+  { prefix: "shop:lock:payment:", label: "capture payment", workers: 2, typicalMs: 4000 },
+  { prefix: "shop:lock:export:", label: "export orders", workers: 2, typicalMs: 12_000 },
 ];
 
 const task: ServiceTask = JSON.parse(process.argv[2] ?? "");
@@ -96,7 +96,7 @@ function sendNewsletters(): Promise<never> {
 async function resizeImages(): Promise<void> {
   const client = new PlainClient(task.urls, task.name);
   onStop(() => client.shutdown());
-  startWorkers(3, ttlMs / 2, (id, durationMs) => client.using(`lock:image:${id}`, ttlMs, () => sleep(durationMs)));
+  startWorkers(3, ttlMs / 2, (id, durationMs) => client.using(`shop:lock:image:${id}`, ttlMs, () => sleep(durationMs)));
 }
 
 const SERVICES: Record<ServiceTask["name"], () => Promise<unknown>> = {

@@ -71,7 +71,7 @@ test("following the advice resolves the crashed holder, which comes first, and t
 test("the holder of a plain lock is identified, and healthy work fills the statistics", async () => {
   await setRunning(true);
   const readConnection = async () =>
-    (await dataOf(callApi("locks?q=lock:image:*"), lockListSchema)).locks[0]?.holder?.connection;
+    (await dataOf(callApi("locks?q=shop:lock:image:*"), lockListSchema)).locks[0]?.holder?.connection;
   await expect.poll(readConnection, POLL).toMatchObject({ name: "image-resizer", status: "open" });
   const listHealthy = async () => {
     const { patterns } = await dataOf(callApi("stats"), statsSchema);
@@ -79,7 +79,9 @@ test("the holder of a plain lock is identified, and healthy work fills the stati
   };
   await expect
     .poll(listHealthy, POLL)
-    .toEqual(expect.arrayContaining(["lock:cart:*", "lock:payment:*", "lock:export:*", "lock:image:*"]));
+    .toEqual(
+      expect.arrayContaining(["shop:lock:cart:*", "shop:lock:payment:*", "shop:lock:export:*", "shop:lock:image:*"]),
+    );
 });
 
 test("stopping leaves no process, lock, issue or alert, including those of the crashed holder", {

@@ -17,7 +17,7 @@ type Props = {
 };
 
 /** Leaves room for the fields and buttons below it. */
-export const BULK_BODY = "-m-1 flex flex-col gap-3 overflow-y-auto p-1 sm:max-h-[max(14rem,100dvh-23.5rem)]";
+const BULK_BODY = "-m-1 flex flex-col gap-3 overflow-y-auto p-1 sm:max-h-[max(14rem,100dvh-23.5rem)]";
 
 /** The result of the dry run, and the form that confirms the action. */
 export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {

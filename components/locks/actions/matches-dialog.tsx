@@ -16,7 +16,7 @@ import { ReasonedForm } from "../../ui/reasoned-form";
 import { Problem } from "../../ui/states";
 import { useWarningBeforeLeaving } from "../../ui/use-warning-before-leaving";
 import { useBlockedReason } from "../use-blocked-reason";
-import { BULK_BODY, BulkPreview } from "./action-form";
+import { BulkPreview } from "./action-form";
 import { ActionResult } from "./action-result";
 import { OverlapWarning } from "./cautions";
 import { ACTIONS } from "./outcomes";
@@ -67,60 +67,55 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
       commands={[]}
       onAct={(reason) => confirm(plan, reason)}
     >
-      <div className={BULK_BODY}>
-        <p>
-          <b>{countOf(preview.matches.length, "matching lock")}.</b> Only stuck holds are included, unless you choose
-          others. A hold that begins after this preview, or changes to a status that is not included, is left alone.
-        </p>
-        <fieldset aria-label="Holds to include" className="wrap-anywhere grid gap-3 empty:hidden sm:grid-cols-2">
-          {statuses.map(({ status, isIncluded, ...holds }) => (
-            <Choice
-              key={status}
-              {...describeHolds({ status, ...holds })}
-              isChosen={isIncluded}
-              onChange={(isOn) => choose(status, isOn)}
-            />
-          ))}
+      <p>
+        <b>{countOf(preview.matches.length, "matching lock")}.</b> Only stuck holds are included, unless you choose
+        others. A hold that begins after this preview, or changes to a status that is not included, is left alone.
+      </p>
+      <fieldset aria-label="Holds to include" className="wrap-anywhere grid gap-3 empty:hidden sm:grid-cols-2">
+        {statuses.map(({ status, isIncluded, ...holds }) => (
+          <Choice
+            key={status}
+            {...describeHolds({ status, ...holds })}
+            isChosen={isIncluded}
+            onChange={(isOn) => choose(status, isOn)}
+          />
+        ))}
+      </fieldset>
+      {connected.count > 0 && (
+        <fieldset aria-label="Connected holders" className="wrap-anywhere grid gap-3 rounded-lg border border-line p-3">
+          <Choice
+            label={`Include connected holders (${countOf(connected.count, "hold")})`}
+            hint="Their connection is open or unknown, so they may still be working. Only the chosen statuses are included."
+            isChosen={includesConnected}
+            onChange={setIncludesConnected}
+          />
+          {includesConnected &&
+            connected.statuses.map((holds) => {
+              const { label, hint } = describeHolds(holds);
+              return (
+                <Choice
+                  key={holds.status}
+                  label={`${label}, may be connected`}
+                  hint={hint}
+                  isChosen={holds.isIncluded}
+                  onChange={(isOn) => choose(holds.status, isOn)}
+                />
+              );
+            })}
         </fieldset>
-        {connected.count > 0 && (
-          <fieldset
-            aria-label="Connected holders"
-            className="wrap-anywhere grid gap-3 rounded-lg border border-line p-3"
-          >
-            <Choice
-              label={`Include connected holders (${countOf(connected.count, "hold")})`}
-              hint="Their connection is open or unknown, so they may still be working. Only the chosen statuses are included."
-              isChosen={includesConnected}
-              onChange={setIncludesConnected}
-            />
-            {includesConnected &&
-              connected.statuses.map((holds) => {
-                const { label, hint } = describeHolds(holds);
-                return (
-                  <Choice
-                    key={holds.status}
-                    label={`${label}, may be connected`}
-                    hint={hint}
-                    isChosen={holds.isIncluded}
-                    onChange={(isOn) => choose(holds.status, isOn)}
-                  />
-                );
-              })}
-          </fieldset>
-        )}
-        {notes.map((text) => (
-          <p key={text} className="wrap-anywhere">
-            {text}
-          </p>
-        ))}
-        {warnings.map((text) => (
-          <p key={text} className="wrap-anywhere font-semibold text-risk">
-            {text}
-          </p>
-        ))}
-        <OverlapWarning verb={verb} reports={reports} />
-        {reports.length > 0 && <BulkPreview verb={verb} preview={reports} />}
-      </div>
+      )}
+      {notes.map((text) => (
+        <p key={text} className="wrap-anywhere">
+          {text}
+        </p>
+      ))}
+      {warnings.map((text) => (
+        <p key={text} className="wrap-anywhere font-semibold text-risk">
+          {text}
+        </p>
+      ))}
+      <OverlapWarning verb={verb} reports={reports} />
+      {reports.length > 0 && <BulkPreview verb={verb} preview={reports} />}
     </ReasonedForm>
   );
 }

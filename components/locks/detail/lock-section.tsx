@@ -19,7 +19,7 @@ import { LockHolder } from "./holder-facts";
 import { LockActions } from "./lock-actions";
 import { LockCertainty } from "./lock-certainty";
 import { getCycle, LockDiagnosis } from "./lock-diagnosis";
-import { HoldFacts } from "./lock-evidence";
+import { Sentences } from "./lock-evidence";
 import { LockNotes } from "./lock-notes";
 import { LockValidity } from "./lock-validity";
 import { NodeStates } from "./node-states";
@@ -109,7 +109,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
       <div className={CARD}>
         <HoldFindings id={id} />
         <LockHolds id={id}>
-          <HoldFacts lock={lock} />
+          <Sentences of={lock.hints} />
           <Timeline lock={lock} />
         </LockHolds>
       </div>

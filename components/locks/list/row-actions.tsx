@@ -11,16 +11,13 @@ import { isPossibleLock } from "../verdicts";
 const COMPACT = "px-1.5! text-[12px]!";
 
 /** A possible lock may be other data, so its row invites no action. One's own lock needs no advice but Release. */
-function listButtons(lock: LockState, isOwn: boolean): readonly QuickAction["kind"][] {
-  if (isPossibleLock(lock) || (lock.verdict === "free" && lock.holder === null)) return [];
-  const advised = isOwn ? undefined : ADVISED_ACTIONS[lock.advisedAction ?? "none"];
-  return advised === undefined || advised === "force-expire" ? ["force-expire"] : [advised, "force-expire"];
+function chooseButton(lock: LockState, isOwn: boolean): QuickAction["kind"] | null {
+  if (isPossibleLock(lock) || (lock.verdict === "free" && lock.holder === null)) return null;
+  return (isOwn ? undefined : ADVISED_ACTIONS[lock.advisedAction ?? "none"]) ?? "force-expire";
 }
 
-type Props = { readonly lock: LockState; readonly hasOneButton?: boolean };
-
 /** The advised action or Force-expire, Release for an own lock, and a menu with the rest. */
-export const RowActions = memo(function RowActions({ lock, hasOneButton = false }: Props): ReactNode {
+export const RowActions = memo(function RowActions({ lock }: { readonly lock: LockState }): ReactNode {
   const blocked = useBlockedReason(lock.resource);
   const own = findOwnHold(lock, useHeldLocks());
   const name = readableKey(lock.resource);
@@ -28,8 +25,7 @@ export const RowActions = memo(function RowActions({ lock, hasOneButton = false 
     ...action,
     disabledReason: blocked ?? action.disabledReason,
   }));
-  const all = listButtons(lock, own !== undefined).flatMap((kind) => actions.filter((each) => each.kind === kind));
-  const buttons = !hasOneButton ? all.slice(0, 1) : own === undefined ? all.slice(-1) : [];
+  const buttons = actions.filter(({ kind }) => kind === chooseButton(lock, own !== undefined));
   return (
     <span className="flex shrink-0 items-center justify-end gap-1">
       <span className="flex flex-wrap justify-end gap-1 py-0.5">

@@ -58,8 +58,12 @@ export async function readFamilies(
   const listLocks = ({ family }: FamilySummary) =>
     inventory.findListed(listed.get(family)?.resources ?? [], caller.person);
   const findOldest = ({ family }: FamilySummary): FamilySummary["oldest"] => {
-    const resource = listed.get(family)?.oldestResource;
-    return inventory.findListed(resource === undefined ? [] : [resource], caller.person).map(summarizeLock)[0];
+    const { oldestResource, resources = [] } = listed.get(family) ?? {};
+    for (const resource of oldestResource === undefined ? [] : [oldestResource, ...resources]) {
+      const [lock] = inventory.findListed([resource], caller.person);
+      if (lock && ["held", "at_risk", "possibly_held"].includes(lock.verdict)) return summarizeLock(lock);
+    }
+    return undefined;
   };
   const rates = all.flatMap(({ perSecond }) => perSecond ?? []);
   return {
@@ -81,7 +85,8 @@ export async function readFamilies(
 
 function summarizeLock(lock: LockState): FamilySummary["oldest"] {
   const { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes } = lock;
-  return { resource, readAt, verdict, status, severity, heldForAtLeastMs, fullMs, nodes };
+  const { firstSeenAt, isAgeLowerBound } = lock;
+  return { resource, readAt, firstSeenAt, isAgeLowerBound, verdict, status, severity, heldForAtLeastMs, fullMs, nodes };
 }
 
 function rankIssue({ severity }: FamilySummary): number {

@@ -27,7 +27,7 @@ const BY_PATTERN = { names: (): string[] => [] };
 const limitPreviews = createConcurrencyLimit(3, "rule previews");
 
 export const listRules = endpoint("GET /rules", {
-  summary: "List rules that mark name patterns as locks or not locks",
+  summary: "List rules that mark matching names as locks or not locks",
   answer: ruleListSchema,
   async run(_, context: ActionContext) {
     const { cluster } = context;

@@ -9,7 +9,7 @@ import { readingDone } from "./list";
 export const rules: Command = {
   isRead: ([verb = "list"]) => verb === "list",
   takes: "[list | add PATTERN | remove PATTERN] …",
-  summary: "List, add or remove rules that mark name patterns as locks or not locks.",
+  summary: "List, add or remove rules that mark matching names as locks or not locks.",
   options: {
     "not-locks": { type: "boolean", help: "add: the matching keys are not locks" },
     "expected-hold": { type: "string", takes: "TIME", help: "add: a longer hold is stuck, such as 10m" },

@@ -130,11 +130,11 @@ try {
     page.getByRole("button", { name: /^Force-expire 12 locks/ }).waitFor(),
   );
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
-  await send("POST", "/api/v1/cluster/nodes/a/faults", { fault: "stop" });
+  for (const node of ["a", "b"]) await send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
   await tab.setViewportSize({ width: 1280, height: 720 });
-  await photograph(tab, "nodes-light", "/nodes", (page) => page.getByText("4 of 5 nodes voting").waitFor());
+  await photograph(tab, "nodes-light", "/nodes", (page) => page.getByText("3 of 5 nodes voting").waitFor());
   await tab.setViewportSize({ width: 1280, height: 860 });
-  await send("DELETE", "/api/v1/cluster/nodes/a/faults");
+  for (const node of ["a", "b"]) await send("DELETE", `/api/v1/cluster/nodes/${node}/faults`);
   await send("POST", "/api/v1/demonstration", { running: false });
   await photograph(tab, "connect-light", "/locks", testConnection);
   await photograph(tab, "present-light", "/stage", showContention);

@@ -1,6 +1,6 @@
 import { act, screen, within } from "@testing-library/react";
 import { afterEach, describe, expect, it } from "vitest";
-import { HoldFacts, LockEvidence } from "@/components/locks/detail/lock-evidence";
+import { LockEvidence } from "@/components/locks/detail/lock-evidence";
 import { LockValidity } from "@/components/locks/detail/lock-validity";
 import { NodeStates } from "@/components/locks/detail/node-states";
 import { IncidentsPanel } from "@/components/overview/incidents-panel";
@@ -54,18 +54,15 @@ describe("a lock's page", () => {
     show(
       <>
         <LockEvidence lock={lock} />
-        <HoldFacts lock={lock} />
         <LockValidity lock={lock} />
         <NodeStates lock={lock} />
       </>,
     );
   };
 
-  it("shows the server's headline and facts, and what is usual for names like it", () => {
-    const pattern = { name: "orders:*", holds: 40, holdMs: { p50: 900, p99: 4100 }, renewals: { p50: 1, p99: 2 } };
-    showDetail({ usual: { resource: null, pattern }, diagnosis: { headline: "Held 3m", facts: ["One.", "Two."] } });
+  it("shows the server's headline and facts", () => {
+    showDetail({ diagnosis: { headline: "Held 3m", facts: ["One.", "Two."] } });
     expect(screen.getByRole("region", { name: "Evidence" }).textContent).toBe("Held 3mOne. Two.");
-    expect(document.body.textContent).toContain("p50 900ms, p99 4.1s (40 holds, renewals p50 1)");
   });
 
   it("says when the next chance is, and on a node that is barred for longer than its key lives", () => {
