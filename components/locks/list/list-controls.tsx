@@ -95,7 +95,8 @@ export function PresetChips({ chosen, page, onChoose, children }: ChipsProps) {
       (formatCount(preset, page) !== "0" && (preset !== "confirmed" || page.possible > 0)),
   );
   return (
-    <fieldset className="flex min-w-0 flex-wrap gap-1 sm:gap-1.5">
+    // A chip that comes and goes must not add a line, which would move the rows.
+    <fieldset className="-m-1 flex min-w-0 gap-1 overflow-x-auto whitespace-nowrap p-1 *:shrink-0 sm:gap-1.5">
       <legend className="sr-only">Filter</legend>
       {children}
       {presets.map((preset) => (

@@ -47,12 +47,12 @@ async function photograph(page, name, path, before) {
   console.log(`public/screenshots/${name}.png`);
 }
 
-/** Waits for the demonstration's hung holder, the last of its issues to appear. @returns the ID of its lock */
+/** Waits for the demonstration's hung holder. @returns the ID of a lock of the crashed one, which comes first */
 async function findStuckLock() {
   for (let attempt = 0; attempt < 120; attempt += 1) {
     const { causes } = await send("GET", "/api/v1/causes");
     const stuck = causes.find(({ kind }) => kind === "stuck");
-    if (stuck !== undefined) return stuck.items[0].id;
+    if (stuck !== undefined) return causes[0].items[0].id;
     await wait(500);
   }
   throw new Error("the demonstration showed no stuck lock within a minute");
