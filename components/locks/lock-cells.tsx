@@ -4,6 +4,7 @@ import {
   atLeast,
   CONNECTION_LABELS,
   describeHoldEnd,
+  escapeInvisible,
   formatDuration,
   formatValidityNote,
   getSecondaryVerdict,
@@ -162,6 +163,7 @@ export const HolderName = memo(function HolderName({ lock, hasProcess = false, h
       <span title={facts.filter(Boolean).join("\n")}>
         <span className={label === null ? "font-mono" : undefined}>
           {label ?? getHost(holder.connection) ?? holder.fingerprint}
+          {label === null && name && ` ${escapeInvisible(name)}`}
         </span>{" "}
         <span
           className={clsx(
@@ -199,7 +201,7 @@ export function HeldFor({ lock, times, hasLabel = false }: TimedProps & { readon
         {hasLabel && <span className="block text-[12px] text-mute">Validity left </span>}
         <TimeLeft remainingMs={note.remainingMs} takenAt={lock.takenAt} over="elapsed" />{" "}
         <span className="block whitespace-normal text-[11px] text-risk leading-3">
-          {unextendable ? "cannot be extended" : "holder may rely on it"}
+          {unextendable ? "cannot be extended" : "old holder may rely on it"}
         </span>
       </span>
     );

@@ -14,3 +14,8 @@ export function assessAllClear({ databaseOutage, reading }: Cluster, needsReview
   if (!reading.complete) return { isClear: false, title: "Scan incomplete" };
   return { isClear: true, title: "No issues" };
 }
+
+/** Whether enough nodes are down to hide a lock, so that a name without keys may not be free. */
+export function mayHideLocks({ nodes, quorum }: Cluster): boolean {
+  return nodes.filter(({ state }) => state === "down" || state === "loading").length >= quorum;
+}

@@ -40,7 +40,7 @@ export function FamilyLocks({ family, list, rows, isFrozen, ownId }: Props): Rea
           {lock === undefined ? (
             <tr className={LOCK_ROW}>
               <td colSpan={5} className="col-span-full pl-7 text-mute">
-                {place === 0 && locks?.length === 0 && "No lock is held now."}
+                {place === 0 && locks?.length === 0 && "No lock is listed now."}
               </td>
             </tr>
           ) : (

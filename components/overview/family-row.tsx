@@ -1,6 +1,14 @@
 import { ChevronRight } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
-import { atLeast, type FamilyList, type FamilySummary, formatDuration, PURPOSES, readableKey } from "@/lib/contract";
+import {
+  atLeast,
+  type FamilyList,
+  type FamilySummary,
+  formatDuration,
+  PURPOSES,
+  readableKey,
+  resourceIdOf,
+} from "@/lib/contract";
 import { type Timed, timedWithin, useServerTime } from "@/lib/web";
 import { getShortLibraryName } from "../locks/library-names";
 import { getLockLook } from "../locks/verdicts";
@@ -21,13 +29,15 @@ export function hasManyNames(family: string): boolean {
 type Props = {
   readonly family: FamilySummary;
   readonly list: Timed<FamilyList>;
+  readonly missesLocks: boolean;
   readonly isExpanded: boolean;
   readonly onToggle: () => void;
 };
 
-export function FamilyRow({ family, list, isExpanded, onToggle }: Props): ReactNode {
+export function FamilyRow({ family, list, missesLocks, isExpanded, onToggle }: Props): ReactNode {
   const { id, family: name, held, worst, severity, library, purpose, typicalMs, oldest, estimated } = family;
   const isOneName = !hasManyNames(name);
+  const word = held > 0 ? null : missesLocks ? "unknown" : isOneName ? "free" : null;
   return (
     <tr className={`${ROW} relative h-21 content-center hover:bg-hover md:h-16 lg:h-10`}>
       <th scope="row" className="flex min-w-0 items-center gap-2 text-left font-normal max-md:col-span-full">
@@ -57,8 +67,8 @@ export function FamilyRow({ family, list, isExpanded, onToggle }: Props): ReactN
       </th>
       <td className="flex items-center gap-2 tabular-nums">
         <span className={held === 0 ? "text-mute" : "whitespace-nowrap"}>
-          {held === 0 && isOneName ? "free" : held.toLocaleString("en-US")}
-          {(held > 0 || !isOneName) && <span className="text-mute lg:hidden"> held</span>}
+          {word ?? held.toLocaleString("en-US")}
+          {word === null && <span className="text-mute lg:hidden"> held</span>}
         </span>{" "}
         {severity !== null && (
           <Badge isSmall tone={severity === "critical" ? "bad" : "risk"}>
@@ -86,18 +96,28 @@ export function FamilyRow({ family, list, isExpanded, onToggle }: Props): ReactN
           )
         )}
       </td>
-      <HoldCell lock={oldest && timedWithin(list, oldest)} />
+      <HoldCell lock={oldest && timedWithin(list, oldest)} hasLink={!isOneName} />
     </tr>
   );
 }
 
-export function HoldCell({ lock }: Partial<ComponentProps<typeof VotesAndValidity>>): ReactNode {
+type HoldProps = Partial<ComponentProps<typeof VotesAndValidity>> & { readonly hasLink?: boolean };
+
+export function HoldCell({ lock, hasLink }: HoldProps): ReactNode {
   return (
-    <td className="flex min-h-6 items-center gap-2 text-[13px] tabular-nums max-lg:col-span-full">
+    <td className="relative flex min-h-6 items-center gap-2 text-[13px] tabular-nums max-lg:col-span-full">
       <span className="w-22 shrink-0 whitespace-nowrap">
         {lock?.firstSeenAt && <Age since={lock.firstSeenAt} isLowerBound={lock.isAgeLowerBound} />}
       </span>
       {lock && <VotesAndValidity lock={lock} />}
+      {lock && hasLink && (
+        <Link
+          href={`/locks/${resourceIdOf(lock.resource)}`}
+          prefetch={false}
+          title={`Oldest lock: ${readableKey(lock.resource)}`}
+          className="absolute inset-0"
+        />
+      )}
     </td>
   );
 }
@@ -106,7 +126,7 @@ export function HoldCell({ lock }: Partial<ComponentProps<typeof VotesAndValidit
 export function FamilyName({ name }: { readonly name: string }): ReactNode {
   const text = readableKey(name);
   return (
-    <span title={text} className="truncate font-mono">
+    <span title={text} className="line-clamp-2 break-all text-left font-mono leading-4">
       {text.split(/(\*+)/).map((part, index) => (
         // biome-ignore lint/suspicious/noArrayIndexKey: the parts of one name never change their order
         <span key={index} className={index % 2 === 1 ? "text-accent" : undefined}>
@@ -161,10 +181,10 @@ function Activity({ family: { perSecond, minutes, partial, held, lastHeldAt } }:
         ))}
       </span>
       <span title={partial ? "Short holds could not be counted" : undefined} className="relative min-w-14">
-        {partial && "≥ "}
+        {partial && rate && "≥ "}
         {rate
           ? `${rate.count.toLocaleString("en-US")}/${rate.unit === "second" ? "s" : "min"}`
-          : perSecond === 0 && "0/s"}
+          : perSecond === 0 && !partial && "0/s"}
       </span>
     </>
   );

@@ -17,7 +17,7 @@ const COLUMNS = [
 ] as const;
 
 /** One row for each family of confirmed locks. A row expands to its first locks. */
-export function FamilyTable(): ReactNode {
+export function FamilyTable({ missesLocks }: { readonly missesLocks: boolean }): ReactNode {
   // The number of lock rows of each expanded family, by its ID.
   const [expansion, setExpansion] = useState<Readonly<Record<string, number>>>({});
   const [showsFree, setShowsFree] = useState(false);
@@ -35,7 +35,7 @@ export function FamilyTable(): ReactNode {
     const onToggle = (): void => expand(family.id, rows === undefined ? countRows(family) : null);
     return (
       <tbody key={family.id} className="block border-line border-t max-lg:first-of-type:border-0">
-        <FamilyRow family={family} list={list} isExpanded={rows !== undefined} onToggle={onToggle} />
+        <FamilyRow {...{ family, list, missesLocks }} isExpanded={rows !== undefined} onToggle={onToggle} />
         {rows !== undefined && (
           <FamilyLocks {...{ family, list, rows, isFrozen }} ownId={own?.family === family.id ? own.id : null} />
         )}
@@ -82,11 +82,11 @@ export function FamilyTable(): ReactNode {
                   <tr className="relative block hover:bg-hover">
                     <td colSpan={5} className="flex h-10 items-center gap-2 whitespace-nowrap px-4">
                       <ExpandButton
-                        name="the free names"
+                        name="the other names"
                         isExpanded={showsFree}
                         onToggle={() => setShowsFree(!showsFree)}
                       />
-                      {countOf(folded.length, "free lock")}{" "}
+                      {countOf(folded.length, missesLocks ? "other lock" : "free lock")}{" "}
                       <code className="truncate text-[13px] text-mute">
                         {folded.map(({ family }) => readableKey(family)).join(", ")}
                       </code>

@@ -19,7 +19,7 @@ import { nodeLook } from "../nodes/node-looks";
 import { NodePip } from "../nodes/quorum-pips";
 import { Link } from "../ui/link";
 import { PanelLink } from "../ui/panel";
-import { assessAllClear } from "./all-clear";
+import { assessAllClear, mayHideLocks } from "./all-clear";
 import { scaleRate } from "./family-row";
 
 type Props = {
@@ -45,9 +45,9 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
     // One client can wait in several calls.
     waiting > 0 && `${countOf(waiting, "call")} waiting`,
     total &&
-      (total.families === 0
+      (total.families === 0 && !mayHideLocks(cluster)
         ? "No confirmed locks"
-        : `${atLeast(total.held.toLocaleString("en-US"), missesLocks)} held`),
+        : `${atLeast(total.held.toLocaleString("en-US"), missesLocks || mayHideLocks(cluster))} held`),
     rate && `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}`,
   ];
   const { tone, title: quorumTitle, meaning } = clusterStatus(cluster);

@@ -30,7 +30,7 @@ export const LATEST_HOLDS = 20;
 
 export const OVERLAP_TITLES: Readonly<Record<OverlapAnswer["certainty"], string>> = {
   fact: "Why did this run twice?",
-  possible: "Why did this run twice?",
+  possible: "If a job ran twice: a possible overlap",
   unobserved: "If a job ran twice: one possibility",
   rerun: "Why did this run twice?",
   successive: "If a job ran twice: no overlap was observed",

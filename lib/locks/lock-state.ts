@@ -80,9 +80,12 @@ export function toLockState(
 }
 
 function describeFormerHolder({ holds, now }: LockFacts): LockState["formerHolder"] {
-  const record = listFormerHolders(holds, now).find(({ isConfirmed }) => isConfirmed)?.record;
-  if (record === undefined) return undefined;
-  const { fingerprint, client, label, end, lostBy } = record;
+  // An operator who removed an unconfirmed key took it for a lock. Its value may still be private.
+  const hold = listFormerHolders(holds, now).find(({ isConfirmed, record }) => isConfirmed || record.end !== "lost");
+  if (hold === undefined) return undefined;
+  const { record, isConfirmed } = hold;
+  const { client, end, lostBy } = record;
+  const { fingerprint = null, label = null } = isConfirmed ? record : {};
   return { fingerprint, client, label, end, lostBy, validityMs: measureValidityMs(record, now) };
 }
 

@@ -4,9 +4,9 @@ import type { LockState } from "@/lib/contract";
 import type { Timed } from "./ticker";
 import type { LockPage } from "./use-locks";
 
-/** A row shows that its hold has ended for at least this long before another hold may have it. */
+/** A row shows that its hold has ended for at least this long before another lock may have it. */
 const SUCCESSOR_AFTER_MS = 3000;
-/** A screen on which every lock has been gone for this long starts over, and such rows leave the end of the list. */
+/** A screen on which every lock has been gone for this long starts over, and such rows leave the list. */
 const ABANDONED_AFTER_MS = 15_000;
 /** The server converts the start of a hold to Unix time for each event, so it varies a little. */
 const START_JITTER_MS = 100;
@@ -134,7 +134,7 @@ function updateRows(rows: readonly SteadyRow[], page: LockPage, places: Places, 
     }
     if (isSameHold(row, lock)) return { ...toRow(lock, now), fingerprint: lock.holder?.fingerprint ?? row.fingerprint };
     const seenAt = row.gone === null ? now : row.seenAt;
-    const isDue = isUrgent(lock, viewer) || (!viewer.isInUse && places.has(id) && now - seenAt >= SUCCESSOR_AFTER_MS);
+    const isDue = isUrgent(lock, viewer) || (!viewer.isInUse && places.has(id));
     return isDue ? toRow(lock, now) : { ...row, gone: "succeeded", seenAt };
   });
 }
@@ -163,8 +163,8 @@ function reuseRows(steady: SteadyRows, page: LockPage, viewer: Viewer): SteadyRo
     return lock === undefined ? row : toRow(lock, now);
   });
   if (start + rows.length < total) return { ...steady, rows };
-  const length = rows.findLastIndex((row) => !isVacant(row, ABANDONED_AFTER_MS)) + 1;
-  return { ...steady, rows: rows.slice(0, length), total: start + length };
+  const kept = rows.filter((row, at) => start + at < first || !isVacant(row, ABANDONED_AFTER_MS));
+  return { ...steady, rows: kept, total: start + kept.length };
 }
 
 /** Fills the rows that were not loaded before, above and below those that were. */

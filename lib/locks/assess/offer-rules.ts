@@ -32,7 +32,10 @@ export function offerRules(facts: LockFacts, raised: readonly Condition[]): Step
   if (own.length === 0 || !own.every(({ kind }) => MAY_BE_NORMAL.includes(kind))) return null;
   // Every rule below would make it a lock for good, and a retried idempotency key looks the same.
   if (confirmedBy === "trace" && hold.renewals === 0)
-    return { text: "Only a trace suggests a lock, so add a rule that says whether it is one.", buttons: ["mark"] };
+    return {
+      text: "Only the commands on this key suggest a lock, so add a rule that says whether it is one.",
+      buttons: ["mark"],
+    };
   if (hold.expected !== undefined)
     return { text: "If the job can take this long, raise its expected hold time.", buttons: ["hold_time"] };
   const purposes = listOtherPurposes(facts);

@@ -108,9 +108,10 @@ export function listNextSteps(facts: LockFacts): (string | Step)[] {
   const { holder } = facts;
   if (holder?.client.status === "responsive") return ["Its process is running, so look at its logs."];
   if (holder !== null) return ["Look at the logs of its process.", describeRemoval(facts)];
+  const ifConnected = facts.connection?.status === "open" ? ["If it hangs, stop its process."] : [];
   return [
     describeSearch(facts),
-    ...(facts.hold.renewals > 0 && !facts.hold.ttlJump ? [IF_HUNG] : []),
+    ...(facts.hold.renewals > 0 && !facts.hold.ttlJump ? [IF_HUNG] : ifConnected),
     describeRemoval(facts),
   ];
 }

@@ -63,6 +63,12 @@ export class PossibleLocks {
     this.#recent.set(pattern, names);
   }
 
+  /** Whether cycles or a trace have confirmed its family. */
+  #isLearned(resource: string): boolean {
+    const { cycled, traced, families } = this.#holds;
+    return cycled.covers(resource) || traced.find(families.find(resource))?.isConfirmed === true;
+  }
+
   #suggest(resource: string): string {
     return suggestPattern(resource, this.#holds.families.find(resource));
   }
@@ -108,7 +114,7 @@ export class PossibleLocks {
         const holds = this.#holds.list(resource);
         // A later hold may have been confirmed, and have ended too.
         const wasConfirmed = this.#holds.listStates(resource).at(-1)?.isConfirmed === true;
-        if (now - goneAt > RECENT_MS || wasConfirmed || (shape.isToken && this.#holds.cycled.covers(resource)))
+        if (now - goneAt > RECENT_MS || wasConfirmed || (shape.isToken && this.#isLearned(resource)))
           names.delete(resource);
         const isOpen = names.has(resource) && !this.#rows.all.has(resource) && !this.#rules?.match(resource);
         if (!isOpen || !maySeeLock(reader, { resource, certainty: "possible" })) continue;

@@ -36,3 +36,17 @@ test("the families show what is held now and what is wrong, and keep those that 
   expect(await read({ limit: "1" })).toMatchObject({ matches: 3, families: [{ family: "lock:report" }] });
   expect(await read({ q: "ORDER" })).toMatchObject({ matches: 1, total: { families: 3 } });
 });
+
+test("a force-expired key that was never confirmed has a former holder, without its value", async () => {
+  const world = await AlertWorld.start();
+  const { call } = await world.startConsole();
+  await world.redis.set("migration", randomUUID(), "PX", 600_000);
+  const params = { id: "migration" };
+  const { holder, certainty } = await call("GET /locks/{id}", { params });
+  expect(certainty).toBe("possible");
+  const body = { fingerprint: holder?.fingerprint ?? "", reason: "holder crashed" };
+  await call("POST /locks/{id}/force-expire", { params, body });
+  await expect
+    .poll(async () => (await call("GET /locks/{id}", { params })).formerHolder)
+    .toMatchObject({ end: "force_expired", fingerprint: null, label: null });
+});

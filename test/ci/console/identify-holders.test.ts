@@ -147,7 +147,7 @@ test.for([1, 3])(
 );
 
 test("five compared releases confirm a family, unless it is named like credentials", async () => {
-  const { connect, runJobs, read } = await start();
+  const { call, connect, runJobs, read } = await start();
   const worker = await connect();
   for (const prefix of ["session:", "invoice:"]) {
     await worker.acquire(`${prefix}77`, newToken());
@@ -156,6 +156,7 @@ test("five compared releases confirm a family, unless it is named like credentia
   }
   await expect.poll(async () => (await read("invoice:77")).confirmedBy).toBe("trace");
   expect((await read("session:77")).confirmedBy).toBeNull();
+  expect((await call("GET /review", {})).groups.map(({ pattern }) => pattern)).not.toContain("invoice:*");
 });
 
 test.for([

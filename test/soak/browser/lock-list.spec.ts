@@ -32,8 +32,10 @@ function isCut(link: Locator): Promise<boolean> {
 function readShownEnd(name: Locator): Promise<string | null> {
   return name.evaluate((element) => {
     const range = document.createRange();
-    range.selectNodeContents(element.lastChild ?? element);
-    return range.getBoundingClientRect().right <= element.getBoundingClientRect().right + 1 ? range.toString() : null;
+    range.selectNodeContents(element.querySelector("bdi") ?? element);
+    return range.getBoundingClientRect().right <= element.getBoundingClientRect().right + 1
+      ? range.toString().slice(-12)
+      : null;
   });
 }
 
@@ -75,12 +77,14 @@ test("a row's menu works by keyboard and gets the focus back", async ({ page }) 
 });
 
 for (const width of [390, 1280]) {
-  test(`at ${width} px a name takes one line and keeps its end, and 2,000 bytes break no layout`, async ({ page }) => {
+  test(`at ${width} px a name takes at most two lines and keeps its end, and 2,000 bytes break no layout`, async ({
+    page,
+  }) => {
     await page.setViewportSize({ width, height: 720 });
     await openPage(page, `${running.url}/locks`);
     for (const name of [LONG_NAME, HUGE_NAME]) {
       const link = page.getByRole("link", { name, exact: true });
-      expect((await link.boundingBox())?.height).toBeLessThan(30);
+      expect((await link.boundingBox())?.height).toBeLessThan(width === 390 ? 30 : 42);
       expect(await readShownEnd(link.locator("[title]"))).toBe(name.slice(-12));
     }
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(width);

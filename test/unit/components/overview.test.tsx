@@ -124,6 +124,13 @@ describe("the Overview", () => {
     expect(screen.getByRole("link", { name: "g" })).toBeTruthy();
   });
 
+  it("calls no name free while the nodes that are down could hold it", async () => {
+    const cluster = clusterOf();
+    const nodes = cluster.nodes.map((node, index) => (index < 3 ? { ...node, state: "down" as const } : node));
+    await open({ now: [] }, { cluster: { ...cluster, nodes }, families: { now: [familyOf("report")] } });
+    expect((await screen.findByRole("row", { name: /report/ })).textContent).toMatch(/^reportunknown/);
+  });
+
   it("draws no bar for a minute in which nothing was counted", async () => {
     await open({ now: [] }, { families: { now: [familyOf("order:*", { perSecond: 0.1, minutes: [1, 0, null] })] } });
     const bars = (await screen.findByRole("table", { name: "Families" })).querySelectorAll<HTMLElement>(

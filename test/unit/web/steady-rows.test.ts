@@ -51,16 +51,13 @@ test("a new lock takes the row of one that ended a few seconds ago, unless the l
 test.each([
   ["another token", { holder: { fingerprint: "ffffffff", label: null } }],
   ["the same value", { firstSeenAt: (base.firstSeenAt ?? 0) + 5000 }],
-])(
-  "a successor with %s gets the row only after it has shown the end, and never while the list is in use",
-  (_, change) => {
-    const page = pageOf([lock("a", change)]);
-    const ended = advanceRows(startRows(pageOf([lock("a")]), 0), page, viewer());
-    expect(names(ended)).toEqual(["a succeeded"]);
-    expect(names(advanceRows(ended, page, viewer({ now: 60_000, isInUse: true })))).toEqual(["a succeeded"]);
-    expect(advanceRows(ended, page, viewer({ now: 3000 })).rows).toMatchObject([{ gone: null, lock: change }]);
-  },
-);
+])("a successor with %s gets the row at once, but never while the list is in use", (_, change) => {
+  const page = pageOf([lock("a", change)]);
+  const ended = advanceRows(startRows(pageOf([lock("a")]), 0), page, viewer({ isInUse: true }));
+  expect(names(ended)).toEqual(["a succeeded"]);
+  expect(names(advanceRows(ended, page, viewer({ now: 60_000, isInUse: true })))).toEqual(["a succeeded"]);
+  expect(advanceRows(ended, page, viewer()).rows).toMatchObject([{ gone: null, lock: change }]);
+});
 
 test("a lock that is only missing from the loaded rows is not said to have ended", () => {
   const all = many("a", 500);
@@ -102,4 +99,10 @@ test("while nodes are down, new locks that are only at risk wait like any other"
     total: 8,
     waiting: 1,
   });
+});
+
+test("ended rows above a lasting lock leave the list when no new lock takes them", () => {
+  const page = pageOf([lock("a2")]);
+  const ended = advanceRows(startRows(pageOf(many("a", 3)), 0), page, viewer());
+  expect(names(advanceRows(ended, page, viewer({ now: 15_000 })))).toEqual(["a2"]);
 });
