@@ -1,23 +1,26 @@
 import { type ReactNode, useState } from "react";
-import { countOf, FAMILY_LOCKS_MAX, type FamilyList, type FamilySummary, readableKey } from "@/lib/contract";
+import {
+  type Cluster,
+  countOf,
+  FAMILY_LOCKS_MAX,
+  type FamilyList,
+  type FamilySummary,
+  readableKey,
+} from "@/lib/contract";
 import { type Timed, useFamilies, useIdleFamilies, useOwnLock, useStableOrder } from "@/lib/web";
 import { inputLook } from "../ui/field";
 import { Loaded } from "../ui/states";
+import { mayHideLocks } from "./all-clear";
 import { FamilyLocks } from "./family-locks";
 import { ExpandButton, FamilyRow, hasManyNames, ROW } from "./family-row";
 
 /** The server takes no more. */
 const EXPANDED_MAX = 50;
-const COLUMNS = [
-  "Family",
-  "Held now",
-  "Acquires, last 15 minutes",
-  "Typical hold",
-  "Oldest lock: age, votes, validity",
-] as const;
+const COLUMNS = ["Family", "Held now", "Acquires, last 15 minutes", "Typical hold"] as const;
 
 /** One row for each family of confirmed locks. A row expands to its first locks. */
-export function FamilyTable({ missesLocks }: { readonly missesLocks: boolean }): ReactNode {
+export function FamilyTable({ cluster }: { readonly cluster: Cluster }): ReactNode {
+  const missesLocks = mayHideLocks(cluster);
   // The number of lock rows of each expanded family, by its ID.
   const [expansion, setExpansion] = useState<Readonly<Record<string, number>>>({});
   const [showsFree, setShowsFree] = useState(false);
@@ -69,7 +72,7 @@ export function FamilyTable({ missesLocks }: { readonly missesLocks: boolean }):
             <table aria-label="Families" className="block" {...listeners}>
               <thead className="block">
                 <tr className={`${ROW} h-8 text-left text-[12.5px] text-mute max-lg:sr-only`}>
-                  {COLUMNS.map((name) => (
+                  {[...COLUMNS, `Oldest lock: age, ${cluster.quorum > 1 ? "votes, " : ""}validity`].map((name) => (
                     <th key={name} scope="col" className="truncate font-medium">
                       {name}
                     </th>

@@ -7,7 +7,6 @@ import type { CauseList, Cluster } from "@/lib/contract";
 import { type Timed, useCauses, useCluster, useFamilyTotal, useReview } from "@/lib/web";
 import { RefusedKeysButton } from "../locks/trace/refused-keys";
 import { Loaded } from "../ui/states";
-import { mayHideLocks } from "./all-clear";
 import { describeCandidates } from "./candidates";
 import { DemonstrationButton, DemonstrationInvitation } from "./demonstration";
 import { FamilyTable } from "./family-table";
@@ -104,7 +103,7 @@ function Overview({ cluster, list }: Props): ReactNode {
       <div className={outsidePanel}>
         <FollowedList followed={list.followed.filter(({ resource }) => !selection.includes(resource))} />
         {isInviting && <DemonstrationInvitation cluster={cluster} />}
-        <FamilyTable missesLocks={mayHideLocks(cluster)} />
+        <FamilyTable cluster={cluster} />
         <PossibleRows groups={review?.groups ?? []} />
         <OtherDatabasesNotice cluster={cluster} />
         {hasFooter && <IncidentsPanel />}
