@@ -71,7 +71,7 @@ function Frame({ environment, children }: { readonly environment: string | null;
       data-environment={environment ?? undefined}
       className={`sticky top-0 z-30 border-b ${environment === "production" ? "border-bad border-t-4 bg-bad-soft" : "border-line bg-panel"}`}
     >
-      <div className="mx-auto flex max-w-[1600px] flex-wrap items-center gap-x-2 gap-y-1 px-4 py-2 xl:gap-x-4 xl:flex-nowrap md:px-6">
+      <div className="mx-auto flex max-w-[1600px] flex-wrap items-center gap-x-1 gap-y-1 px-4 py-2 sm:gap-x-2 xl:gap-x-4 xl:flex-nowrap md:px-6">
         <Brand />
         {children}
       </div>
