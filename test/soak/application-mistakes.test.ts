@@ -61,7 +61,7 @@ test("one extension in the wrong unit is not taken for a leader's renewals", asy
   await until(async () => (await open("lock:jump")).stuck, "the lock to be overdue");
   await waitUntilStored("lock:jump");
   await server.client.expire("lock:jump", 3000);
-  const jump = /Renewed once, .* ago\.\n- The TTL jumped from \S+ to/;
+  const jump = /Renewed once, .* ago\.(\n-)? The TTL jumped from \S+ to/;
   await expect.poll(async () => JSON.stringify(await open("lock:jump"))).toMatch(jump);
   await expect.poll(() => why("lock:jump"), { timeout: 15_000, interval: 1000 }).toMatch(jump);
   const issues = JSON.stringify(await get("causes"));

@@ -139,7 +139,7 @@ test("an operator reviews possible locks, adds rules and finds a key by the name
     await goTo("Locks");
     await page.getByRole("link", { name: "Discovery" }).click();
     await page.getByRole("button", { name: "Sample keys" }).click();
-    await expect(page.getByText(/^Sampled \d+ pattern/)).toBeVisible();
+    await expect(page.getByText(/^Sampled \d+ famil/)).toBeVisible();
     await expect(patterns.filter({ hasText: "session:*" })).toHaveCount(0);
     await expectNoQuorumTerms(page);
     const rules = page.getByRole("region", { name: "Rules" }).getByRole("listitem");
