@@ -143,6 +143,10 @@ export class MasterNode extends VotingNode implements Master {
     return () => this.#listeners.delete(entry);
   }
 
+  override estimateTime(): number | null {
+    return this.#cluster?.members.readable[0]?.estimateTime() ?? super.estimateTime();
+  }
+
   override status(): MasterStatus {
     const status = this.#cluster?.status(super.status()) ?? this.#readServerStatus();
     if (this.#bufferWarning === null) return status;

@@ -167,6 +167,8 @@ export interface Master extends LockNode {
   /** Without it, no holder is identified through this node. */
   readonly clients?: ClientAccess;
   status(): MasterStatus;
+  /** The time on the node's clock, Unix milliseconds; null before its first reading. Unlike `clockOffsetMs`, it does not move with one late reply. */
+  estimateTime?(): number | null;
   /** Reads the state of the node and updates `status()`. */
   probe(): Promise<MasterStatus>;
   /** Slows down the routine probes; null restores them. */

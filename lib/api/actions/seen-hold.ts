@@ -128,7 +128,7 @@ async function readFates(
 }
 
 function readClock({ cluster }: ActionContext, master: Master): number {
-  return Math.round(cluster.wallClock() + (master.status().clockOffsetMs ?? 0));
+  return Math.round(master.estimateTime?.() ?? cluster.wallClock() + (master.status().clockOffsetMs ?? 0));
 }
 
 /** @returns undefined if no node tells */

@@ -22,7 +22,7 @@ import { Health } from "./health/health";
 import { Losses } from "./health/losses";
 import { Presences } from "./identity/presence";
 import type { BootstrapAnswer, MasterStatus } from "./master";
-import { clearInterval, setInterval } from "./timers";
+import { clearInterval, performance, setInterval } from "./timers";
 import { CleanUp, releaseResultOf, sendRelease } from "./voting/clean-up";
 import { HandOverListener } from "./voting/hand-over-listener";
 import { LockVerbs } from "./voting/lock-verbs";
@@ -222,6 +222,12 @@ export class VotingNode extends SendingNode {
 
   status(): MasterStatus {
     return this.health.status();
+  }
+
+  /** The time on the server's clock, Unix milliseconds, from the most exact of its recent readings; null before the first. */
+  estimateTime(): number | null {
+    const { offset } = this.health.clock.time;
+    return offset && performance.now() + offset.ms;
   }
 
   probe(): Promise<MasterStatus> {

@@ -7,6 +7,7 @@ import { apiConsole } from "../../support/console/api-console";
 import { inputOf } from "../../support/fakes/action-input";
 import { fakeMasters } from "../../support/fakes/fake-master";
 import { inventoryOver } from "../../support/locks/inventory-over";
+import { until } from "../../support/until";
 import { contextOver } from "../../unit/api/actions/context-over";
 
 const { act, detail, everywhere, list, server } = apiConsole(3);
@@ -73,6 +74,39 @@ test("ignoring the expiry does not remove a hold that is known to be a later one
   await detail(KEY);
   await everywhere(redisson);
   expect(await errorOf(act(KEY, "force-expire", { ...body, expiry: "any" }))).toMatchObject(CHANGED);
+});
+
+describe("a reading of the nodes' clocks that waits in a busy console", () => {
+  async function probeLate(): Promise<void> {
+    const [master] = (await getCluster()).masters;
+    await until(async () => {
+      const probe = master?.probe();
+      await new Promise(process.nextTick);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 250);
+      return Number((await probe)?.roundTripMs) >= 250;
+    }, "a late reading of the clock");
+  }
+
+  test("does not make a renewal look like a new hold", async () => {
+    await everywhere(redisson);
+    const body = await preview();
+    await renew();
+    await list();
+    await probeLate();
+    expect((await act(KEY, "force-expire", body)).status).toBe(200);
+  });
+
+  test("does not make a new hold look like the previewed one", async () => {
+    await everywhere(redisson);
+    const body = await preview();
+    await release();
+    await detail(KEY);
+    await everywhere(redisson);
+    await preview();
+    await probeLate();
+    await renew();
+    expect(await errorOf(act(KEY, "force-expire", body))).toMatchObject(CHANGED);
+  });
 });
 
 describe("another process", () => {
