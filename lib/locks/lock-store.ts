@@ -48,6 +48,7 @@ import { hasExpiryMoved, hasOtherCountdown, type Period, spreadOf, unevenPeriod 
 import { Placements } from "./verdict/placements";
 import {
   completeReading,
+  deferExpiries,
   type Judged,
   judgedAt,
   keepLastKnown,
@@ -235,10 +236,13 @@ export class LockStore {
     asRead: readonly NodeKeyState[] = this.statesOf(resource),
   ): AssessedLock {
     const before = this.rows.all.get(resource);
-    const states = completeReading(unifyFingerprints(asRead, before?.states), before?.states, context);
-    const counted = this.#count(resource, states, context);
+    const completed = completeReading(unifyFingerprints(asRead, before?.states), before?.states, context);
     // A listed lock is shown as it is filtered and counted.
-    const proof = before?.states === asRead ? before : counted.proof;
+    const listed = before?.states === asRead ? before : undefined;
+    const states = listed ? deferExpiries(completed, listed.at, context.now) : completed;
+    // A deferred expiry must not count as a renewal.
+    const counted = this.#count(resource, states, context, states === completed ? undefined : listed?.claims);
+    const proof = listed ?? counted.proof;
     const { facts } = this.#gatherFacts({ ...counted, proof }, before?.uneven, context);
     return { states, known: counted.known, confirmedBy: proof.confirmedBy, facts, assessment: this.#assess(facts) };
   }
@@ -348,12 +352,12 @@ export class LockStore {
     return this.#failures === undefined ? work() : this.#failures.attempt("assessment", work);
   }
 
-  #count(resource: string, states: readonly NodeKeyState[], context: ViewContext): Counted {
+  #count(resource: string, states: readonly NodeKeyState[], context: ViewContext, claims?: readonly Claim[]): Counted {
     const before = this.rows.all.get(resource);
     const holds = this.holds.listStates(resource);
     const forced = listForced(holds);
     const audited = findForcedClaims(forced, states, context);
-    const known = this.#known(resource, before, mergeClaims(claimsAfter(before, states, context), audited));
+    const known = this.#known(resource, before, mergeClaims(claims ?? claimsAfter(before, states, context), audited));
     const { verdict, recognition } = judgedAt(states, context, known);
     const hasWaiters = before !== undefined && this.#measureWaiting(resource, before) !== null;
     const vacancy =

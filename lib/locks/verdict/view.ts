@@ -256,6 +256,29 @@ function withHoldersEnd(
   return outliving;
 }
 
+/** Too short to be shown as validity. */
+const INSTANT_MS = 0.1;
+
+/**
+ * Keeps the keys whose TTL has run out since they were assessed, without any time left. Only the next reading tells an expiry from a renewal.
+ *
+ * @param assessedAt monotonic milliseconds, as `now`
+ */
+export function deferExpiries(
+  states: readonly NodeKeyState[],
+  assessedAt: number,
+  now: number,
+): readonly NodeKeyState[] {
+  const isDue = (key: KeyState | null): key is KeyState =>
+    key !== null && assessedAt < earliestEnd(key) && earliestEnd(key) <= now;
+  if (!states.some(({ key }) => isDue(key))) return states;
+  return states.map((state) =>
+    isDue(state.key)
+      ? { ...state, key: { ...fieldsOf(state.key), remainingMs: now + INSTANT_MS - state.key.sentAt } }
+      : state,
+  );
+}
+
 /** Written out: `StoredKey` has these as getters, which a spread leaves out. */
 function fieldsOf(key: KeyState): KeyState {
   const { type, fingerprint, ownFingerprint, remainingMs, sentAt, receivedAt, recognition, isFound, clientTag } = key;

@@ -135,3 +135,22 @@ describe("a lock whose time is over while most nodes are silent", () => {
     expect(kinds().at(-1)).toBe("seen");
   });
 });
+
+describe("a lock whose TTL runs out before it is read again", () => {
+  test("stays as it is counted, without validity, because it may have been renewed", () => {
+    judge("t@9000 t@9000 t@9000 t@30000 -");
+    const lock = store.published("r", contextAt(20_000));
+    expect(lock).toMatchObject({ verdict: "held", votes: 4, heldForAtLeastMs: 0, severity: null });
+    expect(lock.nodes.map(({ remainingMs }) => remainingMs)).toEqual([0, 0, 0, 10_000, null]);
+  });
+
+  test("does not count as renewed on a minority", () => {
+    judge("t@9000 t@9000 - - -");
+    expect(store.published("r", contextAt(20_000)).verdict).toBe("leftover");
+  });
+
+  test("does not get back a key that had expired at its last reading", () => {
+    judge("t@500 t@9000 t@9000 t@9000 t@9000");
+    expect(store.published("r", contextAt(20_000)).votes).toBe(4);
+  });
+});
