@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { type CommandLine, makeCommandLine } from "../support/console/command-line";
-import type { TestServer } from "../support/servers/redis-server";
+import { type CommandLine, makeCommandLine } from "../../support/console/command-line";
+import type { TestServer } from "../../support/servers/redis-server";
 
 let commands: CommandLine;
 let server: TestServer;
