@@ -53,7 +53,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
           <caption className="sr-only">The TTL of each lock's key on each node</caption>
           <thead className="max-lg:block">
             <tr className={`${ROW} max-lg:items-start!`}>
-              <th scope="col" className={`${HEAD} pl-4 lg:w-[21%]`}>
+              <th scope="col" className={`${HEAD} pl-4 lg:w-[25%]`}>
                 Lock
               </th>
               {nodes.map((node) => (
@@ -72,7 +72,7 @@ export function NodeMatrix({ cluster, nodes, opened, onOpen }: Props): ReactNode
               <th scope="col" className={`${HEAD} lg:w-24`}>
                 Validity
               </th>
-              <th scope="col" className={`${HEAD} lg:w-68`}>
+              <th scope="col" className={`${HEAD} lg:w-54`}>
                 <span className="sr-only">Actions</span>
               </th>
             </tr>
