@@ -88,8 +88,10 @@ export class FamilyTrends {
     const all = new Map<string, FamilyTrend>();
     for (const family of new Set([...byFamily.keys(), ...rates.keys()])) {
       const trend = byFamily.get(family) ?? quiet;
-      // An average says nothing about the present if the family was much busier before.
-      const isRare = (trend.perSecond ?? 0) * RATE_OVER_MS < 2000 * RATE_HOLDS_MIN;
+      const quietMinutes = trend.minutes.slice(trend.minutes.findLastIndex(Boolean) + 1).filter((rate) => rate === 0);
+      const quietMs = Math.max(RATE_OVER_MS, quietMinutes.length * MINUTE_MS);
+      // An average says nothing about the present if it predicts many holds for a time that had few or none.
+      const isRare = (trend.perSecond ?? 0) * quietMs < 2000 * RATE_HOLDS_MIN;
       const countedMs = Math.min(MINUTE_MS, now - (this.#countedSince ?? now));
       const isCounted = countedMs >= RATE_OVER_MS;
       const { rate = null, inMinute = 0, lastAt = 0 } = rates.get(family) ?? {};

@@ -41,6 +41,13 @@ test("a family's rate counts a burst for a minute, and is zero afterwards", asyn
   await expect.poll(() => readRate(70_000)).toBe(0);
 });
 
+test("the rate of a family that has stopped stays zero while its average falls", async () => {
+  const quiet = Array.from({ length: 9 }, (_, index) => toSlice(1 + index, 0));
+  const trends = new FamilyTrends(await openStore([toSlice(0, HOLDS), ...quiet]), (name) => name);
+  for (let second = 0; second <= 600; second += 1) trends.add([], BURST_AT + 1000 * second);
+  await expect.poll(async () => (await trends.read(BURST_AT + 600_000)).byFamily.get(FAMILY)?.perSecond).toBe(0);
+});
+
 test.each([
   ["since it was confirmed", [], 0.1],
   ["over all minutes if it was known before", [toSlice(-60, 1)], 0.05],
