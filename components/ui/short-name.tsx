@@ -1,26 +1,34 @@
 import type { ReactNode } from "react";
 import { readableKey } from "@/lib/contract";
+import { useDistinctStart } from "@/lib/web";
 
-/** The names of a family differ near their end, so this many characters of it always stay. */
+/** The names of a family differ near their end, so this many characters of it stay. */
 const END_LENGTH = 12;
+/** Two lines have room for a name of this length. */
+const WRAPPED_LENGTH = 64;
+const PART = "inline-block overflow-hidden text-ellipsis whitespace-pre align-bottom";
 
-/** A key name whose middle is left out where it does not fit. With `mayWrap`, its second half first moves to a second line. */
+/** A key name that keeps its start and its end, or else the part that tells it from similar names. With `mayWrap`, it can take two lines. */
 export function ShortName({ name, mayWrap = false }: { readonly name: string; readonly mayWrap?: boolean }): ReactNode {
   const text = readableKey(name);
+  const distinctAt = useDistinctStart(mayWrap && text.length <= WRAPPED_LENGTH ? "" : text);
   const characters = Array.from(text);
-  const endLength = mayWrap ? characters.length / 2 : END_LENGTH;
-  const end = characters.length > 1.5 * END_LENGTH ? characters.slice(-endLength).join("") : "";
+  const tail = characters.slice(-(mayWrap ? characters.length / 2 : END_LENGTH)).join("");
+  const end = distinctAt > 0 ? text.slice(distinctAt) : characters.length > 1.5 * END_LENGTH ? tail : "";
+  const start = text.slice(0, text.length - end.length);
+  const leaveRoom = (other: string, least: string) => ({
+    maxWidth: mayWrap || other === "" ? "100%" : `max(${least}, 100% - ${other.length + 0.25}ch)`,
+  });
   // Inline blocks, unlike flex items, are copied as one word. A link or button around it needs its own `aria-label`.
-  const start = { maxWidth: `max(2ch, 100% - ${end === "" || mayWrap ? 0 : END_LENGTH + 0.25}ch)` };
   return (
     <span
       title={text}
       className={`block min-w-0 overflow-hidden font-mono ${mayWrap ? "whitespace-normal py-1 leading-4" : "whitespace-pre after:inline-block after:w-[0.5ch]"}`}
     >
-      <span style={start} className="inline-block overflow-hidden text-ellipsis whitespace-pre align-bottom">
-        {text.slice(0, text.length - end.length)}
+      <span style={leaveRoom(end, distinctAt ? "35%" : "2ch")} className={PART}>
+        {start}
       </span>
-      <span dir="rtl" className="inline-block max-w-full overflow-hidden text-ellipsis whitespace-pre align-bottom">
+      <span dir={distinctAt ? "ltr" : "rtl"} style={leaveRoom(start, distinctAt ? "65%" : "100%")} className={PART}>
         <bdi dir="ltr">{end}</bdi>
       </span>
     </span>

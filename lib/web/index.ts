@@ -66,6 +66,7 @@ export {
 export { type ConnectionForm, removeConnection, submitConnection, useConnections } from "./use-connections";
 export type { Loadable } from "./use-data";
 export { type DiscoveryState, sampleOtherDatabases, useDiscovery } from "./use-discovery";
+export { useDistinctStart } from "./use-distinct-start";
 export { useFamilies, useFamilyTotal, useOwnLock } from "./use-families";
 export { useHeldEnd } from "./use-held-end";
 export { type EventFilter, useDefaultStart, useHistory, useLastDay, useMoment } from "./use-history";

@@ -166,3 +166,19 @@ test("a lock that has lost all its keys is listed as an issue, and only where th
   expect(await running.get("/api/v1/locks?q=is:problem+payout")).toMatchObject({ total: 1, problems: 0 });
   expect(await running.get("/api/v1/locks")).toMatchObject({ total: 0, counts: { free: 0 } });
 });
+
+test("long names that differ only in the middle show that part", async ({ page }) => {
+  const nameOf = (region: string) =>
+    `lock:acme-production:billing-service:tenant-reconciliation:${region}:monthly-statement-export:generate-and-upload`;
+  for (const region of ["north", "south"]) await writeLock(nameOf(region));
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 720 });
+    await openPage(page, `${running.url}/locks?q=acme`);
+    const link = page.getByRole("link", { name: nameOf("south"), exact: true });
+    await expect(link.locator("bdi")).toHaveText(/^south:/);
+    const [part, box] = [await link.locator("bdi").boundingBox(), await link.boundingBox()];
+    const offset = Number(part?.x) - Number(box?.x);
+    expect(offset).toBeGreaterThanOrEqual(0);
+    expect(offset).toBeLessThan(Number(box?.width) / 2);
+  }
+});
