@@ -41,14 +41,13 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   const waiting = list.causes.reduce((sum, cause) => sum + (cause.waiting?.count ?? 0), 0);
   const rate = scaleRate(total?.perSecond ?? 0);
   const missesLocks = cluster.nodes.some(({ mirror }) => mirror.mode === "polling" && mirror.discovery);
+  const isBlind = mayHideLocks(cluster);
+  const held = total && atLeast(total.held.toLocaleString("en-US"), missesLocks);
   const figures = [
     // One client can wait in several calls.
     waiting > 0 && `${countOf(waiting, "call")} waiting`,
-    total &&
-      (total.families === 0 && !mayHideLocks(cluster)
-        ? "No confirmed locks"
-        : `${atLeast(total.held.toLocaleString("en-US"), missesLocks || mayHideLocks(cluster))} held`),
-    rate && `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}`,
+    isBlind ? "Held locks unknown" : total?.families === 0 ? "No confirmed locks" : held && `${held} held`,
+    rate && !isBlind && `${atLeast(countOf(rate.count, "acquire"), missesLocks)} a ${rate.unit}`,
   ];
   const { tone, title: quorumTitle, meaning } = clusterStatus(cluster);
   const { n, quorum, available } = assessAvailability(cluster);

@@ -10,18 +10,20 @@ interface Dated extends Pick<Cause, "kind"> {
 
 /** Remembers when issues began, since their locks come and go, and an outage hides their evidence. Times are monotonic milliseconds. */
 export class IssueAges {
-  readonly #known = new Map<string, { readonly since: number; readonly seenAt: number }>();
+  readonly #known = new Map<string, Pick<Dated, "kind" | "since"> & { readonly seenAt: number }>();
   #updatedAt = Number.NEGATIVE_INFINITY;
   #outageAt = Number.NEGATIVE_INFINITY;
 
   /** Sets `since` of the issues that continue an earlier one. @param issues all present ones, by their keys */
   update(issues: ReadonlyMap<string, Dated>, now: number): void {
     for (const [key, issue] of issues) {
-      const { since, seenAt } = this.#known.get(key) ?? { since: now, seenAt: this.#updatedAt };
+      const { kind, since, seenAt } = this.#known.get(key) ?? { kind: issue.kind, since: now, seenAt: this.#updatedAt };
       const continues =
         seenAt === this.#updatedAt || issue.sample.some(({ firstSeenAt }) => (firstSeenAt ?? now) <= seenAt);
-      issue.since = Math.min(issue.since, continues ? since : now);
-      this.#known.set(key, { since: issue.since, seenAt: now });
+      // An outage shares its issue with the failures that led to it, but is younger than they are.
+      const isNewOutage = issue.kind === "no_quorum" && kind !== issue.kind;
+      issue.since = Math.min(issue.since, continues && !isNewOutage ? since : now);
+      this.#known.set(key, { kind: issue.kind, since: issue.since, seenAt: now });
       if (issue.kind === "no_quorum") this.#outageAt = now;
     }
     this.#updatedAt = now;

@@ -285,9 +285,9 @@ const rankCertainty = ({ confirmedBy, noExpiry }: LockRow): number =>
 
 export const rankSeverity = ({ severity }: LockRow): number =>
   severity === "critical" ? 0 : severity === "warning" ? 1 : 2;
-/** Below every monotonic time, which is negative for a hold from before the start. */
+/** Below every monotonic time, which is negative for a hold from before the start. Within a verdict, locks without a vote come last. */
 const rankIssue = (row: LockRow): number =>
-  -LAST / 2 + SEVERITY.length * rankSeverity(row) + SEVERITY.indexOf(row.verdict);
+  -LAST / 2 + 2 * (SEVERITY.length * rankSeverity(row) + SEVERITY.indexOf(row.verdict)) + Number(row.votes === 0);
 
 const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
   // Within a verdict, locks with issues come first, so that a stuck lock is not buried among held ones.

@@ -199,3 +199,13 @@ test("one action covers the locks of one process that stopped renewing", () => {
   const locks = [1, 2].map((id) => stuck(`job:${id}`, HELD, { ...heldBy("worker-07, pid 3"), hold: { unrenewed } }));
   expect(grouped(locks)).toMatchObject([{ locks: 2, sharesEvidence: true }]);
 });
+
+test("an outage is dated from the loss of the quorum, not from the first failure", () => {
+  const ages = new IssueAges();
+  const dates = (["nodes", "nodes", "no_quorum", "no_quorum"] as const).map((kind, second) => {
+    const issue = { kind, sample: [], since: 1000 * second };
+    ages.update(new Map([["nodes down", issue]]), issue.since);
+    return issue.since;
+  });
+  expect(dates).toEqual([0, 0, 2000, 2000]);
+});

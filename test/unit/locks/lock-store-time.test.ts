@@ -154,3 +154,13 @@ describe("a lock whose TTL runs out before it is read again", () => {
     expect(store.published("r", contextAt(20_000)).votes).toBe(4);
   });
 });
+
+test("without a quorum, the locks that still have votes are listed first", () => {
+  const outage = { released: "?t@9000 ?t@9000 ?t@9000 - -", working: "?t@9000 ?t@9000 ?t@9000 t@9000 t@9000" };
+  for (const [resource, text] of Object.entries(outage)) {
+    judge(onAll("t@9000"), resource);
+    judged(store, resource, statesAt(now, text), contextAt(now, 2));
+  }
+  const rows = store.rows.list({ q: "", sort: "attention" }, contextAt(now, 2));
+  expect(rows.map(({ resource }) => resource)).toEqual(["working", "released"]);
+});
