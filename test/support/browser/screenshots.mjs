@@ -117,7 +117,7 @@ try {
     reducedMotion: "reduce",
   });
   tab.setDefaultTimeout(120_000);
-  await photograph(tab, "locks-light", "/locks");
+  await photograph(tab, "locks-light", "/locks?q=-invoices:204");
   await photograph(tab, "dialog-light", "/locks", openForceExpire);
   await photograph(tab, "lock-light", `/locks/${stuck}`);
   await photograph(tab, "clients-light", "/clients");
@@ -132,7 +132,13 @@ try {
   await photograph(tab, "insights-light", "/insights", (page) => page.getByRole("table").waitFor());
   for (const node of ["a", "b"]) await send("POST", `/api/v1/cluster/nodes/${node}/faults`, { fault: "stop" });
   await tab.setViewportSize({ width: 1280, height: 720 });
-  await photograph(tab, "nodes-light", "/nodes", (page) => page.getByText("3 of 5 nodes voting").waitFor());
+  await photograph(tab, "nodes-light", "/nodes", async (page) => {
+    await page.getByText("3 of 5 nodes voting").waitFor();
+    await page.getByLabel("Filter locks").fill("-invoices");
+    await page.getByLabel("Filter locks").blur();
+    await page.getByRole("link", { name: "invoices:2041" }).waitFor({ state: "hidden" });
+    await wait(1500); // let the rows arrive
+  });
   await tab.setViewportSize({ width: 1280, height: 860 });
   for (const node of ["a", "b"]) await send("DELETE", `/api/v1/cluster/nodes/${node}/faults`);
   await send("POST", "/api/v1/demonstration", { running: false });
