@@ -281,7 +281,7 @@ export function SeenSince({ lock }: Pick<TimedProps, "lock">) {
     <>
       <Timer text={atLeast(seenFor, isAgeLowerBound)} exactMs={isAgeLowerBound ? null : seenForMs(lock)} />
       {renewals > 0 && (
-        <span title={`Renewals: ${renewals}`} className="block truncate text-[12px] text-mute">
+        <span title={`Renewals seen: ${renewals}`} className="block truncate text-[12px] text-mute">
           {" "}
           renewed {renewals.toLocaleString("en-US")}×
         </span>

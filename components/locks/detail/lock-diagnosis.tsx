@@ -84,7 +84,7 @@ function Summary({ lock }: Props): ReactNode {
       <span title={PURPOSES[purpose].meaning}>{KINDS[purpose]}</span>, held{" "}
       {sharers.length > 1 && `by ${countOf(sharers.length, "client")} `}for{" "}
       <TimeSince ageMs={seenForMs(lock)} takenAt={takenAt} isLowerBound={lock.isAgeLowerBound === true} />
-      {renewals > 0 && ` and renewed ${renewals === 1 ? "once" : countOf(renewals, "time")}`}.
+      {renewals > 0 && ` and renewed at least ${renewals === 1 ? "once" : countOf(renewals, "time")}`}.
     </p>
   );
 }

@@ -120,7 +120,7 @@ function Details({ lock }: { readonly lock: Timed<LockDetail> }): ReactNode {
       )}
       {/* The cycle above already shows its locks. */}
       {blocking != null && blocking.locks.length > getCycle(lock).length + 1 && (
-        <Panel title="Blocking tree">
+        <Panel title="What the holder's process waits for">
           <BlockingTree blocking={blocking} takenAt={takenAt} />
         </Panel>
       )}

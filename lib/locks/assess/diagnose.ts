@@ -44,7 +44,7 @@ const STATEMENTS: Partial<Record<ConditionKind, (facts: LockFacts, evidence: str
   held_long: describeLongHold,
   stated_age: describeLongHold,
   renewed_long: (facts) => [
-    `${describeAge(facts)} and renewed ${countOf(facts.hold.renewals, "time")}`,
+    `${describeAge(facts)} and renewed at least ${countOf(facts.hold.renewals, "time")}`,
     facts.hold.ttlJump || facts.purpose !== "mutex" ? null : "A hung job keeps renewing, and so does a leader.",
   ],
   split: (_, evidence) => ["No client has a quorum", evidence],

@@ -129,6 +129,7 @@ describe("the Overview", () => {
     const nodes = cluster.nodes.map((node, index) => (index < 3 ? { ...node, state: "down" as const } : node));
     await open({ now: [] }, { cluster: { ...cluster, nodes }, families: { now: [familyOf("report")] } });
     expect((await screen.findByRole("row", { name: /report/ })).textContent).toMatch(/^reportunknown/);
+    expect(screen.getByRole("region", { name: "State" }).textContent).toContain("Held locks unknown");
   });
 
   it("draws no bar for a minute in which nothing was counted", async () => {
@@ -325,7 +326,9 @@ describe("a lock's page", () => {
     });
     show(page);
     const kind = await screen.findByText("A leader lock");
-    expect(kind.parentElement?.textContent).toMatch(/^A leader lock, held for at least .* and renewed 3 times\.$/);
+    expect(kind.parentElement?.textContent).toMatch(
+      /^A leader lock, held for at least .* and renewed at least 3 times\.$/,
+    );
     expect(screen.queryByRole("region", { name: "Advice" })).toBeNull();
     await userEvent.click(screen.getByRole("button", { name: "Is it blocking something?" }));
     expect(screen.getByRole("region", { name: "Advice" }).textContent).toBe("No baseline yet.");

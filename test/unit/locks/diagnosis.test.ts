@@ -33,7 +33,7 @@ test("a holder that keeps renewing gets the buttons of its steps, and no force-e
   simulation.worker("scheduler").acquire(LOCK, RENEWING);
   await simulation.advanceTo(310);
   const { diagnosis, advice } = await read();
-  expect(diagnosis.headline).toMatch(/^Held 5m and renewed \d+ times$/);
+  expect(diagnosis.headline).toMatch(/^Held 5m and renewed at least \d+ times$/);
   expect(advice.buttons).toEqual(["find_holder", "leader", "hold_time"]);
 });
 
