@@ -32,7 +32,7 @@ const PROJECTS: Record<string, TestUserConfig> = {
   },
   isolated: { include: ["test/isolated/**/*.test.ts"] },
   integration: { ...SHARED, ...WITH_SERVERS, include: ["test/integration/**/*.test.ts"] },
-  ci: { ...SHARED, ...long("ci"), ...WITH_SERVERS, include: ["test/ci/!(simulation)/*.test.ts"] },
+  ci: { ...long("ci"), ...WITH_SERVERS, include: ["test/ci/!(simulation)/*.test.ts"] },
   simulation: { ...SHARED, ...long("ci"), include: ["test/ci/simulation/*.test.ts"] },
   soak: { ...long("soak"), ...WITH_SERVERS, include: ["test/soak/*.test.ts"] },
   load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/load/*.test.ts"] },
