@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { getHeapStatistics } from "node:v8";
 import { afterAll, expect, test } from "vitest";
 import type { AuditEntry, IssuePeriod } from "@/lib/contract";
 import { Store } from "@/lib/database";
@@ -16,7 +17,10 @@ const WRITES_PER_SECOND = 200;
 const MB = 2 ** 20;
 /** What the two figures below may differ by when nothing piles up. */
 const HEAP_MB_MAX = 8;
-const PROCESS_MB_MAX = 80;
+const NATIVE_MB_MAX = 40;
+
+/** Resident memory without V8's heap, whose young generation grows and shrinks by over 100 MB while the live data stays the same. */
+const nativeBytes = (): number => process.memoryUsage.rss() - getHeapStatistics().total_physical_size;
 
 const folder = mkdtempSync(join(tmpdir(), "redlock-history-soak-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -60,7 +64,7 @@ test(
         });
         await readHistory(store, { from: Date.now() - 60 * MINUTE_MS, to: Date.now(), tz: "UTC" }, Date.now());
       });
-      return { heap: heapBytes() / MB, process: process.memoryUsage().rss / MB };
+      return { heap: heapBytes() / MB, native: nativeBytes() / MB };
     };
     // The compiler and the caches of the database get what they need first.
     const before = await write((MINUTES * MINUTE_MS) / 3);
@@ -69,7 +73,7 @@ test(
     await record.close();
     expect(written).toBeGreaterThan(0.9 * MINUTES * 60 * WRITES_PER_SECOND);
     expect(after.heap - before.heap).toBeLessThan(HEAP_MB_MAX);
-    expect(after.process - before.process).toBeLessThan(PROCESS_MB_MAX);
+    expect(after.native - before.native).toBeLessThan(NATIVE_MB_MAX);
   },
   (MINUTES + 5) * MINUTE_MS,
 );
