@@ -90,6 +90,8 @@ export interface ColumnSetup {
   readonly lockNames: LockNames;
   /** Every change of this name before then has been read, monotonic milliseconds. */
   followedUntil?(resource: string): number;
+  /** A stored key has changed. Unlike `keyChanged`, it is also called during the first scan and while the node counts as unreachable. */
+  onStored?(resource: string): void;
 }
 
 /** The keys of one node as they were last read, and whether the node can be reached. */
@@ -320,6 +322,7 @@ export class NodeColumn {
       const seen = row.seen[nodeIndex] ?? null;
       if (seen === null || seen.sentAt >= startedAt) return;
       table.remove(row, nodeIndex);
+      this.#setup.onStored?.(row.resource);
       if (this.#silent === null) listener.keyChanged(row.resource, this.#dateChange(row.resource, seen, null));
       if (latestEnd(seen) > now + NEAR_END_MS) gone.push(row.resource);
     });
@@ -488,9 +491,11 @@ export class NodeColumn {
     if (key === null) table.remove(row, nodeIndex);
     else table.put(row, nodeIndex, keepFoundFlag(before, key));
     const needsReview = known === undefined && admission.filter !== undefined;
+    if (!needsReview && !isChanged(before, key)) return row;
+    this.#setup.onStored?.(resource);
     // When an unreachable node comes back, all its locks are judged again.
-    if (!needsReview && (this.#silent !== null || !isChanged(before, key))) return row;
-    listener.keyChanged(resource, this.#dateChange(resource, before, key, reports));
+    if (needsReview || this.#silent === null)
+      listener.keyChanged(resource, this.#dateChange(resource, before, key, reports));
     return row;
   }
 

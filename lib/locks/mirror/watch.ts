@@ -74,13 +74,7 @@ export class NodeWatch {
     this.column = new NodeColumn({
       ...setup,
       followedUntil: (resource) => this.readUntil(resource),
-      listener: {
-        ...setup.listener,
-        keyChanged: (resource, change) => {
-          this.#follower.continuity.noteReading(resource);
-          setup.listener.keyChanged(resource, change);
-        },
-      },
+      onStored: (resource) => this.#follower.continuity.noteReading(resource),
     });
     this.#elsewhere = new Elsewhere(setup);
     this.#scanner = new Scanner(this.column, clock);

@@ -119,12 +119,39 @@ describe("another process", () => {
   const confirm = (body: Body & { expiry?: string }, context: ActionContext) =>
     forceExpire.run(inputOf({ resource: KEY }, body), context);
 
-  test("tells a renewal from a new hold if it was watching", async () => {
+  async function startOther(): Promise<ActionContext> {
     const other = await openOther();
-    const { inventory, masters } = other.cluster;
-    await everywhere(redisson);
+    const { inventory } = other.cluster;
     await inventory.start();
-    await expect.poll(() => inventory.scan().nodes.every(({ mode }) => mode === "tracking")).toBe(true);
+    await expect
+      .poll(() => inventory.scan().nodes.every(({ mode, state }) => mode === "tracking" && state === "complete"))
+      .toBe(true);
+    return other;
+  }
+
+  test("recognizes the first renewal of a lock that is older than the process", async () => {
+    await everywhere(redisson);
+    const other = await startOther();
+    const body = await preview();
+    await renew();
+    expect(await confirm(body, other)).toMatchObject({ outcome: "expired" });
+  });
+
+  test("spares the next hold of a lock without a TTL that is older than the process", async () => {
+    const acquire: Acquire = (client) => client.set(KEY, `worker-${UUID}`);
+    await everywhere(acquire);
+    const other = await startOther();
+    const body = await preview();
+    await release();
+    await everywhere(acquire);
+    await expect(confirm(body, other)).rejects.toMatchObject(CHANGED);
+    expect(await dump()).not.toBeNull();
+  });
+
+  test("tells a renewal from a new hold if it was watching", async () => {
+    await everywhere(redisson);
+    const other = await startOther();
+    const { inventory, masters } = other.cluster;
     const first = await preview();
     await release();
     await everywhere(redisson);
