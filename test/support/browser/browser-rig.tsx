@@ -5,6 +5,7 @@ import { type ComponentType, Fragment, type ReactNode } from "react";
 import { SWRConfig, unload } from "swr";
 import { vi } from "vitest";
 import { closeOverlay, Overlay } from "@/components/ui/overlay";
+import { heldLocks } from "@/lib/web";
 import { navigation } from "../fakes/next-navigation";
 
 // The usual second is less than a busy machine may take to draw a page.
@@ -70,10 +71,11 @@ export function show(children: ReactNode, { cache = "own", query = "", Around = 
   return render(<SWRConfig value={{ provider: () => new Map(), dedupingInterval: 0 }}>{page}</SWRConfig>);
 }
 
-/** Leaves nothing for the next test: no page, no cached answer, no request in flight, no stub. */
+/** Leaves nothing for the next test: no page, no held lock, no cached answer, no request in flight, no stub. */
 export function clearBrowser(): void {
   cleanup();
   closeOverlay();
+  heldLocks.set([]);
   vi.useRealTimers();
   vi.unstubAllGlobals();
   // A late retry must not reach a console that runs on this machine.

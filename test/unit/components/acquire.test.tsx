@@ -10,10 +10,7 @@ import { type HeldLock, heldLocks } from "@/lib/web";
 import { type Answer, clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf, lockList } from "../../support/fakes/view-fixtures";
 
-afterEach(async () => {
-  for (const { token } of heldLocks.get()) heldLocks.forget(token);
-  clearBrowser();
-});
+afterEach(clearBrowser);
 
 const REFUSED: AcquireAnswer = {
   outcome: "not_acquired",
