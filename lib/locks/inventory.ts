@@ -124,6 +124,11 @@ export class Inventory {
     this.#monitor.pace.noteActivity();
   }
 
+  /** Catches up for a moment. @returns whether the list has every change before this monotonic time */
+  catchUpTo(since: number): Promise<boolean> {
+    return this.#monitor.catchUpTo(since);
+  }
+
   /** Calls back with each difference. @returns unsubscribes */
   subscribe(listener: (difference: LockDifference) => void): () => void {
     this.noteRequest();

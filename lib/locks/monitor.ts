@@ -540,6 +540,16 @@ export class Monitor {
     await this.settle();
   }
 
+  /** One step of catching up. @returns whether every change before `since` (monotonic milliseconds) has been read and assessed */
+  async catchUpTo(since: number): Promise<boolean> {
+    this.pace.noteActivity();
+    await this.mirror.freshen();
+    const isRead = this.mirror.watches.every(({ followedUntil }) => followedUntil !== null && followedUntil >= since);
+    await this.#nameNewClients();
+    await this.settle();
+    return isRead && this.#backlog.size === 0 && !this.publisher.hasDoubts;
+  }
+
   /** Assesses what has been read. */
   async settle(): Promise<void> {
     await this.#assessBacklog();

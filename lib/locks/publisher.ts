@@ -52,6 +52,11 @@ export class Publisher {
     return this.#listeners.size > 0;
   }
 
+  /** Whether any lock waits for its second reading. */
+  get hasDoubts(): boolean {
+    return this.#doubts.size > 0;
+  }
+
   /** @returns unsubscribes */
   subscribe(listener: (difference: LockDifference) => void): () => void {
     this.#listeners.add(listener);

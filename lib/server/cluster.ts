@@ -17,7 +17,7 @@ import { clusterOf } from "./cluster-view";
 import { BootError, type ClusterConfig, type Config } from "./env";
 import { EventHub } from "./events/hub";
 import { admitOwnCluster, announceAddresses, announceGuard, guardOf } from "./guard";
-import { startMeasuring } from "./measuring";
+import { type Measuring, startMeasuring } from "./measuring";
 import { OwnStalls } from "./own-stalls";
 import { incidentsOf, inventoryOf, patternsRead } from "./readings";
 import type { OpenRecord } from "./record";
@@ -37,8 +37,8 @@ export interface ClusterRuntime extends ClusterServices {
   readonly tally: Tally;
   /** Aborted when its connection is replaced or removed. */
   readonly removal: AbortController;
-  /** Ends the measurements for the history. */
-  readonly stopMeasuring: () => Promise<void>;
+  /** The measurements for the history. Null before the cluster is ready, and for a command. */
+  readonly measuring: () => Measuring | null;
 }
 
 export interface ClusterOptions {
@@ -125,7 +125,7 @@ export function openCluster(
   const removal = new AbortController();
   const stopping = AbortSignal.any([console.stopping, removal.signal]);
   storedRules.follow(stopping);
-  let stopMeasuring = async (): Promise<void> => undefined;
+  let measuring: Measuring | null = null;
   const begin = async (): Promise<void> => {
     await Promise.all([connected(masters, clock), loadStoredPast({ store, audit }, inventory, clocks)]);
     announceGuard(guard, config);
@@ -133,7 +133,7 @@ export function openCluster(
     if (readsAll && !stopping.aborted) await inventory.start();
     if (!measures || stopping.aborted) return;
     alerts.start();
-    stopMeasuring = startMeasuring({
+    measuring = startMeasuring({
       ...clocks,
       store,
       inventory,
@@ -178,7 +178,7 @@ export function openCluster(
       for (const each of entriesByLock(entry)) tally.noteAction(each);
     },
     onAuditFailure: (error) => log("error", "An outcome could not be written to the audit log.", {}, error),
-    stopMeasuring: () => stopMeasuring(),
+    measuring: () => measuring,
   };
 }
 

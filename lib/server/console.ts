@@ -206,9 +206,9 @@ async function stopClusters(
   ]);
 }
 
-function stopMonitoring({ inventory, stopMeasuring, demonstration }: ClusterRuntime): (Promise<unknown> | undefined)[] {
+function stopMonitoring({ inventory, measuring, demonstration }: ClusterRuntime): (Promise<unknown> | undefined)[] {
   inventory.stop();
-  return [stopMeasuring(), demonstration?.stop()];
+  return [measuring()?.stop(), demonstration?.stop()];
 }
 
 /** Waits for all steps, `limitMs` at most. A failure is logged. */

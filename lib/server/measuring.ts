@@ -33,14 +33,19 @@ interface MeasuringParts
   readonly onClusterChange: (listener: () => void) => () => void;
 }
 
+/** Each method resolves when its write has ended. */
+export interface Measuring {
+  /** Measures and writes now, without waiting for the next interval. */
+  flush(): Promise<void>;
+  stop(): Promise<void>;
+}
+
 /**
  * Writes how the cluster and its locks are, in each bucket of time and after each change of a node, and deletes what is too old.
  *
  * Measuring never waits for the database. A failed write is logged once, and retried on recovery and with each measurement.
- *
- * @returns ends it; resolves when the last write has ended
  */
-export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
+export function startMeasuring(parts: MeasuringParts): Measuring {
   const { clock, wallClock } = parts;
   const measurements = new Measurements(parts.store);
   const learned = new LearnedSync(parts.store, parts.inventory, clock.now());
@@ -158,15 +163,23 @@ export function startMeasuring(parts: MeasuringParts): () => Promise<void> {
   ];
   trim();
   measure();
-  return async () => {
+  const stop = async (): Promise<void> => {
     for (const unsubscribe of unsubscribes) unsubscribe();
     for (const cancel of settling.values()) cancel();
-    for (const stop of stopTimers) stop();
+    for (const stopTimer of stopTimers) stopTimer();
     collectHolds(true);
     collectEvents();
     await saveUnlessWritten(measurements.end(wallClock()));
     attempt(() => parts.recorder.flush(true).then(() => learned.sync(clock.now(), true)));
     await saveUnlessWritten(writing);
+  };
+  return {
+    flush() {
+      collectHolds();
+      measure();
+      return writing;
+    },
+    stop,
   };
 }
 

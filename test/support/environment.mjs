@@ -8,3 +8,9 @@ export function isolateFromSettings() {
   // Tests and the commands from the manual call downloaded programs by name.
   process.env.PATH = pathForTests();
 }
+
+/** @param {NodeJS.ProcessEnv} saved an earlier copy of `process.env` */
+export function restoreEnvironment(saved) {
+  for (const name of Object.keys(process.env)) if (!(name in saved)) delete process.env[name];
+  Object.assign(process.env, saved);
+}

@@ -2,11 +2,11 @@
 // console of one file and what it set in the environment end with it.
 
 import { afterAll } from "vitest";
+import { restoreEnvironment } from "./environment.mjs";
 
 const environment = { ...process.env };
 
 afterAll(() => {
-  for (const name of Object.keys(process.env)) if (!(name in environment)) delete process.env[name];
-  Object.assign(process.env, environment);
+  restoreEnvironment(environment);
   for (const name of ["__redlockInstance", "__redlockConsole"]) Reflect.deleteProperty(globalThis, name);
 });

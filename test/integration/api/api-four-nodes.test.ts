@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { apiConsole } from "../../support/console/api-console";
-import { until } from "../../support/until";
+import { settled } from "../../support/console/settled";
 
 const { acquire, cluster, list, setByHand } = apiConsole(4);
 
@@ -10,5 +10,6 @@ test("an even membership needs three of four, and an even split is refused after
   await setByHand("split", "cd", "b".repeat(32));
   const answer = await acquire("split");
   expect(answer).toMatchObject({ outcome: "not_acquired", attempts: 5 });
-  await until(async () => (await list()).locks[0]?.verdict === "split", "the split to be listed");
+  await settled();
+  expect((await list()).locks[0]?.verdict).toBe("split");
 });

@@ -4,6 +4,8 @@ import { extendAnswerSchema, forceExpireAnswerSchema, revokeAnswerSchema } from 
 import { fingerprintOf, Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
+import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
 
 const { acquire, act, detail, holders, list, server, setByHand } = apiConsole(5);
@@ -12,29 +14,29 @@ describe("force-expire", () => {
   const body = { fingerprint: FINGERPRINT, reason: "stuck job" };
 
   test("deletes a lock set by hand on every node, once", async () => {
-    await setByHand("stuck");
-    const plan = await dataOf(act("stuck", "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema);
+    await setByHand(ownName());
+    const plan = await dataOf(act(ownName(), "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema);
     expect(plan).toMatchObject({ outcome: "expired", dryRun: true, freeFromMs: 0 });
     expect(plan.oldHolderMayActForMs).toBeGreaterThan(50_000);
-    expect(await holders("stuck")).toEqual(Array(5).fill(TOKEN));
+    expect(await holders(ownName())).toEqual(Array(5).fill(TOKEN));
 
-    const answer = await dataOf(act("stuck", "force-expire", body), forceExpireAnswerSchema);
+    const answer = await dataOf(act(ownName(), "force-expire", body), forceExpireAnswerSchema);
     expect(answer.outcome).toBe("expired");
     expect(answer.nodes.map(({ result }) => result)).toEqual(Array(5).fill("deleted"));
-    expect(await holders("stuck")).toEqual(Array(5).fill(null));
+    expect(await holders(ownName())).toEqual(Array(5).fill(null));
 
-    expect(await errorOf(act("stuck", "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
+    expect(await errorOf(act(ownName(), "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
   });
 
   test("says how long the holder may still act also when a flush took its majority", async () => {
-    await setByHand("stuck");
-    expect((await detail("stuck")).verdict).toBe("held");
-    for (const name of "bcde") await server(name).client.del("stuck");
+    await setByHand(ownName());
+    expect((await detail(ownName())).verdict).toBe("held");
+    for (const name of "bcde") await server(name).client.del(ownName());
     const plan = async () =>
-      (await dataOf(act("stuck", "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema))
+      (await dataOf(act(ownName(), "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema))
         .oldHolderMayActForMs;
     expect(await plan()).toBeGreaterThan(40_000);
-    expect((await detail("stuck")).votes).toBe(1);
+    expect((await detail(ownName())).votes).toBe(1);
     expect(await plan()).toBeGreaterThan(40_000);
   });
 
@@ -42,10 +44,12 @@ describe("force-expire", () => {
     await setByHand("restored");
     const expiresAt = Date.now() + (await server("d").client.pttl("restored"));
     await dataOf(act("restored", "force-expire", body), forceExpireAnswerSchema);
-    await until(async () => (await list("?q=restored")).total === 0, "the lock to leave the list");
+    await settled();
+    expect((await list("?q=restored")).total).toBe(0);
     await Promise.all([..."de"].map((name) => server(name).client.set("restored", TOKEN, "PXAT", expiresAt)));
     // Only a stored reading lets the console see the next change as a renewal.
-    await until(async () => (await list("?q=restored")).locks[0]?.votes === 2, "the keys to be listed");
+    await settled();
+    expect((await list("?q=restored")).locks[0]?.votes).toBe(2);
     expect(await detail("restored")).toMatchObject({ forceExpireUnfinished: true, advice: { action: "force_expire" } });
     await server("d").client.pexpireat("restored", expiresAt + 30_000);
     const { advice } = await detail("restored");
@@ -57,34 +61,36 @@ describe("force-expire", () => {
     expect((await detail("frozen")).verdict).toBe("held");
     const expiresAt = Date.now() + (await server("e").client.pttl("frozen"));
     await dataOf(act("frozen", "force-expire", body), forceExpireAnswerSchema);
-    await until(async () => (await list("?q=frozen")).total === 0, "the lock to leave the list");
+    await settled();
+    expect((await list("?q=frozen")).total).toBe(0);
     await server("e").client.set("frozen", TOKEN, "PXAT", expiresAt);
-    await until(async () => (await list("?q=frozen")).total === 1, "the key to be listed");
+    await settled();
+    expect((await list("?q=frozen")).total).toBe(1);
     const preview = await dataOf(act("frozen", "force-expire", { ...body, dryRun: true }), forceExpireAnswerSchema);
     expect(preview.oldHolderMayActForMs).toBeGreaterThan(40_000);
   });
 
   test("leaves a lock alone that changed hands", async () => {
-    await setByHand("stuck", "abcde", "f".repeat(40));
-    expect(await errorOf(act("stuck", "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
-    expect(await holders("stuck")).toEqual(Array(5).fill("f".repeat(40)));
+    await setByHand(ownName(), "abcde", "f".repeat(40));
+    expect(await errorOf(act(ownName(), "force-expire", body))).toMatchObject({ status: 409, code: "lock_changed" });
+    expect(await holders(ownName())).toEqual(Array(5).fill("f".repeat(40)));
   });
 
   test("deletes only the token that was seen, also where another shares the nodes", async () => {
-    await setByHand("stuck", "abc");
-    await setByHand("stuck", "d", "f".repeat(40));
-    const answer = await dataOf(act("stuck", "force-expire", body), forceExpireAnswerSchema);
+    await setByHand(ownName(), "abc");
+    await setByHand(ownName(), "d", "f".repeat(40));
+    const answer = await dataOf(act(ownName(), "force-expire", body), forceExpireAnswerSchema);
     expect(answer.nodes.map(({ result }) => result)).toEqual(["deleted", "deleted", "deleted", "changed", "gone"]);
     expect(answer.nodes[3]?.remainingMs).toBeGreaterThan(0);
-    expect(await holders("stuck")).toEqual([null, null, null, "f".repeat(40), null]);
+    expect(await holders(ownName())).toEqual([null, null, null, "f".repeat(40), null]);
   });
 
   test("deletes a key that would never have expired, on the chosen nodes only", async () => {
-    await Promise.all([..."abcde"].map((name) => server(name).client.set("stuck", TOKEN)));
-    const some = await dataOf(act("stuck", "force-expire", { ...body, nodes: ["a", "b"] }), forceExpireAnswerSchema);
+    await Promise.all([..."abcde"].map((name) => server(name).client.set(ownName(), TOKEN)));
+    const some = await dataOf(act(ownName(), "force-expire", { ...body, nodes: ["a", "b"] }), forceExpireAnswerSchema);
     expect(some).toMatchObject({ outcome: "partial", oldHolderMayActForMs: null, freeFromMs: null });
-    expect(await holders("stuck")).toEqual([null, null, TOKEN, TOKEN, TOKEN]);
-    expect(await errorOf(act("stuck", "force-expire", { ...body, nodes: ["z"] }))).toMatchObject({ status: 404 });
+    expect(await holders(ownName())).toEqual([null, null, TOKEN, TOKEN, TOKEN]);
+    expect(await errorOf(act(ownName(), "force-expire", { ...body, nodes: ["z"] }))).toMatchObject({ status: 404 });
   });
 
   test("refuses where deleting does harm", async () => {
@@ -121,7 +127,7 @@ describe.each([
   const get = (key: string) => server("a").client.get(key);
 
   test("a repeated request leaves the next holder alone", async () => {
-    const key = `${verb}:repeat:lock`;
+    const key = `${ownName()}:lock`;
     await set(key);
     await send(key);
     expect(await get(key)).not.toBe("1");
@@ -133,7 +139,7 @@ describe.each([
   });
 
   test("a repeated bulk request leaves the next holders alone", async () => {
-    const keys = [`${verb}:1:lock`, `${verb}:2:lock`];
+    const keys = [`${ownName()}:1:lock`, `${ownName()}:2:lock`];
     const items = keys.map((resource) => ({ resource, fingerprint: body.fingerprint }));
     const round = async () => {
       for (const key of keys) await set(key);
@@ -145,7 +151,7 @@ describe.each([
   });
 
   test.each([30, 601])("a holder that came after the dry run with a TTL of %is keeps its lock", async (seconds) => {
-    const key = `${verb}:${seconds}:lock`;
+    const key = `${ownName()}:lock`;
     await set(key);
     const { expiry } = await send(key, { dryRun: true });
     await set(key, seconds);
@@ -156,14 +162,15 @@ describe.each([
   });
 
   test.each([
-    ["job:lock", "1", ["may_not_be_lock", "holders_indistinguishable"]],
-    ["mutex:settings", "on", ["may_not_be_lock", "holders_indistinguishable"]],
-    ["sess:1", '{"user":7}', ["may_not_be_lock", "holders_indistinguishable"]],
-    ["refresh:bob", TOKEN, ["may_not_be_lock"]],
-    ["user:sherlock:apikey", TOKEN, ["may_not_be_lock"]],
-    ["account_locked:bob", TOKEN, ["may_not_be_lock"]],
-    ["reportLock", TOKEN, []],
-  ])("the dry run and the action have the warnings for %s", async (key, value, kinds) => {
+    ["job:*:lock", "1", ["may_not_be_lock", "holders_indistinguishable"]],
+    ["mutex:*", "on", ["may_not_be_lock", "holders_indistinguishable"]],
+    ["sess:*", '{"user":7}', ["may_not_be_lock", "holders_indistinguishable"]],
+    ["refresh:*", TOKEN, ["may_not_be_lock"]],
+    ["user:sherlock:*:apikey", TOKEN, ["may_not_be_lock"]],
+    ["account_locked:*", TOKEN, ["may_not_be_lock"]],
+    ["*Lock", TOKEN, []],
+  ])("the dry run and the action have the warnings for %s", async (pattern, value, kinds) => {
+    const key = pattern.replace("*", ownName());
     await server("a").client.set(key, value);
     for (const dryRun of [true, false]) {
       const { warnings } = await send(key, { fingerprint: fingerprintOf(value), reason: verb, dryRun });

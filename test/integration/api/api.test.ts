@@ -3,9 +3,11 @@ import { extendAnswerSchema, releaseAnswerSchema } from "@/lib/api/actions";
 import { auditListSchema, lockListSchema } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, FINGERPRINT } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
+import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
 
-const { acquire, act, cluster, detail, holders, list, recordText, server, setByHand } = apiConsole(5);
+const { acquire, act, cluster, detail, holders, list, ownConsole, recordText, server, setByHand } = apiConsole(5);
 
 describe("the cluster", () => {
   test("reads five voting nodes of which two may fail", async () => {
@@ -22,6 +24,7 @@ describe("the cluster", () => {
 
 describe("acquire, extend, release", () => {
   test("puts one token on every node, shows it without the token, and takes it back", async () => {
+    await ownConsole();
     const answer = await acquire("orders:42", { note: "by hand" });
     expect(answer).toMatchObject({ outcome: "acquired", reason: null });
     const token = answer.lock?.token ?? "";
@@ -66,8 +69,8 @@ describe("acquire, extend, release", () => {
   });
 
   test("answers a refusal with the holder of every node", async () => {
-    await setByHand("orders:42");
-    const answer = await acquire("orders:42");
+    await setByHand(ownName());
+    const answer = await acquire(ownName());
     expect(answer).toMatchObject({ outcome: "not_acquired", lock: null });
     expect(answer.reason).toContain(FINGERPRINT);
     expect(answer.votes).toHaveLength(5);
@@ -92,10 +95,10 @@ describe("acquire, extend, release", () => {
 });
 
 test("a key on two of five nodes reads leftover", async () => {
+  await ownConsole();
   await setByHand("half", "ab");
-  const listed = async () => (await list()).locks.map(({ resource }) => resource).join();
-  await until(async () => (await listed()) === "half", "the leftover alone to be listed");
-  expect((await list()).locks[0]).toMatchObject({ verdict: "leftover", votes: 2, freeFromMs: 0 });
+  await settled();
+  expect((await list()).locks).toMatchObject([{ resource: "half", verdict: "leftover", votes: 2, freeFromMs: 0 }]);
   expect((await list("?verdict=held")).locks).toEqual([]);
   expect((await list("?q=verdict:leftover+node:b")).total).toBe(1);
 });
@@ -126,6 +129,7 @@ test("the record is read page by page, and a date that is none is refused by nam
 
 describe("with nodes missing", () => {
   test("a hung node blocks no answer, and reads unknown", async () => {
+    await ownConsole();
     await acquire("orders:42");
     server("e").pause();
     await server("e").untilPaused();
@@ -137,6 +141,7 @@ describe("with nodes missing", () => {
   });
 
   test("with two of five: refused with every node's vote, and what was held is possibly held", async () => {
+    await ownConsole();
     await acquire("orders:42");
     for (const name of "cde") await server(name).kill();
     await until(async () => (await cluster()).voting === 2, "three nodes to be missed");
@@ -159,6 +164,5 @@ describe("with nodes missing", () => {
     );
     const unknown = await errorOf(act("other", "force-expire", { fingerprint: "00000000", reason: "no idea" }));
     expect(unknown).toMatchObject({ status: 503, code: "quorum_unreachable" });
-    await Promise.all([..."cde"].map((name) => server(name).restart()));
   });
 });

@@ -4,35 +4,37 @@ import { type ActionContext, forceExpire } from "@/lib/api/actions";
 import { getCluster } from "@/lib/server";
 import { callApi, errorOf } from "../../support/console/api";
 import { apiConsole } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { inputOf } from "../../support/fakes/action-input";
 import { fakeMasters } from "../../support/fakes/fake-master";
 import { inventoryOver } from "../../support/locks/inventory-over";
+import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
 import { contextOver } from "../../unit/api/actions/context-over";
 
-const { act, detail, everywhere, list, server } = apiConsole(3);
+const { act, detail, everywhere, server } = apiConsole(3);
 
 const UUID = "3f2a9c1b-77d0-4ab8-9f3a-91c25b77d0ab";
-const KEY = "lock:job";
+const job = () => `lock:${ownName()}`;
 const CHANGED = { code: "lock_changed" };
 const REDISSON = "redis.call('hincrby', KEYS[1], ARGV[1], 1) redis.call('pexpire', KEYS[1], ARGV[2])";
 
 type Acquire = (client: Redis) => Promise<unknown>;
 type Body = { fingerprint: string; holdId: string; reason: string; dryRun: false };
 
-const redisson: Acquire = (client) => client.eval(REDISSON, 1, KEY, `${UUID}:1`, 60_000);
+const redisson: Acquire = (client) => client.eval(REDISSON, 1, job(), `${UUID}:1`, 60_000);
 const set =
   (value: string): Acquire =>
   (client) =>
-    client.set(KEY, value, "PX", 60_000);
-const release = () => everywhere((client) => client.del(KEY));
-const renew = () => everywhere((client) => client.pexpire(KEY, 90_000));
-const dump = () => server("a").client.dumpBuffer(KEY);
+    client.set(job(), value, "PX", 60_000);
+const release = () => everywhere((client) => client.del(job()));
+const renew = () => everywhere((client) => client.pexpire(job(), 90_000));
+const dump = () => server("a").client.dumpBuffer(job());
 
 async function preview(verb = "force-expire"): Promise<Body> {
-  await list();
-  const body = { fingerprint: (await detail(KEY)).holder?.fingerprint ?? "", reason: "stuck job" };
-  const { data } = await (await act(KEY, verb, { ...body, dryRun: true })).json();
+  await settled();
+  const body = { fingerprint: (await detail(job())).holder?.fingerprint ?? "", reason: "stuck job" };
+  const { data } = await (await act(job(), verb, { ...body, dryRun: true })).json();
   return { ...body, holdId: data.holdId, dryRun: false };
 }
 
@@ -42,7 +44,7 @@ describe.each([
   ["revoke", "a worker ID", set(`worker-${UUID}`)],
   ["revoke", "a UUID", set(UUID)],
   ["force-expire", "a constant", set("1")],
-  ["force-expire", "no TTL", (client: Redis) => client.set(KEY, `worker-${UUID}`)],
+  ["force-expire", "no TTL", (client: Redis) => client.set(job(), `worker-${UUID}`)],
 ])("%s with %s", (verb, _, acquire) => {
   test("spares a hold that began right after the previewed one, also in bulk", async () => {
     await everywhere(acquire);
@@ -50,9 +52,9 @@ describe.each([
     await release();
     await everywhere(acquire);
     const before = await dump();
-    expect(await errorOf(act(KEY, verb, body))).toMatchObject(CHANGED);
+    expect(await errorOf(act(job(), verb, body))).toMatchObject(CHANGED);
     const { reason, fingerprint, holdId } = body;
-    const items = [{ resource: KEY, fingerprint, holdId }];
+    const items = [{ resource: job(), fingerprint, holdId }];
     const bulk = await callApi(`locks/bulk/${verb}`, { method: "POST", body: { items, reason } });
     expect((await bulk.json()).data.items).toMatchObject([{ error: CHANGED }]);
     expect(await dump()).toEqual(before);
@@ -62,7 +64,7 @@ describe.each([
     await everywhere(acquire);
     const [body, before] = [await preview(verb), await dump()];
     await renew();
-    expect((await act(KEY, verb, body)).status).toBe(200);
+    expect((await act(job(), verb, body)).status).toBe(200);
     expect(await dump()).not.toEqual(before);
   });
 });
@@ -71,9 +73,9 @@ test("ignoring the expiry does not remove a hold that is known to be a later one
   await everywhere(redisson);
   const body = await preview();
   await release();
-  await detail(KEY);
+  await detail(job());
   await everywhere(redisson);
-  expect(await errorOf(act(KEY, "force-expire", { ...body, expiry: "any" }))).toMatchObject(CHANGED);
+  expect(await errorOf(act(job(), "force-expire", { ...body, expiry: "any" }))).toMatchObject(CHANGED);
 });
 
 describe("a reading of the nodes' clocks that waits in a busy console", () => {
@@ -91,21 +93,21 @@ describe("a reading of the nodes' clocks that waits in a busy console", () => {
     await everywhere(redisson);
     const body = await preview();
     await renew();
-    await list();
+    await settled();
     await probeLate();
-    expect((await act(KEY, "force-expire", body)).status).toBe(200);
+    expect((await act(job(), "force-expire", body)).status).toBe(200);
   });
 
   test("does not make a new hold look like the previewed one", async () => {
     await everywhere(redisson);
     const body = await preview();
     await release();
-    await detail(KEY);
+    await detail(job());
     await everywhere(redisson);
     await preview();
     await probeLate();
     await renew();
-    expect(await errorOf(act(KEY, "force-expire", body))).toMatchObject(CHANGED);
+    expect(await errorOf(act(job(), "force-expire", body))).toMatchObject(CHANGED);
   });
 });
 
@@ -117,15 +119,13 @@ describe("another process", () => {
     return { ...contextOver(fakeMasters(1)), cluster: { ...cluster, inventory } };
   }
   const confirm = (body: Body & { expiry?: string }, context: ActionContext) =>
-    forceExpire.run(inputOf({ resource: KEY }, body), context);
+    forceExpire.run(inputOf({ resource: job() }, body), context);
 
   async function startOther(): Promise<ActionContext> {
     const other = await openOther();
     const { inventory } = other.cluster;
     await inventory.start();
-    await expect
-      .poll(() => inventory.scan().nodes.every(({ mode, state }) => mode === "tracking" && state === "complete"))
-      .toBe(true);
+    await settled({ inventory });
     return other;
   }
 
@@ -138,7 +138,7 @@ describe("another process", () => {
   });
 
   test("spares the next hold of a lock without a TTL that is older than the process", async () => {
-    const acquire: Acquire = (client) => client.set(KEY, `worker-${UUID}`);
+    const acquire: Acquire = (client) => client.set(job(), `worker-${UUID}`);
     await everywhere(acquire);
     const other = await startOther();
     const body = await preview();
@@ -156,7 +156,7 @@ describe("another process", () => {
     await release();
     await everywhere(redisson);
     await expect(confirm(first, other)).rejects.toMatchObject(CHANGED);
-    await inventory.readKeyFates(KEY, masters, 0);
+    await inventory.readKeyFates(job(), masters, 0);
     const second = await preview();
     await renew();
     expect(await confirm(second, other)).toMatchObject({ outcome: "expired" });
@@ -175,7 +175,7 @@ describe("another process", () => {
 });
 
 test.each(["force-expire", "revoke"])("the preview to %s a ShedLock lock warns of the old job", async (verb) => {
-  const key = "job-lock:default:report";
+  const key = `job-lock:default:${ownName()}`;
   for (const suffix of ["", `:${UUID}`]) {
     await server("a").client.set(key, `ADDED:2026-01-31T08:00:00.123Z@web-1${suffix}`, "PX", 60_000);
     const body = { fingerprint: (await detail(key)).holder?.fingerprint, reason: "stuck job", dryRun: true };
@@ -186,9 +186,9 @@ test.each(["force-expire", "revoke"])("the preview to %s a ShedLock lock warns o
 test("the expiry spares a constant that is released and acquired in one step", async () => {
   await everywhere(set("1"));
   const body = await preview();
-  const { expiry } = (await (await act(KEY, "force-expire", { ...body, dryRun: true })).json()).data;
-  await everywhere((client) => client.multi().del(KEY).set(KEY, "1", "PX", 90_000).exec());
-  expect(await errorOf(act(KEY, "force-expire", { ...body, expiry }))).toMatchObject(CHANGED);
+  const { expiry } = (await (await act(job(), "force-expire", { ...body, dryRun: true })).json()).data;
+  await everywhere((client) => client.multi().del(job()).set(job(), "1", "PX", 90_000).exec());
+  expect(await errorOf(act(job(), "force-expire", { ...body, expiry }))).toMatchObject(CHANGED);
 });
 
 test.each([
@@ -203,8 +203,8 @@ test.each([
 
 test("the advice protects a new holder when a force-expired token returns on a node", async () => {
   await everywhere(set("0123456789abcdef0123456789abcdef"));
-  await act(KEY, "force-expire", await preview());
+  await act(job(), "force-expire", await preview());
   await set("0123456789abcdef0123456789abcdef")(server("c").client);
   for (const name of "ab") await set("5f1d7c0e9ab34c6d8e2f10a4b7c9d3e1")(server(name).client);
-  await expect.poll(async () => (await detail(KEY)).advice.reason).toContain("Leave the current holder alone");
+  await expect.poll(async () => (await detail(job())).advice.reason).toContain("Leave the current holder alone");
 });

@@ -1,12 +1,14 @@
 import { randomUUID } from "node:crypto";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import type { Calls } from "@/lib/api/actions";
 import { createCaller, createLocalCall, type LocalCall } from "@/lib/api/run-endpoint";
 import { getCluster, getConsole } from "@/lib/server";
 import { apiConsole, TOKEN } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
-const { server, list, detail, recorded } = apiConsole(1);
+const { detail, list, ownConsole, recorded, server } = apiConsole(1);
+beforeEach(ownConsole);
 const runbookUrl = "https://wiki.example.com/jobs";
 
 async function actAsAdmin(patterns: string[] | null = null, clusters: string[] | null = null): Promise<LocalCall> {
@@ -24,7 +26,8 @@ test("Discovery proposes no sessions or tokens, and rules hide and restore keys 
     "lock:1": TOKEN,
   };
   for (const [key, value] of Object.entries(keys)) await server("a").client.set(key, value, "EX", 600);
-  await until(async () => (await list()).total === 5, "the keys");
+  await settled();
+  expect((await list()).total).toBe(5);
   const { patterns, groups } = await call("GET /discovery", {});
   expect(patterns).toBe('REDLOCK_KEY_PATTERNS="lock:*"');
   expect(groups.map(({ certainty }) => certainty)).toEqual(["confirmed", ...Array(4).fill("possible")]);
@@ -36,14 +39,16 @@ test("Discovery proposes no sessions or tokens, and rules hide and restore keys 
   const body = { pattern: "lock:*", kind: "not_locks" } as const;
   expect((await call("GET /rules/preview", { query: body })).warnings.join()).toContain("hides 1 confirmed lock");
   const [rule] = (await call("POST /rules", { body })).rules;
-  await until(async () => (await list()).total === 4, "the lock to be hidden");
+  await settled();
+  expect((await list()).total).toBe(4);
   expect((await call("GET /discovery", {})).groups.at(-1)).toMatchObject({ rule: body, certainty: null });
   const params = { rule: rule?.id ?? "" };
   await expect((await actAsAdmin(["lock:?"]))("DELETE /rules/{rule}", { params })).rejects.toMatchObject({
     code: "forbidden",
   });
   await call("DELETE /rules/{rule}", { params });
-  await until(async () => (await list()).total === 5, "the lock to return");
+  await settled();
+  expect((await list()).total).toBe(5);
   expect((await recorded()).filter(({ phase }) => phase === "outcome")).toMatchObject([
     { action: "rule.removed", actor: "ann (admin)", details: body },
     { action: "rule.saved", details: body },

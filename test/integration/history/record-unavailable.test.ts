@@ -44,11 +44,13 @@ beforeEach((context) => {
 
 describe("a console that cannot record what it does", () => {
   test("since the disk is full does nothing, says so, and goes on when there is room", async () => {
+    await console.ownConsole();
     disk?.fill();
     await expectRefusal(/is full\. Free disk space/, () => disk?.free());
   });
 
   test("since its folder is gone says so, and makes no other in its place", async () => {
+    await console.ownConsole();
     const folder = process.env.REDLOCK_DATA_DIR ?? "";
     renameSync(folder, `${folder}-away`);
     await expectRefusal(/is missing\. Restore it/, () => renameSync(`${folder}-away`, folder));

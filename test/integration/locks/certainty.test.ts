@@ -2,12 +2,13 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
-import { until } from "../../support/until";
+import { settled } from "../../support/console/settled";
 
-const { acquire, act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
+const { acquire, act, detail, list, ownConsole, server } = apiConsole(1, {}, PATIENT_MS);
 const hex = (length: number): string => randomBytes(length / 2).toString("hex");
 
 test("one server's locks are confirmed, and look-alikes are listed after them without becoming problems", async () => {
+  await ownConsole();
   const confirmed = { "lock.global.init": `2026-01-05T10:00:00::${randomUUID()}`, syncMutex: hex(32) };
   const possible = {
     "jobs:lock:SyncJob:7": "true",
@@ -21,7 +22,8 @@ test("one server's locks are confirmed, and look-alikes are listed after them wi
     "csrf:7": hex(32),
   };
   await server("a").client.mset({ ...confirmed, ...possible });
-  await until(async () => (await list()).total === 11, "all keys to be listed");
+  await settled();
+  expect((await list()).total).toBe(11);
   const names = async (query: string): Promise<string[]> => (await list(query)).locks.map(({ resource }) => resource);
   expect(await names("?certainty=possible")).toEqual(Object.keys(possible).sort());
   expect(await names("?certainty=confirmed")).toEqual(Object.keys(confirmed));

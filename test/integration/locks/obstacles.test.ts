@@ -1,17 +1,13 @@
-import { afterEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { apiConsole } from "../../support/console/api-console";
+import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
 
 // "Why can't I acquire this?", for the reasons that can be made real on real servers.
 
-const { acquire, detail, server, setByHand } = apiConsole(5);
-const undo: (() => Promise<unknown>)[] = [];
+const { acquire, detail, ownConsole, server, setByHand } = apiConsole(5);
 
-afterEach(async () => {
-  for (const heal of undo.splice(0)) await heal();
-});
-
-const obstacleOn = async (node: string) => (await detail("wanted")).obstacles.find((one) => one.node === node);
+const obstacleOn = async (node: string) => (await detail(ownName())).obstacles.find((one) => one.node === node);
 
 /** Waits until the node's obstacle says so; a node is asked how it is once a second. */
 async function untilReason(node: string, reason: RegExp): Promise<void> {
@@ -19,7 +15,7 @@ async function untilReason(node: string, reason: RegExp): Promise<void> {
 }
 
 test("a free lock could be had now", async () => {
-  const { obstacles, nextChance } = await detail("wanted");
+  const { obstacles, nextChance } = await detail(ownName());
   expect(obstacles.map(({ canAcquire, freeInMs }) => ({ canAcquire, freeInMs }))).toEqual(
     Array(5).fill({ canAcquire: true, freeInMs: 0 }),
   );
@@ -27,19 +23,20 @@ test("a free lock could be had now", async () => {
 });
 
 test("another's token: when its time is over on a majority", async () => {
-  await setByHand("wanted", "ab");
-  await server("c").client.set("wanted", "x".repeat(40), "PX", 5000);
-  const { nextChance } = await detail("wanted");
+  await setByHand(ownName(), "ab");
+  await server("c").client.set(ownName(), "x".repeat(40), "PX", 5000);
+  const { nextChance } = await detail(ownName());
   expect(nextChance.inMs).toBeGreaterThan(0);
   expect(nextChance.inMs).toBeLessThanOrEqual(5000);
-  await server("c").client.persist("wanted");
-  const longer = (await detail("wanted")).nextChance;
+  await server("c").client.persist(ownName());
+  const longer = (await detail(ownName())).nextChance;
   expect(longer.inMs).toBeGreaterThan(30_000);
 });
 
 test("keys without expiry, of another type, and a silent node: not by itself", async () => {
-  await server("a").client.set("wanted", "x".repeat(40));
-  await server("b").client.hset("wanted", "field", "1");
+  await ownConsole();
+  await server("a").client.set(ownName(), "x".repeat(40));
+  await server("b").client.hset(ownName(), "field", "1");
   server("c").pause();
   await untilReason("c", /^Not read/);
   expect(await obstacleOn("a")).toMatchObject({
@@ -49,19 +46,15 @@ test("keys without expiry, of another type, and a silent node: not by itself", a
   });
   expect(await obstacleOn("b")).toMatchObject({ reason: "Holds a key of type hash (no TTL)." });
   expect(await obstacleOn("c")).toMatchObject({ canAcquire: null, freeInMs: null });
-  expect((await detail("wanted")).nextChance).toMatchObject({
+  expect((await detail(ownName())).nextChance).toMatchObject({
     inMs: null,
     text: expect.stringContaining("Wait time unknown on a, b, c"),
   });
 });
 
 test("out of memory, a read-only replica, and a user without permission, each with what to do", async () => {
+  await ownConsole();
   const [a, b, c] = [server("a").client, server("b").client, server("c").client];
-  undo.push(
-    () => a.config("SET", "maxmemory", "0"),
-    () => b.replicaof("NO", "ONE"),
-    () => c.call("ACL", "SETUSER", "default", "+@all"),
-  );
   await a.config("SET", "maxmemory", "1");
   await b.replicaof("127.0.0.1", String(server("e").port));
   await c.call("ACL", "SETUSER", "default", "-set");
@@ -69,7 +62,7 @@ test("out of memory, a read-only replica, and a user without permission, each wi
   await untilReason("a", /^Would refuse: out of memory: raise maxmemory/);
   await untilReason("b", /^Read-only replica\..*use an independent master/);
   await untilReason("c", /^Would refuse: no permission \(.*grant its user/);
-  expect((await detail("wanted")).nextChance).toMatchObject({
+  expect((await detail(ownName())).nextChance).toMatchObject({
     inMs: null,
     text: expect.stringContaining("Wait time unknown on a, b, c"),
   });

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
-import { until } from "../../support/until";
+import { settled } from "../../support/console/settled";
 
 const { everywhere, list } = apiConsole(3, {}, PATIENT_MS);
 
@@ -17,6 +17,7 @@ const names = (prefix: string, count: number) => Array.from({ length: count }, (
 test("long locks that are all long, the first of a name, and a new kind raise nothing", async () => {
   await take(names("batch:", 8), 7_200_000);
   await take(["invoice:1", "nightly", "cache:warm:7"], 3_600_000);
-  await until(async () => (await list()).total === 11, "all of them to be listed");
+  await settled();
+  expect((await list()).total).toBe(11);
   expect((await list()).problems).toBe(0);
 });

@@ -4,7 +4,7 @@ import { until } from "../../support/until";
 
 // Keys that say themselves when each holder's time is over, byte for byte as their clients write them.
 
-const { detail, list, server } = apiConsole(3, {}, PATIENT_MS);
+const { detail, list, ownConsole, server } = apiConsole(3, {}, PATIENT_MS);
 const CLIENT = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const MACHINE = `WEB1_4711_${"0f".repeat(16)}`;
 const OTHER_MACHINE = `WEB2_4712_${"0e".repeat(16)}`;
@@ -21,6 +21,7 @@ const locked = (name: string, owner: string, endAt: number, countField = `${name
 });
 
 test("a semaphore of DistributedLock whose only permit has ended is not held", async () => {
+  await ownConsole();
   const { client } = server("a");
   await client.zadd("lock:sem", past(), MACHINE);
   await client.pexpire("lock:sem", 90_000);
@@ -38,6 +39,7 @@ test("a semaphore of DistributedLock whose only permit has ended is not held", a
 });
 
 test("a permit is over at its time, with nobody touching the key", async () => {
+  await ownConsole();
   const { client } = server("a");
   // A second is added for clocks that differ.
   await client.zadd("lock:sem", Date.now() + 4000, MACHINE);

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
 // Layouts of the operator, through the console's settings. The patterns name none of their keys.
@@ -29,7 +30,8 @@ test("a lock of a declared layout is listed with its holder, and forced as decla
   try {
     waiter.on("message", (channel: string, message: string) => heard.push(`${channel} ${message}`));
     await waiter.subscribe("freed:pay:7:lock");
-    await until(async () => (await list()).locks.length > 0, "the lock to be listed");
+    await settled();
+    expect((await list("?q=pay:7:lock")).total).toBe(1);
     const lock = await detail("pay:7:lock");
     expect(lock).toMatchObject({
       verdict: "held",

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { BUILT_IN_LAYOUTS, KNOWN_LAYOUTS } from "@/lib/masters/layouts/table";
 import { getCluster } from "@/lib/server";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { listTestedLibraries } from "../../support/locks/tested-libraries";
 import { withMarkedText } from "../../support/marked-text.mjs";
 
@@ -134,7 +135,8 @@ test("docs/libraries.md shows how the console treats an example of every layout;
       `| ${[layout?.label, code, purpose, certainty, status === 200 ? "yes" : "refused", tested.get(id) ?? "no"].join(" | ")} |`,
     );
   }
-  await expect.poll(async () => (await list()).total, { timeout: 30_000 }).toBe(rows.length);
+  await settled();
+  expect((await list()).total).toBe(rows.length);
 
   // A console that starts later finds them with a scan, which skips most strings.
   const filter = { mustRead: KNOWN_LAYOUTS.needsAnyValue, readsExpiring: false };

@@ -2,10 +2,11 @@ import { expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 
 // test/ci/masters/mixed-keyspace.test.ts does the same with the real libraries.
 
-const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
+const { act, detail, list, ownConsole, server } = apiConsole(1, {}, PATIENT_MS);
 const UUID = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const HEX32 = "8f3a91c21b77d0ab8f3a91c25b77d0ab";
 const HEX40 = `${HEX32}4c1e09d7`;
@@ -54,13 +55,15 @@ const OTHER_KEYS = [
 ];
 
 test("on a shared server, every lock is listed and can be force-expired, and no other key is confirmed", async () => {
+  await ownConsole();
   const { client } = server("a");
   for (const [command = "", ...args] of OTHER_KEYS.map((line) => line.split(" "))) await client.call(command, args);
   for (const { key, value, ttl } of LOCKS) await client.call("SET", key, value, ...(ttl ? ["EX", ttl] : []));
 
   const lockKeys = LOCKS.map(({ key }) => key);
   const listKeys = async (query = "") => (await list(query)).locks.map(({ resource }) => resource);
-  await expect.poll(() => listKeys(), { timeout: 30_000 }).toEqual(expect.arrayContaining(lockKeys));
+  await settled();
+  expect(await listKeys()).toEqual(expect.arrayContaining(lockKeys));
   expect.soft((await listKeys("?certainty=confirmed")).filter((key) => !lockKeys.includes(key))).toEqual([]);
 
   for (const { key, ttl, holder = null, certainty = "confirmed" } of LOCKS) {

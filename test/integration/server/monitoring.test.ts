@@ -5,6 +5,7 @@ import { createFigures } from "@/lib/history/holds/figures";
 import { getCluster, metrics } from "@/lib/server";
 import { apiConsole } from "../../support/console/api-console";
 import { withMarkedText } from "../../support/marked-text.mjs";
+import { ownName } from "../../support/own-name";
 
 // The alert rules, the dashboard and the manual against what the console really answers.
 
@@ -45,7 +46,7 @@ async function seriesNow(): Promise<ReadonlyMap<string, readonly Readonly<Record
 }
 
 test.each([RULES, DASHBOARD])("%s names only metrics, labels and values that there are", async (path) => {
-  await acquire("orders:42");
+  await acquire(`orders:${ownName()}`);
   (await getCluster()).recorder.totals.byLabel.set("orders:*", { ...createFigures(), waitMs: 0 });
   const series = await seriesNow();
   const expressions = expressionsIn(path);

@@ -2,7 +2,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { holdListSchema, refusedKeysSchema, resourceIdOf, TRACE_BYTES_MAX, traceSchema } from "@/lib/contract";
@@ -20,6 +20,7 @@ import { until } from "../../support/until";
 const Redlock: typeof import("@/lib/engine/compat").default = createRequire(import.meta.url)("redlock-5").default;
 
 const api = apiConsole(1);
+beforeEach(api.ownConsole);
 const admin = (): Redis => api.server("a").client;
 const isMonitoring = async (): Promise<boolean> => String(await admin().client("LIST")).includes("flags=O");
 

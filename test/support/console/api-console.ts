@@ -2,16 +2,19 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Redis } from "ioredis";
-import { afterAll, afterEach, beforeAll, beforeEach } from "vitest";
+import { afterAll, beforeAll, onTestFinished } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
 import { type AuditEntry, clusterSchema, lockDetailSchema, lockListSchema, resourceIdOf } from "@/lib/contract";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { getCluster, getConsole } from "@/lib/server";
-import { startRedisServers, type TestServer } from "../servers/redis-server";
+import { getCluster } from "@/lib/server";
+import { getConsoleHandle } from "@/lib/server/http/console-handle";
+import { restoreEnvironment } from "../environment.mjs";
+import { startRedisServers, type TestServer, type TestServers } from "../servers/redis-server";
 import { until } from "../until";
 import { callApi, dataOf } from "./api";
 import { readDatabaseFile } from "./read-database-file";
 import { recordIn } from "./record";
+import { settled } from "./settled";
 
 /** Time limit per node in these tests: wide, for a busy machine, but far below a test's patience. */
 export const NODE_TIMEOUT_MS = 1000;
@@ -25,6 +28,8 @@ export const FINGERPRINT = fingerprintOf(TOKEN);
 
 /** The API over real servers, called as functions. */
 export interface ApiConsole {
+  /** Gives the running test new servers and a new console, which all other members then use. For flushes, outages, totals and fixed names. */
+  ownConsole(): Promise<void>;
   /** @param name a, b, c, … */
   server(name: string): TestServer;
   cluster(): Promise<ReturnType<typeof clusterSchema.parse>>;
@@ -45,30 +50,59 @@ export interface ApiConsole {
   recorded(): Promise<readonly AuditEntry[]>;
 }
 
+/** Changes the environment that a console reads. */
+type Prepare = (env: NodeJS.ProcessEnv) => unknown;
+
+/** Where lib/server keeps the console of the process. */
+const CONSOLE_GLOBALS = ["__redlockInstance", "__redlockConsole"];
+
+const createDataDir = (): string => mkdtempSync(join(tmpdir(), "redlock-api-"));
+
+/** Makes a new console the one that `callApi` and `getCluster` reach. @param onEnd gets the step that stops it and restores the previous one */
+async function startConsole(dataDir: string, prepare: Prepare, onEnd: (stop: () => Promise<void>) => void) {
+  const env = { ...process.env };
+  const previous = Object.fromEntries(CONSOLE_GLOBALS.map((name) => [name, Reflect.get(globalThis, name)]));
+  for (const name of CONSOLE_GLOBALS) Reflect.deleteProperty(globalThis, name);
+  onEnd(async () => {
+    await getConsoleHandle()?.shutdown();
+    Object.assign(globalThis, previous);
+    restoreEnvironment(env);
+    rmSync(dataDir, { recursive: true, force: true });
+  });
+  process.env.REDLOCK_NODE_TIMEOUT_MS = String(NODE_TIMEOUT_MS);
+  process.env.REDLOCK_DATA_DIR = dataDir;
+  process.env.REDLOCK_LOG_LEVEL = "error";
+  await prepare(process.env);
+  await getCluster();
+}
+
 /**
  * A console in this process for the tests of one file. Its nodes are a local cluster that it starts, unless `prepare` names others.
  *
- * @param prepare changes the environment that the console reads
  * @returns the console's data folder
  */
-export function startConsoleForFile(prepare: (env: NodeJS.ProcessEnv) => unknown = () => {}): string {
-  const dataDir = mkdtempSync(join(tmpdir(), "redlock-api-"));
-  beforeAll(async () => {
-    process.env.REDLOCK_NODE_TIMEOUT_MS = String(NODE_TIMEOUT_MS);
-    process.env.REDLOCK_DATA_DIR = dataDir;
-    process.env.REDLOCK_LOG_LEVEL = "error";
-    await prepare(process.env);
-    await getCluster();
-  });
-  afterAll(async () => {
-    await (await getConsole()).shutdown();
-    rmSync(dataDir, { recursive: true, force: true });
-  });
+export function startConsoleForFile(prepare: Prepare = () => {}): string {
+  const dataDir = createDataDir();
+  let stop: (() => Promise<void>) | undefined;
+  beforeAll(() =>
+    startConsole(dataDir, prepare, (step) => {
+      stop = step;
+    }),
+  );
+  afterAll(() => stop?.());
+  return dataDir;
+}
+
+/** As `startConsoleForFile`, for the running test only. It hides the file's console until the test ends. */
+export async function startConsoleForTest(prepare: Prepare = () => {}): Promise<string> {
+  const dataDir = createDataDir();
+  await startConsole(dataDir, prepare, onTestFinished);
   return dataDir;
 }
 
 /**
- * Sets a console up over `count` real servers for the tests of one file; before each all of them are up and empty.
+ * A console over `count` real servers that the tests of one file share. Nothing is reset between them, since the console would remember
+ * that: a test names its keys with `ownName`, or calls `ownConsole`.
  *
  * @param env of the servers, over that of this process
  */
@@ -78,29 +112,35 @@ export function apiConsole(
   nodeTimeoutMs = NODE_TIMEOUT_MS,
 ): ApiConsole {
   const letters = "abcdefg".slice(0, count);
-  let servers: Awaited<ReturnType<typeof startRedisServers>>;
+  let servers: TestServers;
+  const connect: Prepare = (settings) => {
+    settings.REDLOCK_NODES = servers.servers.map(({ url }, index) => `${url}#${letters[index]}`).join(",");
+    settings.REDLOCK_NODE_TIMEOUT_MS = String(nodeTimeoutMs);
+  };
+  const untilReady = async (): Promise<void> => {
+    await until(async () => (await cluster()).voting === count, "all nodes to vote");
+    await settled();
+  };
 
   // Hooks at the end run in reverse order: the console stops before its servers.
   afterAll(() => servers.stop());
-  const dataDir = startConsoleForFile(async (settings) => {
+  let dataDir = startConsoleForFile(async (settings) => {
     servers = await startRedisServers(count, [], env);
-    settings.REDLOCK_NODES = servers.servers.map(({ url }, index) => `${url}#${letters[index]}`).join(",");
-    settings.REDLOCK_NODE_TIMEOUT_MS = String(nodeTimeoutMs);
+    connect(settings);
   });
-  beforeEach(async () => {
-    await until(async () => (await cluster()).voting === count, "all nodes to vote");
-    // After a flush alone, the locks of the test before would be lost, and stay an issue.
-    await Promise.all(
-      servers.servers.map(async ({ client }) => {
-        const keys = await client.keysBuffer("*");
-        if (keys.length > 0) await client.del(keys);
-        await client.flushall();
-      }),
-    );
-  });
-  afterEach(() => {
-    for (const server of servers.servers) server.resume();
-  });
+  beforeAll(untilReady);
+
+  async function ownConsole(): Promise<void> {
+    const shared = { servers, dataDir };
+    const own = await startRedisServers(count, [], env);
+    onTestFinished(() => {
+      ({ servers, dataDir } = shared);
+      return own.stop();
+    });
+    servers = own;
+    dataDir = await startConsoleForTest(connect);
+    await untilReady();
+  }
 
   const server = (name: string): TestServer => {
     const found = servers.servers[letters.indexOf(name)];
@@ -109,6 +149,7 @@ export function apiConsole(
   };
   const cluster = () => dataOf(callApi("cluster"), clusterSchema);
   return {
+    ownConsole,
     server,
     cluster,
     detail: (resource) => dataOf(callApi(`locks/${resourceIdOf(resource)}`), lockDetailSchema),

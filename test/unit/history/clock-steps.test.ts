@@ -29,7 +29,7 @@ function startRecording(world: VirtualAlerts): () => Promise<void> {
     recorder: new HoldRecorder(store, wallClock),
     cluster: () => world.cluster,
     onClusterChange: () => () => undefined,
-  });
+  }).stop;
 }
 
 async function playMeasurement(world: VirtualAlerts): Promise<void> {
