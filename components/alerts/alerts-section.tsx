@@ -2,7 +2,7 @@
 
 import { CircleCheck } from "lucide-react";
 import type { ReactNode } from "react";
-import { type Alert, type AlertCause, type HistoryKind, resourceIdOf } from "@/lib/contract";
+import { type Alert, type AlertCause, describeSuccessor, type HistoryKind, resourceIdOf } from "@/lib/contract";
 import { useAlerts } from "@/lib/web";
 import { LockLink } from "../clients/client-identity";
 import { rangeAround, withRange } from "../history/use-range";
@@ -104,7 +104,7 @@ function EarlierLink({ alert: { cause, firstSince, since } }: { readonly alert: 
 }
 
 function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
-  const { title, text, nextStep, page, since, endedAt, runbookUrl } = alert;
+  const { title, text, nextStep, page, since, endedAt, runbookUrl, successor } = alert;
   return (
     <li className="grid grid-cols-[minmax(0,1fr)_auto] items-start gap-x-3 gap-y-1 py-2 text-[13px] md:grid-cols-[6.25rem_minmax(0,1fr)_auto_6.5rem]">
       <p className="flex flex-wrap gap-1">
@@ -118,6 +118,11 @@ function AlertRow({ alert }: { readonly alert: Alert }): ReactNode {
           <RunbookLink url={runbookUrl} />
           <EarlierLink alert={alert} />
         </p>
+        {successor && (
+          <Link href={successor.page} className="underline-offset-4 hover:underline">
+            {describeSuccessor(successor)}
+          </Link>
+        )}
         {endedAt !== null ? (
           <AlertLocks resources={alert.resources ?? []} />
         ) : (

@@ -1,3 +1,4 @@
+import { describeSuccessor } from "@/lib/contract";
 import type { Message } from "./state";
 
 /** What a message needs besides the alert. */
@@ -20,12 +21,20 @@ export interface Receiver {
 const NO_ACTION = "No action is needed for this alert.";
 const BEGINNINGS = { began: "", ended: "Resolved: ", test: "Test: " } as const;
 
-const json: Form = ({ id, event, cause, title, text, nextStep, runbookUrl, page, since, at }, { cluster, linkTo }) => ({
-  ...{ id, event, cause, cluster, title, text, link: linkTo(page) },
-  nextStep: event === "ended" ? NO_ACTION : nextStep,
-  runbookUrl,
-  ...{ since: new Date(since).toISOString(), at: new Date(at).toISOString() },
-});
+const json: Form = (message, { cluster, linkTo }) => {
+  const { id, event, cause, title, text, runbookUrl, page, since, at } = message;
+  return {
+    ...{ id, event, cause, cluster, title, text, link: linkTo(page) },
+    nextStep: describeNextStep(message),
+    runbookUrl,
+    ...{ since: new Date(since).toISOString(), at: new Date(at).toISOString() },
+  };
+};
+
+function describeNextStep({ event, nextStep, successor }: Message): string {
+  if (event !== "ended") return nextStep;
+  return successor === undefined ? NO_ACTION : `${describeSuccessor(successor)} ${successor.nextStep}`;
+}
 
 /** Slack rejects a message with a longer section. */
 const SLACK_SECTION_MAX = 3000;
@@ -105,7 +114,7 @@ const TEST_ALERT_MS = 120_000;
  * Alertmanager compares the times with its own clock: an alert that ends in its future fires, and one that starts there can be rejected.
  */
 const alertmanager: Form = (message, { cluster, linkTo }, { labels, now = message.at } = {}) => {
-  const { id, alertId = id, event, title, text, nextStep, runbookUrl, page, since, at } = message;
+  const { id, alertId = id, event, title, text, runbookUrl, page, since, at } = message;
   const cause = event === "test" ? "test" : message.cause;
   const endsAt = { began: null, ended: Math.min(at, now), test: now + TEST_ALERT_MS }[event];
   return [
@@ -114,7 +123,7 @@ const alertmanager: Form = (message, { cluster, linkTo }, { labels, now = messag
       annotations: {
         summary: title,
         description: text,
-        next_step: event === "ended" ? NO_ACTION : nextStep,
+        next_step: describeNextStep(message),
         runbook_url: runbookUrl,
       },
       startsAt: new Date(Math.min(since, at, now)).toISOString(),
@@ -131,11 +140,12 @@ function listLinks({ page, runbookUrl }: Message, linkTo: Frame["linkTo"]): { ti
 
 /** The title first. What to do next is left out when it is over. */
 function linesOf(
-  { event, title, text, nextStep, endReason }: Message,
+  { event, title, text, nextStep, endReason, successor }: Message,
   cluster: string,
 ): readonly [string, ...string[]] {
   const first = `${BEGINNINGS[event]}${title} (cluster ${cluster})`;
   if (endReason !== undefined) return [first, endReason];
+  if (successor !== undefined) return [first, describeSuccessor(successor), `Next step: ${successor.nextStep}`];
   return event === "ended" ? [first] : [first, text, `Next step: ${nextStep}`];
 }
 

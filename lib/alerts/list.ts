@@ -5,6 +5,7 @@ import { markUnconfirmed, sightOf } from "./problems";
 import { isSuperseded, lookedAt } from "./progress";
 import { areLocksSilenced, isAlertSilenced } from "./silences";
 import type { AlertState, Message } from "./state";
+import { findSuccessor } from "./successor";
 import type { Webhook } from "./webhook";
 
 /** The answer of `GET /alerts`. @param browsers the channel that stands for browsers */
@@ -15,6 +16,7 @@ export function alertListOf(
   maySeeHost: KeyFilter = () => false,
 ): AlertList {
   const shown = alerts.filter((alert) => !isSuperseded(alert, alerts));
+  const lasting = shown.filter(({ goneAt }) => goneAt === null);
   const silences = mutes.filter(({ until }) => until > now);
   const listed = shown.map((alert) => {
     const { id, cause, title, text, nextStep, runbookUrl, page, since, goneAt, told, scope } = alert;
@@ -33,6 +35,7 @@ export function alertListOf(
       since,
       firstSince: alert.firstSince,
       endedAt: goneAt,
+      successor: goneAt === null ? undefined : findSuccessor([alert], lasting),
       raisedAt: hasSilencedLocks ? null : (told[browsers]?.since ?? null),
       isUnconfirmed: goneAt === null && alert.isUnconfirmed === true,
       isSilenced: hasSilencedLocks || isAlertSilenced(alert, silences),

@@ -214,7 +214,7 @@ export function withNews(messages: readonly Message[], news: readonly News[], no
   return [...done.slice(-DONE_MAX), ...waiting, ...news.map((each) => createMessage(each, now))];
 }
 
-function createMessage({ channel, event, alert, order, endReason }: News, now: number): Message {
+function createMessage({ channel, event, alert, order, endReason, successor }: News, now: number): Message {
   const { id: alertId, cause, title, nextStep, runbookUrl, page, since, members } = alert;
   const text =
     endReason ??
@@ -222,6 +222,17 @@ function createMessage({ channel, event, alert, order, endReason }: News, now: n
       alert.text,
       members.flatMap(({ locks }) => locks),
     );
-  const facts = { alertId, cause, title, text, nextStep, runbookUrl, page, endReason, since: Math.min(since, now) };
+  const facts = {
+    alertId,
+    cause,
+    title,
+    text,
+    nextStep,
+    runbookUrl,
+    page,
+    endReason,
+    successor,
+    since: Math.min(since, now),
+  };
   return { ...facts, id: randomUUID(), event, webhook: channel, at: now, order, tries: 0, nextAt: now, failure: null };
 }

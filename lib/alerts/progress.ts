@@ -1,8 +1,9 @@
-import type { AlertCause } from "@/lib/contract";
+import type { AlertCause, Successor } from "@/lib/contract";
 import type { Finding } from "./facts";
 import { listNotices, type Notice, summarize } from "./notices";
 import type { Sight } from "./problems";
 import { isOpen, type StoredAlert, type Told } from "./state";
+import { findSuccessor } from "./successor";
 
 /** Where messages go: a webhook, or the browsers. */
 export interface Channel {
@@ -25,6 +26,7 @@ export interface News {
   readonly alert: Notice;
   readonly order: number;
   readonly endReason?: string;
+  readonly successor?: Successor;
 }
 
 /** An alert that is over is kept for this time: when it returns, that is not new. Milliseconds. */
@@ -85,7 +87,11 @@ export function progress(
     const entries = results.flatMap(({ id, told }) => (told.has(alert.id) ? [[id, told.get(alert.id)]] : []));
     return { ...alert, told: Object.fromEntries(entries) };
   });
-  return { alerts: dropOld(after, now), news: results.flatMap(({ news }) => news) };
+  const shown = seen.filter((alert) => !isSuperseded(alert, seen));
+  const news = results
+    .flatMap((result) => result.news)
+    .map((each) => (each.event === "ended" ? { ...each, successor: findSuccessor(each.alert.members, shown) } : each));
+  return { alerts: dropOld(after, now), news };
 }
 
 /** Resolves what these channels were told is firing, silenced or not. */

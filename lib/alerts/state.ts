@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { ALERT_CAUSES, muteSchema } from "@/lib/contract";
+import { ALERT_CAUSES, muteSchema, successorSchema } from "@/lib/contract";
 
 // What is stored about the alerts of one cluster: one JSON document, so that a change is written whole or not at all.
 
@@ -82,6 +82,7 @@ const messageSchema = problemSchema
     event: z.enum(["began", "ended", "test"]),
     /** Why the alert ended, if its problem is not known to be over. */
     endReason: z.string().optional(),
+    successor: successorSchema.strip().optional(),
     webhook: z.string(),
     since: epochMs,
     at: epochMs,

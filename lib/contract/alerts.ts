@@ -14,6 +14,13 @@ export const ALERT_CAUSES = [
   "quarantined",
 ] as const;
 
+/** An ongoing alert about the locks or nodes of a resolved one. */
+export const successorSchema = z.strictObject({ title: z.string(), nextStep: z.string(), page: z.string() });
+
+export function describeSuccessor({ title }: Successor): string {
+  return `Another alert continues: ${title}.`;
+}
+
 const alertSchema = z.strictObject({
   /** The same as long as the problem lasts, and when it returns. */
   id: z.string(),
@@ -29,6 +36,7 @@ const alertSchema = z.strictObject({
   firstSince: epochMs.optional(),
   /** Null while it lasts, and while it cannot be known. */
   endedAt: epochMs.nullable(),
+  successor: successorSchema.optional(),
   /** Since when browsers show it as a notification; null = not yet, muted, or no longer. */
   raisedAt: epochMs.nullable(),
   /** Neither observed now nor known to be resolved. */
@@ -126,5 +134,6 @@ export const alertTestSchema = z.strictObject({
 });
 
 export type AlertCause = (typeof ALERT_CAUSES)[number];
+export type Successor = z.infer<typeof successorSchema>;
 export type Alert = z.infer<typeof alertSchema>;
 export type AlertList = z.infer<typeof alertListSchema>;

@@ -1,5 +1,5 @@
 import { useSyncExternalStore } from "react";
-import type { Alert } from "@/lib/contract";
+import { type Alert, describeSuccessor } from "@/lib/contract";
 import { addressOf, clusterOfPage } from "./address";
 import { call } from "./request";
 
@@ -76,11 +76,14 @@ function showNew(alerts: readonly Alert[], storageKey: string): void {
   const firing = raised.filter(({ id, raisedAt }) => shown[id] !== raisedAt);
   const resolved = alerts.filter(({ id, raisedAt, endedAt }) => raisedAt === null && endedAt !== null && id in shown);
   for (const alert of summarize(firing)) show(alert, alert.title, alert.nextStep);
-  for (const alert of summarize(resolved)) show(alert, `Resolved: ${alert.title}`, "");
+  for (const alert of summarize(resolved))
+    show(alert, `Resolved: ${alert.title}`, alert.successor ? describeSuccessor(alert.successor) : "");
 }
 
 /** Only lock alerts are summarized, so that a storm does not bury an outage. */
-function summarize(alerts: readonly Alert[]): readonly Pick<Alert, "id" | "page" | "title" | "nextStep">[] {
+function summarize(
+  alerts: readonly Alert[],
+): readonly Pick<Alert, "id" | "page" | "title" | "nextStep" | "successor">[] {
   const locks = alerts.filter(({ cause }) => cause === "stuck" || cause === "no_expiry");
   if (locks.length <= STORM_ABOVE) return alerts;
   const summary = {
@@ -88,6 +91,7 @@ function summarize(alerts: readonly Alert[]): readonly Pick<Alert, "id" | "page"
     page: "/alerts",
     title: `${locks.length} lock alerts`,
     nextStep: "See the Alerts page.",
+    successor: locks.find(({ successor }) => successor)?.successor,
   };
   return [...alerts.filter((alert) => !locks.includes(alert)), summary];
 }
