@@ -19,7 +19,7 @@ const UNRELATED = /^(CLIENT|CLUSTER|QUEUE\w*|CACHE_DB|CACHE_CONNECTION)=|^CACHE_
 /** By name, without `REDIS_`. */
 type Values = Readonly<Record<string, string | undefined>>;
 
-/** Repeats nothing of the text. */
+/** Repeats no value of the text. */
 interface Problem {
   readonly problem: string;
 }
@@ -53,7 +53,7 @@ export function readRedisVariables(text: string): RedisVariables | Problem {
     if (name === "URL") return { problem: "give either REDIS_URL or REDIS_HOST. Laravel prefers REDIS_URL." };
     if (!CONNECTING.includes(name))
       return {
-        problem: `an unknown REDIS_ variable may change the server or its security. Use a URL, or only REDIS_${CONNECTING.join(", REDIS_")}.`,
+        problem: `${describeUnknown(variable)} may change the server or its security. Remove it if it does not. Otherwise use a URL, or only REDIS_${CONNECTING.join(", REDIS_")}.`,
       };
     if (value === written && /^["']|\s/.test(value)) return { problem: ONE_PER_LINE };
     if (!written.startsWith("'") && /(?<!\\)\$\{\w/.test(written))
@@ -63,6 +63,13 @@ export function readRedisVariables(text: string): RedisVariables | Problem {
     values[name] = value;
   }
   return readServer(values);
+}
+
+/** In a one-line input, what looks like the next variable may be the end of a password. Only a name of plain words is repeated. */
+function describeUnknown(variable: string): string {
+  return /^[A-Z]{1,20}\d?(_([A-Z]{1,20}\d?|\d)){1,6}$/.test(variable)
+    ? `${variable} is unknown, and`
+    : "an unknown REDIS_ variable";
 }
 
 /** @returns names, and values with their quotes; null if the text has anything else but comments */

@@ -192,3 +192,15 @@ test("a quoted REDIS_PASSWORD keeps its spaces and quotes, in the form and in a 
   expect(readConnectionForm(connectionBodySchema.parse({ id: "x", nodes })).nodes).toEqual(urls);
   expect(read(nodes).config.nodes).toEqual(urls);
 });
+
+test.each(["REDIS_TTL", "REDIS_USE_SSL", "LOCK_REDIS_HOST"])("an unknown %s is named, without its value", (name) => {
+  for (const separator of ["\n", " "]) {
+    const { errors } = read(["REDIS_HOST=a", "REDIS_PORT=1", `${name}=Wc9`].join(separator));
+    expect(errors).toEqual([expect.stringContaining(`${name} is unknown`)]);
+    expect(errors.join()).not.toMatch(/Wc9/i);
+  }
+});
+
+test("the rest of a password that looks like a variable is not named", () => {
+  expect(read("REDIS_HOST=a\nREDIS_PASSWORD=x\nREDISWc9x7Qk=1").errors).toEqual([expect.not.stringMatching(/Wc9/i)]);
+});
