@@ -47,6 +47,10 @@ const ALTERNATIVES: readonly (readonly [members: readonly string[], advice: stri
     ["send_command", "connection_options"],
     "instead of a client of redis 3, pass its URL, or upgrade to redis 4 or later",
   ],
+  [
+    ["addTelemetry", "use"],
+    "Upstash's HTTP client is not supported: pass the database's rediss:// URL, which uses the Redis protocol",
+  ],
   [["shaScripts", "keyData"], "instead of ioredis-mock, use createTestRedlock of redlock-console/testing"],
 ];
 

@@ -64,7 +64,17 @@ export function awakeClock({ monotonic, wall, sinceBoot }: TimeSources): () => n
   };
 }
 
-const awakeNow = awakeClock({ monotonic: () => performance.now(), wall: wallNow, sinceBoot: () => uptime() * 1000 });
+/** Deno refuses `uptime` without `--allow-sys`. The wall clock is a safe substitute: a step forward counts as sleep, which can only cost a lock. */
+function chooseBootClock(): () => number {
+  try {
+    uptime();
+    return () => uptime() * 1000;
+  } catch {
+    return wallNow;
+  }
+}
+
+const awakeNow = awakeClock({ monotonic: () => performance.now(), wall: wallNow, sinceBoot: chooseBootClock() });
 
 /** The clock of this process. It also counts the time for which the machine sleeps. Its timers keep the process alive only on request. */
 export const systemClock: Clock = {

@@ -64,7 +64,7 @@ export class ProcessClient {
     this.info = {
       id: hash("sha256", PROCESS_SEED + name, "hex").slice(0, 12),
       name: name.slice(0, TEXT_LENGTH_MAX),
-      host: hostname().slice(0, TEXT_LENGTH_MAX),
+      host: readHostname().slice(0, TEXT_LENGTH_MAX),
       pid: process.pid,
       startedAt: Math.round(performance.timeOrigin),
       version: PROTOCOL_VERSION,
@@ -270,4 +270,12 @@ function defaultName(): string {
     .split(sep)
     .findLast((name) => !/^(dist|build|out|src|lib|bin)$/.test(name));
   return folder ? `${folder}/${file}` : file;
+}
+
+function readHostname(): string {
+  try {
+    return hostname();
+  } catch {
+    return "unknown"; // Deno refuses it without `--allow-sys`.
+  }
 }
