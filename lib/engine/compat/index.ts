@@ -3,7 +3,8 @@
 // biome-ignore-all lint/style/noDefaultExport: node-redlock has a default export
 
 export { ReleaseRequestedError } from "@/lib/engine/core";
-export { Lock, Redlock, Redlock as default, type RedlockAbortSignal, type Settings } from "./redlock";
+export { Lock, type RedlockAbortSignal, type Settings } from "./client";
+export { Redlock, Redlock as default } from "./redlock";
 export {
   type ClientExecutionResult,
   ExecutionError,

@@ -1,4 +1,5 @@
 import { type Clock, type MonotonicMs, monotonicMs } from "@/lib/engine/core";
+import { clearTimeout as clearRealTimeout, setTimeout as setRealTimeout } from "../redis/timers";
 import { VirtualClock } from "./virtual-clock";
 
 /** The time of simulated servers and their network. */
@@ -12,7 +13,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 
 function startTimer(delayMs: number, callback: () => void, keepsAlive: boolean): () => void {
   const timer = setTimeout(callback, Math.min(delayMs, TIMER_MS_MAX));
-  if (!keepsAlive) timer.unref();
+  if (!keepsAlive) timer.unref?.(); // A browser-like test environment returns a number.
   return () => clearTimeout(timer);
 }
 
@@ -29,17 +30,32 @@ export function realClock(): Clock {
  */
 export function realNetworkClock(): SimulatedClock {
   const due = new Set<() => void>();
+  let cancelTimers: (() => void) | null = null;
   const deliver = (): void => {
-    for (const callback of due) {
-      due.delete(callback);
-      callback();
+    try {
+      for (const callback of due) {
+        due.delete(callback);
+        callback();
+      }
+    } finally {
+      cancelTimers?.();
+      cancelTimers = due.size > 0 ? startTimers() : null;
     }
+  };
+  /** The global timer keeps that order when a test advances fake timers. The real one delivers while they stand still. */
+  const startTimers = (): (() => void) => {
+    const cancel = startTimer(0, deliver, true);
+    const real = setRealTimeout(deliver, 0);
+    return () => {
+      cancel();
+      clearRealTimeout(real);
+    };
   };
   const schedule = (delayMs: number, callback: () => void): (() => void) => {
     if (delayMs > 0) return startTimer(delayMs, callback, true);
     const entry = (): void => callback();
     due.add(entry);
-    startTimer(0, deliver, true);
+    cancelTimers ??= startTimers();
     return () => void due.delete(entry);
   };
   return { now, schedule, scheduleQuietly: schedule };

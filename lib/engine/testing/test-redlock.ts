@@ -13,6 +13,7 @@ import {
   type Resources,
   type Settings,
 } from "@/lib/engine/core";
+import { clearTimeout as clearRealTimeout, setTimeout as setRealTimeout } from "../redis/timers";
 import { SeededRandom } from "./seeded-random";
 import type { SimulatedNode } from "./simulated-node";
 import { SimulatedServer } from "./simulated-server";
@@ -25,9 +26,6 @@ export interface TestRedlockOptions extends Partial<Settings> {
   readonly time?: "real" | "manual";
 }
 
-/** Taken when the module loads, before a test installs fake timers. */
-const { setTimeout: setRealTimeout, clearTimeout: clearRealTimeout } = globalThis;
-
 /** What `Date.now()` returns at the beginning of manual time. */
 const MANUAL_START_MS = Date.UTC(2026, 0, 1);
 
@@ -39,7 +37,7 @@ const INTERVAL_MS_MAX = 2 ** 31 - 1;
 /** Real time after which the grace period of `shutdown` ends in manual time, milliseconds. Below the default timeouts of test runners. */
 const MANUAL_GRACE_MS = 1000;
 
-interface World {
+export interface World {
   /** Null in real time. */
   readonly manual: TestClock | null;
   readonly masters: readonly SimulatedServer[];
@@ -57,7 +55,11 @@ let clients = 0;
  * await redlock.advance(5000); // the lock has expired
  * ```
  */
-export function createTestRedlock({ masters = 3, time = "real", ...settings }: TestRedlockOptions = {}): TestRedlock {
+export function createTestRedlock({ masters, time, ...settings }: TestRedlockOptions = {}): TestRedlock {
+  return new TestRedlock(createWorld({ masters, time }), settings);
+}
+
+export function createWorld({ masters = 3, time = "real" }: Pick<TestRedlockOptions, "masters" | "time">): World {
   const manual = time === "manual" ? new TestClock() : null;
   const clock = manual ?? realNetworkClock();
   const servers = Array.from({ length: masters }, (_, index) => {
@@ -65,7 +67,11 @@ export function createTestRedlock({ masters = 3, time = "real", ...settings }: T
     const fingerprint = (token: string) => asFingerprint(token.slice(0, 8));
     return new SimulatedServer({ id: nodeId(`master-${index + 1}`), clock, fingerprint });
   });
-  return new TestRedlock({ manual, masters: servers }, settings);
+  return { manual, masters: servers };
+}
+
+export function readWallClock({ manual }: World): number {
+  return manual === null ? Date.now() : MANUAL_START_MS + manual.now();
 }
 
 /** See `createTestRedlock`. TypeScript accepts it as a `Redlock`. */
@@ -82,7 +88,7 @@ export class TestRedlock extends RedlockClient {
     super(new SimulatedGroup(masters), {
       clock: manual ?? realClock(),
       random: new SeededRandom(clients),
-      wallClock: () => (manual === null ? Date.now() : MANUAL_START_MS + manual.now()),
+      wallClock: () => readWallClock(world),
       settings,
     });
     this.masters = masters;

@@ -1,6 +1,12 @@
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import {
+  Lock as CompatLock,
+  type Redlock as CompatRedlock,
+  ExecutionError,
+  ResourceLockedError,
+} from "@/lib/engine/compat";
 import type { Redlock } from "@/lib/engine/package";
-import { createTestRedlock, type TestRedlock } from "@/lib/engine/testing";
+import { createCompatTestRedlock, createTestRedlock, type TestRedlock } from "@/lib/engine/testing";
 
 /** A function of an application, which expects the real class. */
 async function payOrder(redlock: Redlock, order: string): Promise<string> {
@@ -105,4 +111,39 @@ test("no vote times out in real time, although the process stalls in every turn"
   const lock = await createTestRedlock(ONE_ATTEMPT).acquire("r", 60_000);
   await lock.extend(60_000);
   expect((await lock.release()).kind).toBe("released");
+});
+
+describe.each(["real", "manual"] as const)("under fake timers, in %s time", (time) => {
+  test.each([createTestRedlock, createCompatTestRedlock])("an uncontended `using` of %o completes", async (create) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const redlock: Pick<CompatRedlock, "quit"> & {
+      using(keys: string[], ms: number, work: () => Promise<string>): Promise<string>;
+    } = create({ time });
+    expect(await redlock.using(["r"], 5000, async () => "paid")).toBe("paid");
+    await redlock.quit();
+  });
+});
+
+describe("the double for compat", () => {
+  test.each(["real", "manual"] as const)("has the locks and error classes of compat in %s time", async (time) => {
+    const redlock: CompatRedlock = createCompatTestRedlock({ time, ...ONE_ATTEMPT });
+    const lock = await (await redlock.acquire(["r"], 60_000)).extend(60_000);
+    expect(lock).toBeInstanceOf(CompatLock);
+    const error = await redlock.acquire(["r"], 60_000).catch((thrown) => thrown);
+    expect(error).toBeInstanceOf(ExecutionError);
+    const { votesAgainst } = await error.attempts[0];
+    expect([...votesAgainst.values()]).toEqual(Array(3).fill(expect.any(ResourceLockedError)));
+    await lock.release();
+    await expect(lock.release()).rejects.toBeInstanceOf(ExecutionError);
+  });
+
+  test("retries and expires in manual time", async () => {
+    const redlock = createCompatTestRedlock({ time: "manual" });
+    const lock = await redlock.acquire(["r"], 1000);
+    const waiting = redlock.connectAnother({ retryCount: -1 }).acquire(["r"], 5000);
+    await redlock.advance(1500);
+    expect((await waiting).value).not.toBe(lock.value);
+    await expect(lock.extend(1000)).rejects.toThrow("Cannot extend an already-expired lock.");
+  });
 });

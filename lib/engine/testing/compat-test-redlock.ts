@@ -1,0 +1,51 @@
+import type { CallSettings } from "@/lib/engine/core";
+import { CompatClient, type Settings } from "../compat/client";
+import type { SimulatedServer } from "./simulated-server";
+import { realNetworkClock } from "./test-clock";
+import { createWorld, readWallClock, TestRedlock, type TestRedlockOptions, type World } from "./test-redlock";
+
+export type CompatTestRedlockOptions = Partial<Settings> & Pick<TestRedlockOptions, "masters" | "time">;
+
+/** As `createTestRedlock`, with the locks, results and error classes of `redlock-console/compat`. */
+export function createCompatTestRedlock({
+  masters,
+  time,
+  ...settings
+}: CompatTestRedlockOptions = {}): CompatTestRedlock {
+  return new CompatTestRedlock(createWorld({ masters, time }), settings);
+}
+
+class Engine extends TestRedlock {
+  beginRetries(resources: readonly string[], settings: CallSettings): Promise<() => void> {
+    return this.beginWait(resources, settings);
+  }
+}
+
+/** See `createCompatTestRedlock`. TypeScript accepts it as the `Redlock` of `redlock-console/compat`. */
+export class CompatTestRedlock extends CompatClient {
+  /** They also stand for the clients, in `clients` and in the votes of an attempt. */
+  readonly masters: readonly SimulatedServer[];
+  readonly #world: World;
+
+  constructor(world: World, settings: Partial<Settings> = {}) {
+    super(world.masters, settings, (_, { driftFactor }) => ({
+      engine: new Engine(world, { driftFactor }),
+      clock: world.manual ?? realNetworkClock(),
+      wallClock: () => readWallClock(world),
+    }));
+    this.masters = world.masters;
+    this.#world = world;
+  }
+
+  /** Another client of the same masters, as in another process. */
+  connectAnother(settings?: Partial<Settings>): CompatTestRedlock {
+    return new CompatTestRedlock(this.#world, settings);
+  }
+
+  /** Moves manual time on by `ms`. Resolves when everything that is due until then has happened. */
+  advance(ms: number): Promise<void> {
+    const { manual } = this.#world;
+    if (manual === null) throw new TypeError('advance needs createCompatTestRedlock({ time: "manual" })');
+    return manual.advance(ms);
+  }
+}
