@@ -4,7 +4,7 @@ import { DummyDriver, Kysely, SqliteAdapter, SqliteIntrospector, SqliteQueryComp
 import { countDrops } from "@/lib/contract";
 import { Availability, isDatabaseFailure } from "./availability";
 import { openDatabase, type StoreDatabase, type StorePlace } from "./database";
-import { checkpoint, errorCode } from "./sqlite-file";
+import { checkpoint, checkpointIfAlone, errorCode } from "./sqlite-file";
 import type { Tables } from "./tables";
 import { isCausedByRow, WriteFailure } from "./write-failure";
 
@@ -101,7 +101,7 @@ export class Connection {
     availability.stop();
     await Promise.all(this.#reads);
     // If the file was replaced, the log beside it belongs to the new one.
-    if (place.kind === "file" && (await readInode(place.path)) === this.#inode) await checkpoint(this.#direct);
+    if (place.kind === "file" && (await readInode(place.path)) === this.#inode) await checkpointIfAlone(this.#direct);
     const destroyed = this.#direct.destroy();
     // The pool would wait for its queries to a frozen server.
     if (place.kind === "postgres" && availability.failure !== null) destroyed.catch(() => undefined);

@@ -57,6 +57,28 @@ export async function checkPages(database: Kysely<Tables>, check: "quick_check" 
   if (rows[0]?.[check] !== "ok") throw new DamagedFile("it fails SQLite's integrity check");
 }
 
+/**
+ * Checkpoints only as the file's last connection, as SQLite does when it closes. Beside another one it is needless, and in the bundled SQLite a
+ * checkpoint can corrupt the file if another connection writes at that moment.
+ */
+export async function checkpointIfAlone(database: Kysely<Tables>): Promise<void> {
+  const run = (statement: string): Promise<unknown> => sql.raw(statement).execute(database);
+  try {
+    await run("PRAGMA locking_mode = EXCLUSIVE");
+    await run("PRAGMA busy_timeout = 0");
+    // Every open connection has a shared lock on the file, so this fails unless there is no other.
+    await run("BEGIN IMMEDIATE");
+    await run("COMMIT");
+    await checkpoint(database);
+  } catch {
+    // The rows stay in the log, for the connection that closes last.
+  }
+  // The next read releases the lock, which would otherwise last until the connection is garbage-collected.
+  await run("PRAGMA locking_mode = NORMAL")
+    .then(() => run("PRAGMA schema_version"))
+    .catch(() => undefined);
+}
+
 /** Moves the write-ahead log into the main file. Closing does not: the driver keeps a connection until its statements are garbage-collected. */
 export async function checkpoint(database: Kysely<Tables>): Promise<void> {
   try {
