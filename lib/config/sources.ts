@@ -20,6 +20,8 @@ export interface Settings extends EnvironmentResult {
 
 interface LauncherDefaults {
   readonly dataDir: string;
+  /** How a user runs the CLI. */
+  readonly program: string;
 }
 
 // Global, because the command line and the built server each load their own copy of this module.
@@ -37,7 +39,7 @@ export function setLauncherDefaults(defaults: LauncherDefaults | undefined): voi
 
 /** How a user runs the CLI. In a checkout, `npx` does not find it. */
 export function getCliProgram(): string {
-  return shared.__redlockLauncherDefaults === undefined ? "npm start --" : "npx redlock-console";
+  return shared.__redlockLauncherDefaults?.program ?? "npm start --";
 }
 
 /** The flags and variables that a command needs to use the same nodes, database and permissions as this process. */

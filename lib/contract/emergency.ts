@@ -1,9 +1,9 @@
 import * as z from "zod";
 
-/** Creates an API token that only commands in the same shell accept. */
+/** Creates an API token that only commands in the same shell accept. A container's user may have no name. */
 export const SHELL_TOKEN_COMMAND =
   `export REDLOCK_TOKEN=$(node -p 'crypto.randomUUID()'); ` +
-  `export REDLOCK_TOKENS=$(node -p 'JSON.stringify([{name:os.userInfo().username,role:"operator",sha256:require("crypto").createHash("sha256").update(process.env.REDLOCK_TOKEN).digest("hex")}])')`;
+  `export REDLOCK_TOKENS=$(node -p 'let name="uid-"+process.getuid?.();try{name=os.userInfo().username}catch{};JSON.stringify([{name,role:"operator",sha256:require("crypto").createHash("sha256").update(process.env.REDLOCK_TOKEN).digest("hex")}])')`;
 
 /** Whether the CLI needs that command, because no configured token may change a lock. */
 export function needsShellToken(config: {

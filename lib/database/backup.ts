@@ -1,5 +1,17 @@
 import { createReadStream, createWriteStream } from "node:fs";
-import { link, mkdir, mkdtemp, open, realpath, rename, rm, utimes, writeFile } from "node:fs/promises";
+import {
+  access,
+  constants,
+  link,
+  mkdir,
+  mkdtemp,
+  open,
+  realpath,
+  rename,
+  rm,
+  utimes,
+  writeFile,
+} from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -65,15 +77,21 @@ export async function createBackup(place: StorePlace, path: string, onRows: OnRo
   }
 }
 
-/** Adds the contents of a backup in one transaction. @throws BackupError */
+/**
+ * Adds the contents of a backup in one transaction.
+ *
+ * @param spareFolder takes the working copy where the temporary folder is not writable, as in a read-only container
+ * @throws BackupError
+ */
 export async function restoreBackup(
   path: string,
   place: StorePlace,
   onRows: OnRows = () => undefined,
+  spareFolder: string = dirname(resolve(path)),
 ): Promise<Restored> {
   try {
     // SQLite writes to a file to recover its log, and so does a migration: both get a private copy.
-    return await withTemporaryFile(tmpdir(), async (copy) => {
+    return await withTemporaryFile(await chooseTemporaryFolder(spareFolder), async (copy) => {
       const log = `${await realpath(path)}-wal`;
       const hasLog = (await fileSize(log)) !== null;
       await pipeline(createReadStream(path), createWriteStream(copy));
@@ -159,6 +177,16 @@ async function isInWalMode(path: string): Promise<boolean> {
   const file = await open(path, "r");
   const { buffer } = await file.read(Buffer.alloc(1), 0, 1, 18).finally(() => file.close());
   return buffer[0] === 2;
+}
+
+async function chooseTemporaryFolder(spare: string): Promise<string> {
+  try {
+    await access(`${tmpdir()}/.`, constants.W_OK);
+    return tmpdir();
+  } catch {
+    await mkdir(spare, { recursive: true });
+    return spare;
+  }
 }
 
 async function withTemporaryFile<Result>(parent: string, work: (path: string) => Promise<Result>): Promise<Result> {

@@ -30,7 +30,8 @@ export const restore: LocalCommand = {
     if (!existsSync(path)) throw new UsageError(`File not found: ${path}`);
     return runCopy(given, async (place, onRows) => {
       const { describeDatabase, restoreBackup } = await import("@/lib/database");
-      const { entries, mayBeIncomplete, warnings } = await restoreBackup(path, place, onRows);
+      const { dataDir } = readSettings().config;
+      const { entries, mayBeIncomplete, warnings } = await restoreBackup(path, place, onRows, dataDir);
       given.output.note(
         `Restored ${path} into ${describeDatabase(place)}: ${entries} entries in its audit log (two per action).`,
       );

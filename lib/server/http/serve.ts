@@ -40,6 +40,8 @@ export interface Host {
   /** The folder that contains package.json and `.next`. */
   readonly root: string;
   readonly installed: boolean;
+  /** How a user runs an installed console. */
+  readonly program?: string;
   readonly dev: boolean;
   /** Provides what serving with these settings needs, such as redis-server and the built pages. May take minutes. */
   prepare(config: Config): Promise<void>;

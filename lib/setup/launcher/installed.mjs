@@ -5,6 +5,7 @@ import { PLACEHOLDER } from "../build-path.mjs";
 import { endWithSignals } from "../children.mjs";
 import { ensureEmbeddedServer } from "../programs/ensure.mjs";
 import { printError, surviveClosedOutput } from "../sentences.mjs";
+import { findCliProgram } from "./program.mjs";
 
 /** The packed console: `lib`, `.next` and the packages that Next loads. */
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
@@ -26,7 +27,7 @@ export async function launch(words) {
   endWithNpm();
   try {
     const { main } = await import(pathToFileURL(COMMANDS).href);
-    process.exit(await main(words, { root: ROOT, installed: true, dev: false, prepare }));
+    process.exit(await main(words, { root: ROOT, installed: true, program: findCliProgram(), dev: false, prepare }));
   } catch (error) {
     printError(error);
     process.exitCode = 1;
@@ -48,7 +49,7 @@ function endWithNpm() {
 /** @param {{ nodes: unknown, clusters: unknown, basePath: string }} settings */
 async function prepare(settings) {
   const leaveSignals = endWithSignals();
-  await ensureEmbeddedServer(settings, "npx redlock-console");
+  await ensureEmbeddedServer(settings, findCliProgram());
   leaveSignals();
   // Otherwise Next would need next.config.js, and the tools that read it.
   const files = readFileSync(join(ROOT, ".next/required-server-files.json"), "utf8");

@@ -158,7 +158,7 @@ test("the listing tells a cluster's own settings from inherited ones, without se
 });
 
 test("an installed console has its own data folder, and takes PORT only from a file that was named", () => {
-  setLauncherDefaults({ dataDir: "/var/console" });
+  setLauncherDefaults({ dataDir: "/var/console", program: "npx redlock-console" });
   write("PORT=4000");
   expect(read().config).toMatchObject({ port: 3000, dataDir: "/var/console" });
   expect(read({ REDLOCK_ENV_FILE: ".env", REDLOCK_DATA_DIR: "/mine" }).config).toMatchObject({

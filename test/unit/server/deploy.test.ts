@@ -10,7 +10,9 @@ import { join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { readEnvironment } from "@/lib/config";
+import { SHELL_TOKEN_COMMAND } from "@/lib/contract";
 import { refuseForeignName } from "@/lib/server/http/requests";
+import { findCliProgram } from "@/lib/setup/launcher/program.mjs";
 import { environmentIn, instructionsIn } from "../../support/console/containerfile";
 import { KUBERNETES } from "../../support/console/deployed";
 
@@ -138,4 +140,29 @@ describe("the compose file", () => {
     expect(started.volumes).toEqual([`console:${config.dataDir}`]);
     expect(started.ports).toEqual([`127.0.0.1:${config.port}:${config.port}`]);
   });
+});
+
+test("the printed commands name a program that exists where there is no npx", ({ onTestFinished }) => {
+  const bin = mkdtempSync(join(tmpdir(), "redlock-bin-"));
+  onTestFinished(() => rmSync(bin, { recursive: true }));
+  const [script = ""] = JSON.parse(container.ENTRYPOINT?.[0] ?? "[]");
+  expect(read("Containerfile")).toContain(`RUN ln -s ${script} /usr/local/bin/`);
+  expect(findCliProgram(bin, script)).toBe(script);
+  expect(findCliProgram(bin, "/my apps/console")).toBe("'/my apps/console'");
+  writeFileSync(join(bin, "redlock-console"), "", { mode: 0o755 });
+  expect(findCliProgram(bin, script)).toBe("redlock-console");
+  writeFileSync(join(bin, "npx"), "", { mode: 0o755 });
+  expect(findCliProgram(bin, script)).toBe("npx redlock-console");
+});
+
+test("the manual's token command works for a user without a passwd entry", ({ onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), "redlock-user-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const preload = join(folder, "no-user.cjs");
+  writeFileSync(preload, 'require("node:os").userInfo = () => { throw new Error("ENOENT"); };');
+  expect(readFileSync("docs/emergency.md", "utf8")).toContain(SHELL_TOKEN_COMMAND.replace("; export", "\nexport"));
+  const env = { ...process.env, NODE_OPTIONS: `--require "${preload}"` };
+  const REDLOCK_TOKENS = execSync(`${SHELL_TOKEN_COMMAND}; echo "$REDLOCK_TOKENS"`, { env, encoding: "utf8" });
+  const { config, errors } = readEnvironment({ REDLOCK_TOKENS });
+  expect([errors, config.tokens]).toMatchObject([[], [{ name: `uid-${process.getuid?.()}`, role: "operator" }]]);
 });

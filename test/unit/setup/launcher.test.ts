@@ -38,7 +38,8 @@ test("says how to get a redis-server where none can be downloaded", () => {
   const { status, stdout, stderr } = launch();
   expect({ status, stdout }).toEqual({ status: 1, stdout: "" });
   expect(stderr).toMatch(/^Redis is missing.*\n.*brew install redis/);
-  expect(stderr).toMatch(/npx redlock-console --nodes \S+$/);
+  // The PATH has no npx.
+  expect(stderr).toContain(`${MAIN} --nodes redis://`);
 });
 
 test("reads `.env` of the current folder, but options take precedence", () => {
