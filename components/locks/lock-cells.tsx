@@ -10,6 +10,7 @@ import {
   getSecondaryVerdict,
   type LockState,
   noteFormerHolder,
+  noteRenewing,
   noteUnextendable,
   readableKey,
   seenForMs,
@@ -205,6 +206,9 @@ export function HeldFor({ lock, times, hasLabel = false }: TimedProps & { readon
         </span>
       </span>
     );
+  // Beside an issue, a countdown reads as the time until the issue ends.
+  const renewing = lock.severity === null ? null : noteRenewing(lock);
+  if (renewing !== null) return <span className="block whitespace-normal text-[12px] leading-[15px]">{renewing}</span>;
   switch (verdict) {
     case "held":
     case "at_risk":

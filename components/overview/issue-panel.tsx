@@ -1,5 +1,13 @@
 import { type ReactNode, useState } from "react";
-import { type Cause, type CauseList, type Cluster, capitalize, type LockDetail, readableKey } from "@/lib/contract";
+import {
+  type Cause,
+  type CauseList,
+  type Cluster,
+  capitalize,
+  type LockDetail,
+  noteRenewing,
+  readableKey,
+} from "@/lib/contract";
 import { type Timed, useIssueLock } from "@/lib/web";
 import { getInsightsPath } from "../insights/paths";
 import { DeadlockCycle } from "../locks/detail/deadlock-cycle";
@@ -173,7 +181,7 @@ function Figures({ cause, lock, takenAt }: FiguresProps): ReactNode {
       {lock !== undefined && lock.verdict !== "free" && (
         <span className="flex min-w-0 flex-wrap items-center gap-x-4">
           {cause.locks > 1 && <code className="max-w-64 truncate">{readableKey(lock.resource)}</code>}
-          <VotesAndValidity lock={lock} />
+          <VotesAndValidity lock={lock} note={noteRenewing(lock)} />
           {host !== null && (
             <span>
               Holder on <code>{host}</code>

@@ -6,16 +6,22 @@ import { ValidityBar } from "../locks/validity-bar";
 import { getLockLook, LOCK_STATUS_LOOKS } from "../locks/verdicts";
 import { TimeLeft } from "../ui/time-left";
 
-type Props = { readonly lock: Timed<NonNullable<FamilySummary["oldest"]>> };
+type Props = {
+  readonly lock: Timed<NonNullable<FamilySummary["oldest"]>>;
+  /** Replaces the countdown. */
+  readonly note?: string | null;
+};
 
 /** A lock's votes, and the time for which its holder can rely on it. */
-export function VotesAndValidity({ lock }: Props): ReactNode {
+export function VotesAndValidity({ lock, note = null }: Props): ReactNode {
   const { verdict, status, heldForAtLeastMs: remainingMs, fullMs, takenAt } = lock;
   const { bar } = LOCK_STATUS_LOOKS[status === "possible" ? status : verdict];
   return (
     <span className="flex min-w-0 items-center gap-2.5 *:first:max-w-32 *:first:shrink-0 whitespace-nowrap tabular-nums">
       <Pips readings={lock.nodes} holder={null} fill={bar} />
-      {verdict === "held" || verdict === "at_risk" ? (
+      {note !== null ? (
+        <span>{note}</span>
+      ) : verdict === "held" || verdict === "at_risk" ? (
         <>
           <span className="w-16 min-w-0 *:min-w-0 lg:max-xl:hidden">
             <ValidityBar {...{ remainingMs, takenAt, fullMs }} fill={getLockLook(lock).bar} />

@@ -14,6 +14,7 @@ import { AppError, type Endpoint, mayUse, needsShellToken, type Person, SHELL_TO
 import { embeddedNodesIn } from "@/lib/embedded";
 import { BootError, clusterConfigsOf, openSingleCluster, type Runtime } from "@/lib/server";
 import { type Arguments, type Command, UsageError } from "./command";
+import { describeOtherClusters, nameCluster } from "./other-clusters";
 import { personOf, userName } from "./person";
 import { plain } from "./text";
 
@@ -21,8 +22,8 @@ import { plain } from "./text";
 export interface Session extends Pick<ClusterServices, "engine" | "inventory" | "store"> {
   readonly context: ActionContext;
   readonly cluster: ClusterServices["status"];
-  /** Whether other clusters could be selected with --cluster. */
-  readonly hasOtherClusters: boolean;
+  /** What to call the cluster, if it is only the first of several because --cluster was left out. */
+  readonly defaultCluster: string | null;
   shutdown(): Promise<void>;
   /** Runs an endpoint as the HTTP API does, with the same checks of permission and input. @throws AppError */
   readonly call: LocalCall;
@@ -45,7 +46,7 @@ const NO_MASTERS =
  * @throws UsageError for a missing or unknown cluster
  */
 export async function openSession(
-  { readsAll, isRead }: Pick<Command, "readsAll" | "isRead">,
+  { readsAll, isRead, takes }: Pick<Command, "readsAll" | "isRead" | "takes">,
   given: Pick<Arguments, "words" | "values" | "output">,
   commandName: string,
 ): Promise<Session> {
@@ -62,7 +63,14 @@ export async function openSession(
   const all = clusterConfigsOf(config);
   const permitted = all.filter(({ id }) => person === null || mayUse(person, id));
   const hasChoice = config.clusters !== null || all.length > 1;
-  const only = hasChoice ? chosenOf(permitted, given, onlyReads) : undefined;
+  const only = hasChoice ? chosenOf(permitted, given.values, onlyReads) : undefined;
+  const [first, second] = permitted;
+  const defaultCluster = given.values.cluster === undefined && first && second ? nameCluster(first) : null;
+  if (defaultCluster !== null) {
+    // Part of the answer, since standard error is often not read.
+    const write = given.values.json === true ? given.output.note : given.output.print;
+    for (const line of describeOtherClusters(permitted, { ...given, name: commandName, takes })) write(line);
+  }
   const isEmbedded = all.some(({ id, nodes }) => nodes === null && id === (only ?? id));
   const embeddedNodes = isEmbedded ? await nodesOfConsole(config.dataDir) : undefined;
   const runtime = await openSingleCluster(config, caller, { ...options, only, embeddedNodes });
@@ -70,11 +78,11 @@ export async function openSession(
   if (!rules.isLoaded) {
     given.output.note(`Warning: rules and recorded holds are not loaded. ${plain(store.failure?.message ?? "")}`);
   }
-  return sessionOf(runtime, person, permitted.length > 1);
+  return sessionOf(runtime, person, defaultCluster);
 }
 
 /** @param person null: it may only read */
-export function sessionOf(context: Runtime, person: Person | null, hasOtherClusters = false): Session {
+export function sessionOf(context: Runtime, person: Person | null, defaultCluster: string | null = null): Session {
   const { console, cluster } = context;
   const call = createLocalCall(context, "command");
   const checkToken = ({ method }: Endpoint): void => {
@@ -87,7 +95,7 @@ export function sessionOf(context: Runtime, person: Person | null, hasOtherClust
     inventory: cluster.inventory,
     store: cluster.store,
     cluster: cluster.status,
-    hasOtherClusters,
+    defaultCluster,
     shutdown: console.shutdown,
     check(name, locks) {
       const endpoint = findEndpoint(name);
@@ -107,17 +115,11 @@ export function sessionOf(context: Runtime, person: Person | null, hasOtherClust
  *
  * @param clusters those that the person may use
  */
-function chosenOf(
-  clusters: readonly { readonly id: string }[],
-  { values, output }: Pick<Arguments, "values" | "output">,
-  isRead: boolean,
-): string {
+function chosenOf(clusters: readonly { readonly id: string }[], values: Arguments["values"], isRead: boolean): string {
   const ids = clusters.map(({ id }) => id);
   const [first, ...others] = ids;
-  if (values.cluster === undefined && others.length > 0) {
-    if (!isRead) throw new UsageError(`Select a cluster with --cluster. Available: ${ids.join(", ")}.`);
-    output.note(`Cluster: ${first}. Also available with --cluster: ${others.join(", ")}.`);
-  }
+  if (values.cluster === undefined && others.length > 0 && !isRead)
+    throw new UsageError(`Select a cluster with --cluster. Available: ${ids.join(", ")}.`);
   const chosen = ids.find((id) => id === (values.cluster ?? first));
   if (chosen !== undefined) return chosen;
   if (first === undefined) throw new BootError("REDLOCK_TOKEN has no permission for any configured cluster.");

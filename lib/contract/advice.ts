@@ -58,15 +58,20 @@ export const ADVICE_LABELS: Readonly<Record<Advice["action"], string>> = {
 interface Observed {
   readonly verdict: string;
   readonly hasBaseline: boolean;
+  readonly firstSeenAt?: number | null;
+  readonly isAgeLowerBound?: true;
+  readonly holding?: { readonly acquiredAt: number | null } | null;
   readonly holderValidityMs?: number | null;
   readonly purpose: Purpose;
 }
 
 /** Without a baseline, `none` for a held lock is not an all-clear. Neither is it for one whose last holder may remain. */
-export function labelAdvice({ action }: Advice, { verdict, hasBaseline, purpose, holderValidityMs }: Observed): string {
+export function labelAdvice({ action }: Advice, lock: Observed): string {
+  const { verdict, hasBaseline, purpose, holderValidityMs, firstSeenAt, isAgeLowerBound, holding } = lock;
+  const isAgeUnknown = (firstSeenAt === null || isAgeLowerBound) && !holding?.acquiredAt;
   const isHeld = verdict === "held" || verdict === "at_risk";
   const isUnknown = isHeld
-    ? !hasBaseline && !PURPOSES[purpose].ignores.includes("held_long")
+    ? (!hasBaseline || isAgeUnknown) && !PURPOSES[purpose].ignores.includes("held_long")
     : verdict !== "free" && holderValidityMs === null;
   return action === "none" && isUnknown ? "Unknown" : ADVICE_LABELS[action];
 }

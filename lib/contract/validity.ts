@@ -5,6 +5,7 @@ import type { LockDetail, LockState } from "./answers";
 import { formatDuration } from "./duration";
 import { hostOf } from "./holder-connection";
 import { type Hold, LOSS_LABELS } from "./holds";
+import type { Evidence } from "./past";
 import { escapeInvisible } from "./readable-key";
 
 /** A sentence around a time that counts down. */
@@ -66,4 +67,15 @@ export function noteAcquireRisk(lock: LockDetail, waitMs: number): ValidityNote 
   if (inMs > 0 || !lock.holderValidityMs) return null;
   const before = "the nodes would grant it, but its holder may rely on it for ";
   return { before, remainingMs: lock.holderValidityMs, after: "" };
+}
+
+/** Each means that no further renewal is expected soon. */
+const RENEWAL_DOUBTS: readonly Evidence["kind"][] = ["stopped_renewing", "long_expiry"];
+
+/** Replaces the time until a lock is available, where renewals keep moving it. One renewal may only have set the final expiry. */
+export function noteRenewing({ verdict, revoked, noExpiry, renewals, holder, evidence }: LockState): string | null {
+  if ((verdict !== "held" && verdict !== "at_risk") || revoked || noExpiry || renewals < 2) return null;
+  const status = holder?.client?.status ?? holder?.connection?.status;
+  const isGone = status === "disconnected" || status === "unresponsive" || status === "closed";
+  return isGone || evidence.some(({ kind }) => RENEWAL_DOUBTS.includes(kind)) ? null : "Keeps renewing";
 }

@@ -1,4 +1,4 @@
-import { type LockDetail, noteFormerHolder, noteUnextendable } from "@/lib/contract";
+import { type LockDetail, noteFormerHolder, noteRenewing, noteUnextendable } from "@/lib/contract";
 import { driftMs } from "@/lib/engine/core";
 import { formatDuration, type Timed } from "@/lib/web";
 import { TextWithDurations, TimeLeft } from "../../ui/time-left";
@@ -13,6 +13,7 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
   const note = noteUnextendable(lock);
   const held = note === null ? heldForAtLeastMs : note.remainingMs;
   const free = freeForOthersMs(lock);
+  const renewing = noteRenewing(lock);
   const dead = deadZone(lock);
   const mayBeRenewed =
     free !== null && free > 0 && !lock.revoked && (heldForAtLeastMs !== 0 || lock.verdict === "possibly_held");
@@ -32,7 +33,8 @@ export function LockValidity({ lock }: { readonly lock: Timed<LockDetail> }) {
           />
           {note !== null && <span className="text-risk">{note.after}</span>}
         </h2>
-        {!endsTogether && (free !== 0 || isSafeToAcquire) && (
+        {renewing !== null && <p className="font-semibold">{renewing}</p>}
+        {renewing === null && !endsTogether && (free !== 0 || isSafeToAcquire) && (
           <p className="font-semibold tabular-nums">
             {free === 0 ? (
               "Available now"

@@ -6,6 +6,7 @@ import {
   type LockState,
   looksLikeToken,
   noteFormerHolder,
+  noteRenewing,
   noteUnextendable,
   readLockPages,
   searchWords,
@@ -164,9 +165,10 @@ export function holderText({ holder }: LockState): string {
   return holder === null ? "-" : [holder.fingerprint, holder.label].filter((part) => part !== null).join(" ");
 }
 
-function freeText({ noExpiry, freeFromMs, formerHolder }: LockState): string {
+function freeText(lock: LockState): string {
+  const { noExpiry, freeFromMs, formerHolder } = lock;
   if (freeFromMs === 0 && formerHolder) return "not safely";
-  return noExpiry ? "never" : time(freeFromMs);
+  return noExpiry ? "never" : (noteRenewing(lock) ?? time(freeFromMs));
 }
 
 export function validityText(lock: LockState): string {

@@ -9,6 +9,7 @@ import {
   hasWaiterCount,
   type LockDetail,
   labelAdvice,
+  noteRenewing,
   PURPOSES,
   readableKey,
   seenForMs,
@@ -153,6 +154,8 @@ function printDiagnosis({ diagnosis: { headline, facts } }: LockDetail, output: 
 function printAssessment(lock: LockDetail, scope: Scope | null, output: Output): void {
   const { rule, formerHolder } = lock;
   if (lock.holderValidityMs !== 0 && !lock.mayNotBeLock) output.print(`Validity: ${validityText(lock)}`);
+  const renewing = noteRenewing(lock);
+  if (renewing !== null) output.print(`${renewing}, so the TTL does not say when it will be available.`);
   if (formerHolder) output.print(`Former holder: ${plain(describeHolder(formerHolder))}`);
   if (rule)
     output.print(
@@ -197,14 +200,14 @@ async function printSimilarKeys(
   const { lines, similarKeys } = await findSimilarKeys(lock.resource, given, session);
   for (const line of lines) write(line);
   const { cluster } = session.context;
-  const isDefaultCluster = given.values.cluster === undefined && session.hasOtherClusters;
-  if (lines.length === 0 && !isDefaultCluster) return { scope: null, similarKeys };
+  const { defaultCluster } = session;
+  if (lines.length === 0 && defaultCluster === null) return { scope: null, similarKeys };
   const databases = [...new Set(cluster.masters.map(({ database }) => `database ${database}`))].join(" and ");
-  const place = isDefaultCluster ? `${databases} of cluster ${cluster.config.id}` : databases;
+  const place = defaultCluster === null ? databases : `${databases} of ${defaultCluster}`;
   const advice = [`No key has this exact name in ${place}.`];
   if (similarKeys?.keys.length) advice.push("Check the keys listed above.");
   if (similarKeys?.complete === false) advice.push("The lock may have a prefix or be in another database.");
-  if (isDefaultCluster) advice.push("Other clusters were not read: select one with --cluster.");
+  if (defaultCluster !== null) advice.push("Other clusters were not read: select one with --cluster.");
   return { scope: { place, advice: advice.join(" ") }, similarKeys };
 }
 

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { formatLockStatus, type LockState, resourceOfId } from "@/lib/contract";
+import { formatLockStatus, type LockState, noteRenewing, resourceOfId } from "@/lib/contract";
 import { type Command, EXIT, type Output } from "../command";
 import { findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
 import { formatName } from "../resource";
@@ -52,7 +52,7 @@ export const watch: Command = {
 function printChange(output: Output, lock: LockState): void {
   const { readAt, resource } = lock;
   const words = [formatLockStatus(lock), formatName(resource), nodesText(lock), plain(holderText(lock))];
-  output.answer(lock, () => output.print([clock(readAt), ...words].join("  ")));
+  output.answer(lock, () => output.print([clock(readAt), ...words, noteRenewing(lock) ?? []].flat().join("  ")));
 }
 
 /** A lock that left the list is free, or no longer fits the search. */

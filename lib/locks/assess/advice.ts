@@ -174,6 +174,11 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
     );
   if (ignores.includes("held_long")) return none(meaning);
   if (!facts.areRulesLoaded) return none("Rules are not loaded, so the expected hold time is unknown.");
+  const isAgeKnown = facts.hold.isStartExact || holder?.heldMs != null;
+  if (hasBaseline(facts.hold) && !isAgeKnown)
+    return none(
+      `${describeAgeDoubt(facts)}, so it may have been held for too long. If clients are blocked, check whether ${nameHolder(facts)} is making progress.`,
+    );
   if (age === null && hasBaseline(facts.hold)) return none(`${meaning} None was seen to exceed the rule's hold time.`);
   if (hasBaseline(facts.hold)) return none("No sign of a stuck lock was observed.");
   if (age === null) return none(`${meaning} A holder that hangs is found only by a rule with a hold time.`);
@@ -187,7 +192,10 @@ function adviseWithoutIssue(facts: LockFacts): SafeAdvice {
     facts.certainty === "possible" || holder?.client.status === "responsive"
       ? ""
       : ` If clients are blocked, check whether ${nameHolder(facts)} is running. ${listNextSteps(facts).map(toText).join(" ")}`;
-  return none(`No baseline yet: too few holds were observed to tell whether this one is unusually long.${steps}`);
+  const doubt = isAgeKnown ? "" : ` ${describeAgeDoubt(facts)}.`;
+  return none(
+    `No baseline yet: too few holds were observed to tell whether this one is unusually long.${doubt}${steps}`,
+  );
 }
 
 /** A holder's token that is missing from a node may have no quorum left, which only the outage hides from other clients. */

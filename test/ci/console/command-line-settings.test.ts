@@ -155,7 +155,7 @@ describe("with several clusters", () => {
   });
 
   test("a read without a name is about the first one, and says so", async () => {
-    expect(await run("nodes")).toMatchObject({ code: 1, err: expect.stringContaining("Cluster: down.") });
+    expect(await run("nodes")).toMatchObject({ code: 1, out: expect.stringContaining("reads only cluster down.") });
     expect(await run("nodes", "--cluster", "up")).toMatchObject({ code: 0 });
   });
 });

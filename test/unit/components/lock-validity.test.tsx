@@ -47,6 +47,17 @@ describe("the two clocks of a lock", () => {
     expect(textOf(lockDetail(lock, { nextChance: { inMs, text: "" } })).includes("Available in")).toBe(isShown);
   });
 
+  it("promise no time while the holder keeps renewing", () => {
+    const lock = lockView("held", [["8f3a91c2", 20_000]], {
+      heldForAtLeastMs: 19_800,
+      freeFromMs: 20_000,
+      renewals: 40,
+    });
+    const text = textOf(lockDetail(lock, { nextChance: { inMs: 30_000, text: "" } }));
+    expect(text).toContain("Keeps renewing");
+    expect(text).not.toContain("Available in");
+  });
+
   it("call a free lock free for others only from when enough nodes would grant it", () => {
     expect(textOf(lockDetail(free, { nextChance: { inMs: 0, text: "" } }))).toContain("Available now");
     expect(textOf(lockDetail(free, { nextChance: { inMs: null, text: "" } }))).toContain("Availability unknown");

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { lockRule } from "@/lib/alerts/lock-rules";
+import { labelAdvice, noteRenewing } from "@/lib/contract";
 import { readCluster, readIssues } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 import { LOCK } from "@/test/support/scorecard/world";
@@ -106,3 +107,31 @@ test("the age of a hold from before the console is a lower bound", async () => {
   await simulation.advanceTo(170);
   expect((await simulation.clock.until(inventory.detail(LOCK))).diagnosis.headline).toMatch(/^Held at least 1m,/);
 });
+
+test.each(["unidentified", "engine"] as const)("a holder (%s) keeps renewing until it dies", async (library) => {
+  const { simulation, read } = await start({ library });
+  const worker = simulation.worker("scheduler");
+  worker.acquire(LOCK, { ttl: 30, renewEvery: 3 });
+  await simulation.advanceTo(2);
+  expect(noteRenewing(await read())).toBeNull();
+  await simulation.advanceTo(100);
+  expect(noteRenewing(await read())).toBe("Keeps renewing");
+  worker.kill();
+  await simulation.advanceTo(120);
+  const lock = await read();
+  expect([lock.verdict, noteRenewing(lock)]).toEqual(["held", null]);
+});
+
+test.each<Record<string, number>>([{ [LOCK]: 600 }, {}])(
+  "a hold whose start nobody saw gets no all-clear, with the rules %j",
+  async (rules) => {
+    const { simulation } = await start({ rules });
+    simulation.stopConsole();
+    simulation.worker("shop").acquire(LOCK, { ttl: 7200 });
+    await simulation.advanceTo(3600);
+    const inventory = await simulation.startConsole();
+    const lock = await simulation.clock.until(inventory.detail(LOCK));
+    expect(lock.advice.reason).toContain("Its age is unknown");
+    expect(labelAdvice(lock.advice, lock)).toBe("Unknown");
+  },
+);
