@@ -4,16 +4,35 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { readState } from "@/lib/alerts/state";
 import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import { readSettings } from "@/lib/config";
 import { readSavedConnections, writeTlsFiles } from "@/lib/config/saved-connections";
+import { readValue, Store } from "@/lib/database";
+import { readRecentHolds } from "@/lib/history/holds/hold-rows";
+import { readLearned } from "@/lib/history/holds/learned";
 import { DemonstrationRoster } from "@/lib/lab/demonstration-roster";
-import { openSingleCluster } from "@/lib/server";
+import { openSingleCluster, storePlaceOf } from "@/lib/server";
 import { findPsql, startPostgres } from "../../support/servers/postgres";
 import { startRedisServers } from "../../support/servers/redis-server";
 import { takeOverWallClock } from "../../support/wall-clock";
 
-const SAMPLES = ["e468cdce", "79b0ec9b"].flatMap((release) => ["sqlite", "postgres"].map((kind) => [release, kind]));
+const SAMPLES = ["e468cdce", "79b0ec9b", "f283c8aa"].flatMap((release) =>
+  ["sqlite", "postgres"].map((kind) => [release, kind]),
+);
+
+async function readRecords(cluster: string): Promise<object> {
+  const store = await Store.open(storePlaceOf(readSettings().config), { cluster, console: "test" });
+  try {
+    return {
+      holds: await readRecentHolds(store),
+      learned: await readLearned(store),
+      alerts: readState(await readValue(store.database, `alerts ${cluster}`)),
+    };
+  } finally {
+    await store.close();
+  }
+}
 
 test.each(SAMPLES)("saved connections and records of %s open whole from %s", async (release, kind) => {
   const readSample = (name: string) => gunzipSync(readFileSync(`test/released/${release}/${name}.gz`));
@@ -42,6 +61,8 @@ test.each(SAMPLES)("saved connections and records of %s open whole from %s", asy
     execFileSync(findPsql(), ["-q", "-v", "ON_ERROR_STOP=1", database], { input: readSample("postgres.sql") });
     vi.stubEnv("REDLOCK_DATABASE_URL", database);
   }
+
+  if (old.records) expect(await readRecords("shop")).toMatchObject(old.records);
 
   const admin = createCaller({ name: "ann", role: "admin", patterns: null, clusters: null });
   const open = async (only: string) => {
