@@ -6,6 +6,7 @@ import {
   EVIDENCE_KINDS,
   type Evidence,
   type LockState,
+  maySeeKey,
   readDuration,
   type SearchWord,
   searchWords,
@@ -38,6 +39,15 @@ function needsHistory({ qualifier, value }: SearchWord): boolean {
 /** Where to get the full answer. @param path below `/api/v1` */
 export function referToConsole(path: string): string {
   return `For complete results, use a running console: its pages, or GET /api/v1${path}`;
+}
+
+/** Adds what a console's trace saw of the holders of possible locks. */
+export async function addTracedHolders<Lock extends LockState>(
+  locks: readonly Lock[],
+  { store, context }: Session,
+): Promise<Lock[]> {
+  const { addPossibleHolders } = await import("@/lib/history");
+  return addPossibleHolders(store, locks, (resource) => maySeeKey(context.caller.person, resource));
 }
 
 const WATCH_MS_MAX = 15_000;

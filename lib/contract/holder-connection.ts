@@ -20,6 +20,15 @@ export const holderConnectionSchema = z.strictObject({
 });
 export type HolderConnection = z.infer<typeof holderConnectionSchema>;
 
+/** Who took a key that is only a possible lock. */
+export interface PossibleHolder {
+  readonly resource: string;
+  readonly fingerprint: string;
+  /** Epoch milliseconds; null without a TTL, and for a key that is being renewed. */
+  readonly expiresAt: number | null;
+  readonly connection: HolderConnection;
+}
+
 export const CONNECTION_LABELS: Readonly<Record<HolderConnection["status"], string>> = {
   open: "Connection open",
   closed: "Connection closed",

@@ -8,6 +8,7 @@ export { type Figures, findRange, listDurations, selectVisibleFigures } from "./
 export { findHoldsBy, findHoldsNamed } from "./holds/find-holds";
 export { readHoldsOf, readRecentHolds } from "./holds/hold-rows";
 export { LearnedSync, readLearned } from "./holds/learned";
+export { addPossibleHolders, PossibleHolderWriter } from "./holds/possible-holders";
 export { findGaps, readHolds } from "./holds/read-holds";
 export { readSaturation } from "./holds/read-saturation";
 export { readStats } from "./holds/read-stats";

@@ -19,6 +19,7 @@ import {
   maySeeKey,
   maySeeLock,
   mergeHolds,
+  type PossibleHolder,
   type Reader,
   type Review,
   type Scan,
@@ -51,6 +52,8 @@ import { Causes, type CausesNow } from "./issues/issues";
 import { NamesakeReader } from "./key-search/namesake-reader";
 import type { Listing, LockRows } from "./list/lock-rows";
 import { PageFeed, type PageView, pageOf } from "./list/page";
+import type { LockRow } from "./list/row";
+import { compareAges, selectFirst } from "./list/traits";
 import { nameHolder, toLockState } from "./lock-state";
 import { LockStore } from "./lock-store";
 import type { KeyFate } from "./mirror/continuity";
@@ -534,6 +537,19 @@ export class Inventory {
     return hold?.end === null
       ? toApiConnection(selectConnection(hold.connections), true, this.#monitor.epochOffsetMs)
       : null;
+  }
+
+  /** The possible locks whose connection is known, those that were seen first at the front. */
+  listPossibleHolders(max: number): PossibleHolder[] {
+    const { epochOffsetMs } = this.#monitor;
+    const traced: LockRow[] = [];
+    for (const row of this.#store.rows.all.values()) if (row.connection && row.confirmedBy === null) traced.push(row);
+    return selectFirst(traced, max, compareAges).flatMap((row) => {
+      const { resource, fingerprint, renewals, noExpiry, endAt } = row;
+      const connection = toApiConnection(row.connection, true, epochOffsetMs);
+      const expiresAt = noExpiry || renewals > 0 ? null : Math.round(endAt + epochOffsetMs);
+      return fingerprint === null || connection === null ? [] : { resource, fingerprint, expiresAt, connection };
+    });
   }
 
   /** See `Traces.add`. */

@@ -5,6 +5,7 @@ import {
   HistorySpool,
   LearnedSync,
   Measurements,
+  PossibleHolderWriter,
   RetentionClock,
   trimHistory,
   trimStore,
@@ -49,6 +50,7 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
   const { clock, wallClock } = parts;
   const measurements = new Measurements(parts.store);
   const learned = new LearnedSync(parts.store, parts.inventory, clock.now());
+  const possibleHolders = new PossibleHolderWriter(parts.store, (max) => parts.inventory.listPossibleHolders(max));
   const spool = new HistorySpool(parts.store, parts.config.recordId ?? parts.config.id, {
     dataDir: parts.config.dataDir,
     place: storePlaceOf(parts.config),
@@ -94,6 +96,7 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
       await parts.recorder.flush();
       await spool.flush();
       await learned.sync(clock.now());
+      await possibleHolders.write(wallClock());
     });
   };
   const collectEvents = (): void => {

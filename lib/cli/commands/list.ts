@@ -13,7 +13,7 @@ import {
 } from "@/lib/contract";
 import { formatClient, formatConnection } from "../client-text";
 import { type Command, EXIT, type Output, UsageError, type Values } from "../command";
-import { findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
+import { addTracedHolders, findHistoryTerms, READING_LIMITS, referToConsole } from "../observation";
 import { formatName } from "../resource";
 import type { Session } from "../session";
 import { offerKeySearch } from "../similar-keys";
@@ -51,7 +51,8 @@ export const list: Command = {
     await readingDone(session, output, signal);
     const q = [certainty, ...words].join(" ").trim();
     const query = { q, ...readSearchOptions(values), sort: String(values.sort ?? "verdict") };
-    const found = await readLockPages((range) => session.call("GET /locks", { query: { ...query, ...range } }), limit);
+    const read = await readLockPages((range) => session.call("GET /locks", { query: { ...query, ...range } }), limit);
+    const found = { ...read, locks: await addTracedHolders(read.locks, session) };
     const terms = findHistoryTerms(`${q} ${query.exclude ?? ""}`, query.sort);
     output.answer(found, () => printLocks(found, session, output, terms.length > 0));
     const hasToken = searchWords(query.q).some(looksLikeToken);

@@ -16,7 +16,7 @@ import {
 } from "@/lib/contract";
 import { describeClients, describeConnections } from "../client-text";
 import { type Arguments, type Command, EXIT, type Output, UsageError } from "../command";
-import { READING_LIMITS, referToConsole } from "../observation";
+import { addTracedHolders, READING_LIMITS, referToConsole } from "../observation";
 import { printPast, printRuleOffer, readPast } from "../ran-twice";
 import { formatName, hasEscapes, resourceOf } from "../resource";
 import type { Session } from "../session";
@@ -141,6 +141,8 @@ async function readLock(
         `For the key with literal backslashes, use ${codedIdOf(lock.resource)}.`,
     );
   }
+  const [traced = lock] = await addTracedHolders([lock], session);
+  if (traced.holder?.connection) lock = { ...traced, unknownHolder: undefined };
   const { addAlsoHeld } = await import("@/lib/locks");
   const { caller, cluster } = session.context;
   return addAlsoHeld(lock, caller.person, { namesakes: session.inventory.namesakes, rules: cluster.rules });

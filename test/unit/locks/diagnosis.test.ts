@@ -135,3 +135,16 @@ test.each<Record<string, number>>([{ [LOCK]: 600 }, {}])(
     expect(labelAdvice(lock.advice, lock)).toBe("Unknown");
   },
 );
+
+test.each(["unidentified", "engine"] as const)(
+  "a process that continues from the record knows that a holder (%s) keeps renewing",
+  async (library) => {
+    const { simulation } = await start({ library });
+    simulation.worker("scheduler").acquire(LOCK, RENEWING);
+    await simulation.advanceTo(100);
+    simulation.stopConsole();
+    await simulation.advanceTo(150);
+    const inventory = await simulation.startConsole();
+    expect(noteRenewing(await simulation.clock.until(inventory.detail(LOCK)))).toBe("Keeps renewing");
+  },
+);
