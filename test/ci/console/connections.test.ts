@@ -306,6 +306,19 @@ test("requests without a cluster stay on the embedded nodes, and faults cannot l
   );
 });
 
+test("an answer about the embedded nodes gives the command for the saved connection", async () => {
+  const commands = await makeCommandLine();
+  onTestFinished(() => commands.remove());
+  await connect(LOGIN);
+  for (const name of ["why", "show", "list", "holds"]) {
+    const { out } = await commands.run([name, "lock:elsewhere"], { REDLOCK_NODES: "", REDLOCK_DATA_DIR: dataDir });
+    expect(out.split("\n").slice(0, 2)).toEqual([
+      "This command reads only the embedded nodes.",
+      expect.stringMatching(`^For the saved connection own, run: .* ${name} lock:elsewhere --cluster own$`),
+    ]);
+  }
+});
+
 test("a command that locks must name its cluster", async () => {
   const commands = await makeCommandLine();
   onTestFinished(() => commands.remove());
