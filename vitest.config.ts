@@ -28,6 +28,7 @@ const PROJECTS: Record<string, TestUserConfig> = {
     include: ["test/unit/**/*.test.tsx"],
     isolate: false,
     environment: "happy-dom",
+    setupFiles: ["test/support/seed.ts", "test/support/web-storage.ts"],
     alias: { "next/navigation": `${root}test/support/fakes/next-navigation.ts` },
   },
   isolated: { include: ["test/isolated/**/*.test.ts"] },
@@ -38,9 +39,14 @@ const PROJECTS: Record<string, TestUserConfig> = {
   load: { ...long("soak"), maxWorkers: 1, include: ["test/soak/load/*.test.ts"] },
 };
 
+/** The seed of a random order of files and tests. Vitest's own flags for that would replace each project's `groupOrder`. */
+const { TEST_SHUFFLE } = process.env;
+if (TEST_SHUFFLE && !/^\d+$/.test(TEST_SHUFFLE)) throw new Error("TEST_SHUFFLE must be a whole number.");
+
 export default defineConfig({
   root,
   test: {
+    sequence: TEST_SHUFFLE ? { shuffle: true, seed: Number(TEST_SHUFFLE) } : {},
     projects: Object.entries(PROJECTS).map(([name, own], groupOrder) => ({
       plugins: name === "component" ? [react()] : [],
       resolve: { alias },

@@ -53,6 +53,8 @@ export function runCheck(root) {
 
 /** `npm test`. @param {string} root @param {PrepareBrowser} prepareBrowser @returns {Promise<number>} */
 export async function runTests(root, prepareBrowser) {
+  const { TEST_SHUFFLE } = process.env;
+  if (TEST_SHUFFLE) console.log(`The order is shuffled. To repeat it, set TEST_SHUFFLE=${TEST_SHUFFLE}.`);
   const browser = findProgram("chromium") ? await playwright("e2e", prepareBrowser) : skipped(["e2e"], "no browser");
   const folders = ["integration", "isolated"];
   const withServers = findProgram("redis-7") ? vitest(...folders) : skipped(folders, "no Redis 7 or later");

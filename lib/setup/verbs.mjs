@@ -19,10 +19,8 @@ const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /** @type {Programs} */
 const REDIS = ["redis", "redis-cli"];
-/** @type {Programs} */
-const TEST_PROGRAMS = [...REDIS, "postgres"];
 /** @type {Programs} Without one of these, `npm test` skips the tests that need it. */
-const OPTIONAL_TEST_PROGRAMS = ["redis-7", "chromium"];
+const OPTIONAL_TEST_PROGRAMS = ["redis-7", "postgres", "chromium"];
 /** @type {Programs} The tests replay recordings of these. */
 const FRAMEWORKS = ["python-frameworks", "sidekiq"];
 /** @type {Record<string, Programs>} What a benchmark needs besides Redis. */
@@ -42,7 +40,7 @@ const SOAK_PROGRAMS = LONG_TEST_PROGRAMS.filter((name) => !name.startsWith("node
 const VERBS = {
   start: () => runCli([]),
   dev: () => runCli([], { dev: true }),
-  test: () => testWith(runTests, TEST_PROGRAMS, OPTIONAL_TEST_PROGRAMS),
+  test: () => testWith(runTests, REDIS, OPTIONAL_TEST_PROGRAMS),
   "test:ci": () => testWith(runCiTests, CI_PROGRAMS),
   soak: () => testWith(runSoak, SOAK_PROGRAMS),
   check,

@@ -1,40 +1,47 @@
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { afterAll, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { metrics, openApi } from "@/lib/server";
 import { callApi } from "../../support/console/api";
-import { startConsoleForFile } from "../../support/console/api-console";
+import { startConsoleForTest } from "../../support/console/api-console";
 import type { Json } from "../../support/console/contract-console";
 import { readEvents } from "../../support/console/event-reader";
 import { cookieOf, PASSWORD } from "../../support/console/login-console";
 import { quickHash } from "../../support/fakes/quick-hash";
+import { type AddressProxy, DISGUISED_HOST, startAddressProxy } from "../../support/servers/address-proxy";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { startWebhookReceiver, type WebhookReceiver } from "../../support/servers/webhook-receiver";
 
-const [HOST, NAME, LOCK] = ["127.0.0.77", "qzx-worker", "lock:report"];
-const IDENTITY = /127\.0\.0\.77|qzx-worker/;
+const [HOST, NAME, LOCK] = [DISGUISED_HOST, "qzx-worker", "lock:report"];
+const IDENTITY = /192\.0\.2\.7|qzx-worker/;
 let started: TestServers;
+let proxy: AddressProxy;
 let receiver: WebhookReceiver;
 
-afterAll(() => Promise.all([started.stop(), receiver.close()]));
-startConsoleForFile(async (env) => {
+beforeEach(async () => {
   [started, receiver] = await Promise.all([startRedisServers(1), startWebhookReceiver()]);
-  // Protected mode accepts only 127.0.0.1, and the holder connects from another loopback address.
-  await started.servers[0]?.client.config("SET", "protected-mode", "no");
-  env.REDLOCK_NODES = `redis://127.0.0.1:${started.servers[0]?.port}`;
+  proxy = await startAddressProxy(started.servers[0]?.port ?? 0);
+  onTestFinished(async () => void (await Promise.all([started.stop(), receiver.close(), proxy.close()])));
+  await startConsoleForTest(configure);
+});
+
+function configure(env: NodeJS.ProcessEnv): void {
+  env.REDLOCK_NODES = `redis://127.0.0.1:${proxy.port}`;
   env.REDLOCK_IDENTIFY_HOLDERS = "1";
   env.REDLOCK_METRICS_OPEN = "1";
   env.REDLOCK_ALERTS = JSON.stringify([{ url: receiver.url, afterMs: 0 }]);
   env.REDLOCK_USERS = JSON.stringify(
     ["viewer", "operator", "admin"].map((role) => ({ name: role, role, password: quickHash(PASSWORD) })),
   );
-});
+}
 
 async function hold(token: string): Promise<Socket> {
-  const socket = connect({ host: "127.0.0.1", port: started.servers[0]?.port ?? 0, localAddress: HOST });
+  const socket = connect({ host: "127.0.0.1", port: started.servers[0]?.port ?? 0 });
   onTestFinished(() => void socket.destroy());
+  await once(socket, "connect");
+  proxy.disguise(socket);
   socket.write(`CLIENT SETNAME ${NAME}\r\nSET ${LOCK} ${token} NX PX 600000\r\n`);
   expect(String(await once(socket, "data"))).toMatch(/^\+OK/);
   return socket;

@@ -1,32 +1,21 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { Access, type AccessSettings, SESSION_COOKIE } from "@/lib/access";
-import { Sessions, Store, type StorePlace } from "@/lib/database";
+import { Sessions, Store } from "@/lib/database";
 import { quickHash } from "../../support/fakes/quick-hash";
-import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
+import { describeStores } from "../../support/servers/both-stores";
 
 // What becomes of a session: on another console, after a restart, after its time, and when the settings change.
 
 const HOUR_MS = 3_600_000;
-const folder = mkdtempSync(join(tmpdir(), "redlock-sessions-"));
-let postgres: TestPostgres | null = null;
-let ann: AccessSettings["users"][number];
+const ann: AccessSettings["users"][number] = {
+  name: "ann",
+  role: "operator",
+  password: quickHash("old"),
+  patterns: null,
+  clusters: null,
+};
 
-beforeAll(async () => {
-  postgres = await startPostgres();
-  ann = { name: "ann", role: "operator", password: quickHash("old"), patterns: null, clusters: null };
-});
-afterAll(async () => {
-  await postgres?.stop();
-  rmSync(folder, { recursive: true, force: true });
-});
-
-describe.each([
-  ["a file", async (): Promise<StorePlace> => ({ kind: "file", path: join(folder, "console.db") })],
-  ["PostgreSQL", async (): Promise<StorePlace> => ({ kind: "postgres", url: (await postgres?.newDatabase()) ?? "" })],
-])("a session in %s", (_, newPlace) => {
+describeStores("a session", (newPlace) => {
   test("holds on every console and after a restart, until its time, its password or its role is over", async () => {
     const place = await newPlace();
     const clock = { now: 1_800_000_000_000 };

@@ -1,5 +1,5 @@
 import type { Redis } from "ioredis";
-import { afterAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import {
   followKeySearch,
   KEY_SEARCH_RESULTS_MAX,
@@ -10,32 +10,33 @@ import {
 import { searchKeys } from "@/lib/locks";
 import { createMasters } from "@/lib/masters";
 import { callApi, dataOf } from "../../support/console/api";
-import { startConsoleForFile, TOKEN } from "../../support/console/api-console";
+import { startConsoleForTest, TOKEN } from "../../support/console/api-console";
 import { cookieOf, PASSWORD } from "../../support/console/login-console";
 import { quickHash } from "../../support/fakes/quick-hash";
-import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
+import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 
 const USERS = [{ name: "all" }, { name: "orders", patterns: ["orders:*"] }, { name: "main", clusters: ["main"] }];
-let started: TestServers;
 let client: Redis;
 let url: string;
 let headers: { readonly cookie: string };
 
-afterAll(() => started.stop());
-startConsoleForFile(async (env) => {
-  started = await startRedisServers(1, ["--databases", "20", "--rename-command", "CONFIG", ""]);
+// A search covers the whole server, so each test has its own.
+beforeEach(async () => {
+  const started = await startRedisServers(1, ["--databases", "20", "--rename-command", "CONFIG", ""]);
+  onTestFinished(started.stop);
   ({ client, url } = started.servers[0] as TestServer);
+  await startConsoleForTest(configure);
+  headers = await cookieOf("all");
+});
+
+function configure(env: NodeJS.ProcessEnv): void {
   env.REDLOCK_NODES = `${url}#a`;
   env.REDLOCK_READ_ONLY = "1";
   env.REDLOCK_KEY_PATTERNS = "lock:*";
   env.REDLOCK_USERS = JSON.stringify(
     USERS.map((user) => ({ ...user, role: "operator", password: quickHash(PASSWORD) })),
   );
-});
-beforeEach(async () => {
-  headers ??= await cookieOf("all");
-  await client.flushall();
-});
+}
 
 function search(contains: string, more = "", session = headers): Promise<KeySearchResult> {
   return dataOf(callApi(`keys?contains=${encodeURIComponent(contains)}${more}`, { headers: session }), keySearchSchema);

@@ -7,10 +7,15 @@ import { promisify } from "node:util";
 import type { MetricOptions } from "@opentelemetry/api";
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { Pool } from "pg";
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import type { LockTransfer, Redlock } from "@/lib/engine/package";
 import { compileManual, type ManualPrograms } from "../../support/engine/manual-programs";
-import { startPostgres, type TestPostgres } from "../../support/servers/postgres";
+import {
+  runsPostgresTests,
+  skipWithoutPostgres,
+  startPostgres,
+  type TestPostgres,
+} from "../../support/servers/postgres";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -201,11 +206,15 @@ describe("fencing a database row", () => {
   let server: TestPostgres;
   let pool: Pool;
   beforeAll(async () => {
+    if (!runsPostgresTests()) return;
     server = await startPostgres();
     pool = new Pool({ connectionString: await server.newDatabase() });
     await pool.query("CREATE TABLE orders (id int PRIMARY KEY, state text NOT NULL)");
-    await pool.query("INSERT INTO orders VALUES (42, 'paid')");
     await pool.query("ALTER TABLE orders ADD COLUMN fence bigint NOT NULL DEFAULT 0");
+  });
+  beforeEach(async (context) => {
+    skipWithoutPostgres(context);
+    await pool.query("DELETE FROM orders; INSERT INTO orders VALUES (42, 'paid')");
   });
   afterAll(async () => {
     await pool?.end();

@@ -4,6 +4,7 @@ import type { AuditEntry } from "@/lib/contract";
 import { Store, type StorePlace } from "@/lib/database";
 import { ActionRecord } from "@/lib/history";
 import { describeStores, filePlace, OWNER, testPostgres } from "../../support/servers/both-stores";
+import { skipWithoutPostgres } from "../../support/servers/postgres";
 
 async function recordAt(place: StorePlace): Promise<ActionRecord> {
   return ActionRecord.open(await Store.open(place, OWNER), null);
@@ -85,7 +86,8 @@ test("clusters that share a store have a record each, also after the file was mo
   await Promise.all(records.map((record) => record.close()));
 });
 
-test("a record says so while PostgreSQL is away, and goes on when it is back", async () => {
+test("a record says so while PostgreSQL is away, and goes on when it is back", async (context) => {
+  skipWithoutPostgres(context);
   const postgres = testPostgres();
   const record = await recordAt({ kind: "postgres", url: await postgres.newDatabase() });
   await record.append(entry("1"));

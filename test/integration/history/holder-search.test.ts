@@ -1,4 +1,4 @@
-import { afterAll, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { createCaller, createLocalCall } from "@/lib/api/run-endpoint";
 import {
   createHold,
@@ -15,22 +15,17 @@ import { encodeHold, writeHolds } from "@/lib/history/holds/hold-rows";
 import { deriveHolderMarks } from "@/lib/locks";
 import { getCluster, getConsole } from "@/lib/server";
 import { callApi } from "../../support/console/api";
-import { startConsoleForFile } from "../../support/console/api-console";
+import { apiConsole } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { describeStores, OWNER } from "../../support/servers/both-stores";
-import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
 const UUID = "8743c9c0-0795-4907-87fd-6c719a6b4586";
 const TOKEN = "5f1d7c0e9ab34c6d8e2f10a4b7c9d3e1";
 const CLIENT = { id: "a1b2c3d4e5f6", name: "billing", host: "web-1", pid: 7 };
 
-let started: TestServers;
-afterAll(() => started.stop());
-startConsoleForFile(async (env) => {
-  started = await startRedisServers(1);
-  env.REDLOCK_NODES = started.servers[0]?.url;
-  env.REDLOCK_KEY_PATTERNS = "job:*";
-});
+process.env.REDLOCK_KEY_PATTERNS = "job:*";
+const { ownConsole, server } = apiConsole(1);
 
 const post = (q: unknown): Promise<Response> => callApi("holds/search", { method: "POST", body: { q } });
 const search = async (q: string): Promise<HolderSearch> =>
@@ -47,13 +42,14 @@ async function searchAs(reader: Reader, q: string): Promise<string[]> {
 }
 
 test("a full token or client ID finds its present and recorded holds, for those who may see the keys", async () => {
-  const [{ client }] = started.servers as [TestServers["servers"][number]];
-  await until(async () => (await search(TOKEN)).complete, "the scan");
+  await ownConsole();
+  const { client } = server("a");
   await client.set("job:token", TOKEN, "EX", 600);
   await client.set("job:engine", CLIENT.id.padEnd(40, "0"), "EX", 600);
   await client.multi().hset("job:a", `${UUID}:52`, 1).expire("job:a", 600).exec();
   await client.multi().hset("job:b", "mode", "write", `${UUID}:5:write`, 1).expire("job:b", 600).exec();
-  await until(async () => (await search("job:")).locks.length === 4, "the locks");
+  await settled();
+  expect((await search("job:")).locks).toHaveLength(4);
   const expectFound = async (part: "locks" | "holds"): Promise<void> => {
     expect(names((await search(TOKEN))[part])).toEqual(["job:token"]);
     expect(names((await search(`holder:${UUID}`))[part])).toEqual(["job:a", "job:b"]);

@@ -4,6 +4,7 @@ import { readRecentHolds } from "@/lib/history";
 import { getCluster } from "@/lib/server";
 import { callApi } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -19,10 +20,10 @@ const read = async (path: string) => (await (await callApi(path)).json()).data;
 
 test("a flush is stored with the hold that it ended", async () => {
   const [{ client }] = started.servers as [TestServers["servers"][number]];
-  const { store, inventory } = await getCluster();
-  await until(() => inventory.scan().complete === 1, "the scan");
+  const { store } = await getCluster();
+  await settled();
   await client.set("job:payroll", "b:1;", "EX", 600);
-  await until(async () => (await read("locks")).total === 1, "the lock");
+  await settled();
   await client.flushdb();
   await until(async () => (await read("history?kind=flush&q=payroll")).events.length > 0, "the event");
   expect(historySchema.parse(await read("history?kind=flush")).events).toMatchObject([

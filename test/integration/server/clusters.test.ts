@@ -1,14 +1,15 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { readSettings } from "@/lib/config";
 import { type AuditList, auditListSchema, clusterListSchema, clusterSchema, lockListSchema } from "@/lib/contract";
-import { getConsole } from "@/lib/server";
+import { getCluster, getConsole } from "@/lib/server";
 import { openConsole } from "@/lib/server/console";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
@@ -37,21 +38,27 @@ startConsoleForFile((env) => {
   );
   env.REDLOCK_CLUSTERS = file;
 });
-afterEach(() => Promise.all(good.servers.map(({ client }) => client.flushall())));
 
+beforeAll(async () => {
+  await Promise.all((await getConsole()).clusters.map((cluster) => settled(cluster)));
+  for (const server of hung.servers) server.pause();
+  await Promise.all(hung.servers.map((server) => server.untilPaused()));
+});
+
+const clusters = async () => (await dataOf(callApi("clusters"), clusterListSchema)).clusters;
+const untilHung = () =>
+  until(async () => (await clusters())[0]?.voting === 0, "the cluster that hangs to have no votes");
 const acquire = (cluster: string, resource: string, ttlMs = 30_000) =>
   callApi(`locks?cluster=${cluster}`, { method: "POST", body: { resources: [resource], ttlMs } });
 const recordOf = async (cluster: string): Promise<AuditList["entries"]> =>
   (await dataOf(callApi(`audit?cluster=${cluster}`), auditListSchema)).entries;
 
 test("a cluster that hangs delays no action of the other, and is shown as it is", async () => {
-  for (const server of hung.servers) server.pause();
   const late = acquire("hung", "late:1").then(() => "late");
-  const quick = acquire("good", "orders:1").then(async (response) => (await response.json()).data.outcome);
+  const quick = acquire("good", "invoices:1").then(async (response) => (await response.json()).data.outcome);
   expect(await Promise.race([late, quick])).toBe("acquired");
   await late;
-  const clusters = async () => (await dataOf(callApi("clusters"), clusterListSchema)).clusters;
-  await until(async () => (await clusters())[0]?.voting === 0, "the cluster that hangs to have no votes");
+  await untilHung();
   expect(await clusters()).toEqual([
     { id: "hung", label: "hung", environment: "production", n: 3, quorum: 2, voting: 0 },
     { id: "good", label: "Good", environment: null, n: 3, quorum: 2, voting: 3 },
@@ -72,10 +79,8 @@ test("a cluster that hangs does not delay the start of the other", async () => {
 
 test("each request sees the locks and the record of its own cluster", async () => {
   expect((await acquire("good", "orders:2")).status).toBe(200);
-  await until(async () => {
-    const { locks } = await dataOf(callApi("locks?cluster=good"), lockListSchema);
-    return locks.some(({ resource }) => resource === "orders:2");
-  }, "the lock to be listed");
+  await settled(await getCluster("good"));
+  expect((await dataOf(callApi("locks?cluster=good&q=orders:2"), lockListSchema)).total).toBe(1);
   expect((await dataOf(callApi("locks?cluster=hung"), lockListSchema)).locks).toEqual([]);
   expect(await good.servers[0]?.client.keys("orders:*")).toEqual(["orders:2"]);
   expect((await recordOf("good")).map(({ target }) => target)).toContain("orders:2");
@@ -88,6 +93,7 @@ test("each has its own settings", async () => {
 });
 
 test("the metrics name the cluster of each figure", async () => {
+  await untilHung();
   const text = metricsOf((await getConsole()).clusters);
   expect(text).toMatch(/^redlock_voting_nodes\{cluster="hung"\} 0$/m);
   expect(text).toMatch(/^redlock_voting_nodes\{cluster="good"\} 3$/m);

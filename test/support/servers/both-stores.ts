@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe } from "vitest";
 import type { AuditEntry, IssuePeriod } from "@/lib/contract";
 import type { StorePlace } from "@/lib/database";
 import type { Measurement } from "@/lib/history";
-import { startPostgres, type TestPostgres } from "./postgres";
+import { runsPostgresTests, skipWithoutPostgres, startPostgres, type TestPostgres } from "./postgres";
 
 // For tests of the store on a file of SQLite and on a PostgreSQL server.
 
@@ -56,11 +56,12 @@ export const entry = (id: string): AuditEntry => ({
 /** Runs the tests for each kind of store. To be called once in a file: several files share this module. */
 export function describeStores(title: string, tests: (newPlace: () => Promise<StorePlace>) => void): void {
   beforeAll(async () => {
-    postgres = await startPostgres();
+    if (runsPostgresTests()) postgres = await startPostgres();
   });
   afterAll(() => postgres?.stop());
   describe(`${title} in a file`, () => tests(async () => filePlace()));
   describe(`${title} in PostgreSQL`, () => {
+    beforeEach(skipWithoutPostgres);
     tests(async () => ({ kind: "postgres", url: await postgres.newDatabase() }));
   });
 }

@@ -2,13 +2,27 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { existsSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
-import { requireProgram } from "@/lib/setup/programs/find.mjs";
+import type { TestContext } from "vitest";
+import { findProgram, requireProgram } from "@/lib/setup/programs/find.mjs";
+import { skipOnThisMachine } from "../skip";
 import { until } from "../until";
 import { freePort } from "./redis-server";
 import { prepareUnprivileged } from "./unprivileged";
 
 /** The client that belongs to the server. */
 export const findPsql = (): string => join(realpathSync(requireProgram("postgres")), "../psql");
+
+let isInstalled: boolean | undefined;
+
+/** Whether the tests that need PostgreSQL run. In CI they always do, so they fail there without it. */
+export function runsPostgresTests(): boolean {
+  isInstalled ??= findProgram("postgres") !== null;
+  return isInstalled || Boolean(process.env.CI);
+}
+
+export function skipWithoutPostgres(context: TestContext): void {
+  if (!runsPostgresTests()) skipOnThisMachine(context, "no PostgreSQL");
+}
 
 /** A real PostgreSQL server for a test. */
 export interface TestPostgres {
