@@ -19,14 +19,20 @@ type DropLimit = (typeof DROP_LIMITS)[number];
 // biome-ignore lint/style/noRestrictedGlobals: a production build has a copy of this module in each bundle
 const home = globalThis as { __redlockDrops?: Partial<Record<DropLimit, number>> };
 
-/** How many items a limit has dropped in this process. */
-export function readDrops(limit: DropLimit): number {
-  return home.__redlockDrops?.[limit] ?? 0;
+/** How many items a limit has dropped. */
+export type ReadDrops = (limit: DropLimit) => number;
+
+const readTotal: ReadDrops = (limit) => home.__redlockDrops?.[limit] ?? 0;
+
+/** Starts counts at zero, so that a console does not report the drops of an earlier one in its process. */
+export function countDropsFromNow(): ReadDrops {
+  const before = { ...home.__redlockDrops };
+  return (limit) => readTotal(limit) - (before[limit] ?? 0);
 }
 
 export function countDrops(limit: DropLimit, count = 1): void {
   home.__redlockDrops ??= {};
-  home.__redlockDrops[limit] = readDrops(limit) + count;
+  home.__redlockDrops[limit] = readTotal(limit) + count;
 }
 
 /** Appends an item to a queue, or counts it as dropped if that is full. */

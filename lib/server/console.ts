@@ -5,7 +5,7 @@ import type { Alerts } from "@/lib/alerts";
 import { type ActionContext, type Caller, type ConsoleServices, releaseOwnLock } from "@/lib/api/actions";
 import { ANONYMOUS, createCaller } from "@/lib/api/run-endpoint";
 import { getCliProgram, getInvocation } from "@/lib/config";
-import type { ClusterSummary } from "@/lib/contract";
+import { type ClusterSummary, countDropsFromNow, type ReadDrops } from "@/lib/contract";
 import { type EmbeddedCluster, programFile } from "@/lib/embedded";
 import type { Clock, Clocks } from "@/lib/engine/core";
 import { systemClock } from "@/lib/engine/redis";
@@ -16,8 +16,10 @@ import { type ClusterOptions, type ClusterRuntime, openCluster, startEmbedded } 
 import { assessChange } from "./connections/change";
 import { Connections } from "./connections/connections";
 import type { ClusterConfig, Config } from "./env";
+import { StreamQuota } from "./events/quota";
 import { followOthers, logAvailability, openRecords } from "./record";
 import { Requests } from "./requests";
+import { AccessLog } from "./telemetry/access-log";
 import { configureLog, log } from "./telemetry/log";
 import { type Tracing, tracingOf } from "./telemetry/tracing";
 
@@ -29,6 +31,10 @@ export interface ConsoleRuntime extends ConsoleServices {
   readonly config: Config;
   readonly clusters: readonly ClusterRuntime[];
   readonly access: Access;
+  readonly accessLog: AccessLog;
+  readonly streamQuota: StreamQuota;
+  /** Counts from the start of this console. */
+  readonly readDrops: ReadDrops;
   readonly requests: Requests;
   readonly tracing: Tracing;
   /** Ends the whole console in order, in bounded time; a second call waits for the first. */
@@ -109,6 +115,9 @@ export async function openConsole(config: Config, options: ConsoleOptions = {}):
     lab: createLab(config),
     connections: new Connections(config, clusters, replaceCluster),
     access: accessOf(config, records, clocks.wallClock),
+    accessLog: new AccessLog(),
+    streamQuota: new StreamQuota(),
+    readDrops: countDropsFromNow(),
     stopping: requests.stopping,
     summaries: () => clusters.map(summarize),
     shutdown: () => (shuttingDown ??= shutDown(console, retiredAlerts)),

@@ -4,7 +4,6 @@ import type { ClusterRuntime } from "./cluster";
 import { type ConsoleRuntime, openConsole } from "./console";
 import { BootError, isBuilding, ONLY_CLUSTER } from "./env";
 import { type ConsoleHandle, hasOwnServer } from "./http/console-handle";
-import { logAccess } from "./telemetry/access-log";
 import { log } from "./telemetry/log";
 
 // On globalThis: in a production build a page, a route and instrumentation.ts each have their own copy of this module, and with a variable
@@ -36,7 +35,8 @@ export function getConsole(): Promise<ConsoleRuntime> {
       await started?.shutdown();
     },
     logForeignHost(host, address) {
-      logAccess("forbidden", { name: null, address, status: 403, code: "cross_origin", host });
+      const fields = { name: null, address, status: 403, code: "cross_origin", host };
+      opening.then(({ accessLog }) => accessLog.log("forbidden", fields)).catch(() => undefined);
     },
     listClusters: async () => (await opening).clusters.map(({ config }) => config.id),
     async clustersFor({ cookie = "", authorization }) {

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { Operator } from "../support/advice-safety/operator";
 import { startScenario } from "../support/advice-safety/scenario";
 import { bundleWorker, hasLeft } from "../support/advice-safety/workers";
@@ -7,6 +7,7 @@ import { apiConsole, PATIENT_MS } from "../support/console/api-console";
 const ROUNDS_AFTER_HEALING = 6;
 
 const api = apiConsole(5, {}, PATIENT_MS);
+beforeEach(api.ownConsole);
 const program = bundleWorker();
 
 test.each([2, 3, 4, 5])("following all advice unblocks waiters and does no harm (seed %i)", async (seed) => {

@@ -100,6 +100,7 @@ describe("the lab of a console over masters of others", () => {
 });
 
 test("the end of the console ends the run that is on", { timeout: 70_000 }, async () => {
+  await console.ownConsole();
   const { id } = await dataOf(start({ scenario: "crash-restart", seed: 1 }), labRunSchema);
   await until(async () => clientPids(await read(id)).length === 2, "two clients to be there", 30_000);
   const pids = clientPids(await read(id));

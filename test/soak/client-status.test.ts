@@ -133,7 +133,6 @@ describe.each(SETUPS)("$setup", ({ masters, args, user }) => {
     await Promise.all([...workers.values()].map((worker) => worker.kill()));
     closeLinks(links);
     await redis.stop();
-    Reflect.deleteProperty(globalThis, "__redlockInstance");
   });
 
   startConsoleForFile(async (env) => {

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, beforeEach, describe, expect, test } from "vitest";
 import { incidentListSchema } from "@/lib/contract";
 import { buildServerShim } from "@/lib/embedded";
 import { fingerprintOf } from "@/lib/engine/redis";
@@ -19,7 +19,8 @@ const build = await buildServerShim(folder);
 /** Moves the clocks of all servers; null where that cannot be done. */
 const shim = build.kind === "built" ? build.forServer("clocks") : null;
 
-const { act, cluster, detail, holders, list, server, setByHand } = apiConsole(5, shim?.env);
+const { act, cluster, detail, holders, list, ownConsole, server, setByHand } = apiConsole(5, shim?.env);
+beforeEach(ownConsole);
 
 const OTHER = "f".repeat(40);
 const EVERYWHERE = "abcde";

@@ -1,14 +1,15 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { getCluster } from "@/lib/server";
 import { lateConsole, PATIENCE_MS } from "../support/console/late-console";
 import { until } from "../support/until";
 
 // The console reads its answers late, again and again, as on a busy machine: that alone says nothing about any lock.
 
-const { lateUntil, server, untilFound } = await lateConsole();
+const { lateUntil, ownConsole, server, untilFound } = await lateConsole();
+beforeEach(ownConsole);
 const TAKERS = fileURLToPath(new URL("../support/load/lock-takers.mjs", import.meta.url));
 const HOLDERS = 150;
 /** Nothing is usual on a busy machine. */

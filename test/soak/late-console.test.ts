@@ -1,10 +1,11 @@
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { lateConsole } from "../support/console/late-console";
 import { skipOnThisMachine } from "../support/skip";
 
 // A console that reads its answers late finds a second holder all the same, and why. A flush is tried in every run of the tests.
 
-const { server, stepClocks, untilFound } = await lateConsole();
+const { ownConsole, server, stepClocks, untilFound } = await lateConsole();
+beforeEach(ownConsole);
 
 test("nodes that restarted empty", async () => {
   const restart = async () => {

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { forceExpireAnswerSchema, revokeAnswerSchema } from "@/lib/api/actions";
 import { causeListSchema, type Followed } from "@/lib/contract";
 import { Redlock } from "@/lib/engine/redis";
@@ -6,7 +6,8 @@ import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, FINGERPRINT } from "../support/console/api-console";
 import { until } from "../support/until";
 
-const { act, cluster, detail, everywhere, holders, server, setByHand } = apiConsole(5);
+const { act, cluster, detail, everywhere, holders, ownConsole, server, setByHand } = apiConsole(5);
+beforeEach(ownConsole);
 const ACTION = { fingerprint: FINGERPRINT, reason: "stuck" };
 
 function openClient(): Redlock {

@@ -1,14 +1,15 @@
 import { once } from "node:events";
 import { createRequire } from "node:module";
 import { Redis } from "ioredis";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { Redlock } from "@/lib/engine/redis";
 import { getCluster } from "@/lib/server";
 import { apiConsole, FINGERPRINT } from "../support/console/api-console";
 import { makeCommandLine } from "../support/console/command-line";
 import { until } from "../support/until";
 
-const { act, detail, list, server, setByHand } = apiConsole(5);
+const { act, detail, list, ownConsole, server, setByHand } = apiConsole(5);
+beforeEach(ownConsole);
 const NodeRedlock: typeof Redlock = createRequire(import.meta.url)("redlock-5").default;
 
 async function firingAlerts(): Promise<string[]> {

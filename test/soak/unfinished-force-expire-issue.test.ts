@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { type Cause, causeListSchema } from "@/lib/contract";
 import { getCluster } from "@/lib/server";
@@ -6,7 +6,8 @@ import { callApi, dataOf } from "../support/console/api";
 import { apiConsole, FINGERPRINT, TOKEN } from "../support/console/api-console";
 import { until } from "../support/until";
 
-const { act, cluster, detail, everywhere, list, server, setByHand } = apiConsole(5);
+const { act, cluster, detail, everywhere, list, ownConsole, server, setByHand } = apiConsole(5);
+beforeEach(ownConsole);
 const POLL = { timeout: 15_000 };
 
 /** Only issues about locks and unavailable nodes matter here. */

@@ -15,7 +15,6 @@ import { clientOf } from "../http/client";
 import type { HttpContext } from "../http/session";
 import { followPage, followTopic } from "./feeds";
 import type { StreamEvent } from "./hub";
-import { StreamQuota } from "./quota";
 import { createReaderFilter } from "./reader-filter";
 import { slowFigures } from "./slow-figures";
 import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./writer";
@@ -24,8 +23,6 @@ import { type EventWriter, type OutgoingEvent, serverSentEvents } from "./writer
 const FILTERED_MAX = 500;
 /** A stream ends when more events are waiting for its snapshot. */
 const BACKLOG_MAX = 10_000;
-
-const quota = new StreamQuota();
 
 /**
  * A snapshot first, then differences; of every lock, or, with a filter or a `limit` in the query, of what one page shows.
@@ -136,14 +133,19 @@ export const STREAMS = [events, labEvents];
 
 /** A stream that ends with the connection, the console, or the login of its request. */
 function streamFor(
-  { console: { access, clocks, requests }, cluster: { events, removal }, caller: { person }, request }: HttpContext,
+  {
+    console: { access, clocks, requests, streamQuota },
+    cluster: { events, removal },
+    caller: { person },
+    request,
+  }: HttpContext,
   begin: (writer: EventWriter) => Promise<void>,
 ): Response {
   const client =
     person.name === null ? clientOf(request).address : `${person.isToken ? "token" : "user"} ${person.name}`;
   const source = {
     ...clocks,
-    slot: quota.acquire(client),
+    slot: streamQuota.acquire(client),
     leaving: [request.signal, requests.ended, removal.signal],
     newId: () => events.newId(),
   };

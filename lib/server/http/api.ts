@@ -6,7 +6,6 @@ import type { ConsoleRuntime } from "../console";
 import { STREAMS } from "../events/stream";
 import { streamHead } from "../events/writer";
 import { getCluster, getConsole } from "../instance";
-import { logForbidden } from "../telemetry/access-log";
 import { log } from "../telemetry/log";
 import { authenticate, isFromOtherSite } from "./authenticate";
 import { fail, requestIdOf, safeError, succeed } from "./envelope";
@@ -67,7 +66,8 @@ export function apiOf(endpoints: readonly Endpoint<HttpContext>[]): RouteHandler
       checkPermission(first, context);
       return succeed(await runMatch(matches, context), requestId, context.reply);
     } catch (error) {
-      if (AppError.is(error) && error.status === 403) logForbidden(request, person, error);
+      if (AppError.is(error) && error.status === 403)
+        (await getConsole()).accessLog.logForbidden(request, person, error);
       return refuse(error, request, requestId);
     } finally {
       end();

@@ -1,7 +1,6 @@
 import { ANONYMOUS } from "@/lib/api/run-endpoint";
 import { AppError, type Endpoint, type Person } from "@/lib/contract";
 import { getConsole } from "../instance";
-import { logAccess } from "../telemetry/access-log";
 import { clientOf } from "./client";
 
 /**
@@ -10,12 +9,12 @@ import { clientOf } from "./client";
  * @throws AppError unauthenticated
  */
 export async function authenticate(request: Request, { role }: Pick<Endpoint, "role"> = {}): Promise<Person> {
-  const { access } = await getConsole();
+  const { access, accessLog } = await getConsole();
   const person = await access.authenticate(request.headers);
   if (person !== null) return person;
   if (role === "anyone") return ANONYMOUS;
   if (request.headers.has("authorization")) {
-    logAccess("login_failed", {
+    accessLog.log("login_failed", {
       name: null,
       address: clientOf(request).address,
       via: "bearer",

@@ -2,7 +2,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, mayUse, refusedField, type Scan } from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
 import { getCluster, getConsole } from "../instance";
-import { logForbidden } from "../telemetry/access-log";
 import { metricsOf } from "../telemetry/metrics";
 import { authenticate } from "./authenticate";
 import { fail, REQUEST_ID_HEADER, requestIdOf, safeError, succeed } from "./envelope";
@@ -58,15 +57,20 @@ function firstReadings({ nodes }: Scan): readonly string[] {
 /** Figures of the permitted clusters for Prometheus, without a request to any node. */
 export function metrics(request: Request): Promise<Response> {
   return whenStarted(request, async (clusters, requestId) => {
-    const person = (await getConsole()).config.metricsOpen ? null : await authenticate(request);
+    const {
+      accessLog,
+      config: { metricsOpen },
+      readDrops,
+    } = await getConsole();
+    const person = metricsOpen ? null : await authenticate(request);
     const permitted = clusters.filter(({ config }) => person === null || mayUse(person, config.id));
     if (permitted.length === 0) {
       const error = new AppError("forbidden", "You do not have permission to use this cluster.");
-      logForbidden(request, person, error);
+      accessLog.logForbidden(request, person, error);
       throw error;
     }
     const headers = { "content-type": METRICS_TYPE, "cache-control": "no-store", [REQUEST_ID_HEADER]: requestId };
-    return new Response(metricsOf(permitted, person ?? undefined), { headers });
+    return new Response(metricsOf(permitted, person ?? undefined, readDrops), { headers });
   });
 }
 

@@ -14,7 +14,6 @@ import {
 } from "@/lib/contract";
 import type { ClusterRuntime } from "../cluster";
 import type { ConsoleRuntime } from "../console";
-import { logAccess } from "../telemetry/access-log";
 import { clientOf, cookiePlace } from "./client";
 import { leaveProvider } from "./single-sign-on";
 
@@ -38,15 +37,15 @@ const logIn = endpoint("POST /session", {
   errors: ["unauthenticated"],
   body: credentialsSchema,
   answer: meSchema,
-  async run({ body }, { console: { access, config }, request, reply }: SessionContext) {
+  async run({ body }, { console: { access, accessLog, config }, request, reply }: SessionContext) {
     const { address } = clientOf(request);
     const via = "token" in body ? "token" : "password";
     const { person, cookie, seconds } = await access.logIn(body, address).catch((error: unknown) => {
       const reason = AppError.is(error) ? error.code : "internal";
-      logAccess("login_failed", { name: "name" in body ? body.name : null, address, via, reason });
+      accessLog.log("login_failed", { name: "name" in body ? body.name : null, address, via, reason });
       throw error;
     });
-    logAccess("login", { name: person.name, address, via });
+    accessLog.log("login", { name: person.name, address, via });
     reply.append("set-cookie", setCookie(SESSION_COOKIE, cookie, seconds, cookiePlace(request, config)));
     return meOf(person);
   },
@@ -60,12 +59,16 @@ const logOut = endpoint("DELETE /session", {
   errors: ["unauthenticated"],
   /** A page of the provider of single sign-on, to log out there too. */
   answer: z.string().nullable(),
-  async run({ headers }, { console: { access, config }, caller: { person }, request, reply }: SessionContext) {
+  async run(
+    { headers },
+    { console: { access, accessLog, config }, caller: { person }, request, reply }: SessionContext,
+  ) {
     const idToken = access.readIdToken(headers);
-    if (await access.logOut(headers)) logAccess("logout", { name: person.name, address: clientOf(request).address });
+    if (await access.logOut(headers))
+      accessLog.log("logout", { name: person.name, address: clientOf(request).address });
     else if (access.hasLogin && person.name === null) throw new AppError("unauthenticated", "You are not logged in.");
     reply.append("set-cookie", setCookie(SESSION_COOKIE, "", 0, cookiePlace(request, config)));
-    return leaveProvider(request, reply, { access, config }, idToken);
+    return leaveProvider(request, reply, { access, accessLog, config }, idToken);
   },
 });
 

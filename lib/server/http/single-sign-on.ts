@@ -3,7 +3,6 @@ import { cookieIn, type LoginFailure, type Provider, SESSION_COOKIE, setCookie }
 import { ownPath } from "@/lib/contract";
 import type { ConsoleRuntime } from "../console";
 import { getConsole } from "../instance";
-import { logAccess } from "../telemetry/access-log";
 import { clientOf, cookiePlace } from "./client";
 
 /** The provider has to know only this address. */
@@ -19,7 +18,7 @@ const NEXT_MAX = 1200;
 
 const attemptSchema = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), next: z.string() });
 
-type Console = Pick<ConsoleRuntime, "access" | "config">;
+type Console = Pick<ConsoleRuntime, "access" | "accessLog" | "config">;
 
 /**
  * `GET /login/oidc?next=PAGE` leads to the provider, which sends the browser back to the same address without `next`, also after a logout.
@@ -69,7 +68,7 @@ async function finish(
   if ("problem" in found) return refuse(request, found, next, console);
   const { name, groups, groupClaim, email, warnings } = found;
   const { address } = clientOf(request);
-  for (const reason of warnings) logAccess("roles_skipped", { name, address, reason });
+  for (const reason of warnings) console.accessLog.log("roles_skipped", { name, address, reason });
   const begun = await access.admit(found);
   if (begun === null) {
     const problem = groupClaim === "overage" ? "group_overage" : "no_role";
@@ -79,7 +78,7 @@ async function finish(
       email: email.kind === "verified" ? email.address : null,
     });
   }
-  logAccess("login", { name, address, via: "sso" });
+  console.accessLog.log("login", { name, address, via: "sso" });
   const { cookie, seconds } = begun;
   const response = leadTo(next, console);
   for (const line of [
@@ -132,7 +131,7 @@ function refuse(
   identity?: { readonly name: string; readonly groups: string; readonly email: string | null },
 ): Response {
   const { address } = clientOf(request);
-  logAccess("login_failed", { name: null, ...identity, address, via: "sso", reason: problem }, cause);
+  console.accessLog.log("login_failed", { name: null, ...identity, address, via: "sso", reason: problem }, cause);
   return leadTo(`/login?problem=${problem}&next=${encodeURIComponent(next)}`, console);
 }
 

@@ -23,42 +23,45 @@ interface AccessFields extends Readonly<Record<string, string | number | null>> 
   readonly address: string;
 }
 
-const counts = new Map<string, number>();
+/** Logs the logins, logouts and denials of one console. */
+export class AccessLog {
+  readonly #counts = new Map<string, number>();
 
-export function logAccess(event: keyof typeof EVENTS, fields: AccessFields, cause?: unknown): void {
-  const { level, message } = EVENTS[event];
-  if (level === "warn" && countLine(`${event} from ${fields.address}`) > LINES_MAX) return;
-  const bounded = Object.entries(fields).map(([key, value]) => [
-    key,
-    typeof value === "string" ? value.slice(0, FIELD_LENGTH_MAX) : value,
-  ]);
-  log(level, message, { event, ...Object.fromEntries(bounded) }, cause);
-}
-
-/** Logs a request that is answered with 403. */
-export function logForbidden(request: Request, person: Person | null, error: AppError): void {
-  logAccess("forbidden", {
-    name: person?.name ?? null,
-    address: clientOf(request).address,
-    method: request.method,
-    path: new URL(request.url).pathname,
-    status: error.status,
-    code: error.code,
-    reason: error.message,
-  });
-}
-
-function countLine(source: string): number {
-  if (counts.size === 0) setTimeout(endWindow, WINDOW_MS).unref();
-  const key = counts.has(source) || counts.size < COUNTERS_MAX ? source : "other addresses";
-  const count = (counts.get(key) ?? 0) + 1;
-  counts.set(key, count);
-  return count;
-}
-
-function endWindow(): void {
-  for (const [source, count] of counts) {
-    if (count > LINES_MAX) log("warn", "Access log lines were suppressed.", { source, count: count - LINES_MAX });
+  log(event: keyof typeof EVENTS, fields: AccessFields, cause?: unknown): void {
+    const { level, message } = EVENTS[event];
+    if (level === "warn" && this.#countLine(`${event} from ${fields.address}`) > LINES_MAX) return;
+    const bounded = Object.entries(fields).map(([key, value]) => [
+      key,
+      typeof value === "string" ? value.slice(0, FIELD_LENGTH_MAX) : value,
+    ]);
+    log(level, message, { event, ...Object.fromEntries(bounded) }, cause);
   }
-  counts.clear();
+
+  /** Logs a request that is answered with 403. */
+  logForbidden(request: Request, person: Person | null, error: AppError): void {
+    this.log("forbidden", {
+      name: person?.name ?? null,
+      address: clientOf(request).address,
+      method: request.method,
+      path: new URL(request.url).pathname,
+      status: error.status,
+      code: error.code,
+      reason: error.message,
+    });
+  }
+
+  #countLine(source: string): number {
+    if (this.#counts.size === 0) setTimeout(() => this.#endWindow(), WINDOW_MS).unref();
+    const key = this.#counts.has(source) || this.#counts.size < COUNTERS_MAX ? source : "other addresses";
+    const count = (this.#counts.get(key) ?? 0) + 1;
+    this.#counts.set(key, count);
+    return count;
+  }
+
+  #endWindow(): void {
+    for (const [source, count] of this.#counts) {
+      if (count > LINES_MAX) log("warn", "Access log lines were suppressed.", { source, count: count - LINES_MAX });
+    }
+    this.#counts.clear();
+  }
 }

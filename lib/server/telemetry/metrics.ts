@@ -7,8 +7,8 @@ import {
   clusterSchema,
   DROP_LIMITS,
   nodeSchema,
+  type ReadDrops,
   type Reader,
-  readDrops,
   VERDICTS,
 } from "@/lib/contract";
 import { selectVisibleFigures } from "@/lib/history";
@@ -31,13 +31,17 @@ type MetricsParts = Pick<ClusterRuntime, "status" | "inventory" | "tally" | "con
  * The text of `GET /metrics`. It needs no request to any node, so a node that hangs cannot delay it. Each series of a saved connection or of an
  * entry in `REDLOCK_CLUSTERS` has the label `cluster`.
  */
-export function metricsOf(clusters: readonly MetricsParts[], reader: Reader = ANONYMOUS): string {
+export function metricsOf(
+  clusters: readonly MetricsParts[],
+  reader: Reader = ANONYMOUS,
+  readDrops: ReadDrops = () => 0,
+): string {
   const [first = [], ...others] = clusters.map((cluster) => familiesOf(cluster, reader));
   const families = first.map((family, index) => ({
     ...family,
     series: [first, ...others].flatMap((each) => [...(each[index]?.series ?? [])]),
   }));
-  return expositionOf([...families, ...processFamilies()]);
+  return expositionOf([...families, ...processFamilies(readDrops)]);
 }
 
 function familiesOf({ status, inventory, tally, config, alerts, recorder }: MetricsParts, reader: Reader): Family[] {
@@ -161,7 +165,7 @@ function countedFamilies({ incidents, possibleOverlaps, actions, votes, extensio
   return counters.map(([name, help, counter]) => ({ name, type: "counter", help, series: counter.series() }));
 }
 
-function processFamilies(): Family[] {
+function processFamilies(readDrops: ReadDrops): Family[] {
   const { user, system } = process.cpuUsage();
   const cpu = { labels: {}, value: (user + system) / US_PER_S };
   const heap = getHeapStatistics();

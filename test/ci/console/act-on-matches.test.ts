@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import type { Redis } from "ioredis";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { createCaller } from "@/lib/api/run-endpoint";
 import type { Values } from "@/lib/cli/command";
 import { forceExpire, revoke } from "@/lib/cli/commands/take-away";
@@ -10,9 +10,11 @@ import { getCluster, getConsole } from "@/lib/server";
 import { bundleWorker, hasEntered, Worker } from "../../support/advice-safety/workers";
 import { callApi } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
-const { everywhere, holders, list, recorded, server } = apiConsole(3, {}, PATIENT_MS);
+const { everywhere, holders, list, ownConsole, recorded, server } = apiConsole(3, {}, PATIENT_MS);
+beforeEach(ownConsole);
 
 const program = bundleWorker();
 
@@ -30,7 +32,7 @@ async function handOver(name: string, value: string): Promise<void> {
   });
 }
 
-beforeAll(async () => {
+beforeEach(async () => {
   for (const [pattern, expectedHoldMs] of [
     ["lock:import:late:*", 100],
     ["lock:import:fine:*", HOUR_MS],
@@ -120,7 +122,8 @@ test("a hold that begins during the preview does not inherit the status of the o
 test("another status is changed only when it is included and its count is confirmed", async () => {
   for (const id of [11, 12, 13]) await set(`lock:import:fine:${id}`);
   const search = { family: "lock:import:fine:*", exclude: "*:13" };
-  await until(async () => (await list("?q=lock:import:fine:")).total === 3, "the locks");
+  await settled();
+  expect((await list("?q=lock:import:fine:")).total).toBe(3);
   expect(await run({ ...search, "dry-run": true })).toMatchObject({ code: 0, json: { matches: 2, count: 0 } });
   expect((await run({ ...UNATTENDED, ...search, count: "2" })).code).toBe(1);
   expect((await run({ ...UNATTENDED, ...search, include: "held", count: "3" })).code).toBe(1);
@@ -135,7 +138,8 @@ test("another status is changed only when it is included and its count is confir
 test("a family covers only the names that it matches as typed, and each exclusion is counted", async () => {
   const names = ["7:job:1", "7:job:2", "7:job:3", "8:job:1", "9:job:3"].map((name) => `lock:tenant:${name}`);
   for (const name of names) await set(name);
-  await until(async () => (await list("?q=tenant+verdict:held")).total === 5, "the locks");
+  await settled();
+  expect((await list("?q=tenant+verdict:held")).total).toBe(5);
   const search = { family: "lock:tenant:7:job:*", exclude: "*:3,*:eu", include: "held" };
   const { code, text } = await run({ ...UNATTENDED, ...search, count: "2" });
   expect([code, (await server("a").client.keys("lock:*")).sort()]).toEqual([0, names.slice(2)]);

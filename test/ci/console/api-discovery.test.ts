@@ -1,5 +1,5 @@
 import type { Redis } from "ioredis";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { type DiscoveryAnswer, discoverySchema } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, TOKEN } from "../../support/console/api-console";
@@ -8,7 +8,8 @@ import { until } from "../../support/until";
 // Real servers with what real servers have: locks of several clients among caches, counters and queues.
 
 process.env.REDLOCK_KEY_PATTERNS = "orders:*";
-const { server, setByHand } = apiConsole(3);
+const { ownConsole, server, setByHand } = apiConsole(3);
+beforeEach(ownConsole);
 const SECRET = "what only its owner may know";
 const client = (name: string): Redis => server(name).client;
 const sample = () => dataOf(callApi("discovery"), discoverySchema);
@@ -71,18 +72,13 @@ test("a stopped node and a hung one delay only themselves, and are named with th
   await fill();
   await server("b").kill();
   server("c").pause();
-  try {
-    const answer = await sample();
-    expect(answer.nodes).toMatchObject([
-      { node: "a", complete: true, reason: null },
-      { node: "b", sampled: 0, of: null, complete: false, reason: expect.stringMatching(/unreachable|no answer/) },
-      { node: "c", sampled: 0, of: null, complete: false, reason: expect.stringMatching(/unreachable|no answer/) },
-    ]);
-    expect(groupOf(answer, "orders:*")).toMatchObject({ looksLikeLock: "probable", nodes: ["a"] });
-  } finally {
-    server("c").resume();
-    await server("b").restart();
-  }
+  const answer = await sample();
+  expect(answer.nodes).toMatchObject([
+    { node: "a", complete: true, reason: null },
+    { node: "b", sampled: 0, of: null, complete: false, reason: expect.stringMatching(/unreachable|no answer/) },
+    { node: "c", sampled: 0, of: null, complete: false, reason: expect.stringMatching(/unreachable|no answer/) },
+  ]);
+  expect(groupOf(answer, "orders:*")).toMatchObject({ looksLikeLock: "probable", nodes: ["a"] });
 });
 
 test("looks at a part of many keys, and asks the other nodes where only agreement tells a lock", async () => {
@@ -90,7 +86,7 @@ test("looks at a part of many keys, and asks the other nodes where only agreemen
   await everywhere((node) => node.eval(write, 0));
   await setByHand("orders:1");
   const isRead = async () => (await sample()).nodes.every(({ reason }) => reason === null);
-  await until(isRead, "every node to be read, also the one that was started again");
+  await until(isRead, "every node to be read");
   const answer = await sample();
   for (const node of answer.nodes) {
     expect(node).toMatchObject({ complete: false, reason: null });

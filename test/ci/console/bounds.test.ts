@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createHold, DROP_LIMITS, readDrops } from "@/lib/contract";
+import { countDropsFromNow, createHold, DROP_LIMITS } from "@/lib/contract";
 import { Store } from "@/lib/database";
 import { VirtualClock } from "@/lib/engine/testing";
 import { Measurements } from "@/lib/history";
@@ -20,9 +20,11 @@ const CLOCKS = { clock: new VirtualClock(), wallClock: () => 0 };
 
 /** @returns how many of the added items the metric reports as dropped */
 function fill(limit: (typeof DROP_LIMITS)[number], count: number, add: (resource: string) => unknown): number {
-  const before = readDrops(limit);
+  const readDrops = countDropsFromNow();
   for (let index = 0; index < count; index += 1) add(`lock:${index}`);
-  return Number(new RegExp(`^redlock_dropped_total{limit="${limit}"} (.+)`, "m").exec(metricsOf([]))?.[1]) - before;
+  return Number(
+    new RegExp(`^redlock_dropped_total{limit="${limit}"} (.+)`, "m").exec(metricsOf([], undefined, readDrops))?.[1],
+  );
 }
 
 async function openStore(): Promise<Store> {
@@ -40,11 +42,11 @@ test("the manual explains every limit", async () => {
 test("a read too many is refused, and that is no outage of the database", async () => {
   const store = await openStore();
   const read = () => store.database.selectFrom("notes").selectAll().execute();
-  const before = readDrops("database_reads");
+  const readDrops = countDropsFromNow();
   const results = await Promise.allSettled(Array.from({ length: 5001 }, read));
   const refusals = results.flatMap((result) => (result.status === "rejected" ? result.reason.message : []));
   expect(refusals).toEqual([expect.stringContaining("Too many reads")]);
-  expect(readDrops("database_reads") - before).toBe(1);
+  expect(readDrops("database_reads")).toBe(1);
   expect(store.failure).toBeNull();
   expect(await read()).toEqual([]);
 });

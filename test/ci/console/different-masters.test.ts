@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import { Redis } from "ioredis";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { causeListSchema, incidentListSchema, isPossibleOverlap, TIMING_ERROR_MS } from "@/lib/contract";
 import { fingerprintOf, Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../../support/console/api";
@@ -9,7 +9,8 @@ import { until } from "../../support/until";
 
 const OtherRedlock: typeof import("@/lib/engine/compat").default = createRequire(import.meta.url)("redlock-5").default;
 
-const { server, detail } = apiConsole(5);
+const { detail, ownConsole, server } = apiConsole(5);
+beforeEach(ownConsole);
 
 const TTL_MS = 60_000;
 

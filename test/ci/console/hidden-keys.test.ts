@@ -9,6 +9,7 @@ import { callApi } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { readEvents } from "../../support/console/event-reader";
 import { cookieOf, PASSWORD } from "../../support/console/login-console";
+import { settled } from "../../support/console/settled";
 import { quickHash } from "../../support/fakes/quick-hash";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -43,10 +44,10 @@ async function post(path: string, body: object): Promise<void> {
 
 beforeAll(async () => {
   const [{ client }] = started.servers as [TestServers["servers"][number]];
-  const { store, inventory } = await getCluster();
+  const { store } = await getCluster();
   const waitFor = (path: string, text: string) => until(async () => (await read("viewer", path)).includes(text), path);
   await post("rules", { pattern: "app:*", kind: "locks" });
-  await until(() => inventory.scan().complete === 1, "the scan");
+  await settled();
   for (const key of HIDDEN) await client.set(key, CODE, "EX", 600);
   await client.set("app:job", "worker-1", "EX", 600);
   await waitFor("locks", '"total":4');

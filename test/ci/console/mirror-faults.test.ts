@@ -2,6 +2,7 @@
 // mirror equals a plain reading of the nodes again.
 
 import { afterEach, test } from "vitest";
+import { settled } from "../../support/console/settled";
 import { MirrorWorld } from "../../support/locks/mirror-world";
 import { Link } from "../../support/servers/link";
 import { freePort } from "../../support/servers/redis-server";
@@ -89,14 +90,14 @@ test.each(FAULTS)("a node $name", async (fault) => {
   await fault.heal?.();
   await world.untilEqual("the mirror to equal the nodes after a fault during the first reading");
 
-  await world.untilTracking();
+  await settled(world);
   await fault.begin();
   await change(2, fault);
   if (fault.isDown) await until(() => world.inventory.scan().complete < 3, "the node not to be believed");
   await fault.heal?.();
   await world.untilEqual("the mirror to equal the nodes after a later fault");
 
-  await world.untilTracking();
+  await settled(world);
   await change(3);
   await world.untilEqual("changes to be followed again");
 });

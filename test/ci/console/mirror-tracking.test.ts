@@ -2,6 +2,7 @@
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { FRESHEN_MS_MAX } from "@/lib/locks/mirror/mirror";
+import { settled } from "../../support/console/settled";
 import { commandCounts, MirrorWorld } from "../../support/locks/mirror-world";
 import { until } from "../../support/until";
 
@@ -11,7 +12,7 @@ beforeEach(async () => {
   world = await MirrorWorld.start({ nodeTimeoutMs: 10_000 });
   await world.lock("before:1");
   await world.inventory.start();
-  await world.untilTracking();
+  await settled(world);
 });
 afterEach(() => world.stop());
 

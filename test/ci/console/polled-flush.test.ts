@@ -1,17 +1,18 @@
 import { randomUUID } from "node:crypto";
-import { afterAll, expect, test } from "vitest";
-import { startConsoleForFile } from "../../support/console/api-console";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { startConsoleForTest } from "../../support/console/api-console";
 import { PATIENT, readHolds, untilProbed } from "../../support/console/maintenance";
-import { startRedisServers, type TestServer, type TestServers } from "../../support/servers/redis-server";
+import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 
-let started: TestServers;
 let server: TestServer;
-afterAll(() => started.stop());
-startConsoleForFile(async (env) => {
-  started = await startRedisServers(1, ["--rename-command", "CLIENT", ""]);
+beforeEach(async () => {
+  const started = await startRedisServers(1, ["--rename-command", "CLIENT", ""]);
+  onTestFinished(started.stop);
   [server] = started.servers as [TestServer];
-  env.REDLOCK_NODES = server.url;
-  env.REDLOCK_KEY_PATTERNS = "job:*";
+  await startConsoleForTest((env) => {
+    env.REDLOCK_NODES = server.url;
+    env.REDLOCK_KEY_PATTERNS = "job:*";
+  });
 });
 
 const from = Date.now();
@@ -33,7 +34,6 @@ test("a release is a release, also after a flush of another database", { timeout
   await untilProbed(server);
   expect(await listEnds("job:quiet")).toEqual(["released", null]);
   expect((await readHolds("job:quiet", from)).overlaps ?? []).toEqual([]);
-  await server.client.del("job:quiet");
 });
 
 // Each request reads the lock at once, so the console finds the key gone before a probe shows why.
@@ -50,5 +50,4 @@ test.each([
   await expect
     .poll(async () => (await readHolds(name, from)).overlaps, PATIENT)
     .toMatchObject([{ certainty: expect.stringMatching(/^(possible|unobserved)$/) }]);
-  await server.client.del(name);
 });

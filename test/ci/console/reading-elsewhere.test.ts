@@ -1,14 +1,13 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
 import { ReadingWorld } from "../../support/locks/reading-world";
 import { until } from "../../support/until";
 
 let world: ReadingWorld;
-beforeAll(async () => {
+beforeEach(async () => {
   world = await ReadingWorld.start();
 });
-beforeEach(() => world.everywhere((client) => client.flushall()));
-afterAll(() => world.stop());
+afterEach(() => world.stop());
 
 const kinds = () => world.reading.problems.map(({ node, kind }) => `${node} ${kind}`);
 const firstMessage = () => world.reading.problems[0]?.message;

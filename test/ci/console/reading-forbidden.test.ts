@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { ReadingWorld } from "../../support/locks/reading-world";
 import { until } from "../../support/until";
 
@@ -7,11 +7,10 @@ const LOCKER =
   "~* &* +eval +evalsha +script|load +get +set +del +pexpire +pttl +type +strlen +getrange +scan +info +time +client|id +client|info +client|tracking +subscribe +ping";
 
 let world: ReadingWorld;
-beforeAll(async () => {
+beforeEach(async () => {
   world = await ReadingWorld.start();
 });
-beforeEach(() => world.everywhere((client) => client.flushall()));
-afterAll(() => world.stop());
+afterEach(() => world.stop());
 
 test("a hash that may not be read costs that hash, and is named with what to grant", async () => {
   await world.lock("orders:1");

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { createRequire } from "node:module";
 import { Redis } from "ioredis";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { causeListSchema, lockDetailSchema, refusedKeysSchema, resourceIdOf } from "@/lib/contract";
 import { getCluster } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
@@ -11,10 +11,9 @@ import { until } from "../../support/until";
 const Redlock: typeof import("@/lib/engine/compat").default = createRequire(import.meta.url)("redlock-5").default;
 
 const api = apiConsole(1);
+beforeEach(api.ownConsole);
 const readLock = (name: string) => dataOf(callApi(`locks/${resourceIdOf(name)}`), lockDetailSchema);
-/** Without the warning about the flush before each test. */
-const listIssues = async () =>
-  (await dataOf(callApi("causes"), causeListSchema)).causes.filter(({ kind }) => kind !== "nodes");
+const listIssues = async () => (await dataOf(callApi("causes"), causeListSchema)).causes;
 const trace = () => dataOf(callApi("trace", { method: "POST", body: { durationMs: 2000 } }), refusedKeysSchema);
 
 function connect(connectionName: string): Redis {

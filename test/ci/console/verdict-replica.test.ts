@@ -1,18 +1,16 @@
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { until } from "../../support/until";
 
 // One of three nodes is a replica of another one.
 
-const { cluster, detail, list, server, setByHand } = apiConsole(3, {}, PATIENT_MS);
+const { cluster, detail, list, ownConsole, server, setByHand } = apiConsole(3, {}, PATIENT_MS);
+beforeEach(ownConsole);
 const TOKEN = "0123456789abcdef0123456789abcdef01234567";
 
 beforeEach(async () => {
   await server("b").client.replicaof("127.0.0.1", server("a").port);
   await until(async () => (await cluster()).nodes[1]?.role === "slave", "the replica to be known as one");
-});
-afterEach(async () => {
-  await server("b").client.replicaof("NO", "ONE");
 });
 
 test("a copy on a replica is no vote, and a replica without the key is not free", async () => {

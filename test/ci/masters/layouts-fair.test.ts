@@ -1,4 +1,4 @@
-import { afterAll, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { incidentListSchema } from "@/lib/contract";
 import { fingerprintOf, Redlock } from "@/lib/engine/redis";
 import { callApi, dataOf } from "../../support/console/api";
@@ -7,16 +7,14 @@ import { until } from "../../support/until";
 
 // Fair locks of this library, whose waiters stand in queues on the nodes.
 
-const { detail, list, server } = apiConsole(3, {}, PATIENT_MS);
-const clients: Redlock[] = [];
-afterAll(() => Promise.all(clients.map((client) => client.quit())));
+const { detail, list, ownConsole, server } = apiConsole(3, {}, PATIENT_MS);
 
 function client(): Redlock {
   const redlock = new Redlock(
     [..."abc"].map((name) => server(name).url),
     { nodeTimeoutMs: 2000 },
   );
-  clients.push(redlock);
+  onTestFinished(() => redlock.quit());
   return redlock;
 }
 
@@ -25,6 +23,7 @@ function untilWaiting(resource: string, count: number): Promise<void> {
 }
 
 test("the waiters of a fair lock are counted, and listed in the order in which they will be served", async () => {
+  await ownConsole();
   const fair = { fair: true, waitMs: 30_000 };
   const [first, second, third] = [client(), client(), client()];
   const holder = await first.acquire(["orders:42"], 60_000);

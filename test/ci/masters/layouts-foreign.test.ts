@@ -8,7 +8,8 @@ import { until } from "../../support/until";
 
 // Locks of other languages, written byte for byte as their clients do, and what such a client would hear when it waits.
 
-const { act, detail, everywhere, list, server } = apiConsole(3, {}, PATIENT_MS);
+const { act, detail, everywhere, list, ownConsole, server } = apiConsole(3, {}, PATIENT_MS);
+beforeEach(ownConsole);
 const CLIENT = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const clientOn = (index: number) => CLIENT.replace("6f0829ed", `6f0829e${index}`);
 

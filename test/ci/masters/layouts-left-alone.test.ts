@@ -1,5 +1,5 @@
 import type { Redis } from "ioredis";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { fingerprintOf } from "@/lib/engine/redis";
 import { callApi, errorOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
@@ -8,7 +8,8 @@ import { until } from "../../support/until";
 // What the console must not list, or not take away: ordinary values, what clients keep beside their locks, and locks that are more than
 // a key.
 
-const { act, detail, everywhere, list, server } = apiConsole(3, {}, PATIENT_MS);
+const { act, detail, everywhere, list, ownConsole, server } = apiConsole(3, {}, PATIENT_MS);
+beforeEach(ownConsole);
 const CLIENT = "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c";
 const readers = Array.from({ length: 20 }, (_, thread) => `${CLIENT}:${thread}`);
 const machineOf = (_: string, index: number) => `WEB-${index}_4711_${"0f".repeat(16)}`;

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { hostname } from "node:os";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { describeLock } from "@/lib/alerts/facts";
 import { type Reader, refusedKeysSchema } from "@/lib/contract";
 import type { Inventory } from "@/lib/locks";
@@ -12,7 +12,8 @@ import { apiConsole, PATIENT_MS, TOKEN } from "../../support/console/api-console
 import { inventoryOver } from "../../support/locks/inventory-over";
 import { until } from "../../support/until";
 
-const { cluster, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
+const { cluster, detail, list, ownConsole, server } = apiConsole(1, {}, PATIENT_MS);
+beforeEach(ownConsole);
 const VIEWER: Reader = { role: "viewer", patterns: null };
 const OPERATOR: Reader = { role: "operator", patterns: null };
 const EVENTUALLY = { timeout: 15_000 };

@@ -1,5 +1,5 @@
 import { Queue, Worker } from "bullmq";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { forceExpireAnswerSchema } from "@/lib/api/actions";
 import { dataOf, errorOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
@@ -7,15 +7,16 @@ import { type LockLibrary, openLockLibraries } from "../../support/locks/lock-li
 import { until } from "../../support/until";
 
 const SERVERS = "abc";
-const { act, detail, list, server } = apiConsole(SERVERS.length, {}, PATIENT_MS);
+const { act, detail, list, ownConsole, server } = apiConsole(SERVERS.length, {}, PATIENT_MS);
+beforeEach(ownConsole);
 
 let libraries: readonly LockLibrary[];
 let close: () => void;
-beforeAll(async () => {
+beforeEach(async () => {
   const opened = await openLockLibraries([...SERVERS].map((name) => server(name).url));
   ({ libraries, close } = opened);
 });
-afterAll(() => close());
+afterEach(() => close());
 
 function library(name: string): LockLibrary {
   const found = libraries.find((one) => one.name === name);

@@ -7,9 +7,9 @@ import { callApi, dataOf } from "../../support/console/api";
 import { startConsoleForFile } from "../../support/console/api-console";
 import { readEvents } from "../../support/console/event-reader";
 import { cookieOf, PASSWORD } from "../../support/console/login-console";
+import { settled } from "../../support/console/settled";
 import { quickHash } from "../../support/fakes/quick-hash";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
-import { until } from "../../support/until";
 
 const SECRET = "qzxsecretqzx";
 const [CODE, SESSION] = ["483920", randomUUID()];
@@ -40,7 +40,7 @@ beforeAll(async () => {
   await redis.set("otp:ann", CODE, "EX", 600);
   await redis.set("orders:1", randomUUID(), "EX", 600);
   await redis.set("lock:cache", randomUUID(), "EX", 600);
-  await until(async () => JSON.parse(await read("operator", "locks")).data.total === 3, "the list");
+  await settled();
 });
 
 const PATHS = ["discovery", "locks", "locks?q=sess", "locks?sort=resource", "rules/preview?pattern=*&kind=not_locks"];

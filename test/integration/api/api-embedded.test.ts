@@ -1,13 +1,17 @@
 import { Redis } from "ioredis";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import * as z from "zod";
 import { type Cluster, clusterSchema, lockSchema, type StreamEvents, scanSchema } from "@/lib/contract";
 import { getConsole } from "@/lib/server";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
-import { startConsoleForFile } from "../../support/console/api-console";
+import { startConsoleForTest } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
-startConsoleForFile();
+beforeEach(async () => {
+  await startConsoleForTest();
+  await settled();
+});
 
 const cluster = () => dataOf(callApi("cluster"), clusterSchema);
 const nodeOf = ({ nodes }: Cluster, name: string) => nodes.find(({ id }) => id === name);

@@ -1,13 +1,17 @@
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { acquireAnswerSchema, bootstrapAnswerSchema, drainAnswerSchema } from "@/lib/api/actions";
 import { auditListSchema, clusterSchema, lockDetailSchema, resourceIdOf } from "@/lib/contract";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
-import { startConsoleForFile } from "../../support/console/api-console";
+import { startConsoleForTest } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
 // The restart guard on the embedded cluster, as an operator meets it.
 
-startConsoleForFile();
+beforeEach(async () => {
+  await startConsoleForTest();
+  await settled();
+});
 
 const cluster = () => dataOf(callApi("cluster"), clusterSchema);
 const nodeE = async () => (await cluster()).nodes.find(({ id }) => id === "e");
@@ -20,6 +24,7 @@ const bootstrap = (body: object) => callApi("cluster/bootstrap", { method: "POST
 test("a cluster that the console started itself votes at once, and its markers are no locks", async () => {
   expect(await cluster()).toMatchObject({ voting: 5, canLose: 2, guard: { mode: "full", quarantineMs: 60_602 } });
   expect((await acquire("first")).votes.map(({ vote }) => vote)).toEqual(Array(5).fill("granted"));
+  await settled();
   const { locks } = (await (await callApi("locks")).json()).data;
   expect(locks.map(({ resource }: { resource: string }) => resource)).toEqual(["first"]);
 });
@@ -27,6 +32,7 @@ test("a cluster that the console started itself votes at once, and its markers a
 test("a node that is killed and comes back with its data votes at once, and knows what it granted", async () => {
   // Its marker says so once the first look at it is done.
   await until(async () => (await nodeE())?.persistence === "aof always", "the persistence to be known");
+  expect((await acquire("first")).votes.map(({ vote }) => vote)).toEqual(Array(5).fill("granted"));
   await fault("kill");
   await heal("keep");
   await until(async () => (await cluster()).voting === 5, "all to vote");

@@ -1,11 +1,15 @@
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { acquireAnswerSchema } from "@/lib/api/actions";
 import { auditListSchema, clusterSchema } from "@/lib/contract";
 import { callApi, dataOf } from "../../support/console/api";
-import { startConsoleForFile } from "../../support/console/api-console";
+import { startConsoleForTest } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
-startConsoleForFile();
+beforeEach(async () => {
+  await startConsoleForTest();
+  await settled();
+});
 
 /** @returns the fingerprint */
 async function keepAlive(resource: string): Promise<string | undefined> {

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { Cluster, Redis, type RedisOptions } from "ioredis";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import {
   type ClientCommand,
   type ClientRecord,
@@ -23,16 +23,22 @@ import { startRedisServers, type TestServer, type TestServers } from "../../supp
 const PATIENT = { timeout: 10_000 };
 const MONTH_MS = 30 * 24 * 3_600_000;
 
-let groups: TestServers[];
+let cluster: TestServers;
 let server: TestServer;
 let member: TestServer;
 beforeAll(async () => {
-  groups = await Promise.all([startRedisServers(1), startRedisServers(1, ["--cluster-enabled", "yes"])]);
-  [server, member] = groups.flatMap(({ servers }) => servers) as [TestServer, TestServer];
+  cluster = await startRedisServers(1, ["--cluster-enabled", "yes"]);
+  [member] = cluster.servers as [TestServer];
   await member.client.call("CONFIG", "SET", "cluster-announce-ip", "127.0.0.1");
   await member.client.call("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
 });
-afterAll(() => Promise.all(groups.map((group) => group.stop())));
+afterAll(() => cluster.stop());
+// The index of clients belongs to the whole server.
+beforeEach(async () => {
+  const { servers, stop } = await startRedisServers(1);
+  onTestFinished(stop);
+  [server] = servers as [TestServer];
+});
 
 function connect(options: Pick<RedisOptions, "port" | "db" | "keyPrefix" | "username" | "password"> = {}): Redis {
   const client = new Redis({ port: server.port, enableReadyCheck: false, ...options }).on("error", () => {});

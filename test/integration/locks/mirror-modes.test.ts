@@ -1,6 +1,7 @@
 // Where a node does not tell its changes, the mirror asks at intervals and says why.
 
 import { afterEach, describe, expect, test } from "vitest";
+import { settled } from "../../support/console/settled";
 import { commandCounts, MirrorWorld, type MirrorWorldOptions } from "../../support/locks/mirror-world";
 import { Link } from "../../support/servers/link";
 import { until } from "../../support/until";
@@ -47,7 +48,7 @@ describe("a user without permission for CLIENT TRACKING", () => {
 test("patterns with a beginning of their own are followed by it, and other keys cost nothing", async () => {
   await started({ patterns: ["orders:*", "jobs:[ab]?", "orders:eu:*"], nodes: 2 });
   await world.inventory.start();
-  await world.untilTracking();
+  await settled(world);
   await world.lock("orders:eu:1");
   await world.lock("jobs:a1");
   await world.lock("jobs:c1");
@@ -66,7 +67,7 @@ test("databases that were exchanged are read again", async () => {
   const { client } = world.server(0);
   await world.lock("orders:1");
   await world.inventory.start();
-  await world.untilTracking();
+  await settled(world);
   const startedAt = performance.now();
   await until(() => performance.now() - startedAt > 1500, "the count of exchanges to be known");
   await client.swapdb(0, 1);
@@ -86,7 +87,7 @@ test("a change that was not told of is found by the slow reading, and the node i
   });
   await world.lock("orders:1");
   await world.inventory.start();
-  await world.untilTracking();
+  await settled(world);
   proxies[0]?.replace(/>2\r\n\$10\r\ninvalidate\r\n\*1\r\n\$\d+\r\n[^\r]*\r\n/g, "");
   await world.lock("orders:2");
   await until(() => world.modes()[0] === "polling", "the mirror to notice");

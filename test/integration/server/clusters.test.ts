@@ -1,14 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { readSettings } from "@/lib/config";
 import { type AuditList, auditListSchema, clusterListSchema, clusterSchema, lockListSchema } from "@/lib/contract";
 import { getCluster, getConsole } from "@/lib/server";
 import { openConsole } from "@/lib/server/console";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
 import { callApi, dataOf, errorOf } from "../../support/console/api";
-import { startConsoleForFile } from "../../support/console/api-console";
+import { startConsoleForTest } from "../../support/console/api-console";
 import { settled } from "../../support/console/settled";
 import { startRedisServers, type TestServers } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
@@ -17,16 +17,21 @@ import { until } from "../../support/until";
 
 let good: TestServers;
 let hung: TestServers;
-const folder = mkdtempSync(join(tmpdir(), "redlock-clusters-"));
+let folder: string;
 
-beforeAll(async () => {
+beforeEach(async () => {
   [good, hung] = await Promise.all([startRedisServers(3), startRedisServers(3)]);
+  folder = mkdtempSync(join(tmpdir(), "redlock-clusters-"));
+  onTestFinished(async () => {
+    await Promise.all([good.stop(), hung.stop()]);
+    rmSync(folder, { recursive: true });
+  });
+  await startConsoleForTest(configure);
+  await Promise.all((await getConsole()).clusters.map((cluster) => settled(cluster)));
+  for (const server of hung.servers) server.pause();
 });
-afterAll(async () => {
-  await Promise.all([good.stop(), hung.stop()]);
-  rmSync(folder, { recursive: true });
-});
-startConsoleForFile((env) => {
+
+function configure(env: NodeJS.ProcessEnv): void {
   const nodes = (servers: TestServers) => servers.servers.map(({ url }, index) => `${url}#${"abc"[index]}`);
   const file = join(folder, "clusters.json");
   writeFileSync(
@@ -37,13 +42,7 @@ startConsoleForFile((env) => {
     ]),
   );
   env.REDLOCK_CLUSTERS = file;
-});
-
-beforeAll(async () => {
-  await Promise.all((await getConsole()).clusters.map((cluster) => settled(cluster)));
-  for (const server of hung.servers) server.pause();
-  await Promise.all(hung.servers.map((server) => server.untilPaused()));
-});
+}
 
 const clusters = async () => (await dataOf(callApi("clusters"), clusterListSchema)).clusters;
 const untilHung = () =>
@@ -55,7 +54,7 @@ const recordOf = async (cluster: string): Promise<AuditList["entries"]> =>
 
 test("a cluster that hangs delays no action of the other, and is shown as it is", async () => {
   const late = acquire("hung", "late:1").then(() => "late");
-  const quick = acquire("good", "invoices:1").then(async (response) => (await response.json()).data.outcome);
+  const quick = acquire("good", "orders:1").then(async (response) => (await response.json()).data.outcome);
   expect(await Promise.race([late, quick])).toBe("acquired");
   await late;
   await untilHung();

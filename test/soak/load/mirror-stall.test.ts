@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from "vitest";
+import { settled } from "../../support/console/settled";
 import { MirrorWorld } from "../../support/locks/mirror-world";
 import { until } from "../../support/until";
 
@@ -13,7 +14,7 @@ function stall(ms: number): void {
 test("locks renewed while the console was kept from listening have not ended", async () => {
   world = await MirrorWorld.start();
   await world.inventory.start();
-  await world.untilTracking();
+  await settled(world);
   await world.fill(500, "jobs:", 7000);
   await until(() => world.told === 500, "the locks to be told");
   const startedAt = performance.now();

@@ -1,6 +1,7 @@
 // Many locks and many listeners on the mirror of the nodes.
 
 import { afterEach, expect, test } from "vitest";
+import { settled } from "../../support/console/settled";
 import { commandCounts, MirrorWorld } from "../../support/locks/mirror-world";
 import { until } from "../../support/until";
 
@@ -10,7 +11,7 @@ afterEach(() => world.stop());
 test("a burst of more keys than can wait ends in one reading of everything", async () => {
   world = await MirrorWorld.start({ nodes: 1 });
   await world.inventory.start();
-  await world.untilTracking();
+  await settled(world);
   await world.fill(21_000);
   await until(() => world.told === 21_000 && world.inventory.scan().complete === 1, "all to be told", 100_000);
   await world.untilEqual("21,000 new locks to be told");
@@ -20,7 +21,7 @@ test("fifty listeners cost the nodes what one does", async () => {
   world = await MirrorWorld.start({ nodes: 2 });
   await world.fill(200);
   await world.inventory.start();
-  await world.untilTracking();
+  await settled(world);
   const asked = async () => {
     const { client } = world.server(0);
     await client.config("RESETSTAT");

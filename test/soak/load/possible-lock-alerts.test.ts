@@ -1,12 +1,13 @@
 import { randomUUID } from "node:crypto";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { alertListSchema, incidentListSchema } from "@/lib/contract";
 import { readiness } from "@/lib/server";
 import { callApi, dataOf } from "../../support/console/api";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { until } from "../../support/until";
 
-const { act, detail, list, server } = apiConsole(1, {}, PATIENT_MS);
+const { act, detail, list, ownConsole, server } = apiConsole(1, {}, PATIENT_MS);
+beforeEach(ownConsole);
 
 test("a new value after a force-expire is an incident only for a confirmed lock", async () => {
   for (const name of ["session:1", "orders:lock"]) {

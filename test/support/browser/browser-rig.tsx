@@ -2,6 +2,7 @@ import { cleanup, configure, render, screen, within } from "@testing-library/rea
 import userEvent from "@testing-library/user-event";
 import { NuqsTestingAdapter } from "nuqs/adapters/testing";
 import { type ComponentType, Fragment, type ReactNode } from "react";
+import { toast } from "sonner";
 import { SWRConfig, unload } from "swr";
 import { vi } from "vitest";
 import { closeOverlay, Overlay } from "@/components/ui/overlay";
@@ -71,10 +72,11 @@ export function show(children: ReactNode, { cache = "own", query = "", Around = 
   return render(<SWRConfig value={{ provider: () => new Map(), dedupingInterval: 0 }}>{page}</SWRConfig>);
 }
 
-/** Leaves nothing for the next test: no page, no held lock, no cached answer, no request in flight, no stub. */
+/** Leaves nothing for the next test: no page, no toast, no held lock, no cached answer, no request in flight, no stub. */
 export function clearBrowser(): void {
   cleanup();
   closeOverlay();
+  toast.dismiss();
   heldLocks.set([]);
   vi.useRealTimers();
   vi.unstubAllGlobals();

@@ -119,13 +119,6 @@ export class MirrorWorld {
     return this.inventory.scan().nodes.map(({ mode }) => mode);
   }
 
-  untilTracking(): Promise<void> {
-    return until(
-      () => this.inventory.scan().nodes.every(({ mode, state }) => mode === "tracking" && state === "complete"),
-      "every node to be read and followed",
-    );
-  }
-
   /** Differences between a direct reading of the nodes and the reported locks, in words. */
   async differences(): Promise<readonly string[]> {
     const truths = await Promise.all(this.servers.map(({ client }) => readPlainly(client)));

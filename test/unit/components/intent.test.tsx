@@ -1,6 +1,6 @@
 import { screen, waitFor } from "@testing-library/react";
 import userEvent from "@testing-library/user-event";
-import { Toaster, toast } from "sonner";
+import { Toaster } from "sonner";
 import { afterEach, expect, it } from "vitest";
 import { LockSection } from "@/components/locks/detail/lock-section";
 import { getSeriesPattern } from "@/components/overview/cause-words";
@@ -11,7 +11,6 @@ import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { causeList, causeOf, clusterOf, HELD_SPECS, lockDetail, lockView } from "../../support/fakes/view-fixtures";
 
 afterEach(clearBrowser);
-afterEach(() => void toast.dismiss());
 
 const SETTINGS = { kind: "locks", expectedHoldMs: 5000, runbookUrl: "https://wiki.example.com/jobs" } as const;
 const RULE: Rule = { id: "r1", pattern: "jobs:*", author: "ann", time: 1, ...SETTINGS };

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { readDrops } from "@/lib/contract";
+import { countDropsFromNow } from "@/lib/contract";
 import { VirtualClock } from "@/lib/engine/testing";
 import { ChangeQueue } from "@/lib/locks/mirror/changes";
 import type { ReadAnswer } from "@/lib/masters";
@@ -97,7 +97,7 @@ test("readAll does not read many short locks that are gone", async () => {
 });
 
 test("too many keys clear the queue, and the read under way proves nothing", async () => {
-  const before = readDrops("changed_keys");
+  const readDrops = countDropsFromNow();
   const { queue, onOverflow } = queueOver((queue) => {
     queue.add(names("key", 1001));
     return ANSWERED;
@@ -105,7 +105,7 @@ test("too many keys clear the queue, and the read under way proves nothing", asy
   queue.add(["a"]);
   expect(await queue.readAll()).toBe(false);
   expect(onOverflow).toHaveBeenCalledTimes(1);
-  expect(readDrops("changed_keys") - before).toBe(1001);
+  expect(readDrops("changed_keys")).toBe(1001);
   expect(queue.has("key:0")).toBe(false);
 });
 

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import * as z from "zod";
 import { AppError, endpoint } from "@/lib/contract";
 import { apiOf, liveness, metrics, type RouteHandler, readiness } from "@/lib/server";
+import { AccessLog } from "@/lib/server/telemetry/access-log";
 import { errorOf } from "../../support/console/api";
 import { openAccess } from "../../support/fakes/open-access";
 
@@ -13,6 +14,7 @@ function useRuntime(config: { readonly readOnly: boolean } | null): void {
     config,
     clusters: [{ config, inventory: { noteRequest() {} } }],
     access: openAccess,
+    accessLog: new AccessLog(),
     requests: { begin: () => () => undefined },
   };
   vi.stubGlobal("__redlockInstance", config === null ? new Promise(() => undefined) : Promise.resolve(runtime));

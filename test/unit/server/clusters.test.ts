@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import * as z from "zod";
 import { endpoint } from "@/lib/contract";
 import { api, apiOf, openApi, type Runtime } from "@/lib/server";
+import { AccessLog } from "@/lib/server/telemetry/access-log";
 import { errorOf } from "../../support/console/api";
 import { openAccess } from "../../support/fakes/open-access";
 
@@ -20,6 +21,7 @@ function haveClusters(...ids: readonly string[]): void {
       config: { readOnly: false },
       clusters: runtimes,
       access: openAccess,
+      accessLog: new AccessLog(),
       requests: { begin: () => () => undefined },
     }),
   );

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { ensureCliBundle } from "@/lib/setup/cli-bundle.mjs";
 
 const folder = mkdtempSync(join(tmpdir(), "redlock-console-launcher-"));
@@ -44,6 +44,7 @@ test("says how to get a redis-server where none can be downloaded", () => {
 
 test("reads `.env` of the current folder, but options take precedence", () => {
   writeFileSync(join(folder, ".env"), "REDLOCK_GUARD=sometimes\nPORT=another program's\n");
+  onTestFinished(() => rmSync(join(folder, ".env")));
   expect(launch().stderr).toBe('REDLOCK_GUARD is "sometimes": it must be one of full, connection, off.');
   expect(launch("--guard", "off").stderr).toMatch(/^Redis is missing/);
 });
