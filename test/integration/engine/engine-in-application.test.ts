@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { once } from "node:events";
 import { Socket } from "node:net";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -35,6 +36,20 @@ test.each([{ closeClient: false }, { closeClients: "false" }])("a shutdown with 
   onTestFinished(() => redlock.shutdown({ closeClients: false }));
   expect(() => redlock.shutdown(options as never)).toThrow("closeClients");
   expect(await redlock.using("job", 60_000, () => client.ping())).toBe("PONG");
+});
+
+test("a client that disconnects after its socket has closed leaves no timer that delays the exit", async () => {
+  const disconnectTimeout = 54_321;
+  const client = new Redis(servers.servers[0]?.url ?? "", { disconnectTimeout });
+  const redlock = new Redlock([client], { nodeTimeoutMs: 5000 });
+  onTestFinished(() => redlock.shutdown({ closeClients: false }));
+  await redlock.using("job:exit", 60_000, () => client.ping());
+  await Promise.all([once(client, "end"), client.quit()]);
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  onTestFinished(() => timers.mockRestore());
+  // ioredis 5 does this itself if the close has interrupted its ready check.
+  client.disconnect();
+  expect(timers.mock.calls.map(([, delayMs]) => delayMs)).not.toContain(disconnectTimeout);
 });
 
 test("a client or URL outside a list is refused with the remedy", async () => {

@@ -1,3 +1,4 @@
+import type { Socket } from "node:net";
 import type { Command, Redis, RedisOptions } from "ioredis";
 import { FollowedClient, parseLogin } from "./followed-client";
 
@@ -30,11 +31,25 @@ export function followIoredis(client: Redis): FollowedClient {
     },
   });
   observeLogins(client, followed);
+  skipWaitForClosedSocket(client);
   return followed;
 }
 
 function readAddress({ options: { host, port, path } }: Redis): RedisOptions {
   return { host, port, path };
+}
+
+/**
+ * Locks do not use the application's client, so a short program can close it during its handshake. ioredis then disconnects a second time, and
+ * keeps the process alive for two seconds while it waits for the closed socket to close.
+ */
+function skipWaitForClosedSocket(client: Redis): void {
+  const connector: { stream?: Socket | undefined; disconnect(): void } = Reflect.get(client, "connector");
+  const disconnect = connector.disconnect.bind(connector);
+  connector.disconnect = () => {
+    if (connector.stream?.destroyed) connector.stream = undefined;
+    disconnect();
+  };
 }
 
 /** ioredis does not remember the arguments of `auth()`, and emits no event for it. */
