@@ -6,7 +6,7 @@ import * as z from "zod";
 const ID =
   /(?<![a-z\d])(?:[a-f\d]{8}(?:-[a-f\d]{4}){3}-[a-f\d]{12}|(?=[a-z]*\d)(?:\d+|[a-f\d]{4,}|[a-z\d]{8,})|[a-f]{12,})(?![a-z\d])/gi;
 /** A URL can contain every separator, so it reaches to the end of the name or to a final lock word. */
-const URL = /(?<![a-z])[a-z][a-z\d+]*(?::\/\/|%3A%2F%2F).*?(?=:(?:lock|mutex)$|$)/is;
+const URL = /(?<![a-z])[a-z][a-z\d+]{0,63}(?::\/\/|%3A%2F%2F).*?(?=:(?:lock|mutex)$|$)/is;
 const EMAIL = /(?<![^\s:/|#{}=])[^\s:/|#{}=@]+(?:@|%40)[^\s:/|#{}@]+/g;
 /** Strongest first. Only one kind divides a name, so that a slug or a path stays one segment. */
 const SEPARATORS: readonly RegExp[] = [/([:|#])/, /(\/)/, /(\.)/, /([-_])/];

@@ -173,7 +173,7 @@ function hasPlausibleTime({ value, at, hasExpiry, remainingMs }: Sighting & { re
 
 /** Whether what follows a token of bsm/redislock is the caller's text, and not the rest of a longer random token. */
 function isOwnText(metadata: string, value: string): boolean {
-  if (!BASE64.test(value)) return /^(?:[{["]|[A-Z]?[a-z]{2,}[a-z\d_-]*[ .,:=@])/.test(metadata);
+  if (!BASE64.test(value)) return /^(?:[{["]|[A-Z]?[a-z]{2}[a-z\d_-]*[ .,:=@])/.test(metadata);
   return !RANDOM_TOKEN_LENGTHS.includes(value.length) && /^[a-z]{3,}(?:[-_][a-z\d]+)+$/.test(metadata);
 }
 
