@@ -42,6 +42,7 @@ import type {
   ShardGap,
   WaiterAnswer,
 } from "./master";
+import { OwnConnections } from "./own-connections";
 import { FieldReader } from "./reading/field-reader";
 import { IdleTimes } from "./reading/idle-times";
 import { KeyLosses } from "./reading/key-losses";
@@ -61,6 +62,7 @@ export class MasterNode extends VotingNode implements Master {
   readonly clients: ClientAccess = new ClientAccess(() => this.#route(this.reads), this.subscriber);
   readonly cliArguments: readonly string[];
   readonly #createClient: ClientFactory;
+  readonly #own: OwnConnections;
   readonly #keys: KeyReader;
   readonly #fields = new FieldReader();
   readonly #noTouch: NoTouch;
@@ -77,8 +79,10 @@ export class MasterNode extends VotingNode implements Master {
   #isClosed = false;
 
   constructor(
-    options: MasterNodeOptions & { readonly clusterIds?: ClusterIds; readonly cliArguments?: readonly string[] },
+    given: MasterNodeOptions & { readonly clusterIds?: ClusterIds; readonly cliArguments?: readonly string[] },
   ) {
+    const own = new OwnConnections();
+    const options = { ...given, createClient: own.adopt(given.createClient) };
     const { clusterIds = new ClusterIds() } = options;
     const failover = new FailoverWatch(options.createClient);
     let cluster: RedisCluster | null = null;
@@ -87,6 +91,7 @@ export class MasterNode extends VotingNode implements Master {
     const losses = new KeyLosses();
     super({ ...options, createClient }, losses);
     this.cliArguments = options.cliArguments ?? [];
+    this.#own = own;
     this.#failover = failover;
     this.#losses = losses;
     this.#createClient = createClient;
@@ -398,8 +403,9 @@ export class MasterNode extends VotingNode implements Master {
 
   #listServers(shards: readonly Member[] | undefined = this.#cluster?.members.primaries): ServerAccess[] {
     const identify = (server: VotingNode): string => `${server.address} ${server.status().runId}`;
-    if (shards === undefined) return [{ id: identify(this), createClient: this.#createClient, reads: this.reads }];
-    return shards.map((shard) => ({ id: identify(shard), createClient: shard.createClient, reads: shard.reads }));
+    const own = this.#own;
+    if (shards === undefined) return [{ id: identify(this), createClient: this.#createClient, reads: this.reads, own }];
+    return shards.map((shard) => ({ id: identify(shard), createClient: shard.createClient, reads: shard.reads, own }));
   }
 
   drain(): Promise<DrainAnswer> {

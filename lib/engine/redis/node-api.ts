@@ -6,7 +6,7 @@ export type { CauseCode } from "./connection/cause";
 export { SAFE_OPTIONS } from "./connection/client-options";
 export type { Argument } from "./connection/command";
 export type { ClientFactory } from "./connection/connection";
-export { Connection, type Reply, type Send } from "./connection/connection";
+export { Connection, GREETING_EVENT, type Reply, type Send } from "./connection/connection";
 export { keyArgument, resourceOf } from "./connection/key-bytes";
 export type { TimeLimits } from "./connection/node-limits";
 export { maskUrl, nodeOf, parseNodeUrl } from "./connection/node-url";

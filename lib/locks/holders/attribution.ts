@@ -43,13 +43,11 @@ interface Compared {
   readonly hold: HoldState;
   /** No other hold has its value. */
   readonly isUnique: boolean;
-  /** Since when the trace has missed nothing. */
-  readonly completeFrom: number;
   readonly layouts: Layouts;
 }
 
-export function findWriter({ traced, key, hold, isUnique, completeFrom, layouts }: Compared): Writer | null {
-  const { acquirer, renewer } = traced;
+export function findWriter({ traced, key, hold, isUnique, layouts }: Compared): Writer | null {
+  const { acquirer, renewer, completeFrom } = traced;
   const { resource, isStartExact } = hold.record;
   const fingerprint = key.ownFingerprint ?? key.fingerprint;
   const hasValue = ({ values }: Writer): boolean =>

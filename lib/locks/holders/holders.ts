@@ -63,6 +63,7 @@ export class Holders {
         return key && seenAt < at - TIME_ERROR_MS ? earliestEnd(key) : null;
       },
       isListed: (resource) => holds.findCurrent(resource) !== undefined,
+      isConfirmed: (resource) => holds.findCurrentState(resource)?.isConfirmed === true,
       hasHolds: (resource) => holds.listStates(resource).some(({ isConfirmed }) => isConfirmed),
       mayAcquire: (resource, use) => this.#mayAcquire(resource, use),
       onEvent: (...event) => this.#noteEvent(node, ...event),
@@ -112,7 +113,7 @@ export class Holders {
     if (!this.#isContinuous && !this.#isTracing && this.#connected.size + this.#refusing.size === 0) return;
     const now = clock.now();
     this.#traces.update();
-    // The first scan of a large server would use up the budget.
+    // The model of a traced key starts from its reading.
     const isScanned = ({ node }: ServerTrace): boolean =>
       mirror.columns.some(({ master, asOf }) => master.id === node && asOf !== null);
     if (this.#isContinuous)
@@ -221,7 +222,6 @@ export class Holders {
       hold,
       layouts,
       isUnique: this.#tokens.isUnique(key),
-      completeFrom: trace.keys.completeFrom,
     });
     if (writer === null) {
       // The trace or the mirror may only be ahead of the other. The record then keeps who held the lock.

@@ -32,5 +32,6 @@ function rulesOutEarlier(
   { resource, token, acquiredAt, at }: LateRelease,
 ): boolean {
   if (keys === null) return server.isDown && tracedUntil < acquiredAt;
-  return keys.completeFrom <= acquiredAt && (keys.find(resource)?.releasedAt.get(token) ?? at) >= at;
+  const key = keys.find(resource);
+  return (key ?? keys).completeFrom <= acquiredAt && (key?.releasedAt.get(token) ?? at) >= at;
 }

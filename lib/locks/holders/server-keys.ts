@@ -3,9 +3,13 @@
 import { countDrops } from "@/lib/contract";
 import { keyFromBytes } from "@/lib/engine/core";
 import { affectsAllKeys, type Call, copyUse, type KeyUse, listKeyUses, unescapeBytes } from "@/lib/masters";
+import { TELLING_NAME } from "@/lib/masters/layouts";
 import { type KeyEvent, TracedKey } from "./traced-key";
 
 const KEYS_MAX = 20_000;
+/** At the bound, this many keys are dropped. The newest stay in any case, since the mirror may not have listed them yet. */
+const DROPPED_AT_ONCE = 5000;
+const NEWEST_KEPT = 2000;
 /** A key that is gone is followed for this time, since the mirror may not know that yet. */
 const FREE_MS = 5000;
 /** A polled server may take this long to list a new key. */
@@ -17,6 +21,7 @@ export interface KeyInterest {
   /** When the key expires that the mirror had before this time; null without one. */
   findExpiry(resource: string, at: number): number | null;
   isListed(resource: string): boolean;
+  isConfirmed(resource: string): boolean;
   /** Whether a command takes a key that may be a lock. */
   mayAcquire(resource: string, use: KeyUse): boolean;
   /** Whether a hold of this name was recorded. */
@@ -25,7 +30,7 @@ export interface KeyInterest {
 }
 
 export class ServerKeys {
-  /** Since when every command on a possible lock has been followed. */
+  /** Since when every command on a possible lock has been followed. A key that was never dropped may be complete from earlier. */
   completeFrom: number;
   /** The time of the latest call. */
   readUntil = Number.NEGATIVE_INFINITY;
@@ -46,7 +51,10 @@ export class ServerKeys {
   add(call: Call, at: number): void {
     this.readUntil = at;
     if (affectsAllKeys(call) || call.inner.some(affectsAllKeys)) {
-      for (const key of this.#keys.values()) key.reset(null);
+      for (const key of this.#keys.values()) {
+        key.reset(null);
+        key.completeFrom = at;
+      }
       this.completeFrom = at;
     }
     const interest = this.#interest;
@@ -59,20 +67,24 @@ export class ServerKeys {
       const kept = copyUse({ ...use, at: call.serverAt });
       const resource = decodeName(kept.key);
       if (key === undefined) {
-        if (this.#keys.size >= KEYS_MAX) this.#dropOldest(at);
-        key = new TracedKey(interest.findExpiry(resource, at), call.serverAt - at);
+        if (this.#keys.size >= KEYS_MAX) this.#dropLeastImportant(at);
+        key = new TracedKey(interest.findExpiry(resource, at), call.serverAt - at, this.completeFrom);
         this.#keys.set(resource, key);
       }
       for (const event of key.add(kept, at)) interest.onEvent(resource, key, event, kept);
     }
   }
 
-  #dropOldest(now: number): void {
-    for (const resource of this.#keys.keys()) {
-      if (this.#keys.size <= KEYS_MAX / 2) break;
-      countDrops("traced_keys");
+  /** Unlisted keys go first, then possible locks, then confirmed ones. Of each kind, names without a lock word go first, and then the oldest. */
+  #dropLeastImportant(now: number): void {
+    const { isListed, isConfirmed } = this.#interest;
+    const ranked = [...this.#keys.keys()].slice(0, -NEWEST_KEPT).map((resource) => {
+      const kind = isListed(resource) ? 1 + Number(isConfirmed(resource)) : 0;
+      return { resource, rank: 2 * kind + Number(TELLING_NAME.test(resource)) };
+    });
+    for (const { resource } of ranked.sort((a, b) => a.rank - b.rank).slice(0, DROPPED_AT_ONCE))
       this.#keys.delete(resource);
-    }
+    countDrops("traced_keys", DROPPED_AT_ONCE);
     this.completeFrom = now;
   }
 

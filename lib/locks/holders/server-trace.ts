@@ -7,11 +7,15 @@ import { type KeyInterest, ServerKeys } from "./server-keys";
 
 const RETRY_MS: Readonly<Record<WatchEnd["kind"], number>> = {
   disconnected: 2000,
-  paused: 2 * 60_000,
+  paused: 5000,
   refused: 60_000,
 };
+/** Each pause is twice as long as the one before, up to this time. A trace that lasts this long resets that. */
+const PAUSE_MS_MAX = 2 * 60_000;
 /** CLIENT LIST takes a server up to 4 µs for each client. A pause of this much for each keeps it under 1 % of its time. */
 const LIST_PAUSE_MS_PER_CLIENT = 0.4;
+/** Long client names make a list large. */
+const LIST_PAUSE_MS_PER_BYTE = 0.001;
 const TIMEOUT_READ_EVERY_MS = 10_000;
 
 export class ServerTrace {
@@ -30,6 +34,7 @@ export class ServerTrace {
   readonly #interest: KeyInterest;
   #watching: AbortController | null = null;
   #retryAt = Number.NEGATIVE_INFINITY;
+  #pauses = 0;
   #listedAt = Number.NEGATIVE_INFINITY;
   #timeout = { ms: 0, readAt: Number.NEGATIVE_INFINITY };
   #reconnectedAt = Number.NEGATIVE_INFINITY;
@@ -83,6 +88,7 @@ export class ServerTrace {
     if (this.#watching !== null || this.server.isDown || this.#clock.now() < this.#retryAt) return;
     this.#watching = new AbortController();
     const listener = this.listen();
+    const triedAt = this.#clock.now();
     const started = (): void => {
       this.stop = null;
       listener.started();
@@ -94,7 +100,9 @@ export class ServerTrace {
       const now = this.#clock.now();
       if (!this.#watching.signal.aborted) {
         this.stop = { ...end, since: this.stop?.since ?? now };
-        this.#retryAt = now + RETRY_MS[end.kind];
+        if (now - triedAt >= PAUSE_MS_MAX) this.#pauses = 0;
+        const factor = end.kind === "paused" ? 2 ** this.#pauses++ : 1;
+        this.#retryAt = now + Math.min(PAUSE_MS_MAX, factor * RETRY_MS[end.kind]);
       }
       this.#watching = null;
     }
@@ -107,9 +115,10 @@ export class ServerTrace {
   /** Lists the clients, unless the last list is younger than `maxAgeMs` or its cost requires a pause. @returns whether it has tried */
   async listClients(maxAgeMs: number): Promise<boolean> {
     const sentAt = this.#clock.now();
+    const { size = 0, bytes = 0 } = this.snapshot?.clients ?? {};
     const pauseMs = this.isListRefused
       ? RETRY_MS.refused
-      : LIST_PAUSE_MS_PER_CLIENT * (this.snapshot?.clients.size ?? 0);
+      : Math.max(LIST_PAUSE_MS_PER_CLIENT * size, LIST_PAUSE_MS_PER_BYTE * bytes);
     if (sentAt - this.#listedAt < Math.max(maxAgeMs, pauseMs)) return false;
     this.#listedAt = sentAt;
     if (this.server.isDown) return true;

@@ -42,6 +42,8 @@ export class TracedKey {
   writtenAt = Number.NEGATIVE_INFINITY;
   /** When each recent token was first released after its last acquire. */
   readonly releasedAt = new Map<string, number>();
+  /** Since when the trace has missed no command on this key. */
+  completeFrom: number;
   #model: KeyModel;
   /** The model runs on the server's clock, which is this far ahead. */
   #offsetMs: number;
@@ -53,7 +55,8 @@ export class TracedKey {
   #isKnownAbsent = false;
 
   /** @param expiresAt of the key as the mirror has it; null without one */
-  constructor(expiresAt: number | null, offsetMs: number) {
+  constructor(expiresAt: number | null, offsetMs: number, completeFrom: number) {
+    this.completeFrom = completeFrom;
     this.#offsetMs = offsetMs;
     this.#model = this.#createModel(expiresAt);
   }

@@ -1,4 +1,7 @@
 import type { Bytes } from "@/lib/masters/layouts";
+import { READ, READ_EXPIRY, READ_IDLE, READ_TTLS } from "../lua/scripts.generated";
+import { CONNECTION_NAME } from "../own-connections";
+import type { MonitorLine } from "./monitor-lines";
 
 export interface Command {
   /** In lower case. */
@@ -22,16 +25,18 @@ export interface Call extends Command {
 }
 
 /** Kvrocks prints a namespace in place of the database, and only the commands that its user may see. */
-const HEADER = /^\+?([\d.]+) \[(\S+) (.{1,200}?)\] (?=")/;
-const QUOTED = /"([^"\\]*(?:\\.[^"\\]*)*)"/g;
+const HEADER = /^\+?([\d.]+) \[(\S+) (.{1,200}?)\] $/;
 const INNER_BYTES_MAX = 512 * 1024;
 /** The server buffers what the console has not read. A short stall is no backlog, so the bytes count too. */
 const LATE_MS = 1000;
 const LATE_BYTES_MAX = 2 ** 20;
 /** Clocks drift and step, so their difference is that of the last two such periods. */
 const OFFSET_PERIOD_MS = 30_000;
-const ACROSS_DATABASES = /^"(?:flushall|swapdb)"/i;
-const NAMING = /^"(?:client|hello)" (?:.* )?"setname" "([^"]{1,200})/i;
+const NAME_LENGTH_MAX = 200;
+/** The SHA-1 of each script with which a console reads keys. */
+export const READING_SCRIPTS: ReadonlySet<string> = new Set(
+  [READ, READ_TTLS, READ_IDLE, READ_EXPIRY].map(({ sha }) => sha),
+);
 const CONNECTIONS_MAX = 20_000;
 const ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\\\",
@@ -76,6 +81,11 @@ export class CallReader {
   hidesScriptCalls = false;
   /** By address: the names that connections gave themselves. Those over a Unix socket share one address. */
   readonly names = new Map<string, string>();
+  /** The size of the lines so far, without those of consoles. */
+  applicationBytes = 0;
+  /** Of this console's connections. Other consoles are known by their name and their scripts. */
+  ownAddresses: Pick<ReadonlySet<string>, "has"> = new Set();
+  #isConsoleCall = false;
   #script: Call | null = null;
   #startedAt: number | null = null;
   #hasOtherLines = false;
@@ -104,32 +114,30 @@ export class CallReader {
   }
 
   /** @param receivedAt since the start of the trace. Only the first dates the calls, since lines can arrive late. */
-  add(line: string, receivedAt: number): void {
+  add({ head, words, bytes }: MonitorLine, receivedAt: number): void {
     // Upstash sends bulk strings, whose length is on a line of its own.
-    if (line.startsWith("$")) return;
-    const [header = "", time = "", database, address = ""] = HEADER.exec(line) ?? [];
+    if (head.startsWith("$")) return;
+    const [header = "", time = "", database, address = ""] = HEADER.exec(head) ?? [];
     if (address !== "lua") this.end();
-    this.#hasOtherLines ||= header === "" && line.includes(" ");
-    if (header === "") return;
-    const serverAt = this.#toMilliseconds(time);
+    this.#hasOtherLines ||= header === "" && head.includes(" ");
+    const serverAt = header === "" ? Number.NaN : this.#toMilliseconds(time);
+    if (words.length === 0 || !Number.isFinite(serverAt)) return;
+    const [name = "", ...args] = words;
+    const command = { name: name.toLowerCase(), args };
     this.#startedAt ??= serverAt - receivedAt;
     const at = serverAt - this.#startedAt;
     this.#noteOffset(serverAt - receivedAt, receivedAt);
-    this.#lateBytes = receivedAt - this.toOwnTime(serverAt) > LATE_MS ? this.#lateBytes + line.length : 0;
-    const [, ownName] = NAMING.exec(line.slice(header.length)) ?? [];
-    if (ownName !== undefined && !address.startsWith("unix:") && this.names.size < CONNECTIONS_MAX)
-      this.names.set(copy(address), copy(unescapeBytes(ownName)));
+    this.#noteName(address, command);
+    if (address !== "lua") this.#isConsoleCall = this.#isFromConsole(address, command);
+    const applicationBytes = this.#isConsoleCall ? 0 : bytes;
+    this.applicationBytes += applicationBytes;
+    this.#lateBytes = receivedAt - this.toOwnTime(serverAt) > LATE_MS ? this.#lateBytes + applicationBytes : 0;
     this.hidesScriptCalls = !Number.isInteger(Number(database));
     const isOtherDatabase = !this.hidesScriptCalls && Number(database) !== this.#database;
-    if (isOtherDatabase && !ACROSS_DATABASES.test(line.slice(header.length))) return;
-    const args: string[] = [];
-    QUOTED.lastIndex = header.length;
-    for (let match = QUOTED.exec(line); match !== null; match = QUOTED.exec(line)) args.push(match[1] ?? "");
-    const name = args.shift() ?? "";
-    const command = { name: name.toLowerCase(), args };
+    if (isOtherDatabase && command.name !== "flushall" && command.name !== "swapdb") return;
     if (address === "lua") {
       this.showsScripts = true;
-      this.#innerBytes += line.length;
+      this.#innerBytes += words.reduce((sum, word) => sum + word.length + 3, head.length);
       if (this.#innerBytes <= INNER_BYTES_MAX) this.#script?.inner.push(command);
       else if (this.#script !== null) this.#script.isTruncated = true;
       return;
@@ -153,6 +161,22 @@ export class CallReader {
     if (receivedAt - since > OFFSET_PERIOD_MS)
       this.#offset = { since: receivedAt, current: offsetMs, previous: current };
     else if (offsetMs > current) this.#offset.current = offsetMs;
+  }
+
+  #noteName(address: string, { name, args }: Command): void {
+    if ((name !== "client" && name !== "hello") || address.startsWith("unix:")) return;
+    const given = args.find((_, index) => /^setname$/i.test(args[index - 1] ?? ""));
+    if (!given) return;
+    if (this.names.size >= CONNECTIONS_MAX) this.names.delete(this.names.keys().next().value ?? "");
+    this.names.set(copy(address), copy(unescapeBytes(given.slice(0, NAME_LENGTH_MAX))));
+  }
+
+  #isFromConsole(address: string, { name, args: [script = ""] }: Command): boolean {
+    return (
+      this.ownAddresses.has(address) ||
+      this.names.get(address) === CONNECTION_NAME ||
+      (name === "evalsha" && READING_SCRIPTS.has(script))
+    );
   }
 
   #toMilliseconds(time: string): number {

@@ -1,3 +1,4 @@
+import { CONNECTION_NAME } from "../own-connections";
 import { copy } from "./calls";
 
 /** One line of CLIENT LIST. The server counts both times in whole seconds. */
@@ -13,36 +14,59 @@ const NAME_LENGTH_MAX = 200;
 
 /** The reply to CLIENT LIST. A line is parsed only when it is asked for, since there may be tens of thousands. */
 export class ClientList {
-  readonly #lines = new Map<string, string>();
+  /** The size of the reply. */
+  readonly bytes: number;
+  readonly #clients = new Map<string, string | ListedClient>();
+  readonly #consoleAddresses = new Set<string>();
 
-  constructor(reply: string) {
+  /** @param ownAddresses of this console's connections, which may have no name */
+  constructor(reply: string, ownAddresses: Pick<ReadonlySet<string>, "has"> = new Set()) {
+    this.bytes = reply.length;
     for (const line of reply.split("\n")) {
       const address = readField(line, "addr");
-      if (address !== "") this.#lines.set(address, line);
+      if (address === "") continue;
+      this.#clients.set(address, line);
+      if (ownAddresses.has(address) || readField(line, "name") === CONNECTION_NAME) this.#consoleAddresses.add(address);
     }
   }
 
   get size(): number {
-    return this.#lines.size;
+    return this.#clients.size;
   }
 
+  /** Of the application's connections. */
   listAddresses(): Iterable<string> {
-    return this.#lines.keys();
+    return [...this.#clients.keys()].filter((address) => !this.#consoleAddresses.has(address));
+  }
+
+  listConsoleAddresses(): Iterable<string> {
+    return this.#consoleAddresses;
   }
 
   find(address: string): ListedClient | undefined {
-    const line = this.#lines.get(address);
-    if (line === undefined) return undefined;
-    const readText = (name: string): string =>
-      copy(readField(line, name).slice(0, NAME_LENGTH_MAX)).replace(/[^!-~]/g, "?");
-    return {
-      id: readText("id"),
-      name: readText("name") || null,
-      library: `${readText("lib-name")} ${readText("lib-ver")}`.trim() || null,
-      ageMs: 1000 * Number(readField(line, "age")),
-      idleMs: 1000 * Number(readField(line, "idle")),
-    };
+    const found = this.#clients.get(address);
+    if (typeof found !== "string") return found;
+    const client = parseClient(found);
+    this.#clients.set(address, client);
+    return client;
   }
+}
+
+function parseClient(line: string): ListedClient {
+  const readText = (name: string): string =>
+    copy(
+      readField(line, name)
+        .slice(0, NAME_LENGTH_MAX)
+        .replace(/[^!-~]/g, "?"),
+    );
+  const readMs = (name: string): number => 1000 * Number(/^\d{1,12}$/.exec(readField(line, name))?.[0] ?? 0);
+  return {
+    id: readText("id"),
+    name: readText("name") || null,
+    library: `${readText("lib-name")} ${readText("lib-ver")}`.trim() || null,
+    ageMs: readMs("age"),
+    idleMs: readMs("idle"),
+  };
 }
 
 /** No value contains a space. */

@@ -1,8 +1,8 @@
 // Splits a call into what it did to each key.
 
 import { hash } from "node:crypto";
-import { COMPARE_AND_SWAP, READ, READ_EXPIRY, READ_IDLE, READ_TTLS, RELEASE_BY_RECIPE } from "../lua/scripts.generated";
-import { type Call, copy, isScript, unescapeBytes } from "./calls";
+import { COMPARE_AND_SWAP, RELEASE_BY_RECIPE } from "../lua/scripts.generated";
+import { type Call, copy, isScript, READING_SCRIPTS, unescapeBytes } from "./calls";
 import { type Effect, listEffects } from "./commands";
 
 export interface KeyUse extends Pick<Call, "address" | "at" | "unit"> {
@@ -30,8 +30,9 @@ interface ScriptInput {
 export const NUMBER = /^-?[\d.]{1,16}$/;
 /** A smaller number is more often a count. */
 const TTL_MIN = 10;
-/** A console reads a key after every change. */
-const OWN_SCRIPTS = new Set([READ, READ_TTLS, READ_IDLE, READ_EXPIRY].map(({ sha }) => sha));
+/** No lock script has more. Each key gets a copy of the tokens, and the model compares each of its effects with the others. */
+const TOKENS_MAX = 32;
+const EFFECTS_MAX = 100;
 const VALUE_LENGTH_MAX = 256;
 
 /** Excludes TTLs, counters and constants such as `1` or `locked`, which every client sends. */
@@ -52,7 +53,7 @@ export function listKeyUses(call: Call): KeyUse[] {
     }));
   const [source = "", keyCount, ...rest] = call.args;
   const id = /^eval(_ro)?$/.test(call.name) ? hash("sha1", Buffer.from(unescapeBytes(source), "latin1")) : source;
-  if (OWN_SCRIPTS.has(id)) return [];
+  if (READING_SCRIPTS.has(id)) return [];
   const effects = inner.flatMap((command) => listEffects(command, serverAt));
   const values = rest.slice(Number(keyCount));
   const [value = "", ttl] = values;
@@ -61,14 +62,15 @@ export function listKeyUses(call: Call): KeyUse[] {
   const script = {
     id,
     hasWritten: effects.some(isWrite),
-    tokens: values.filter(mayBeToken),
+    tokens: values.filter(mayBeToken).slice(0, TOKENS_MAX),
     hasTtl: values.length > 1 && values.some((word) => NUMBER.test(word) && (isProbing || Number(word) >= TTL_MIN)),
     offer: isOffer ? { value, ttl: Number(ttl) } : null,
     isOpaque: inner.length === 0,
   };
   const byKey = new Map<string, Effect[]>(rest.slice(0, Number(keyCount)).map((key) => [key, []]));
   for (const effect of effects) if (!byKey.get(effect.key)?.push(effect)) byKey.set(effect.key, [effect]);
-  if (call.isTruncated) for (const [key, own] of byKey) own.push({ key, kind: "unknown" });
+  for (const [key, own] of byKey)
+    if (own.splice(EFFECTS_MAX).some(isWrite) || call.isTruncated) own.push({ key, kind: "unknown" });
   return Array.from(byKey, ([key, effects]) => ({ key, address, at, unit, effects, script }));
 }
 

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { LIMITING_CHANNEL } from "./monitor-buffer";
+import { type MonitorLine, MonitorLines } from "./monitor-lines";
 
 export interface MonitorLimits {
   readonly durationMs: number;
@@ -22,8 +23,7 @@ export type MonitorResult =
 
 interface LineListener {
   started(): void;
-  /** @param bytes its full length */
-  received(line: string, bytes: number): "full" | undefined;
+  received(line: MonitorLine): "full" | undefined;
   /** Called when nothing has followed a whole line for `quietMs`. */
   wentQuiet(): void;
   readonly quietMs: number;
@@ -34,8 +34,6 @@ const MONITOR = "*1\r\n$7\r\nMONITOR\r\n";
 const SUBSCRIBE = `*2\r\n$9\r\nSUBSCRIBE\r\n$${LIMITING_CHANNEL.length}\r\n${LIMITING_CHANNEL}\r\n`;
 const START_TIMEOUT_MS = 3000;
 const BACKLOG_BYTES = 8192;
-/** The rest of a longer line is dropped: it is a large value. */
-const LINE_BYTES_MAX = 256 * 1024;
 
 /**
  * Takes over an idle, authenticated socket, runs MONITOR on it and destroys it at the end.
@@ -51,13 +49,12 @@ export function monitor(
     let startedAt: number | null = null;
     let isSubscribed = limits.maySubscribe;
     let bytes = 0;
-    let line = "";
-    let lineBytes = 0;
+    const lines = new MonitorLines();
     const quietTimer = setTimeout(() => {
       const bytesBefore = bytes;
       // After a stall, the rest may be waiting in the socket.
       setImmediate(() => {
-        if (bytes === bytesBefore && line === "" && socket.readableLength === 0 && !socket.destroyed)
+        if (bytes === bytesBefore && !lines.isInLine && socket.readableLength === 0 && !socket.destroyed)
           attempt(listener.wentQuiet);
       });
     }, listener.quietMs);
@@ -126,16 +123,11 @@ export function monitor(
       }
     }
     function readLines(chunk: Buffer): void {
-      const parts = chunk.toString("latin1").split("\n");
-      for (const [index, part] of parts.entries()) {
-        line += part.slice(0, LINE_BYTES_MAX - line.length);
-        lineBytes += part.length;
-        if (index === parts.length - 1 || socket.destroyed) break;
-        if (startedAt === null) start(line);
-        else if (line.startsWith("-")) noteUnlimited();
-        else if (listener.received(line, lineBytes) === "full") end("byte_limit");
-        line = "";
-        lineBytes = 0;
+      for (const line of lines.read(chunk)) {
+        if (socket.destroyed) break;
+        if (startedAt === null) start(line.head);
+        else if (line.head.startsWith("-")) noteUnlimited();
+        else if (listener.received(line) === "full") end("byte_limit");
       }
       bytes += chunk.length;
       if (bytes >= limits.maxBytes) end("byte_limit");

@@ -1,10 +1,10 @@
 // The one reader of MONITOR, for timed and continuous traces.
 
-import type { ClientFactory } from "@/lib/engine/redis/node-api";
 import type { Master } from "../master";
 import { type Call, CallReader } from "./calls";
 import { type MonitorLimits, type MonitorResult, monitor } from "./monitor";
 import { withConnection } from "./own-connection";
+import type { ServerAccess } from "./traced-server";
 
 /** No line marks the end of a script, so it counts as ended when the server has sent nothing for this time. */
 const SCRIPT_END_MS = 25;
@@ -22,12 +22,12 @@ interface CallRequest extends MonitorLimits {
   readonly listeners: readonly Partial<CallListener>[];
   /** Runs just before MONITOR. */
   prepare?(reader: CallReader): Promise<void>;
-  /** Called with the size of each line. @returns whether the trace must end */
+  /** Called with the size of each line, which is 0 for the command of a console. @returns whether the trace must end */
   isFull(bytes: number): boolean;
 }
 
-export function readCalls(master: Master, createClient: ClientFactory, request: CallRequest): Promise<MonitorResult> {
-  return withConnection(master, createClient, async (connection, socket) => {
+export function readCalls(master: Master, server: ServerAccess, request: CallRequest): Promise<MonitorResult> {
+  return withConnection(master, server.createClient, async (connection, socket) => {
     if (socket === null) return { kind: "refused", reason: connection.reason };
     const { listeners } = request;
     const info = await connection.send("INFO", "server");
@@ -37,6 +37,7 @@ export function readCalls(master: Master, createClient: ClientFactory, request: 
       for (const listener of listeners) listener.called?.(call, ageMs);
     };
     const calls = new CallReader(master.database, passOn, isDragonfly);
+    calls.ownAddresses = server.own;
     await request.prepare?.(calls);
     const startedAt = performance.now();
     try {
@@ -44,9 +45,11 @@ export function readCalls(master: Master, createClient: ClientFactory, request: 
         started() {
           for (const listener of listeners) listener.started?.();
         },
-        received(line, bytes) {
+        received(line) {
+          const bytesBefore = calls.applicationBytes;
           calls.add(line, performance.now() - startedAt);
-          return request.isFull(bytes) || calls.isBehind || calls.isUnreadable ? "full" : undefined;
+          const isFull = request.isFull(calls.applicationBytes - bytesBefore);
+          return isFull || calls.isBehind || calls.isUnreadable ? "full" : undefined;
         },
         quietMs: SCRIPT_END_MS,
         wentQuiet: () => calls.end(),

@@ -68,7 +68,8 @@ export async function trace(
   // A worker may exit before the trace ends.
   const earlyNames = listNames();
   const results = await Promise.all(
-    servers.map(async ({ id, createClient }) => {
+    servers.map(async (server) => {
+      const { id, createClient } = server;
       const { maySubscribe = true, risk = null } = (await checkMonitorBuffer(master, createClient)) ?? {};
       let startedAt = 0;
       const started = (): void => {
@@ -81,7 +82,7 @@ export async function trace(
           };
         });
       };
-      const result = await readCalls(master, createClient, {
+      const result = await readCalls(master, server, {
         ...limits,
         maySubscribe,
         listeners: [{ started, called: (call) => traffic.add(call) }, request.listen?.(id) ?? {}],

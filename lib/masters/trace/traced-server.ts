@@ -1,21 +1,27 @@
 // What identifying holders needs of one server: a continuous trace within a budget, and its list of clients.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { type ClientFactory, type Connection, withinLimit } from "@/lib/engine/redis/node-api";
 import type { Master } from "../master";
+import { CONNECTION_NAME, type OwnConnections } from "../own-connections";
 import { ClientList } from "./client-list";
 import { checkMonitorBuffer } from "./monitor-buffer";
 import { type CallListener, readCalls } from "./read-calls";
 
-/** The cost of MONITOR for a server grows with its output. This is about 8,000 small commands a second. */
+/** The cost of MONITOR for a server grows with its output. The application's commands may have this size, which is about 8,000 small ones a second. */
 const BYTES_PER_SECOND_MAX = 2 ** 20;
 /** So much more is allowed in a burst. */
 const BURST_BYTES = 4 * BYTES_PER_SECOND_MAX;
 /** A line of MONITOR is about this much longer than its request. */
 const LINE_HEADER_BYTES = 30;
+/** INFO gives the rates of about this time. */
+const RATE_PERIOD_MS = 2000;
+/** The console's scripts run several commands for each name, so each byte that it sends adds up to this much to the estimate. */
+const OWN_BYTE_WEIGHT = 20;
 /** Free memory and limits change while a trace runs. */
 const BUFFER_CHECK_EVERY_MS = 30_000;
 
-const TOO_BUSY = "the server's commands, including the console's own scans, exceed the budget of 1 MB a second";
+const TOO_BUSY = "the application's commands exceed the budget of 1 MB a second";
 const NEEDED_RULES =
   "it needs the ACL permissions +monitor +client|list, and some proxies and providers do not support it";
 
@@ -44,6 +50,7 @@ export interface ServerAccess {
   readonly id: string;
   readonly createClient: ClientFactory;
   readonly reads: Connection;
+  readonly own: OwnConnections;
 }
 
 export function toTracedServer(master: Master, access: ServerAccess): TracedServer {
@@ -53,11 +60,7 @@ export function toTracedServer(master: Master, access: ServerAccess): TracedServ
     isDown: reads.isDown,
     epoch: reads.epoch,
     watch: (listener, signal) => watch(master, access, listener, signal),
-    async listClients() {
-      const reply = await withinLimit(reads.send("client", "LIST"), master.limits.actionMs);
-      if (reply.kind === "answer") return new ClientList(String(reply.value));
-      return reply.kind === "error" && !/^(BUSY|LOADING)/.test(reply.reason) ? "refused" : null;
-    },
+    listClients: () => listClients(master, access),
     async readTimeoutMs() {
       const reply = await withinLimit(reads.send("CONFIG", "GET", "timeout"), master.limits.readMs);
       return reply.kind === "answer" ? 1000 * Number(/\d+/.exec(String(reply.value))?.[0] ?? 0) : 0;
@@ -65,18 +68,23 @@ export function toTracedServer(master: Master, access: ServerAccess): TracedServ
   };
 }
 
+async function listClients(master: Master, { reads, own }: ServerAccess): ReturnType<TracedServer["listClients"]> {
+  const reply = await withinLimit(reads.send("client", "LIST"), master.limits.actionMs);
+  if (reply.kind === "answer") return new ClientList(String(reply.value), own);
+  return reply.kind === "error" && !/^(BUSY|LOADING)/.test(reply.reason) ? "refused" : null;
+}
+
 async function watch(
   master: Master,
-  { createClient, reads }: ServerAccess,
+  access: ServerAccess,
   listener: CallListener,
   signal: AbortSignal,
 ): Promise<WatchEnd> {
+  const { createClient } = access;
   const buffer = await checkMonitorBuffer(master, createClient);
   if (buffer === null) return { kind: "disconnected", reason: "the server cannot be reached" };
   if (buffer.risk !== null) return { kind: "refused", reason: buffer.risk };
-  const stats = await withinLimit(reads.send("INFO", "stats"), master.limits.readMs);
-  if (stats.kind === "answer" && estimateRate(String(stats.value)) > BYTES_PER_SECOND_MAX)
-    return { kind: "paused", reason: TOO_BUSY };
+  if (await isTooBusy(master, access, signal)) return { kind: "paused", reason: TOO_BUSY };
 
   const unsafe = new AbortController();
   const timer = setInterval(async () => {
@@ -84,12 +92,18 @@ async function watch(
     if (risk) unsafe.abort(risk);
   }, BUFFER_CHECK_EVERY_MS).unref();
   let [excessBytes, countedAt] = [0, performance.now()];
-  const result = await readCalls(master, createClient, {
+  const result = await readCalls(master, access, {
     durationMs: Number.POSITIVE_INFINITY,
     maxBytes: Number.POSITIVE_INFINITY,
     signal: AbortSignal.any([signal, unsafe.signal]),
     maySubscribe: true,
     listeners: [listener],
+    async prepare({ names }) {
+      // Behind NAT, only their name shows the connections that a console opened before the trace.
+      const clients = await listClients(master, access);
+      if (clients instanceof ClientList)
+        for (const address of clients.listConsoleAddresses()) names.set(address, CONNECTION_NAME);
+    },
     isFull(bytes) {
       const now = performance.now();
       excessBytes = bytes + Math.max(0, excessBytes - ((now - countedAt) * BYTES_PER_SECOND_MAX) / 1000);
@@ -104,8 +118,20 @@ async function watch(
   return { kind: "paused", reason: excessBytes > BURST_BYTES ? TOO_BUSY : "the console fell behind the server" };
 }
 
-/** The bytes a second that MONITOR would send. */
-function estimateRate(stats: string): number {
+/** INFO includes the console's own commands, so a high rate is read again while those are counted. */
+async function isTooBusy(master: Master, { reads, own }: ServerAccess, signal: AbortSignal): Promise<boolean> {
+  if ((await estimateRate(master, reads)) <= BYTES_PER_SECOND_MAX) return false;
+  const sentBefore = own.sentBytes;
+  await sleep(RATE_PERIOD_MS, null, { signal, ref: false }).catch(() => null);
+  const rate = await estimateRate(master, reads);
+  const ownRate = (1000 * (own.sentBytes - sentBefore)) / RATE_PERIOD_MS;
+  return rate - OWN_BYTE_WEIGHT * ownRate > BYTES_PER_SECOND_MAX;
+}
+
+/** The size of all commands per second, as the budget counts it; 0 without a reply. */
+async function estimateRate(master: Master, reads: Connection): Promise<number> {
+  const reply = await withinLimit(reads.send("INFO", "stats"), master.limits.readMs);
+  const stats = reply.kind === "answer" ? String(reply.value) : "";
   const read = (name: string): number =>
     Number(new RegExp(`^instantaneous_${name}:([\\d.]+)`, "m").exec(stats)?.[1] ?? 0);
   return 1024 * read("input_kbps") + LINE_HEADER_BYTES * read("ops_per_sec");

@@ -1,6 +1,6 @@
 import { keyFromBytes } from "@/lib/engine/core";
 import { keyArgument } from "@/lib/engine/redis/node-api";
-import { isHelperKey } from "@/lib/masters/layouts";
+import { isBeyondNames, isHelperKey } from "@/lib/masters/layouts";
 import { type Call, copy, escapeBytes, unescapeBytes } from "./calls";
 import { affectsAllKeys } from "./commands";
 import { KeyTrace, type TraceContext } from "./key-story";
@@ -96,7 +96,10 @@ export class Traffic {
     });
     if (this.#only !== null) return keys;
     return keys
-      .filter(({ resource, isCounter, attempts }) => attempts > 1 && !isCounter && !isHelperKey(resource))
+      .filter(
+        ({ resource, isCounter, attempts }) =>
+          attempts > 1 && !isCounter && !isHelperKey(resource) && !isBeyondNames(resource),
+      )
       .sort((a, b) => b.attempts - b.releases - (a.attempts - a.releases))
       .slice(0, READ_MAX);
   }

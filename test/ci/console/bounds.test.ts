@@ -83,11 +83,11 @@ test("late releases and traced keys are bounded", () => {
   ).toBe(2);
   const yes = (): boolean => true;
   const keys = new ServerKeys(
-    { findExpiry: () => null, isListed: yes, mayAcquire: yes, hasHolds: yes, onEvent() {} },
+    { findExpiry: () => null, isListed: yes, isConfirmed: yes, mayAcquire: yes, hasHolds: yes, onEvent() {} },
     0,
   );
   const call = { name: "set", address: "app:1", at: 0, serverAt: 0, unit: 0, inner: [], isTruncated: false };
-  expect(fill("traced_keys", 20_001, (name) => keys.add({ ...call, args: [name, "a", "NX"] }, 0))).toBe(10_000);
+  expect(fill("traced_keys", 20_001, (name) => keys.add({ ...call, args: [name, "a", "NX"] }, 0))).toBe(5000);
 });
 
 test("overlaps beyond a family's share are counted", () => {

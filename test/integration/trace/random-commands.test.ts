@@ -7,6 +7,7 @@ import { assert, expect, onTestFinished, test } from "vitest";
 import type { KeyReading } from "@/lib/masters";
 import { CallReader } from "@/lib/masters/trace/calls";
 import { Traffic } from "@/lib/masters/trace/traffic";
+import { toMonitorLine } from "../../support/locks/monitor-line";
 import { startRedisServers, type TestServer } from "../../support/servers/redis-server";
 
 const IF_OWN = "if(redis.call('get',KEYS[1])==ARGV[1])then";
@@ -72,7 +73,7 @@ test("after random commands, a trace agrees with the server on the holder, or sa
     const traffic = new Traffic("k", { readBefore: () => toReading(null), showsScripts: () => true });
     const reader = new CallReader(0, (call) => traffic.add(call));
     for (let line = await lines.next(); !line.value.includes('"del" "end"'); line = await lines.next())
-      reader.add(line.value, 0);
+      reader.add(toMonitorLine(line.value), 0);
     reader.end();
     const story = traffic.list()[0]?.trace.summarize(toReading(value), false, 1000);
     assert(story);

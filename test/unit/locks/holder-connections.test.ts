@@ -62,6 +62,13 @@ test("only older connections of the same host are counted as remaining", () => {
   expect(follow(OPEN, reply).othersFromHost).toBe(1);
 });
 
+test("the connections of consoles are not counted as remaining", () => {
+  const named = line(2, 60, 0, "10.4.1.17:2").replace("billing", "redlock-console");
+  const reply = line(1, 60, 0, "10.4.1.17:1") + named + line(3, 60, 0, "10.4.1.17:3");
+  const clients = new ClientList(reply, new Set(["10.4.1.17:3"]));
+  expect(follow(OPEN, "", { clients } as object).othersFromHost).toBe(1);
+});
+
 test("a holder whose name is back at once may have reconnected, unless other connections share that name", () => {
   const [named, successor] = [{ ...OPEN, name: "billing" }, line(8, 0, 0, "10.4.1.17:2")];
   expect(follow(named, successor)).toMatchObject({ status: "unknown", cause: "replaced" });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { CallReader } from "@/lib/masters/trace/calls";
 import { findBufferRisk } from "@/lib/masters/trace/monitor-buffer";
+import { toMonitorLine } from "../../support/locks/monitor-line";
 
 test.for([
   ['+1700000000.5 [__namespace 10.0.0.1:5000] "SET" "lock:a" "1" "NX"', ["10.0.0.1:5000"], false],
@@ -9,7 +10,7 @@ test.for([
 ] as const)("the line %s is read, skipped or called unreadable", ([line, addresses, isUnreadable]) => {
   const read: string[] = [];
   const reader = new CallReader(0, ({ address }) => read.push(address));
-  for (const each of ["*3", "$9", "subscribe", ":1", line]) reader.add(each, 0);
+  for (const each of ["*3", "$9", "subscribe", ":1", line]) reader.add(toMonitorLine(each), 0);
   expect([read, reader.isUnreadable]).toEqual([addresses, isUnreadable]);
 });
 

@@ -3,6 +3,7 @@ import { assert, expect, test } from "vitest";
 import type { KeyReading } from "@/lib/masters";
 import { CallReader } from "@/lib/masters/trace/calls";
 import { Traffic } from "@/lib/masters/trace/traffic";
+import { toMonitorLine } from "../../support/locks/monitor-line";
 
 const reading = (value: string | null, remainingMs: number | null = 60_000, type = "string") =>
   ({ resource: "k", type, value, remainingMs, elements: null }) as KeyReading;
@@ -17,7 +18,7 @@ function tell(script: string, before = NONE, after = before) {
   for (const line of lines) {
     seconds += line.startsWith("&") ? 0.001 : 0.1;
     const [address, ...words] = line.replace("& ", "").split(" ");
-    reader.add(`+${seconds} [0 ${address}] ${words.map((word) => JSON.stringify(word)).join(" ")}`, 0);
+    reader.add(toMonitorLine(`+${seconds} [0 ${address}] ${words.map((word) => JSON.stringify(word)).join(" ")}`), 0);
   }
   reader.end();
   const [key] = traffic.list();
@@ -198,9 +199,9 @@ test("counts each wrong deletion of a long trace once", () => {
 test("notices a backlog of input, but not a short stall", () => {
   const reader = new CallReader(0, () => {});
   const line = `+1000 [0 A] "GET" "${"k".repeat(100_000)}"`;
-  for (const receivedAt of [0, 5000]) reader.add(line, receivedAt);
+  for (const receivedAt of [0, 5000]) reader.add(toMonitorLine(line), receivedAt);
   expect(reader.isBehind).toBe(false);
-  for (let count = 0; count < 20; count += 1) reader.add(line, 5000);
+  for (let count = 0; count < 20; count += 1) reader.add(toMonitorLine(line), 5000);
   expect(reader.isBehind).toBe(true);
 });
 
@@ -211,6 +212,6 @@ test.each([
 ])("the times of %s are read", (_, isDragonfly, times) => {
   const read: number[] = [];
   const reader = new CallReader(0, ({ at }) => read.push(Math.round(at)), isDragonfly);
-  for (const time of times) reader.add(`+${time} [0 127.0.0.1:1] "GET" "k"`, 0);
+  for (const time of times) reader.add(toMonitorLine(`+${time} [0 127.0.0.1:1] "GET" "k"`), 0);
   expect(read).toEqual([0, 100, 950]);
 });

@@ -43,6 +43,9 @@ export interface ConnectionSetup {
 
 export type { ClientFactory, Reply, Send };
 
+/** The ioredis client emits this just before `onConnect`, with the same arguments, so that its factory can add commands to the handshake. */
+export const GREETING_EVENT = "redlock:greeting";
+
 /** When a command has no reply after this time, the node counts as down, milliseconds. */
 export const DOWN_AFTER_MS = 1000;
 
@@ -339,6 +342,7 @@ export class Connection {
     if (this.#setup.database !== undefined && (!(await this.#checkDatabase(epoch)) || isOver())) return;
     const write: Send = async (command, ...args) =>
       epoch === this.#epoch ? this.#write(command, args) : { kind: "not_sent", reason: this.reason };
+    this.#client.emit(GREETING_EVENT, write, this.#client.stream);
     const reply = await this.#setup.onConnect(write, this.#client.stream);
     // A server that refuses the connection sends an error and then closes it.
     if (reply.kind === "error") await new Promise((resolve) => setTimeout(resolve, LISTEN_MS));
