@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { afterAll, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { Access, type AccessSettings, SESSION_COOKIE } from "@/lib/access";
 import { Sessions, Store } from "@/lib/database";
 import { DAY_MS, filePlace, NOW, OWNER } from "../../support/servers/both-stores";
@@ -8,11 +8,16 @@ const TOKEN = "token of the wall";
 const sha256 = createHash("sha256").update(TOKEN).digest("hex");
 const wall = { name: "wall", role: "viewer", patterns: null, clusters: ["prod"], sha256 } as const;
 
-const store = await Store.open(filePlace(), OWNER);
-afterAll(() => store.close());
+let store: Store;
+let now: number;
+let settings: AccessSettings;
 
-let now = NOW;
-let settings: AccessSettings = { users: [], tokens: [wall], provider: null };
+beforeEach(async () => {
+  store = await Store.open(filePlace(), OWNER);
+  onTestFinished(() => store.close());
+  now = NOW;
+  settings = { users: [], tokens: [wall], provider: null };
+});
 
 /** One of several consoles with the same store. */
 function openConsole(): Access {

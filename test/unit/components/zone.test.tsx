@@ -10,9 +10,9 @@ import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import { clusterOf } from "../../support/fakes/view-fixtures";
 
 afterEach(async () => {
-  zoneChoice.reset();
-  localStorage.clear();
   clearBrowser();
+  localStorage.clear();
+  zoneChoice.reset();
 });
 
 const NOW = clusterOf().readAt;
@@ -73,12 +73,13 @@ describe("the time zone", () => {
   });
 
   it("survives a browser that forbids storage", async () => {
-    vi.spyOn(Storage.prototype, "setItem").mockImplementation(() => {
+    const deny = vi.fn(() => {
       throw new DOMException("denied", "SecurityError");
     });
+    vi.stubGlobal("localStorage", { getItem: deny, setItem: deny });
     await open();
     act(() => zoneChoice.choose("utc"));
     expect(isInUtc()).toBe(true);
-    vi.restoreAllMocks();
+    expect(deny).toHaveBeenCalledWith("redlock-console:zone", "utc");
   });
 });
