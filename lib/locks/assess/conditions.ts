@@ -53,6 +53,7 @@ import {
   nameHolder,
   nameHost,
   none,
+  processExited,
   restate,
   type SafeAdvice,
   workStopped,
@@ -70,6 +71,8 @@ const BLOCKING_WHEN_OVERDUE_MS = 2000;
 const CLEARS_SOON_MS = 30_000;
 /** An abandoned lock with more time left is critical even without known waiters. */
 const CLEARS_LATE_MS = 10 * 60_000;
+/** Without a baseline or a rule, a hold whose connection closed counts as overdue at this age. */
+const CLOSED_OVERDUE_MS = 5 * 60_000;
 /** An extension reaches one node after another, so expiries must differ for this long. */
 const UNEVEN_LASTS_MS = 1000;
 /** An unidentified holder without a known hold time is suspect after this many renewals and this time. */
@@ -329,10 +332,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       has(found, "queue_stalled") && (facts.holder?.statusForMs ?? 0) >= GONE_MS
         ? restate(
             "The holder is disconnected and other clients wait.",
-            forceExpire(
-              "A partitioned process may still be working.",
-              `Has ${nameHolder(facts)} exited, and is the lock meant to end with it (not handed over or left to expire)?`,
-            ),
+            forceExpire("A partitioned process may still be working.", processExited(nameHolder(facts))),
           )
         : restate(
             "The holder is disconnected.",
@@ -366,13 +366,14 @@ export const CONDITIONS: readonly ConditionRow[] = [
   },
   {
     kind: "connection_closed",
-    summary: `The holder's connection [closed unexpectedly](stuck-locks.md). It is critical once clients have then waited or been refused for ${formatDuration(BLOCKING_MS)}, unless the lock expires within ${formatDuration(CLEARS_SOON_MS)}.`,
+    summary: `The holder's connection [closed unexpectedly](stuck-locks.md). It is critical once clients have then waited or been refused for ${formatDuration(BLOCKING_MS)}, over ${formatDuration(CLEARS_SOON_MS)} remain, and the holder has missed a renewal or is overdue (after ${formatDuration(CLOSED_OVERDUE_MS)} without a baseline).`,
     detect(facts) {
       const { status, cause, closedAt } = facts.connection ?? {};
       if (status !== "closed" || cause !== "unexpected" || !isHeld(facts)) return false;
       const closedMs = facts.now - (closedAt ?? facts.now);
       return closedMs - facts.unreadMs >= CLOSED_MS || Math.max(UNPROVEN_MS, CLOSED_MS - closedMs);
     },
+    worsensIn: detectOverdueWithoutBaseline,
     explainedBy: ["outage"],
     rating: rateClosedConnection,
     issue: "stuck",
@@ -731,7 +732,14 @@ function rateNoExpiry(facts: LockFacts, found: Found): Rating {
   return { status: severity && "no_expiry", severity };
 }
 
-/** The close alone never makes a lock stuck, because an action on all matches includes stuck locks by default. */
+/** A family's baseline is tentative for a name that has too few holds of its own. */
+function detectOverdueWithoutBaseline(facts: LockFacts): boolean | number {
+  const { expected, usual } = facts.hold;
+  const isKnown = expected !== undefined || (usual.normal !== null && !usual.isTentative);
+  return !isKnown && detectHeldFor(facts, CLOSED_OVERDUE_MS);
+}
+
+/** Pools and proxies close the connections of healthy holders too, so a stuck lock needs a second sign. */
 function rateClosedConnection(facts: LockFacts, found: Found): Rating {
   const { now, connection, waiting, refusals, previous } = facts;
   const closedAt = connection?.closedAt ?? now;
@@ -741,7 +749,11 @@ function rateClosedConnection(facts: LockFacts, found: Found): Rating {
   const wasCritical = previous?.conditions.some(
     ({ kind, severity }) => kind === "connection_closed" && severity === "critical",
   );
-  if (wasCritical || (isBlocking && measureTimeLeft(facts) > CLEARS_SOON_MS))
+  const isOverdue =
+    (has(found, "held_long") && (facts.hold.expected !== undefined || !facts.hold.usual.isTentative)) ||
+    detectOverdueWithoutBaseline(facts) === true;
+  const hasSecondSign = isOverdue || has(found, "stopped_renewing");
+  if (wasCritical || (isBlocking && hasSecondSign && measureTimeLeft(facts) > CLEARS_SOON_MS))
     return { status: "stuck", severity: "critical" };
   return {
     status: has(found, "stopped_renewing", "held_long", "queue_stalled") ? null : "suspect",
@@ -764,7 +776,9 @@ function rateVacancy({ vacancy }: LockFacts): Rating["severity"] {
 
 /** A pause between renewals that is normal for the purpose. BullMQ's timer skips a renewal whenever it fires a moment early. */
 function findNormalPauseMs(facts: LockFacts): number {
-  const { purpose, hold } = facts;
+  const { purpose, hold, layout } = facts;
+  // Redisson's watchdog renews in bursts, so its short intervals do not predict the next one.
+  if (purpose !== "leader" && layout?.id.startsWith("redisson-")) return (hold.fullMs ?? 0) / 2;
   if (purpose === "job") return Math.min(2.5 * (hold.unrenewed?.everyMs ?? 0), 0.6 * (hold.fullMs ?? 0));
   return purpose === "leader" ? findSlowRenewalMs(facts) : 0;
 }

@@ -94,6 +94,10 @@ export function workStopped(holder: string): string {
   return `Has the work of ${holder} stopped, or are its writes protected by a fencing token?`;
 }
 
+export function processExited(holder: string): string {
+  return `Has ${holder} exited, and is the lock meant to end with it (not handed over or left to expire)?`;
+}
+
 export function nameHolder({ holder }: LockFacts): string {
   return holder === null ? "the holder" : describeClient(holder.client);
 }

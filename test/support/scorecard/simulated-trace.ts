@@ -4,6 +4,9 @@ import type { Simulation } from "./simulation";
 
 interface TracedClient {
   acquire(name: string, token: string, ttlMs: number): void;
+  /** An attempt that is refused. */
+  attempt(name: string, token: string): void;
+  renew(name: string, token: string, ttlMs: number): void;
   release(name: string): void;
   close(): void;
 }
@@ -41,6 +44,11 @@ export function simulateTrace(simulation: Simulation): (address: string) => Trac
     return {
       acquire(name, token, ttlMs) {
         send("set", name, token, "NX", "PX", String(ttlMs));
+        onNodes("abcde", (master) => master.set(name, token, ttlMs));
+      },
+      attempt: (name, token) => send("set", name, token, "NX", "PX", "600000"),
+      renew(name, token, ttlMs) {
+        send("pexpire", name, String(ttlMs));
         onNodes("abcde", (master) => master.set(name, token, ttlMs));
       },
       release(name) {
