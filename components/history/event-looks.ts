@@ -90,9 +90,10 @@ export function eventWords(event: HistoryEvent): { readonly subject: string; rea
       return { subject: describeTarget(action, subject, resources), text: describeAction(event) };
     }
     case "double_holder": {
-      const { lock, cause, overlapMs } = event.incident;
-      const length =
-        overlapMs === null ? "Any overlap has no known end" : `Overlap of ${describeOverlapLength(event.incident)}`;
+      const { lock, cause } = event.incident;
+      const measured = describeOverlapLength(event.incident);
+      const condition = isPossibleOverlap(event.incident) ? ", only if the old holder kept working" : "";
+      const length = `Overlap ${measured === null ? "with no known end" : `of ${measured}`}${condition}`;
       return {
         subject: readableKey(lock.resource),
         text: [

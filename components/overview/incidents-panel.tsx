@@ -98,7 +98,7 @@ function Line({ entry }: { readonly entry: Entry }) {
             {reason}: {look.word}{" "}
             {entry.length > 1
               ? `and ${entry.length - 1} more`
-              : incident.overlapMs === null
+              : describeOverlapLength(incident) === null
                 ? "with no known end"
                 : `for ${describeOverlapLength(incident)}`}
           </>

@@ -137,7 +137,8 @@ function explainRerun(first: Hold, second: Hold): OverlapAnswer {
 export function explainIncident(incident: DoubleHolder): OverlapAnswer {
   const { first, second, overlapMs, cause } = incident;
   const isPossible = isPossibleOverlap(incident);
-  const length = overlapMs === null ? "with no known end" : `of ${describeOverlapLength(incident)}`;
+  const measured = describeOverlapLength(incident);
+  const length = measured === null ? "with no known end" : `of ${measured}`;
   const doubt =
     first.releasedAt === undefined
       ? "the first holder could still rely on the lock when the second acquired it"

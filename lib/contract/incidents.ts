@@ -122,12 +122,18 @@ export function isExpectedOverlap(incident: DoubleHolder): boolean {
   return incident.cause.kind === "forced" && isPossibleOverlap(incident);
 }
 
-/** With what is known of its precision. Holders on different masters are found only after both have begun, and until their last reports. */
+/**
+ * With what is known of its precision; null without a known end. Holders on different masters are found only after both have begun, and until their
+ * last reports. `overlapMs` covers only the second hold, so it is no upper bound if further holds followed.
+ */
 export function describeOverlapLength(incident: DoubleHolder): string | null {
-  const { overlapMs, cause, isLowerBound } = incident;
+  const { overlapMs, cause, isLowerBound, first, at, successors = 1 } = incident;
   if (overlapMs === null) return null;
   if (isLowerBound || cause.kind === "different_masters") return atLeast(formatDuration(overlapMs));
-  return isReportedOverlap(incident) ? formatDuration(overlapMs) : `up to ${formatUpperBound(overlapMs)}`;
+  const hasMore = successors > 1 && overlapMs > 0;
+  if (isReportedOverlap(incident)) return hasMore ? atLeast(formatDuration(overlapMs)) : formatDuration(overlapMs);
+  const until = hasMore ? (first.releasedAt ?? first.promisedUntil) : at;
+  return until === null ? null : `up to ${formatUpperBound(Math.max(overlapMs, until - at))}`;
 }
 
 /** The time of the first holder's release is known, so `overlapMs` is measured. Otherwise it is an upper bound. */

@@ -13,6 +13,18 @@ test("an overlap is a fact only if the first holder was active, and exact only i
   ]);
 });
 
+test("the longest possible overlap covers all holds that followed, not only the next one", () => {
+  const { first, at } = incidentOf();
+  const summarize = (promisedUntil: number | null) =>
+    explainOverlaps(
+      [incidentOf({ overlapMs: 616, successors: 303, first: { ...first, promisedUntil } })],
+      [],
+      () => false,
+    )[0]?.summary;
+  expect(summarize(at + 45_000)).toMatch(/^Possible overlap of up to 45s.*At least 303 holds/);
+  expect(summarize(null)).toMatch(/^Possible overlap with no known end/);
+});
+
 test.each<[string, Hold, string[]]>([
   ["a release", holdOf(12, 11), []],
   ["an expiry just before", holdOf(14, 11, { end: "expired" }), ["expired"]],
