@@ -36,7 +36,8 @@ export class OwnStalls {
     const isExplained = (roundTripMs ?? 0) <= stallMs + UNMEASURED_MS && (lastAnswerMsAgo ?? 0) <= stallMs + PROBE_MS;
     if (!isExplained || (state !== "up" && state !== "slow")) return status;
     const latency = { ...status, roundTripMs: before.roundTripMs };
-    if (state === "up" || status.isVoting !== before.isVoting) return latency;
-    return { ...latency, state: "up", condition: before.condition, faults: before.faults };
+    if (state === "up" || (status.condition !== "admitted" && status.condition !== "degraded")) return latency;
+    // A reply that has waited past the time limit of a vote also stops the node from voting.
+    return { ...latency, state: "up", isVoting: before.isVoting, condition: before.condition, faults: before.faults };
   };
 }

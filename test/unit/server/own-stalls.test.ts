@@ -17,6 +17,14 @@ test("a stall of the console is not the latency of a node", () => {
   expect(showAfterStall(3000, SLOW)).toEqual(UP);
 });
 
+test("a reply that waits for a console with little processor time is no outage", () => {
+  expect(showAfterStall(90, { ...SLOW, roundTripMs: 95, isVoting: false })).toEqual(UP);
+});
+
+test("a stall hides no other reason for which a node cannot vote", () => {
+  expect(showAfterStall(3000, { ...SLOW, condition: "quarantined", isVoting: false }).isVoting).toBe(false);
+});
+
 test.each([
   ["slower than the stall explains", 100, SLOW],
   ["silent for longer than the stall", 3000, { ...SLOW, lastAnswerMsAgo: 6000 }],
