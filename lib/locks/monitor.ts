@@ -12,6 +12,7 @@ import { listOverlaps } from "./holds/overlaps";
 import type { HoldState } from "./holds/state";
 import { listFormerHolders } from "./holds/validity";
 import type { InventoryOptions } from "./inventory-options";
+import { Rotation } from "./list/rotation";
 import type { LockRow } from "./list/row";
 import { LockStore } from "./lock-store";
 import type { KeyChange } from "./mirror/column";
@@ -33,6 +34,12 @@ const SLICE = 100;
 /** The list says that it is behind when more locks than this wait, or when it has taken longer than this to assess them. */
 const BEHIND_LOCKS = 1000;
 const BEHIND_MS = 100;
+/** No scan counts as complete while changes have waited for this long. */
+const LAGGING_MS = 2000;
+const LAGGING = "the console is behind, so recent changes are missing";
+/** Locks on too few nodes are read again while the console is behind: so many in a turn, and each at most at this interval. */
+const REREAD_MAX = 500;
+const REREAD_EVERY_MS = 1000;
 /** Locks that an idle console reads again to learn whether they last. */
 const VERIFIED_MAX = 250;
 /** A lock that stays listed for this time keeps the console active. */
@@ -67,6 +74,7 @@ export class Monitor {
   readonly #failures: Failures;
   readonly #backlog: Backlog;
   readonly #queueReader: QueueReader;
+  readonly #minorities: Rotation;
   readonly #servers: readonly ServerWatch[];
   readonly #unsubscribes: (() => void)[] = [];
   #state: "starting" | "open" | "stopped" = "starting";
@@ -94,6 +102,7 @@ export class Monitor {
     this.#failures = failures;
     this.delay = new OwnDelay(clock);
     this.store = new LockStore(options, failures);
+    this.#minorities = new Rotation(this.store.rows, REREAD_MAX, REREAD_EVERY_MS);
     this.#queueReader = createQueueReader(masters, options.layouts);
     this.pace = new Pace(clock, options.idleCheckMs ?? IDLE_CHECK_MS, () => this.#applyPace());
     const rows = this.store.rows.all;
@@ -210,6 +219,7 @@ export class Monitor {
     await this.#assessBacklog();
     if (!this.isOpen) return;
     void this.#failures.settle("assessment", this.publisher.resolveDoubts());
+    if (this.#lagMs > 0) void this.#failures.settle("assessment", this.#rereadMinorities());
     void this.#failures.settle("clients", this.holders.turn());
     const { masters, clock } = this.#options;
     void this.#failures.settle("clients", this.store.neighbors.poll(this.store.rows.all, masters, clock.now()));
@@ -217,6 +227,14 @@ export class Monitor {
     await this.#adjustPace();
     this.#pollStatus();
   }
+
+  /** The change that completes such a lock may wait behind many others, so the nodes are asked directly. */
+  readonly #rereadMinorities = shareRuns(async (): Promise<void> => {
+    const isMinority = ({ verdict }: LockRow): boolean => verdict === "leftover" || verdict === "split";
+    const rows = this.#minorities.take(this.#options.clock.now(), () => this.store.rows.groups.select(isMinority));
+    const resources = rows.map(({ resource }) => resource);
+    if (resources.length > 0) await this.refresh(resources, false);
+  });
 
   /** The store counts a few holds with each review. After an event that ended many, the rest follows here. */
   async #settleHolds(): Promise<void> {
@@ -589,7 +607,12 @@ export class Monitor {
   /** How complete the list is. */
   scan(): Scan {
     const { watches } = this.mirror;
-    const nodes = watches.map(({ scan }) => scan);
+    const isLagging = this.#lagMs >= LAGGING_MS;
+    const nodes = watches.map(({ scan }) =>
+      isLagging && scan.state === "complete" && scan.problem === undefined
+        ? { ...scan, state: "running" as const, reason: LAGGING }
+        : scan,
+    );
     const complete = nodes.filter(({ state }) => state === "complete").length;
     const failure = this.#failures.describe();
     const unjudged = Math.max(this.unjudged, Number(this.#failures.isVital));
@@ -603,13 +626,19 @@ export class Monitor {
     return waiting > BEHIND_LOCKS || isSlow ? waiting : 0;
   }
 
+  /** For how long reported changes have waited to be read or assessed; 0 while the loop keeps up. */
+  get #lagMs(): number {
+    const assessingMs = this.#options.clock.now() - this.#slicingSince;
+    return Math.max(0, assessingMs, ...this.mirror.watches.map(({ lagMs }) => lagMs));
+  }
+
   /** The age of the oldest change that may be missing from the list, on the nodes that respond; 0 while the loop keeps up. */
   get behindMs(): number {
     const now = this.#options.clock.now();
     const unread = this.mirror.watches.flatMap(({ column, isTracked, followedUntil, overdue }) =>
       column.isSilent || (isTracked && overdue <= BEHIND_LOCKS) ? [] : (followedUntil ?? []),
     );
-    return Math.round(now - Math.min(now, this.#slicingSince, now - this.delay.overdueMs, ...unread));
+    return Math.round(now - Math.min(now - this.#lagMs, now - this.delay.overdueMs, ...unread));
   }
 
   /** The current time and node states, which every assessment depends on. */

@@ -71,6 +71,8 @@ export class Follower {
   /** When the last proof that succeeded began. */
   #provedAt: MonotonicMs | null = null;
   #proving: Promise<boolean> | null = null;
+  /** When the oldest proof began that has not succeeded, or the last one if it was slow; null while they keep up. */
+  #unreadSince: number | null = null;
   #swapCheckAt = Number.NEGATIVE_INFINITY;
   #cancelRetry: () => void = () => undefined;
   #rate = new AverageRate(0);
@@ -215,6 +217,12 @@ export class Follower {
     return this.#provedAt;
   }
 
+  /** The age of the oldest change that may still wait to be read, whether in the socket or in the queue; 0 while proofs keep up. */
+  get lagMs(): number {
+    const lagMs = this.isFollowing && this.#unreadSince !== null ? this.#setup.clock.now() - this.#unreadSince : 0;
+    return lagMs < PROOF_WITHIN_MS ? 0 : lagMs;
+  }
+
   noteInterruption(kind: Interruption["kind"]): void {
     if (!this.#isArmed) return;
     const prefixes = this.#prefixes ?? undefined;
@@ -289,6 +297,7 @@ export class Follower {
     }
     void predecessor?.close();
     this.#swaps = null;
+    this.#unreadSince = null;
     this.#setReason(null);
     this.queue.clear();
     onStale("the tracking connection is new", "now");
@@ -388,6 +397,7 @@ export class Follower {
     const startedAt = clock.now();
     const feed = this.#feed;
     if (feed === null || !this.#isArmed) return false;
+    this.#unreadSince ??= startedAt;
     const fence = feed.fence();
     const answered = fence.then(() => true);
     while (!(await within(clock, PROOF_WITHIN_MS, answered))) {
@@ -401,6 +411,7 @@ export class Follower {
     if (!isCurrent || feed !== this.#feed || !this.#isArmed) return false;
     this.#setReason(null);
     if (!(await (putsOff ? this.queue.readSettled() : this.queue.readAll()))) return false;
+    this.#unreadSince = clock.now() - startedAt < PROOF_WITHIN_MS ? null : startedAt;
     this.#provedAt = putsOff ? monotonicMs(startedAt - MOMENT_MS) : startedAt;
     return true;
   }

@@ -47,3 +47,31 @@ test("a polled node that hangs delays no other", async () => {
   }
   inventory.stop();
 });
+
+test("a console that cannot keep up says so, and corrects a verdict whose change waits behind others", async () => {
+  const simulation = new Simulation({ nodeCount: 3, library: "unidentified" });
+  const { clock, masters } = simulation;
+  const token = "8f3a91c21b77f0ab8f3a91c25b77d0ab8f3a91c2";
+  const inventory = await simulation.startConsole();
+  inventory.subscribe(() => {});
+  masters[0]?.set(LOCK, token, 600_000);
+  await simulation.advanceTo(2);
+  expect(inventory.findListed([LOCK])[0]?.verdict).toBe("leftover");
+  for (const master of masters) {
+    const read = master.read.bind(master);
+    const delay = (ms: number) => new Promise<void>((resolve) => clock.schedule(ms, resolve));
+    master.read = (resources) => delay(1.6 * resources.length).then(() => read(resources));
+    for (let id = 0; id < 5000; id += 1) master.set(`cache:item:${id}`, "x", 600_000);
+  }
+  for (const master of masters.slice(1)) master.set(LOCK, token, 600_000);
+  await simulation.advanceTo(6);
+  expect(inventory.scan()).toMatchObject({
+    complete: 0,
+    nodes: Array(3).fill({ reason: expect.stringContaining("behind") }),
+  });
+  expect(inventory.behindMs).toBeGreaterThan(3000);
+  expect(inventory.findListed([LOCK])[0]?.verdict).toBe("held");
+  await simulation.advanceTo(15);
+  expect([inventory.scan().complete, inventory.behindMs]).toEqual([3, 0]);
+  inventory.stop();
+});
