@@ -17,6 +17,7 @@ export type SendBulk<Result> = (
     readonly dryRun: boolean;
     readonly statuses?: LockStatusKind[];
     readonly skipConnected?: boolean;
+    readonly includeClosed?: boolean;
   },
 ) => Promise<readonly Result[]>;
 
@@ -54,9 +55,10 @@ export async function previewMatches<Result extends ItemResult>(
 
 /** Changes the holds of a confirmed plan. The API skips each one that has ended, or whose status or connection is no longer included. */
 export function applyPlan<Result>(
-  { targets, included, connected }: MatchesPlan,
+  { targets, included, closed, connected }: MatchesPlan,
   reason: string,
   send: SendBulk<Result>,
 ): Promise<readonly Result[]> {
-  return send(targets, { reason, dryRun: false, statuses: [...included], skipConnected: !connected.isIncluded });
+  const holders = { skipConnected: !connected.isIncluded, includeClosed: closed.isIncluded };
+  return send(targets, { reason, dryRun: false, statuses: [...included], ...holders });
 }

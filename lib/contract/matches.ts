@@ -2,6 +2,7 @@
 
 import { describeRefusals, type NodeOutcome } from "./action-results";
 import type { LockList, LockState } from "./answers";
+import type { HolderConnection } from "./holder-connection";
 import { LOCK_STATUS_LABELS, LOCK_STATUSES, type LockStatusKind } from "./lock-status";
 import { groupedBy } from "./maps";
 import { readableKey } from "./readable-key";
@@ -34,6 +35,7 @@ export interface ItemResult {
     readonly expiry?: string;
     readonly family?: string;
     readonly mayBeConnected?: boolean;
+    readonly connection?: Pick<HolderConnection, "status">;
     readonly warnings?: readonly { readonly kind: string }[];
   } | null;
   readonly error?: { readonly code: string; readonly message: string } | null;
@@ -57,15 +59,24 @@ export interface Target {
   readonly id: string;
   readonly resource: string;
   readonly fingerprint: string;
-  readonly holdId: string;
+  readonly holdId: string | undefined;
   readonly expiry: string | undefined;
 }
+
+/**
+ * The holders that may still be working, which are included only on request.
+ *
+ * - closed: the connection has closed, but no renewal was missed
+ * - connected: the connection is open or in an unknown state. This choice includes the other.
+ */
+export type HolderChoice = "closed" | "connected";
 
 interface Candidate {
   readonly target: Target;
   readonly family: string;
   readonly status: LockStatusKind;
-  readonly mayBeConnected: boolean;
+  /** The choice that it needs besides that of its status; null if it needs none. */
+  readonly needs: HolderChoice | null;
 }
 
 interface Skipped {
@@ -85,31 +96,39 @@ interface StatusGroup {
   readonly families: readonly { readonly family: string; readonly count: number }[];
 }
 
+/** The holds that need a `HolderChoice` as well as the choice of their status. */
+export interface HolderGroup {
+  readonly isIncluded: boolean;
+  readonly count: number;
+  readonly statuses: readonly StatusGroup[];
+}
+
 export interface MatchesPlan {
   readonly included: readonly LockStatusKind[];
   readonly targets: readonly Target[];
   /** The holds that can be included: worst status first, then the largest family. */
   readonly statuses: readonly StatusGroup[];
-  /** The holds whose connection is open or in an unknown state. They need this choice as well as that of their status. */
-  readonly connected: {
-    readonly isIncluded: boolean;
-    readonly count: number;
-    readonly statuses: readonly StatusGroup[];
-  };
+  readonly closed: HolderGroup;
+  readonly connected: HolderGroup;
   readonly skipped: readonly Skipped[];
 }
 
-/** Each match is counted once: under its status, as connected, or as skipped. */
+/** Each match is counted once: under its status, under its holder's connection, or as skipped. */
 export function planMatches(
   { matches, dryRuns, rechecked }: MatchesPreview,
   included: readonly LockStatusKind[],
-  includesConnected = false,
+  choice: HolderChoice | null = null,
 ): MatchesPlan {
   const latest = new Map(rechecked.map((lock) => [lock.resource, lock]));
   const classified = matches.map((lock) => classify(lock, dryRuns.get(lock.resource), latest.get(lock.resource)));
   const candidates = classified.filter((each) => typeof each !== "string");
-  const connected = candidates.filter(({ mayBeConnected }) => mayBeConnected);
-  const others = candidates.filter(({ mayBeConnected }) => !mayBeConnected);
+  const isChosen = (needs: HolderChoice | null): boolean =>
+    needs === null || needs === choice || choice === "connected";
+  const groupHolders = (kind: HolderChoice | null): HolderGroup => {
+    const own = candidates.filter(({ needs }) => needs === kind);
+    const isIncluded = isChosen(kind);
+    return { isIncluded, count: own.length, statuses: groupByStatus(own, isIncluded ? included : []) };
+  };
   const skipped = (Object.keys(SKIP_LABELS) as SkipReason[]).map((reason) => {
     const own = matches.filter((_, index) => classified[index] === reason);
     const given = reason === "changed" ? [] : own.flatMap(({ resource }) => listMessages(dryRuns.get(resource)));
@@ -122,15 +141,12 @@ export function planMatches(
   });
   return {
     included,
-    targets: (includesConnected ? candidates : others)
-      .filter(({ status }) => included.includes(status))
+    targets: candidates
+      .filter(({ status, needs }) => included.includes(status) && isChosen(needs))
       .map(({ target }) => target),
-    statuses: groupByStatus(others, included),
-    connected: {
-      isIncluded: includesConnected,
-      count: connected.length,
-      statuses: groupByStatus(connected, includesConnected ? included : []),
-    },
+    statuses: groupHolders(null).statuses,
+    closed: groupHolders("closed"),
+    connected: groupHolders("connected"),
     skipped: skipped.filter(({ count }) => count > 0),
   };
 }
@@ -164,7 +180,16 @@ const SKIPPED_BY_CODE: Readonly<Record<string, SkipReason>> = {
 function classify({ id, resource, holder }: Match, dryRun?: ItemResult, latest?: Match): Candidate | SkipReason {
   if (holder === null) return "no_holder";
   if (dryRun?.answer == null) return SKIPPED_BY_CODE[dryRun?.error?.code ?? ""] ?? "unchecked";
-  const { outcome, nodes, holdId, expiry, family = resource, warnings = [], mayBeConnected = false } = dryRun.answer;
+  const {
+    outcome,
+    nodes,
+    holdId,
+    expiry,
+    family = resource,
+    warnings = [],
+    mayBeConnected,
+    connection,
+  } = dryRun.answer;
   const { fingerprint } = holder;
   if (outcome === "none") return nodes.some(({ isRefused }) => isRefused) ? "refused" : "unchecked";
   if (holdId === undefined || warnings.some(({ kind }) => kind === "holders_indistinguishable"))
@@ -174,7 +199,7 @@ function classify({ id, resource, holder }: Match, dryRun?: ItemResult, latest?:
     target: { id, resource, fingerprint, holdId, expiry },
     family,
     status: getSelectionStatus(latest),
-    mayBeConnected,
+    needs: mayBeConnected ? (connection?.status === "closed" ? "closed" : "connected") : null,
   };
 }
 

@@ -5,7 +5,7 @@
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
 
 export { boundValidityMs } from "./assess/actions";
-export { explainFairQueue } from "./assess/phrases";
+export { explainFairQueue, processExited, workStopped } from "./assess/phrases";
 export { ABSENT_MS } from "./clients/directory";
 export { addAlsoHeld } from "./detail/also-held";
 export { Discovery } from "./discovery/discovery";

@@ -56,7 +56,7 @@ import type { LockRow } from "./list/row";
 import { compareAges, selectFirst } from "./list/traits";
 import { nameHolder, toLockState } from "./lock-state";
 import { LockStore } from "./lock-store";
-import type { KeyFate } from "./mirror/continuity";
+import type { KeyFate, KeyQuery } from "./mirror/continuity";
 import { earliestEnd, type NodeKeyState, withoutContent } from "./mirror/key-state";
 import type { Mirror } from "./mirror/mirror";
 import type { NodeWatch } from "./mirror/watch";
@@ -93,6 +93,8 @@ export class Inventory {
   readonly #held: HeldFamilies;
   /** A command has polled the holders and waiters of all locks, and the loop keeps them current from then on. */
   #hasPolledAll = false;
+  /** A command is meant to watch keys only from its start, and a console always. Monotonic milliseconds. */
+  #watchesFrom = Number.POSITIVE_INFINITY;
 
   constructor(options: InventoryOptions) {
     this.#options = options;
@@ -112,7 +114,8 @@ export class Inventory {
 
   /** Starts reading. Resolves when every node was scanned, or after a short time: locks then appear as they are found. */
   async start(): Promise<void> {
-    const { clock } = this.#options;
+    const { clock, waitsForStatus } = this.#options;
+    this.#watchesFrom = waitsForStatus ? clock.now() : Number.NEGATIVE_INFINITY;
     await waitAtMost(clock, FIRST_READING_MS_MAX, this.#monitor.start());
     await waitAtMost(clock, SETTLE_MS_MAX, this.#monitor.settle());
     await this.#monitor.catchUpOnClients();
@@ -384,19 +387,23 @@ export class Inventory {
     return locks;
   }
 
-  /** Prepares `readKeyFates` for a key that was just read. @returns whether each of its changes on these nodes will be seen */
-  async watchKey(resource: string, masters: readonly Master[]): Promise<boolean> {
-    return (await Promise.all(this.#selectWatches(masters).map((watch) => watch.watchKey(resource)))).every(Boolean);
+  /** Prepares `readKeyFate` for a key that was just read. @returns on how many of these nodes each of its changes will be seen */
+  async watchKey(resource: string, masters: readonly Master[]): Promise<number> {
+    const watched = await Promise.all(masters.map(({ id }) => this.#findWatch(id)?.watchKey(resource)));
+    return watched.filter(Boolean).length;
   }
 
-  /** What became of a key on each of these nodes within the last `periodMs`. */
-  readKeyFates(resource: string, masters: readonly Master[], periodMs: number): Promise<readonly KeyFate[]> {
+  /** What became of a key on one node within the last `periodMs`. */
+  async readKeyFate(query: KeyQuery, periodMs: number): Promise<KeyFate> {
     const since = this.#options.clock.now() - periodMs;
-    return Promise.all(this.#selectWatches(masters).map((watch) => watch.readKeyFate(resource, since)));
+    const tracked = (await this.#findWatch(query.node)?.readKeyFate(query.resource, since)) ?? "gap";
+    if (tracked === "ended" || tracked === "unchanged") return tracked;
+    const fate = (await this.#monitor.holders.readKeyFate(query, since)) ?? tracked;
+    return fate === "gap" && since < this.#watchesFrom ? "unwatched" : fate;
   }
 
-  #selectWatches(masters: readonly Master[]): readonly NodeWatch[] {
-    return this.#mirror.watches.filter(({ column }) => masters.some(({ id }) => id === column.master.id));
+  #findWatch(node: string): NodeWatch | undefined {
+    return this.#mirror.watches.find(({ column }) => column.master.id === node);
   }
 
   /** The client that holds a lock under this fingerprint now. */

@@ -28,9 +28,11 @@ type Props = {
 /** Force-expires or revokes one or many locks: preview, confirmation and result. */
 export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Props): ReactNode {
   const [items, setItems] = useState(initialItems);
-  const { step, confirm } = useActionRun(verb, items, statuses, (reports) =>
-    onDone?.(reports.filter(({ outcome }) => !OUTCOME_LOOKS[outcome].isWorthRetry).map(({ item }) => item.id)),
-  );
+  const [wasRefused, setWasRefused] = useState(false);
+  const { step, confirm } = useActionRun(verb, items, statuses, (reports) => {
+    setWasRefused(reports.some(({ outcome }) => outcome === "changed"));
+    onDone?.(reports.filter(({ outcome }) => !OUTCOME_LOOKS[outcome].isWorthRetry).map(({ item }) => item.id));
+  });
   const { problem, act } = useAct();
   const only = items.length === 1 ? items[0] : undefined;
   const isConfirmable = step.kind === "preview" && step.preview.some(isApplied);
@@ -62,7 +64,7 @@ export function ActionDialog({ verb, items: initialItems, statuses, onDone }: Pr
           <Target item={only} onToken={(fingerprint) => setItems([{ ...only, fingerprint }])} />
         )}
         {step.kind === "loading" && <Progress label="Loading preview…" done={step.done} total={items.length} />}
-        {isConfirmable && <ActionForm verb={verb} preview={step.preview} onConfirm={confirm} />}
+        {isConfirmable && <ActionForm verb={verb} preview={step.preview} wasRefused={wasRefused} onConfirm={confirm} />}
         {step.kind === "running" && <Progress label={ACTIONS[verb].running} done={0} {...step} />}
         {results !== null && (
           <ActionResult verb={verb} reports={results} preview={step.kind === "done" ? step.preview : null}>

@@ -13,6 +13,8 @@ import { ACTIONS, confirmationFor, isApplied, OUTCOME_LOOKS } from "./outcomes";
 type Props = {
   readonly verb: TakeAwayVerb;
   readonly preview: readonly BulkReport[];
+  /** An earlier attempt was refused because the key had changed. */
+  readonly wasRefused: boolean;
   readonly onConfirm: (reason: string, ignoresExpiry: boolean) => void;
 };
 
@@ -20,7 +22,7 @@ type Props = {
 const BULK_BODY = "-m-1 flex flex-col gap-3 overflow-y-auto p-1 sm:max-h-[max(14rem,100dvh-23.5rem)]";
 
 /** The result of the dry run, and the form that confirms the action. */
-export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
+export function ActionForm({ verb, preview, wasRefused, onConfirm }: Props): ReactNode {
   const [ignoresExpiry, setIgnoresExpiry] = useState(false);
   const only = preview.length === 1 ? preview[0] : undefined;
   const targets = preview.filter(isApplied);
@@ -30,14 +32,13 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
   const expected = confirmationFor(targets.length, cluster?.environment ?? null);
   const { label, look, reasons } = ACTIONS[verb];
   const toCommand = ({ item, answer }: BulkReport): Command => {
-    const expiry = ignoresExpiry ? "any" : answer?.expiry;
     return [
       verb,
       lockWord(item.resource),
       "--holder",
       item.fingerprint,
-      ...(expiry === undefined ? [] : ["--expiry", expiry]),
-      ...(answer?.mayRepeat && answer.holdId && expiry === undefined ? ["--hold", answer.holdId] : []),
+      ...(answer?.holdId ? ["--hold", answer.holdId] : []),
+      ...(ignoresExpiry ? ["--expiry", "any"] : []),
       ...(only ? [] : ["--yes"]),
     ];
   };
@@ -62,10 +63,10 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
       </DatabaseNotice>
       {only?.answer && <ConnectionLine answer={only.answer} />}
       {only?.answer && <Cautions cautions={listCautions(only.answer)} />}
-      {only?.answer?.mayRepeat && (
+      {only?.answer && (only.answer.mayRepeat || wasRefused) && (
         <label className="flex items-center gap-2">
           <input type="checkbox" checked={ignoresExpiry} onChange={(event) => setIgnoresExpiry(event.target.checked)} />
-          Ignore the expiry: act even if the console cannot tell a renewal from a new hold
+          Ignore the expiry: act even if this may be a new holder's lock
         </label>
       )}
       <div className={only ? "contents" : BULK_BODY}>
@@ -76,7 +77,7 @@ export function ActionForm({ verb, preview, onConfirm }: Props): ReactNode {
   );
 }
 
-export function BulkPreview({ verb, preview }: Omit<Props, "onConfirm">): ReactNode {
+export function BulkPreview({ verb, preview }: Pick<Props, "verb" | "preview">): ReactNode {
   const targets = preview.filter(isApplied);
   const skipped = preview.filter((report) => !isApplied(report));
   const countCautions = ({ answer }: BulkReport): number => (answer === null ? 0 : listCautions(answer).length);

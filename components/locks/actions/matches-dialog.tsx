@@ -4,6 +4,8 @@ import {
   DEFAULT_STATUSES,
   describeHolds,
   describeOmissions,
+  type HolderChoice,
+  type HolderGroup,
   type ListFilter,
   type LockStatusKind,
   planMatches,
@@ -49,9 +51,9 @@ type FormProps = Extract<MatchesStep, { kind: "preview" }> & { readonly verb: Ta
 
 function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
   const [included, setIncluded] = useState(DEFAULT_STATUSES);
-  const [includesConnected, setIncludesConnected] = useState(false);
-  const plan = planMatches(preview, included, includesConnected);
-  const { targets, statuses, connected } = plan;
+  const [choice, setChoice] = useState<HolderChoice | null>(null);
+  const plan = planMatches(preview, included, choice);
+  const { targets, statuses, closed, connected } = plan;
   const choose = (status: LockStatusKind, isOn: boolean): void =>
     setIncluded(isOn ? [...included, status] : included.filter((each) => each !== status));
   const { notes, warnings } = describeOmissions(preview, plan);
@@ -81,29 +83,18 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
           />
         ))}
       </fieldset>
-      {connected.count > 0 && (
-        <fieldset aria-label="Connected holders" className="wrap-anywhere grid gap-3 rounded-lg border border-line p-3">
-          <Choice
-            label={`Include connected holders (${countOf(connected.count, "hold")})`}
-            hint="Their connection is open or unknown, so they may still be working. Only the chosen statuses are included."
-            isChosen={includesConnected}
-            onChange={setIncludesConnected}
-          />
-          {includesConnected &&
-            connected.statuses.map((holds) => {
-              const { label, hint } = describeHolds(holds);
-              return (
-                <Choice
-                  key={holds.status}
-                  label={`${label}, may be connected`}
-                  hint={hint}
-                  isChosen={holds.isIncluded}
-                  onChange={(isOn) => choose(holds.status, isOn)}
-                />
-              );
-            })}
-        </fieldset>
-      )}
+      <HolderChoices
+        kind="closed"
+        group={closed}
+        onChange={(isOn) => setChoice(isOn ? "closed" : null)}
+        onStatus={choose}
+      />
+      <HolderChoices
+        kind="connected"
+        group={connected}
+        onChange={(isOn) => setChoice(isOn ? "connected" : null)}
+        onStatus={choose}
+      />
       {notes.map((text) => (
         <p key={text} className="wrap-anywhere">
           {text}
@@ -117,5 +108,55 @@ function MatchesForm({ verb, preview, confirm }: FormProps): ReactNode {
       <OverlapWarning verb={verb} reports={reports} />
       {reports.length > 0 && <BulkPreview verb={verb} preview={reports} />}
     </ReasonedForm>
+  );
+}
+
+const HOLDER_TEXTS: Readonly<Record<HolderChoice, Record<"name" | "label" | "hint" | "suffix", string>>> = {
+  closed: {
+    name: "Closed connections",
+    label: "Include closed connections",
+    hint: "Pools and proxies also close the connections of holders that are still working, and these missed no renewal.",
+    suffix: "connection closed",
+  },
+  connected: {
+    name: "Connected holders",
+    label: "Include connected holders",
+    hint: "Their connection is open or unknown, so they may still be working.",
+    suffix: "may be connected",
+  },
+};
+
+type HolderProps = {
+  readonly kind: HolderChoice;
+  readonly group: HolderGroup;
+  readonly onChange: (isOn: boolean) => void;
+  readonly onStatus: (status: LockStatusKind, isOn: boolean) => void;
+};
+
+function HolderChoices({ kind, group, onChange, onStatus }: HolderProps): ReactNode {
+  if (group.count === 0) return null;
+  const texts = HOLDER_TEXTS[kind];
+  return (
+    <fieldset aria-label={texts.name} className="wrap-anywhere grid gap-3 rounded-lg border border-line p-3">
+      <Choice
+        label={`${texts.label} (${countOf(group.count, "hold")})`}
+        hint={`${texts.hint} Only the chosen statuses are included.`}
+        isChosen={group.isIncluded}
+        onChange={onChange}
+      />
+      {group.isIncluded &&
+        group.statuses.map((holds) => {
+          const { label, hint } = describeHolds(holds);
+          return (
+            <Choice
+              key={holds.status}
+              label={`${label}, ${texts.suffix}`}
+              hint={hint}
+              isChosen={holds.isIncluded}
+              onChange={(isOn) => onStatus(holds.status, isOn)}
+            />
+          );
+        })}
+    </fieldset>
   );
 }

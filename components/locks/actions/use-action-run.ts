@@ -83,8 +83,8 @@ export function useActionRun(
     setStep({ kind: "running", total: targets.length, stop });
     // A holder that has reconnected since the preview has recovered, even if its lock is still overdue.
     const wereClosed = preview.filter(isApplied).every(({ answer }) => answer?.connection?.status === "closed");
-    const skipConnected = (statuses !== undefined && wereClosed) || undefined;
-    const sent = await send(verb, targets, { reason, dryRun: false, statuses, skipConnected }, { signal: stop.signal });
+    const holders = statuses !== undefined && wereClosed ? { skipConnected: true, includeClosed: true } : {};
+    const sent = await send(verb, targets, { reason, dryRun: false, statuses, ...holders }, { signal: stop.signal });
     const reports = [...sent, ...preview.filter((report) => !isApplied(report))];
     setStep({ kind: "done", preview, reports });
     onEnd(reports);

@@ -47,6 +47,8 @@ const bodySchema = z.strictObject({
   statuses: z.array(z.enum(LOCK_STATUSES)).optional(),
   /** So is a lock that a dry run would then mark with `mayBeConnected`. */
   skipConnected: z.boolean().optional(),
+  /** Exempts a lock from `skipConnected` if its holder's connection has closed. */
+  includeClosed: z.boolean().optional(),
   /** Ends the action that the same person began with the same items. Its own request answers with what was done. */
   stop: z.boolean().optional(),
 });
@@ -164,7 +166,7 @@ async function actOnPermitted<Answer extends Changed>(
   context: ActionContext,
   { action, act }: Verb<Answer>,
 ): Promise<{ items: BulkItem<Answer>[] }> {
-  const { items, reason, dryRun, statuses, skipConnected } = body;
+  const { items, reason, dryRun, statuses, skipConnected, includeClosed } = body;
   const failures: unknown[] = [];
   const run = async (): Promise<Done<BulkItem<Answer>[]>> => {
     const results: BulkItem<Answer>[] = [];
@@ -176,7 +178,7 @@ async function actOnPermitted<Answer extends Changed>(
       const next = items.slice(results.length, results.length + PARALLEL_MAX);
       const done = await Promise.all(
         next.map((item) =>
-          actOnOne((lock) => act(context, lock), { ...item, reason, dryRun, statuses, skipConnected }),
+          actOnOne((lock) => act(context, lock), { ...item, reason, dryRun, statuses, skipConnected, includeClosed }),
         ),
       );
       results.push(...done.map(({ result }) => result));

@@ -8,7 +8,6 @@ import {
   SHELL_TOKEN_COMMAND,
 } from "@/lib/contract";
 import type { ActionContext, ConsoleServices } from "./context";
-import { parseHoldId } from "./hold-id";
 import type { ChosenLock } from "./seen-hold";
 
 /** Adds the emergency command to the refusal of a force-expire. It ends the message, so that no punctuation is copied with it. */
@@ -18,8 +17,7 @@ export function offerEmergencyCommand(
   { resource, fingerprint, expiry, holdId, reason }: Omit<ChosenLock, "dryRun">,
 ): { readonly message: string; readonly details: EmergencyOffer } {
   const lock = [lockWord(resource), "--holder", fingerprint, ...(expiry === undefined ? [] : ["--expiry", expiry])];
-  if (expiry === undefined && holdId !== undefined && parseHoldId(holdId).expiry !== undefined)
-    lock.push("--hold", holdId);
+  if (holdId !== undefined) lock.push("--hold", holdId);
   const emergencyCommand = formatWithFlags(
     ["force-expire", "--emergency", ...lock, ["--reason", reason], "--yes"],
     context,
@@ -46,7 +44,8 @@ function selectSettings({ config, invocation }: ConsoleServices): ConsoleService
   };
 }
 
-function formatWithFlags(words: readonly CommandWord[], { cluster, console }: ActionContext): string {
+/** A command with the settings of this process. A flag that may hold a secret refers to a variable instead. */
+export function formatWithFlags(words: readonly CommandWord[], { cluster, console }: ActionContext): string {
   const { flags } = selectSettings(console);
   const settings = flags.flatMap(({ name, value }) => (value === null ? [] : [`--${name}=${value}`]));
   const hasNodesFlag = flags.some(({ name }) => name === "nodes" || name === "nodes-file");

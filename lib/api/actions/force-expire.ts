@@ -81,10 +81,10 @@ export async function expireSeenLock(
   const token = auditToken(lock, context.cluster.wallClock());
   const queue = await findBlockingQueue(context, lock);
   const asleep: string[] = [];
-  const results = await changeNodes(context, resource, chosen, {
+  const results = await changeNodes(context, lock, chosen, {
     done: "deleted",
-    async apply({ master, recipe }) {
-      const released = await master.releaseLock({ ...recipe, expiresAt: lock.expiresAt });
+    async apply({ master, recipe }, expiresAt) {
+      const released = await master.releaseLock({ ...recipe, expiresAt });
       if (released.kind === "done" && released.wakeFailure) asleep.push(`${master.id} (${released.wakeFailure})`);
       return released;
     },

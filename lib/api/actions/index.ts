@@ -16,11 +16,13 @@ export type {
   ConsoleServices,
 } from "./context";
 export { drain, drainAnswerSchema, undrain } from "./drain";
+export { formatWithFlags } from "./emergency";
 export { type Calls, ENDPOINTS } from "./endpoints";
 export { extend, extendAnswerSchema } from "./extend";
 export { readFamilies } from "./families";
 export { type FaultBody, setFault } from "./faults";
 export { type ForceExpireAnswer, forceExpire, forceExpireAnswerSchema } from "./force-expire";
+export { formatExpiry, parseHoldId } from "./hold-id";
 export { Holdings } from "./holdings";
 export { acquireForRun, releaseOwnLock } from "./own-lock";
 export { release, releaseAnswerSchema } from "./release";

@@ -27,7 +27,7 @@ export const tokenSchema = z
   .max(512)
   .refine((token) => !token.includes("\0"), "must not contain a NUL character");
 export const fingerprintSchema = z.string().regex(/^[0-9a-f]{8}$/, "8 lower-case hexadecimal digits");
-/** The `expiry` of a dry run, or `any` to compare only the value. Ignored for a lock with a unique token. */
+/** The `expiry` of a dry run, or `any` to compare only the value, which can remove a new holder's lock. */
 export const expirySchema = z
   .string()
   .max(512)

@@ -75,9 +75,9 @@ export async function revokeSeenLock(context: ActionContext, request: ChosenLock
   const replacement = Buffer.from(revokedValue(context.cluster.newToken()));
   const oldHolderMs = oldHolderMayActForMs(context, lock);
   const token = auditToken(lock, context.cluster.wallClock());
-  const results = await changeNodes(context, resource, nodes, {
+  const results = await changeNodes(context, lock, nodes, {
     done: "revoked",
-    apply: ({ master }) => master.compareAndSwap(resource, swappable, replacement, lock.expiresAt),
+    apply: ({ master }, expiresAt) => master.compareAndSwap(resource, swappable, replacement, expiresAt),
     isDryRun: dryRun,
   });
   // Every node that answered refuses an extension: the token is gone there. Without these nodes no majority is left to grant one.

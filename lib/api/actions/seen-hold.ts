@@ -1,30 +1,36 @@
+// Collects what `decideHold` needs from the nodes, the watch and the audit log, and turns its refusals into errors.
+
 import { setTimeout as sleep } from "node:timers/promises";
-import * as z from "zod";
-import { AppError, type AuditEntry, type LockStatusKind } from "@/lib/contract";
-import { entriesByLock, type KeyFate } from "@/lib/locks";
-import { EXPIRY_TOLERANCE_MS, type Master } from "@/lib/masters";
+import { AppError, type LockStatusKind } from "@/lib/contract";
+import type { Master } from "@/lib/masters";
 import type { ActionContext } from "./context";
-import { formatHoldId, nameClock, type PreviewedHold, parseHoldId } from "./hold-id";
-
-// Where many holds have the same value, the fingerprint does not identify one. Watching the key does, or else the time at which it expires.
-
-/** The expiry time of a key without a TTL. */
-export const NO_TTL = -1;
+import { findEarlierRemovals } from "./earlier-removals";
+import {
+  decideHold,
+  type HoldDecision,
+  type HoldEvidence,
+  listExpiries,
+  type NodeEvidence,
+  type ValueScope,
+} from "./hold-decision";
+import { formatHoldId, nameClock, type PreviewedHold, parseExpiry, parseHoldId } from "./hold-id";
 
 /** A request counts as a repeat for this long. After that, a scheduled job may use the same reason again. */
 const REPEAT_WINDOW_MS = 10 * 60_000;
-const AUDIT_ENTRIES_MAX = 500;
-
 /** Covers the rounding of the clocks. A hold is checked from this long before the time in its ID. */
 const CLOCK_ERROR_MS = 3;
+/** A renewal can arrive between any two steps of an action, which then reads the key again. */
+export const ATTEMPTS_MAX = 3;
 
 const ENDED = "The previewed hold has ended, and the lock was acquired again. Nothing was changed.";
-const EXPIRY_CHANGED =
-  "The key has the same value but was written again: the lock was renewed or has a new holder. Nothing was changed. " +
-  'Inspect it again, or set expiry to "any" to compare only the value.';
+const UNCLEAR =
+  "The key has the same value, but the console cannot tell whether it is the previewed hold or a later one. Nothing was changed. " +
+  'Preview it again. Expiry "any" skips this check, and can remove a new holder\'s lock.';
 const REPEATED =
   "This request was already carried out, and the key has since been set again with the same value. Nothing was changed. " +
-  "To act on the new holder, pass the expiry from a new dry run or give a different reason.";
+  "To act on the new holder, pass the hold ID from a new dry run or give a different reason.";
+const NO_AUDIT_LOG =
+  "Nothing was changed: the audit log could not be read to rule out a repeated request. Pass the expiry from a dry run (--expiry).";
 
 /** A lock that an operator chose, as it was seen. */
 export interface ChosenLock {
@@ -38,151 +44,138 @@ export interface ChosenLock {
   readonly statuses?: readonly LockStatusKind[];
   /** Refuses a hold that a dry run would mark with `mayBeConnected`. */
   readonly skipConnected?: boolean;
+  /** Exempts a hold from `skipConnected` if its connection has closed. */
+  readonly includeClosed?: boolean;
   readonly reason: string;
   /** Only report what would happen. */
   readonly dryRun: boolean;
 }
 
-/** What a value identifies: one hold; a process or thread, which may acquire again; or nothing, as `1` does. */
-export type ValueScope = "hold" | "holder" | "none";
+/** The chosen value as the nodes have it now. */
+export interface CurrentValue {
+  readonly scope: ValueScope;
+  /** The nodes that have it. */
+  readonly masters: readonly Master[];
+  readonly quorum: number;
+}
 
 interface VerifiedHold {
   /** The expiry times for the nodes to compare during the change; undefined if only the value is compared. */
   readonly expiresAt: readonly number[] | undefined;
   /** Only for a dry run. */
-  readonly holdId?: string;
-  /** A first preview found that only the expiry will tell holds apart. */
-  readonly isUnwatched?: boolean;
+  readonly holdId: string | undefined;
+  /** Whether the key is watched between the preview and the action; undefined for an action without a preview. */
+  readonly isWatched: boolean | undefined;
+}
+
+/** What a request is checked against. */
+interface Check extends CurrentValue {
+  readonly chosen: ChosenLock;
+  readonly previewed: PreviewedHold | null;
+  readonly seenExpiry: HoldEvidence["seenExpiry"];
 }
 
 /**
- * Verifies that a lock is still in the hold that the operator saw.
+ * Verifies that a lock is still in the hold that the operator saw. A first dry run starts to watch the key.
  *
- * @param masters the nodes that have its value now
  * @throws AppError lock_changed, record_unavailable
  */
 export async function verifyHold(
   context: ActionContext,
   chosen: ChosenLock,
-  masters: readonly Master[],
-  scope: ValueScope,
+  value: CurrentValue,
 ): Promise<VerifiedHold> {
-  const { resource, fingerprint, holdId, dryRun } = chosen;
-  const expiry = scope === "hold" ? "any" : chosen.expiry;
-  if (holdId !== undefined) {
-    const expiresAt = await verifyPreviewed(context, { ...chosen, expiry }, masters, parseHoldId(holdId));
-    // Any client's acquire can follow a release so closely that it looks like a renewal.
-    if (scope === "none" && expiry !== "any") compareExpiries(expiresAt, expiry);
-    return { expiresAt, holdId: dryRun ? holdId : undefined };
+  const { fingerprint, holdId, dryRun } = chosen;
+  const previewed = holdId === undefined ? null : parseHoldId(holdId);
+  if (previewed !== null && previewed.fingerprint !== fingerprint) throw new AppError("lock_changed", ENDED);
+  const check: Check = { ...value, chosen, previewed, seenExpiry: parseExpiry(chosen.expiry) ?? previewed?.expiry };
+  const started = dryRun && previewed === null ? await startWatch(context, chosen, value) : null;
+
+  let evidence = await collectEvidence(context, check);
+  for (let attempt = 1; attempt < ATTEMPTS_MAX && decideHold(evidence).kind === "unclear"; attempt += 1)
+    evidence = await collectEvidence(context, check);
+  let decision = decideHold(evidence);
+  if (decision.kind === "unverified" && started === null) decision = await decideWithAuditLog(context, check, evidence);
+  if (decision.kind === "ended" || decision.kind === "unclear")
+    throw new AppError("lock_changed", decision.kind === "ended" ? ENDED : UNCLEAR);
+
+  const { expiresAt } = decision;
+  if (started === null) {
+    const isWatched = previewed?.isWatched && evidence.nodes.every(({ fate }) => fate !== "unwatched");
+    return { expiresAt, holdId: dryRun ? holdId : undefined, isWatched };
   }
-  if (!dryRun) {
-    if (scope !== "none" || expiry === "any") return { expiresAt: undefined };
-    const current = await readExpiries(resource, masters);
-    if (expiry === undefined && (await isRepeat(context, chosen, masters)))
-      throw new AppError("lock_changed", REPEATED);
-    return { expiresAt: compareExpiries(current, expiry) };
-  }
-  const isWatched = await context.cluster.inventory.watchKey(resource, masters);
-  // Otherwise the acquire of a very young hold would count as a change since the preview.
-  if (isWatched) await sleep(2 * CLOCK_ERROR_MS);
+  const expiry = listExpiries(evidence.nodes);
+  return { expiresAt, holdId: formatHoldId({ ...started, fingerprint, expiry }), isWatched: started.isWatched };
+}
+
+async function startWatch(
+  context: ActionContext,
+  { resource }: ChosenLock,
+  { masters, quorum }: CurrentValue,
+): Promise<Pick<PreviewedHold, "clock" | "at" | "isWatched">> {
   const [first] = masters;
   if (first === undefined) throw new RangeError("A hold needs a node that has its key.");
-  const time = { clock: nameClock(first), at: readClock(context, first) };
-  const current = scope === "hold" ? undefined : await readExpiries(resource, masters);
-  return {
-    expiresAt: expiry === "any" ? undefined : compareExpiries(current, scope === "none" ? expiry : undefined),
-    holdId: formatHoldId({ fingerprint, ...time, expiry: formatExpiry(current) }),
-    isUnwatched: !isWatched,
-  };
+  const watched = await context.cluster.inventory.watchKey(resource, masters);
+  // Otherwise the acquire of a very young hold would count as a change since the preview.
+  if (watched > 0) await sleep(2 * CLOCK_ERROR_MS);
+  const isWatched = watched >= Math.min(quorum, masters.length);
+  return { clock: nameClock(first), at: readClock(context, first), isWatched };
 }
 
-async function verifyPreviewed(
-  context: ActionContext,
-  { resource, fingerprint, expiry }: ChosenLock,
-  masters: readonly Master[],
-  previewed: PreviewedHold,
-): Promise<VerifiedHold["expiresAt"]> {
-  // Read first: the fates cover the time until then, and the nodes refuse the change after any later write.
-  const current = expiry === "any" ? undefined : await readExpiries(resource, masters);
-  const fates = await readFates(context, resource, masters, previewed);
-  if (previewed.fingerprint !== fingerprint || fates.every((fate) => fate === "ended"))
-    throw new AppError("lock_changed", ENDED);
-  if (expiry === "any") return undefined;
-  const seen = expiry ?? previewed.expiry;
-  if (fates.every((fate) => fate === "renewed")) return current ?? compareExpiries(current, seen);
-  const isComparable = seen !== undefined && !seen.includes("never");
-  if (fates.includes("ended") || (fates.includes("rewritten") && !isComparable))
-    throw new AppError("lock_changed", EXPIRY_CHANGED);
-  return compareExpiries(current, seen);
+async function collectEvidence(context: ActionContext, check: Check): Promise<HoldEvidence> {
+  const { chosen, previewed, masters, scope, quorum, seenExpiry } = check;
+  // An action without a preview compares the expiry only of a constant, or if the request gives one.
+  const needsExpiry = scope !== "engine" && (chosen.dryRun || scope === "constant" || (previewed ?? seenExpiry));
+  // The expiry is read first: the fates cover the time until then, and the nodes refuse the change after any later write.
+  const keys = await Promise.all(
+    masters.map(async (master) => ({
+      master,
+      expiresAt: needsExpiry ? ((await master.readExpiry?.(chosen.resource)) ?? null) : null,
+    })),
+  );
+  const isDated = context.cluster.masters.some((master) => nameClock(master) === previewed?.clock);
+  const periodMs = previewed && isDated ? measureAgeMs(context, previewed) : null;
+  const nodes = await Promise.all(
+    keys.map(async ({ master, expiresAt }): Promise<NodeEvidence> => {
+      if (periodMs === null) return { fate: "unwatched", expiresAt };
+      const query = { node: master.id, resource: chosen.resource, expiresAt };
+      return { fate: await context.cluster.inventory.readKeyFate(query, periodMs + CLOCK_ERROR_MS), expiresAt };
+    }),
+  );
+  return { scope, nodes, quorum, seenExpiry, wasWatched: previewed?.isWatched === true };
 }
 
-async function readFates(
-  context: ActionContext,
-  resource: string,
-  masters: readonly Master[],
-  { clock, at }: PreviewedHold,
-): Promise<readonly KeyFate[]> {
+/**
+ * Where no watch tells, the audit log may still show that the hold has ended: by any action since its preview, or else by the same request.
+ *
+ * @throws AppError lock_changed, record_unavailable
+ */
+async function decideWithAuditLog(context: ActionContext, check: Check, evidence: HoldEvidence): Promise<HoldDecision> {
+  const { chosen, previewed, masters, scope, seenExpiry } = check;
+  // A unique value that is back on a node is most likely the same hold, which its holder or a restart has restored.
+  if (previewed === null && scope === "unique") return decideHold(evidence);
+  const { resource, fingerprint, reason } = chosen;
+  const period = previewed ? { periodMs: measureAgeMs(context, previewed) } : { periodMs: REPEAT_WINDOW_MS, reason };
+  const removed = await findEarlierRemovals(context, { resource, fingerprint, ...period }).catch((cause) => {
+    // An emergency force-expire runs without the audit log, so only a request that identifies nothing is refused.
+    if (scope === "constant" && (previewed ?? seenExpiry) === undefined)
+      throw new AppError("record_unavailable", NO_AUDIT_LOG, { cause });
+    return new Set<string>();
+  });
+  const nodes = evidence.nodes.map(
+    (node, index): NodeEvidence => (removed.has(masters[index]?.id ?? "") ? { ...node, fate: "ended" } : node),
+  );
+  const decision = decideHold({ ...evidence, nodes });
+  if (previewed === null && decision.kind !== "unverified") throw new AppError("lock_changed", REPEATED);
+  return decision;
+}
+
+/** By the console's own clock if the node that dates the preview is not configured here. */
+function measureAgeMs(context: ActionContext, { clock, at }: PreviewedHold): number {
   const reference = context.cluster.masters.find((master) => nameClock(master) === clock);
-  if (reference === undefined) return ["unknown"];
-  return context.cluster.inventory.readKeyFates(resource, masters, readClock(context, reference) - at + CLOCK_ERROR_MS);
+  return (reference === undefined ? context.cluster.wallClock() : readClock(context, reference)) - at;
 }
 
 function readClock({ cluster }: ActionContext, master: Master): number {
   return Math.round(master.estimateTime?.() ?? cluster.wallClock() + (master.status().clockOffsetMs ?? 0));
-}
-
-/** @returns undefined if no node tells */
-async function readExpiries(resource: string, masters: readonly Master[]): Promise<VerifiedHold["expiresAt"]> {
-  const replies = await Promise.all(masters.map((master) => master.readExpiry?.(resource)));
-  const times = replies.filter((time) => typeof time === "number");
-  return times.length === 0 ? undefined : [...new Set(times)];
-}
-
-/** @throws AppError lock_changed */
-function compareExpiries(current: VerifiedHold["expiresAt"], expiry: string | undefined): VerifiedHold["expiresAt"] {
-  if (expiry === undefined) return current;
-  const seen = expiry.split(",").map((time) => (time === "never" ? NO_TTL : Number(time)));
-  const isSeen = (time: number): boolean => seen.some((other) => Math.abs(time - other) <= EXPIRY_TOLERANCE_MS);
-  if ((current ?? []).every(isSeen)) return seen;
-  throw new AppError("lock_changed", EXPIRY_CHANGED);
-}
-
-export function formatExpiry(times: readonly number[] | undefined): string | undefined {
-  return times?.map((time) => (time === NO_TTL ? "never" : time)).join(",");
-}
-
-const outcomeDetailsSchema = z.object({
-  fingerprint: z.string(),
-  nodes: z.array(z.object({ node: z.string(), result: z.string() })),
-});
-
-/**
- * Whether the same request has already removed the value from one of these nodes, so that the key there is a new one. The audit log also has the
- * requests of the CLI, of other consoles, and from before a restart.
- */
-async function isRepeat(
-  { cluster: { audit, wallClock } }: ActionContext,
-  { resource, fingerprint, reason }: ChosenLock,
-  masters: readonly Master[],
-): Promise<boolean> {
-  let entries: readonly AuditEntry[];
-  try {
-    entries = await audit.list({
-      resource,
-      from: Math.round(wallClock()) - REPEAT_WINDOW_MS,
-      limit: AUDIT_ENTRIES_MAX,
-    });
-  } catch (cause) {
-    const message =
-      "Nothing was changed: the audit log could not be read to rule out a repeated request. Pass the expiry from a dry run (--expiry).";
-    throw new AppError("record_unavailable", message, { cause });
-  }
-  return entries
-    .filter((entry) => entry.phase === "outcome" && entry.reason === reason)
-    .flatMap(entriesByLock)
-    .filter(({ target }) => target === resource)
-    .flatMap(({ details }) => outcomeDetailsSchema.safeParse(details).data ?? [])
-    .filter((details) => details.fingerprint === fingerprint)
-    .flatMap(({ nodes }) => nodes)
-    .some(({ node, result }) => ["deleted", "revoked"].includes(result) && masters.some(({ id }) => id === node));
 }

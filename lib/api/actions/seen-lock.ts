@@ -1,6 +1,7 @@
 import * as z from "zod";
 import {
   AppError,
+  describeClient,
   describeRefusals,
   getSelectionStatus,
   type HolderClient,
@@ -13,7 +14,7 @@ import {
 } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
-import { boundValidityMs, readTopology } from "@/lib/locks";
+import { boundValidityMs, processExited, readTopology, workStopped } from "@/lib/locks";
 import { asSighting, type ChangeAnswer, type KeyReading, type Master } from "@/lib/masters";
 import {
   compareAndDelete,
@@ -26,7 +27,9 @@ import {
   type ReleaseRecipe,
 } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";
-import { type ChosenLock, formatExpiry, NO_TTL, type ValueScope, verifyHold } from "./seen-hold";
+import { NO_TTL, type ValueScope } from "./hold-decision";
+import { formatExpiry } from "./hold-id";
+import { ATTEMPTS_MAX, type ChosenLock, verifyHold } from "./seen-hold";
 
 // Force-expire and revoke change only the lock that the operator saw, identified by its fingerprint and by `verifyHold`.
 
@@ -41,6 +44,7 @@ const warningSchema = z.strictObject({
     "may_not_be_lock",
     "constant_value",
     "holders_indistinguishable",
+    "not_watched",
     "holder_not_notified",
     "no_ttl",
     "unchecked_release",
@@ -92,16 +96,37 @@ function findDoubt({ rule, certainty, confirmedBy, trace }: LockDetail, hasDocum
   return certainty === "possible" ? MAY_NOT_BE_LOCK : null;
 }
 
-/** The warning for a lock without a unique token. @param expiresAt the expiry times that are compared, if any */
-function warnOfConstantValue(expiresAt: readonly number[] | undefined): Warning {
+const NOT_WATCHED: Warning = {
+  kind: "not_watched",
+  text: "The key is not watched after the preview, so only its value is compared. The value looks unique, but if its client uses it again, this action can affect a later hold.",
+};
+
+/** What the value leaves open about the hold. @param expiresAt the expiry times that are compared, if any */
+function warnOfLaterHolds(
+  scope: ValueScope,
+  isWatched: boolean | undefined,
+  expiresAt: readonly number[] | undefined,
+): Warning[] {
+  if (scope === "engine" || (scope !== "constant" && isWatched !== false)) return [];
+  if (scope === "unique") return [NOT_WATCHED];
   if (expiresAt !== undefined && !expiresAt.includes(NO_TTL)) {
     const text =
-      "The value is not a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can. Unless the key was watched since, a renewal also counts as a change.";
-    return { kind: "constant_value", text };
+      "The value is not a unique token, so the holder ID cannot tell holds apart. Only a comparison with a preview can, and a renewal may also count as a change.";
+    return [{ kind: "constant_value", text }];
   }
   const cause = expiresAt === undefined ? "its expiry is not compared" : "the key has no TTL";
-  const text = `The console cannot tell holders apart: the value is not a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
-  return { kind: "holders_indistinguishable", text };
+  const text =
+    isWatched && expiresAt !== undefined
+      ? "The value is not a unique token and the key has no TTL, so only a running console can tell this hold from a later one, by the hold ID of this preview."
+      : `The console cannot tell holders apart: the value is not a unique token and ${cause}. If the lock has a new holder, this action affects that holder.`;
+  return [{ kind: "holders_indistinguishable", text }];
+}
+
+/** What to verify before any action whose advice names nothing. The console never knows that a holder has stopped. */
+function chooseCheck(client: HolderClient | null | undefined, connection: HolderConnection | undefined): string {
+  if (client?.status === "disconnected") return processExited(describeClient(client));
+  if (connection?.status === "closed") return CHECK_AFTER_CLOSE;
+  return workStopped(client ? describeClient(client) : "the holder");
 }
 
 /** One node as it was read for this action. */
@@ -140,6 +165,8 @@ export interface SeenLock {
   readonly isOneServer: boolean;
   /** The expiry times that a change must compare; undefined if it compares only the value. */
   readonly expiresAt: readonly number[] | undefined;
+  /** Verifies the hold again on a node whose key has changed since. @returns the new `expiresAt`; null if it may be another hold */
+  reverify(master: Master): Promise<SeenLock["expiresAt"] | null>;
   /** A confirmed lock whose token no other holder can have. */
   readonly hasUniqueToken: boolean;
   /** For the response, see `seenLockAnswer`. */
@@ -178,7 +205,7 @@ export const seenLockAnswer = {
   freeFromMs: remainingMs.nullable(),
   nodes: z.array(nodeResultSchema),
   warnings: z.array(warningSchema).optional(),
-  /** `advice.check` of the lock before the action. */
+  /** What to verify first: `advice.check` of the lock before the action, or else whether its holder has stopped. */
   check: z.string().nullable().optional(),
   /** Identifies the holder of a lock without a unique token. Send it with the action that follows a dry run. */
   expiry: z.string().optional(),
@@ -190,7 +217,7 @@ export const seenLockAnswer = {
   family: z.string().optional(),
   /** The holder's connection before the action, if a trace has shown it. */
   connection: holderConnectionSchema.optional(),
-  /** *Identify holders* is on, and that connection is not known to be closed. An action on all matches counts such holds apart. */
+  /** *Identify holders* is on, and the holder may be running: only a closed connection with a missed renewal counts against that. An action on all matches counts such holds apart. */
   mayBeConnected: z.literal(true).optional(),
 };
 
@@ -235,22 +262,23 @@ export async function readSeenLock(
   });
   const counted = nodes.filter(({ master }) => singleServer === null || master.id === singleServer);
   const isSwappable = key.value !== null && (identity === null || identity.isRevocable);
-  const scope = findValueScope(key, identity);
-  const holding = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
-  const { expiresAt, holdId, isUnwatched } = await verifyHold(context, chosen, holding, scope);
+  // In a split, the chosen token may not be that of the listed holder.
+  const holder =
+    detail.holder?.fingerprint === fingerprint
+      ? detail.holder
+      : await context.cluster.inventory.findHolder(resource, fingerprint);
+  const scope = findValueScope(key, identity, holder?.client);
+  const masters = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
+  const value = { scope, masters, quorum: quorumOf(nodes.length) };
+  const { expiresAt, holdId, isWatched } = await verifyHold(context, chosen, value);
   const doubt = isNumber ? MAY_BE_COUNTER : findDoubt(detail, isDocument(key.value, identity?.recognition ?? null));
   const caution =
     doubt ??
     (detail.confirmedBy === "cycles" ? MAY_BE_VERSION : null) ??
     (detail.confirmedBy === "trace" && detail.renewals === 0 ? MAY_DEDUPLICATE : null);
   const warnings: Warning[] = caution === null ? [] : [{ kind: "may_not_be_lock", text: caution }];
-  if (scope === "none" || (scope === "holder" && isUnwatched)) warnings.push(warnOfConstantValue(expiresAt));
+  warnings.push(...warnOfLaterHolds(scope, isWatched, expiresAt));
   if (identity?.recognition.ignoresToken) warnings.push(UNCHECKED_RELEASE);
-  // In a split, the chosen token may not be that of the listed holder.
-  const holder =
-    detail.holder?.fingerprint === fingerprint
-      ? detail.holder
-      : await context.cluster.inventory.findHolder(resource, fingerprint);
   const connection = (detail.holder?.fingerprint === fingerprint && detail.holder.connection) || undefined;
   if (connection && connection.status !== "closed") warnings.push(CONNECTION_WARNINGS[connection.status]);
   // Last, and with the newest assessment too, since a slow node can delay each step above.
@@ -264,40 +292,54 @@ export async function readSeenLock(
     nodes,
     counted,
     expiresAt,
-    hasUniqueToken: scope !== "none" && doubt === null,
+    async reverify(master) {
+      // Without a preview, no watch could tell a renewal from a later hold.
+      if (chosen.holdId === undefined) return null;
+      return verifyHold(context, chosen, { ...value, masters: [master] }).then(
+        (verified) => verified.expiresAt,
+        (error) => (AppError.is(error) ? null : Promise.reject(error)),
+      );
+    },
+    hasUniqueToken: scope !== "constant" && doubt === null,
     cautions: {
       warnings,
-      check: detail.advice.check ?? (connection?.status === "closed" ? CHECK_AFTER_CLOSE : null),
-      expiry: scope === "none" ? formatExpiry(expiresAt) : undefined,
+      check: detail.advice.check ?? chooseCheck(holder?.client, connection),
+      expiry: scope === "constant" ? formatExpiry(expiresAt) : undefined,
       holdId,
-      mayRepeat: scope === "hold" ? undefined : true,
+      mayRepeat: scope === "reusable" || scope === "constant" || undefined,
       family: chosen.dryRun ? detail.family : undefined,
       connection,
-      mayBeConnected: mayBeConnected(context, { client: holder?.client, connection }) || undefined,
+      mayBeConnected: mayBeConnected(context, { client: holder?.client, connection }, detail) || undefined,
     },
     swappable: isSwappable ? Buffer.from(key.value ?? "", "latin1") : null,
     isOneServer: identity?.recognition.locksOn === "one_server",
   };
 }
 
-/** The engine's clients report themselves. With the setting off, a timed trace must not change what an action selects. */
+/**
+ * The engine's clients report themselves. A pool or a proxy also closes the connection of a running holder, so a close counts only with a missed
+ * renewal. With the setting off, a timed trace must not change what an action selects.
+ */
 function mayBeConnected(
   { cluster }: ActionContext,
   { client, connection }: Partial<NonNullable<LockState["holder"]>>,
+  { evidence }: Pick<LockState, "evidence">,
 ): boolean {
   const isIdentifying = cluster.config.identifyHolders === true || cluster.demonstration?.isRunning === true;
-  return client == null && connection?.status !== "closed" && isIdentifying;
+  const isGone = connection?.status === "closed" && evidence.some(({ kind }) => kind === "stopped_renewing");
+  return client == null && !isGone && isIdentifying;
 }
 
 /** @throws AppError status_changed; lock_changed if the status is that of another holder */
 function checkStatus(
   context: ActionContext,
-  lock: Pick<LockState, "status" | "certainty" | "holder">,
-  { fingerprint, statuses, skipConnected }: ChosenLock,
+  lock: Pick<LockState, "status" | "certainty" | "holder" | "evidence">,
+  { fingerprint, statuses, skipConnected, includeClosed }: ChosenLock,
 ): void {
   if (lock.holder?.fingerprint !== fingerprint)
     throw new AppError("lock_changed", "This token no longer holds the lock. Nothing was changed.");
-  if (skipConnected && mayBeConnected(context, lock.holder))
+  const isExempt = includeClosed === true && lock.holder.connection?.status === "closed";
+  if (skipConnected && !isExempt && mayBeConnected(context, lock.holder, lock))
     throw new AppError(
       "status_changed",
       "Its holder may still be connected, and such holds are not included. Nothing was changed.",
@@ -308,9 +350,11 @@ function checkStatus(
   throw new AppError("status_changed", message);
 }
 
-function findValueScope({ value }: KeyReading, identity: Identity | null): ValueScope {
-  if (!isUniqueToken(identity?.owner ?? value ?? "", identity?.recognition.id)) return "none";
-  return mayReuseValue(identity?.recognition ?? null) && parseToken(value ?? "") === null ? "holder" : "hold";
+/** A fixed ID can have the format of this engine's tokens, so those also need a known client. */
+function findValueScope({ value }: KeyReading, identity: Identity | null, client?: HolderClient | null): ValueScope {
+  if (!isUniqueToken(identity?.owner ?? value ?? "", identity?.recognition.id)) return "constant";
+  if (parseToken(value ?? "") !== null) return client ? "engine" : "unique";
+  return mayReuseValue(identity?.recognition ?? null) ? "reusable" : "unique";
 }
 
 export function readNodes(context: ActionContext, resource: string): Promise<NodeRead[]> {
@@ -428,7 +472,7 @@ export function freeFromMs({ counted: nodes }: SeenLock, results: readonly NodeR
 interface Change {
   /** Result of a node on which it was done. */
   readonly done: "deleted" | "revoked";
-  readonly apply: (node: SeenNode) => Promise<ChangeAnswer>;
+  readonly apply: (node: SeenNode, expiresAt: SeenLock["expiresAt"]) => Promise<ChangeAnswer>;
   /** Only report what would happen. */
   readonly isDryRun: boolean;
 }
@@ -436,10 +480,12 @@ interface Change {
 /** Changes a lock on nodes in parallel, also on those without a reply: each change compares first, so it only affects the lock that was seen. */
 export async function changeNodes(
   { cluster: { inventory } }: ActionContext,
-  resource: string,
+  lock: SeenLock,
   nodes: readonly SeenNode[],
-  { done, apply, isDryRun }: Change,
+  change: Change,
 ): Promise<NodeResult[]> {
+  const { resource } = lock;
+  const { done, isDryRun } = change;
   const isCovered = ({ original }: SeenNode): boolean => nodes.some(({ master }) => master.id === original);
   const results = await Promise.all(
     nodes.map(async (node) => {
@@ -448,7 +494,7 @@ export async function changeNodes(
       let result = expected;
       if (hasWork && !isCovered(node)) {
         // Not even a writable replica is changed: its primary would keep the lock.
-        result = refuseOnReplica(node) ?? (isDryRun ? expected : await changeNode(node, done, apply));
+        result = refuseOnReplica(node) ?? (isDryRun ? expected : await changeNode(lock, node, change));
       }
       // A revoke keeps the TTL.
       if (result.result === "revoked") return { ...result, remainingMs: expected.remainingMs };
@@ -474,8 +520,15 @@ export async function changeNodes(
   });
 }
 
-async function changeNode(node: SeenNode, done: Change["done"], apply: Change["apply"]): Promise<NodeResult> {
-  const answer = await apply(node);
+async function changeNode(lock: SeenLock, node: SeenNode, { done, apply }: Change): Promise<NodeResult> {
+  let answer = await apply(node, lock.expiresAt);
+  // A renewal between the reading and the change also fails the comparison of the expiry.
+  const mayBeRenewed = node.isSeen && lock.expiresAt !== undefined;
+  for (let attempt = 1; attempt < ATTEMPTS_MAX && mayBeRenewed && answer.kind === "changed"; attempt += 1) {
+    const expiresAt = await lock.reverify(node.master);
+    if (expiresAt === null) break;
+    answer = await apply(node, expiresAt);
+  }
   if (answer.kind !== "error" || !answer.reason.includes("READONLY")) return resultOf(node, done, answer);
   // It was demoted since the last probe.
   await node.master.probe();

@@ -1,7 +1,8 @@
-import type { Calls } from "@/lib/api/actions";
+import { type Calls, formatWithFlags } from "@/lib/api/actions";
 import {
   applyPlan,
   BULK_ITEMS_MAX,
+  type CommandWord,
   countOf,
   DEFAULT_STATUSES,
   describeOmissions,
@@ -20,6 +21,7 @@ import {
   type SendBulk,
   sendInBatches,
   splitExclusions,
+  type Target,
   tallyConnections,
 } from "@/lib/contract";
 import { type Arguments, EXIT, type Output, UsageError, type Values } from "../command";
@@ -30,6 +32,7 @@ import type { Session } from "../session";
 import { plain, printTable } from "../text";
 import { readingDone, readSearchOptions, reportGaps, SEARCH_OPTIONS } from "./list";
 import { reasonOf } from "./nodes";
+import { applyPreviewId, formatPreviewId, PREVIEW_ID } from "./preview-id";
 
 type Verb = "force-expire" | "revoke";
 type Bulk = Calls[`POST /locks/bulk/${Verb}`];
@@ -39,11 +42,16 @@ export const MATCHES_OPTIONS = {
   search: { type: "string", takes: "SEARCH", help: `instead of NAME: up to ${MATCHES_MAX} locks, found as by list` },
   ...SEARCH_OPTIONS,
   include: { type: "string", takes: "STATUSES", help: "statuses to include besides stuck, such as suspect,no_expiry" },
+  "include-closed": {
+    type: "boolean",
+    help: "with Identify holders on: also include holds whose connection closed without a missed renewal",
+  },
   "include-connected": {
     type: "boolean",
-    help: "with Identify holders on: also include holds whose connection is open or in an unknown state",
+    help: "with Identify holders on: include holds whatever the state of their connection",
   },
   count: { type: "string", takes: "N", help: "with --yes: the number of holds that --dry-run printed" },
+  preview: { type: "string", takes: "ID", help: "preview ID printed by --dry-run; other holds are not changed" },
 } as const;
 
 /** These name one hold, or skip a safeguard that a search needs. */
@@ -68,15 +76,20 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
   await readingDone(session, output, signal);
   const search = { q: String(values.search ?? ""), ...readSearchOptions(values) };
   const found = await previewMatches(search, { list: (query) => session.call("GET /locks", { query }), send, signal });
-  const plan = planMatches(found, included, values["include-connected"] === true);
-  const { targets, statuses, connected, skipped } = plan;
+  const choice = values["include-connected"] ? "connected" : values["include-closed"] ? "closed" : null;
+  const plan = planMatches(found, included, choice);
+  const { targets, statuses, closed, connected, skipped } = plan;
+  const mayRepeat = ({ resource }: Target): boolean => found.dryRuns.get(resource)?.answer?.mayRepeat === true;
+  const previewId = formatPreviewId(targets, mayRepeat);
   const { excluded, beyondLimit } = found;
   const matches = found.matches.length + beyondLimit;
   const preview = {
     dryRun: reason === null,
     matches,
     count: targets.length,
+    previewId,
     statuses,
+    closed,
     connected,
     skipped,
     excluded,
@@ -100,19 +113,52 @@ export async function takeAwayMatches(verb: Verb, given: Arguments, session: Ses
   for (const text of warnings) output.note(`Warning: ${plain(text)}`);
   const isIncomplete = reportGaps(session, output) || beyondLimit > 0;
   if (reason === null) {
-    if (targets.length > 0) output.note(`To act without a question, add: --yes --count ${targets.length}`);
+    if (targets.length > 0) printNextCommand(verb, { targets, previewId, mayRepeat }, given, session);
     return isIncomplete ? EXIT.unknown : EXIT.done;
   }
 
-  if (targets.length === 0 || !(await isCountConfirmed(verb, targets.length, given))) {
+  const chosen = typeof values.preview === "string" ? applyPreviewId(values.preview, targets, mayRepeat) : targets;
+  if (chosen === null) output.note("The included holds are not those of --preview. Repeat the dry run.");
+  if (chosen === null || targets.length === 0 || !(await isCountConfirmed(verb, targets.length, given))) {
     output.answer({ ...preview, items: [] }, () => output.print("Nothing was changed."));
     return EXIT.refused;
   }
-  const items = await applyPlan(plan, reason, send);
+  const items = await applyPlan({ ...plan, targets: chosen }, reason, send);
   const result = { ...preview, skipped: [...skipped, ...listSkippedByStatus(items)], items };
   output.answer(result, () => printResults(verb, items, targets.length, output));
   if (items.every((item) => !isApplied(item) && item.error?.code !== "not_recorded")) return EXIT.refused;
   return isIncomplete || items.filter(isComplete).length < targets.length ? EXIT.unknown : EXIT.done;
+}
+
+interface Previewed {
+  readonly targets: readonly Target[];
+  readonly previewId: string;
+  readonly mayRepeat: (target: Target) => boolean;
+}
+
+function printNextCommand(
+  verb: Verb,
+  { targets, previewId, mayRepeat }: Previewed,
+  { values, output }: Arguments,
+  { context }: Session,
+): void {
+  const unchecked = targets.filter((target) => !mayRepeat(target) || target.holdId?.includes("never"));
+  if (unchecked.length > 0)
+    output.note(
+      `A later command compares only the value of ${countOf(unchecked.length, "hold")}, so it also covers a later hold with the same value.`,
+    );
+  const options: Values = {
+    ...values,
+    count: String(targets.length),
+    preview: previewId,
+    reason: values.reason ?? "confirmed after a dry run",
+    yes: true,
+  };
+  const words = [...Object.keys(MATCHES_OPTIONS), "reason", "yes"].flatMap((name): CommandWord[] => {
+    const value = options[name];
+    return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
+  });
+  output.note(`To act on only these holds, run: ${formatWithFlags([verb, ...words], context)}`);
 }
 
 function createSender(verb: Verb, { output, signal }: Arguments, session: Session): SendBulk<Result> {
@@ -139,9 +185,13 @@ function checkOptions({ words, values, output }: Arguments): void {
     throw new UsageError("Add --search or --family. To match every lock, use --search '*'.");
   if (values.count !== undefined && !/^\d+$/.test(String(values.count)))
     throw new UsageError("--count must be a whole number.");
+  if (values.preview !== undefined && !PREVIEW_ID.test(String(values.preview)))
+    throw new UsageError("--preview must be the ID that --dry-run printed.");
   const isUnattended = values.yes === true || !output.isTerminal;
   if (values["dry-run"] !== true && isUnattended && (values.yes !== true || values.count === undefined))
-    throw new UsageError("Nothing was done. Preview with --dry-run, then add --yes and the --count that it prints.");
+    throw new UsageError(
+      "Nothing was done. Preview with --dry-run, then run the command with --yes and --count that it prints.",
+    );
 }
 
 /** Takes the API's names and the labels, such as `possibly_held` or `unknown`. */
@@ -162,12 +212,8 @@ async function isCountConfirmed(verb: Verb, count: number, { values, output, sig
   return (await ask(`To ${verb} ${countOf(count, "hold")}, type ${count}:`, signal)) === String(count);
 }
 
-function printPlan(
-  verb: Verb,
-  { targets, statuses, connected, included }: MatchesPlan,
-  notes: readonly string[],
-  output: Output,
-): void {
+function printPlan(verb: Verb, plan: MatchesPlan, notes: readonly string[], output: Output): void {
+  const { targets, statuses, included } = plan;
   const rows = statuses.flatMap(({ status, isIncluded, families }) =>
     families.map(({ family, count }) => [
       family,
@@ -176,15 +222,16 @@ function printPlan(
       isIncluded ? "yes" : `no (--include ${status})`,
     ]),
   );
-  for (const { status, isIncluded, families } of connected.statuses) {
-    const missing = [
-      !included.includes(status) && `--include ${status}`,
-      !connected.isIncluded && "--include-connected",
-    ];
-    const choice = isIncluded ? "yes" : `no (${missing.filter(Boolean).join(" ")})`;
-    for (const { family, count } of families)
-      rows.push([family, `${LOCK_STATUS_LABELS[status]}, connection open or unknown`, String(count), choice]);
-  }
+  for (const kind of ["closed", "connected"] as const)
+    for (const { status, isIncluded, families } of plan[kind].statuses) {
+      const missing = [
+        !included.includes(status) && `--include ${status}`,
+        !plan[kind].isIncluded && `--include-${kind}`,
+      ];
+      const choice = isIncluded ? "yes" : `no (${missing.filter(Boolean).join(" ")})`;
+      const label = `${LOCK_STATUS_LABELS[status]}, connection ${kind === "closed" ? "closed" : "open or unknown"}`;
+      for (const { family, count } of families) rows.push([family, label, String(count), choice]);
+    }
   printTable(["FAMILY", "STATUS", "HOLDS", "INCLUDED"], rows, output);
   for (const note of notes) output.print(plain(note));
   // A family's name hides its IDs, so only the names show whose locks these are.

@@ -33,7 +33,7 @@ const options = {
   expiry: {
     type: "string",
     takes: "VALUE",
-    help: "for a lock without a unique token: the expiry that --dry-run printed, or any",
+    help: "the expiry from --dry-run --json; any skips that check, and can remove a new holder's lock",
   },
   reason: { type: "string", takes: "TEXT", help: "reason, for the audit log" },
   "dry-run": { type: "boolean", help: "preview the result without changing anything" },
@@ -97,8 +97,7 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
         if (isDryRun) {
           output.answer(preview, () => printAnswer(verb, preview, output));
           printCautions(preview, output);
-          if (preview.expiry !== undefined) output.note(`To compare this expiry, add: --expiry ${preview.expiry}`);
-          else if (preview.mayRepeat) output.note(`To act only on this hold, add: --hold ${preview.holdId}`);
+          if (preview.holdId !== undefined) output.note(`To act only on this hold, add: --hold ${preview.holdId}`);
           return EXIT.done;
         }
         printAnswer(verb, preview, output);

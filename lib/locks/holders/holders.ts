@@ -8,9 +8,10 @@ import type { Failures } from "../failures";
 import type { Holds } from "../holds/holds";
 import { type HoldState, isLasting } from "../holds/state";
 import type { InventoryOptions } from "../inventory-options";
+import type { KeyFate, KeyQuery } from "../mirror/continuity";
 import { earliestEnd, type KeyState } from "../mirror/key-state";
 import type { Mirror } from "../mirror/mirror";
-import { forEachInSlices } from "../timing";
+import { forEachInSlices, sleep } from "../timing";
 import { describeValue, findWriter, hasSameExpiry, TIME_ERROR_MS } from "./attribution";
 import { findClient, followConnection } from "./connection-status";
 import { LateReleases } from "./late-releases";
@@ -26,6 +27,9 @@ const SAMPLE_MS = 900;
 const NEW_CONNECTION_MS = 200;
 /** The trace and the mirror have both seen a change within this time. */
 const SETTLE_MS = 750;
+/** An action waits this long for the trace to reach its reading, and checks at the second interval. */
+const CATCH_UP_MS_MAX = 500;
+const CATCH_UP_STEP_MS = 5;
 
 interface HoldersSetup
   extends Pick<InventoryOptions, "masters" | "clock" | "layouts" | "rules" | "identifiesHolders" | "waitsForStatus"> {
@@ -99,6 +103,22 @@ export class Holders {
 
   stop(): void {
     for (const trace of this.#traces.all) trace.close();
+  }
+
+  /** What an unbroken trace shows about a key from some time until its fresh reading; null without such a trace. */
+  async readKeyFate({ node, resource, expiresAt }: KeyQuery, since: number): Promise<KeyFate | null> {
+    const { clock, masters } = this.#setup;
+    const readAt = clock.now();
+    const { trace, traced } = this.#findTraced(node, resource) ?? {};
+    const keys = trace?.keys;
+    if (keys == null || traced === undefined) return null;
+    // A trace lags. Once it shows this command, it has shown all commands before the reading.
+    await masters.find(({ id }) => id === node)?.readExpiry?.(resource);
+    while (keys.readUntil < readAt && clock.now() - readAt < CATCH_UP_MS_MAX) await sleep(clock, CATCH_UP_STEP_MS);
+    const fate = traced.findFate(since, expiresAt);
+    const isUnbroken =
+      keys.readUntil >= readAt && keys.completeFrom <= since && keys.showsScripts && keys.find(resource) === traced;
+    return fate === "ended" || isUnbroken ? fate : null;
   }
 
   /** The locks whose refused clients are being sampled. */

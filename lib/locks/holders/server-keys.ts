@@ -34,6 +34,8 @@ export class ServerKeys {
   completeFrom: number;
   /** The time of the latest call. */
   readUntil = Number.NEGATIVE_INFINITY;
+  /** The server is known to show the commands that scripts run. */
+  showsScripts = false;
   readonly #interest: KeyInterest;
   /** In the order of their first use. */
   readonly #keys = new Map<string, TracedKey>();
@@ -50,6 +52,7 @@ export class ServerKeys {
   /** Drops a call at once unless it concerns a lock. */
   add(call: Call, at: number): void {
     this.readUntil = at;
+    this.showsScripts ||= call.inner.length > 0;
     if (affectsAllKeys(call) || call.inner.some(affectsAllKeys)) {
       for (const key of this.#keys.values()) {
         key.reset(null);

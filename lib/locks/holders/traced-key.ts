@@ -53,6 +53,9 @@ export class TracedKey {
   #refusedWithoutTtlAt = Number.NEGATIVE_INFINITY;
   #refusedAddresses: Map<string, true> | null = null;
   #isKnownAbsent = false;
+  /** When the trace began to follow the model's latest hold; infinite before the first use, and after a reset. */
+  #followedSince = Number.POSITIVE_INFINITY;
+  #deletedAt = Number.NEGATIVE_INFINITY;
 
   /** @param expiresAt of the key as the mirror has it; null without one */
   constructor(expiresAt: number | null, offsetMs: number, completeFrom: number) {
@@ -73,12 +76,27 @@ export class TracedKey {
     return expiresAt !== null && Number.isFinite(expiresAt) ? expiresAt : this.#expiredAt - this.#offsetMs;
   }
 
+  /**
+   * What the commands since some time show about the hold of that time; null if they do not tell.
+   *
+   * @param readExpiry from a fresh reading, see `KeyQuery`
+   */
+  findFate(since: number, readExpiry: number | null): "ended" | "kept" | null {
+    if (this.#deletedAt > since) return "ended";
+    const { until, isDeleted = true } = this.#model.latest ?? {};
+    if (isDeleted || until === undefined || readExpiry === null || this.#followedSince > since) return null;
+    const agrees =
+      readExpiry < 0 ? until === Number.POSITIVE_INFINITY : Math.abs(until - readExpiry) <= EXPIRY_ERROR_MS;
+    return agrees ? "kept" : null;
+  }
+
   /** Continues from a reading that contradicts the model, as after an eviction. */
   reset(expiresAt: number | null): void {
     this.#model = this.#createModel(expiresAt);
     this.acquirer = null;
     this.renewer = null;
     this.#isKnownAbsent = false;
+    this.#followedSince = Number.POSITIVE_INFINITY;
   }
 
   #createModel(expiresAt: number | null): KeyModel {
@@ -97,6 +115,10 @@ export class TracedKey {
     const { latest } = this.#model;
     this.#offsetMs = use.at - at;
     this.usedAt = at;
+    this.#followedSince = latest === before ? Math.min(this.#followedSince, at) : at;
+    const isDelete = ({ kind, use: { effects } }: KeyStep): boolean =>
+      kind === "deleted" && effects.some((effect) => effect.kind === "delete");
+    if (steps.some(isDelete)) this.#deletedAt = at;
     const events: KeyEvent[] = [];
     if (latest !== before) {
       if (!isDeleted) this.#expiredAt = Math.min(until, use.at);

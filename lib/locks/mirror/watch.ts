@@ -184,6 +184,11 @@ export class NodeWatch {
     return this.column.isSilent ? 0 : this.#follower.queue.overdue;
   }
 
+  /** See `Follower.lagMs`. */
+  get lagMs(): number {
+    return this.#follower.lagMs;
+  }
+
   /** Reads and follows until `stop`. */
   async run(): Promise<void> {
     this.#follower.open();
@@ -234,7 +239,7 @@ export class NodeWatch {
     this.#follower.updatePrefixes();
     void this.#pollNames().catch(this.#setup.listener.failed);
     const putsOff = pace.isIdle || this.#follower.queue.isCrowded;
-    if (needsProof || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
+    if (needsProof || this.lagMs > 0 || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
       this.#proofAt = now;
       await this.#prove(putsOff);
     } else await (putsOff ? this.#follower.queue.readLasting() : this.#follower.queue.readAll());
@@ -277,8 +282,7 @@ export class NodeWatch {
   /** @param since monotonic milliseconds */
   async readKeyFate(resource: string, since: number): Promise<KeyFate> {
     const isCurrent = (await this.#verifyChanges()) && this.isReported(resource);
-    const fate = this.#follower.continuity.findFate(resource, since);
-    return fate === "renewed" && !isCurrent ? "rewritten" : fate;
+    return this.#follower.continuity.findFate(resource, since, isCurrent);
   }
 
   async #verifyChanges(): Promise<boolean> {

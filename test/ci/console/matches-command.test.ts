@@ -1,6 +1,6 @@
 // Acting on all matches from a command, while no console runs.
 
-import { randomUUID } from "node:crypto";
+import { randomBytes, randomUUID } from "node:crypto";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { fingerprintOf, ROLL_CALL_CHANNEL } from "@/lib/engine/redis";
 import { bundleWorker, hasEntered, Worker } from "../../support/advice-safety/workers";
@@ -52,6 +52,49 @@ test("with Identify holders, a holder that the command does not know needs --inc
   expect((await cli.run([...words, "--include-connected"], settings)).code).toBe(0);
   expect(await cli.servers[0]?.client.exists("lock:young:1")).toBe(0);
 });
+
+/** The words of the command that a dry run printed. None of its values has a space or a quote. */
+async function previewCommand(search: string): Promise<string[]> {
+  const words = ["--search", search, "--include", "held,possible", "--reason", "test", "--dry-run"];
+  const [, command = ""] = /run: .*? (force-expire .*)/.exec((await cli.run(["force-expire", ...words])).err) ?? [];
+  return command.replaceAll("'", "").split(" ");
+}
+const remove = (name: string) => Promise.all(cli.servers.map(({ client }) => client.del(name)));
+const exists = async (name: string) => (await cli.servers[0]?.client.exists(name)) === 1;
+
+test.each([
+  ["another name", "lock:two:2", () => randomBytes(16).toString("hex")],
+  ["another token", "lock:two:1", () => randomBytes(16).toString("hex")],
+  ["the same value", "lock:two:1", () => "1"],
+])("the command that a dry run prints spares a later hold with %s", async (_, later, createValue) => {
+  onTestFinished(async () => void (await remove(later)));
+  await set("lock:two:1", createValue());
+  const command = await previewCommand("lock:two:*");
+  await remove("lock:two:1");
+  await set(later, createValue());
+  expect((await cli.run(command)).code).toBe(1);
+  expect(await exists(later)).toBe(true);
+  expect((await cli.run(await previewCommand("lock:two:*"))).code).toBe(0);
+  expect(await exists(later)).toBe(false);
+});
+
+test.each(["--hold", "--expiry"])(
+  "a repeated force-expire with %s spares the next holder of a constant",
+  async (flag) => {
+    const name = `lock:repeat:${flag.slice(2)}`;
+    const acquire = () => Promise.all(cli.servers.map(({ client }) => client.set(name, "1")));
+    const words = ["force-expire", name, "--holder", fingerprintOf("1"), "--reason", "test"];
+    const preview = async () => JSON.parse((await cli.run([...words, "--dry-run", "--json"])).out);
+    await acquire();
+    const { holdId, expiry } = await preview();
+    const command = [...words, "--yes", flag, flag === "--hold" ? holdId : expiry];
+    expect((await cli.run(command)).code).toBe(0);
+    await acquire();
+    expect((await cli.run(command)).code).toBe(1);
+    expect(await exists(name)).toBe(true);
+    expect((await cli.run([...words, "--yes", "--hold", (await preview()).holdId])).code).toBe(0);
+  },
+);
 
 test("all holders are polled a few times, and not for every few locks", async () => {
   const names = (await hold("many", 400)).jobs.map(({ resource }) => resource);

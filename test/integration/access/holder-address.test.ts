@@ -127,7 +127,8 @@ test("operators and webhooks learn where a holder is, and viewers only whether i
   await expect.poll(readStatus).toBe("closed");
   await expectNoIdentity(viewer, id);
   expect((await expire({ dryRun: true })).answer.check).toContain("stopped?");
-  expect((await expire({ skipConnected: true })).answer.outcome).toBe("expired");
+  expect((await expire({ skipConnected: true })).error.code).toBe("status_changed");
+  expect((await expire({ skipConnected: true, includeClosed: true })).answer.outcome).toBe("expired");
   await expectNoIdentity(viewer, id);
 });
 

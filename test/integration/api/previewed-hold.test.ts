@@ -1,5 +1,5 @@
 import type { Redis } from "ioredis";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { type ActionContext, forceExpire } from "@/lib/api/actions";
 import { getCluster } from "@/lib/server";
 import { callApi, errorOf } from "../../support/console/api";
@@ -12,7 +12,7 @@ import { ownName } from "../../support/own-name";
 import { until } from "../../support/until";
 import { contextOver } from "../../unit/api/actions/context-over";
 
-const { act, detail, everywhere, server } = apiConsole(3);
+const { act, detail, everywhere, holders, server } = apiConsole(3);
 
 const UUID = "3f2a9c1b-77d0-4ab8-9f3a-91c25b77d0ab";
 const job = () => `lock:${ownName()}`;
@@ -41,11 +41,13 @@ async function preview(verb = "force-expire"): Promise<Body> {
 describe.each([
   ["force-expire", "Redisson", redisson],
   ["force-expire", "an instance ID", set("i-0abcd1234ef567890")],
+  ["force-expire", "a fixed ID that looks like a token", set("0123456789abcdef0123456789abcdef")],
+  ["force-expire", "a fixed ID in this engine's format", set("0123456789ab0def0123456789abcdef01234567")],
   ["revoke", "a worker ID", set(`worker-${UUID}`)],
   ["revoke", "a UUID", set(UUID)],
   ["force-expire", "a constant", set("1")],
   ["force-expire", "no TTL", (client: Redis) => client.set(job(), `worker-${UUID}`)],
-])("%s with %s", (verb, _, acquire) => {
+])("%s with %s", (verb, kind, acquire) => {
   test("spares a hold that began right after the previewed one, also in bulk", async () => {
     await everywhere(acquire);
     const body = await preview(verb);
@@ -60,13 +62,49 @@ describe.each([
     expect(await dump()).toEqual(before);
   });
 
-  test("removes a hold that was only renewed", async () => {
+  // Tracking can report a release and an acquire as one write.
+  const trustsRenewals = kind !== "a constant" && kind !== "no TTL";
+  test(trustsRenewals ? "removes a hold that was only renewed" : "asks for a new preview after a write", async () => {
     await everywhere(acquire);
     const [body, before] = [await preview(verb), await dump()];
     await renew();
-    expect((await act(job(), verb, body)).status).toBe(200);
+    if (!trustsRenewals) {
+      const refusal = await errorOf(act(job(), verb, body));
+      expect(refusal).toMatchObject({ ...CHANGED, message: expect.stringContaining("can remove a new holder's lock") });
+    }
+    expect((await act(job(), verb, trustsRenewals ? body : await preview(verb))).status).toBe(200);
     expect(await dump()).not.toEqual(before);
   });
+});
+
+test("a renewal between the check and the deletion does not stop a force-expire", async () => {
+  await everywhere(set("0123456789abcdef0123456789abcdef"));
+  const body = await preview();
+  const [master] = (await getCluster()).masters;
+  const releaseLock = master.releaseLock.bind(master);
+  const spy = vi.spyOn(master, "releaseLock").mockImplementationOnce(async (recipe) => {
+    await server("a").client.pexpire(job(), 90_000);
+    return releaseLock(recipe);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect((await (await act(job(), "force-expire", body)).json()).data.outcome).toBe("expired");
+  expect(await holders(job())).toEqual([null, null, null]);
+});
+
+test("a hold that begins between the check and the deletion is spared", async () => {
+  const acquire = set("0123456789abcdef0123456789abcdef");
+  await everywhere(acquire);
+  const body = await preview();
+  const [master] = (await getCluster()).masters;
+  const releaseLock = master.releaseLock.bind(master);
+  const spy = vi.spyOn(master, "releaseLock").mockImplementationOnce(async (recipe) => {
+    await server("a").client.del(job());
+    await acquire(server("a").client);
+    return releaseLock(recipe);
+  });
+  onTestFinished(() => spy.mockRestore());
+  await act(job(), "force-expire", body);
+  expect(await dump()).not.toBeNull();
 });
 
 test("ignoring the expiry does not remove a hold that is known to be a later one", async () => {
@@ -151,12 +189,12 @@ describe("another process", () => {
   test("tells a renewal from a new hold if it was watching", async () => {
     await everywhere(redisson);
     const other = await startOther();
-    const { inventory, masters } = other.cluster;
+    const { inventory } = other.cluster;
     const first = await preview();
     await release();
     await everywhere(redisson);
     await expect(confirm(first, other)).rejects.toMatchObject(CHANGED);
-    await inventory.readKeyFates(job(), masters, 0);
+    await settled({ inventory });
     const second = await preview();
     await renew();
     expect(await confirm(second, other)).toMatchObject({ outcome: "expired" });

@@ -234,28 +234,41 @@ test("masters of others get no faults", async () => {
 });
 
 test.each([
-  ["open", true, ["connection_open"], true],
-  ["unknown", true, ["connection_unknown"], true],
-  ["closed", true, [], false],
-  ["open", false, ["connection_open"], false],
+  ["open", false, true, {}, true],
+  ["unknown", false, true, { includeClosed: true }, true],
+  ["closed", false, true, {}, true],
+  ["closed", false, true, { includeClosed: true }, false],
+  ["closed", true, true, {}, false],
+  ["open", false, false, {}, false],
 ] as const)(
-  "with the connection %s and Identify holders %s, the preview warns of %j, and skipping is %s",
-  async (status, identifyHolders, kinds, isSkipped) => {
+  "with the connection %s, a missed renewal %s, Identify holders %s and the options %j, skipping is %s",
+  async (status, hasMissedRenewal, identifyHolders, options, isSkipped) => {
     context = { ...context, cluster: { ...context.cluster, config: { ...context.cluster.config, identifyHolders } } };
     const connection = { address: "192.0.2.7:4000", name: null, library: null, status, closedAt: null };
     const lock = await inventory.detail("stuck");
-    const traced = { ...lock, holder: lock.holder && { ...lock.holder, connection } };
+    const evidence = hasMissedRenewal ? [{ kind: "stopped_renewing" as const, text: "", numbers: {} }] : [];
+    const traced = { ...lock, evidence, holder: lock.holder && { ...lock.holder, connection } };
     vi.spyOn(inventory, "detail").mockResolvedValue(traced);
     vi.spyOn(inventory, "findListed").mockReturnValue([traced]);
     const preview = await expire({ dryRun: true });
+    const kinds = status === "closed" ? ["not_watched"] : ["not_watched", `connection_${status}`];
     expect(preview).toMatchObject({
       connection,
-      mayBeConnected: isSkipped || undefined,
+      mayBeConnected: (identifyHolders && !hasMissedRenewal) || undefined,
       warnings: kinds.map((kind) => ({ kind })),
     });
     const items = [{ resource: "stuck", fingerprint: BODY.fingerprint }];
-    await bulkForceExpire.run(inputOf({}, { items, reason: BODY.reason, dryRun: false, skipConnected: true }), context);
+    const body = { items, reason: BODY.reason, dryRun: false, skipConnected: true, ...options };
+    await bulkForceExpire.run(inputOf({}, body), context);
     expect(valueOn(0)).toBe(isSkipped ? TOKEN : undefined);
     expect(JSON.stringify(actions)).not.toContain("192.0.2.7");
   },
 );
+
+test("every lock of a crashed client has the same check, whether or not others wait for it", async () => {
+  const lock = await inventory.detail("stuck");
+  const client = { id: "0a1b2c3d4e5f", name: "worker", host: "web-1", pid: 7, status: "disconnected" };
+  vi.spyOn(inventory, "detail").mockResolvedValue({ ...lock, holder: { ...lock.holder, client } });
+  expect(lock.advice.check).toBeNull();
+  expect((await expire({ dryRun: true })).check).toMatch(/^Has worker.* exited, and is the lock meant to end with it/);
+});

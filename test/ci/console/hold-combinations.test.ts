@@ -1,0 +1,187 @@
+// Every combination of value, TTL, event, watch and caller on real servers, against a model that knows what happened.
+
+import { randomBytes, randomUUID } from "node:crypto";
+import type { Redis } from "ioredis";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { type ActionContext, forceExpire } from "@/lib/api/actions";
+import { Redlock } from "@/lib/engine/package";
+import { getCluster } from "@/lib/server";
+import { PATIENT_MS, startConsoleForTest } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
+import { inputOf } from "../../support/fakes/action-input";
+import { fakeMasters } from "../../support/fakes/fake-master";
+import { inventoryOver } from "../../support/locks/inventory-over";
+import { startRedisServers } from "../../support/servers/redis-server";
+import { until } from "../../support/until";
+import { contextOver } from "../../unit/api/actions/context-over";
+
+const VALUES = ["engine", "fixed ID", "worker", "Redisson", "constant"] as const;
+const EVENTS = ["nothing", "renewed", "taken again", "taken again in one step", "taken again after another"] as const;
+const WATCHES = ["tracking", "reconnected", "lost", "polled", "trace", "trace while tracking is lost"] as const;
+const CALLERS = ["same console", "second console", "command"] as const;
+
+interface Case {
+  readonly value: (typeof VALUES)[number];
+  readonly hasTtl: boolean;
+  readonly event: (typeof EVENTS)[number];
+  readonly caller: (typeof CALLERS)[number];
+}
+type Watch = (typeof WATCHES)[number];
+
+/** The engine always sets a TTL, and never uses a token twice. */
+const CASES: readonly Case[] = VALUES.flatMap((value) =>
+  [true, false].flatMap((hasTtl) =>
+    EVENTS.flatMap((event) => CALLERS.map((caller) => ({ value, hasTtl, event, caller }))),
+  ),
+).filter(({ value, hasTtl, event }) => value !== "engine" || (hasTtl && !event.startsWith("taken")));
+
+const isSameHold = ({ event }: Case): boolean => event === "nothing" || event === "renewed";
+
+/** What the caller can know about the time since the preview. */
+function findKnowledge({ caller }: Case, watch: Watch): "commands" | "writes" | "a gap" | "nothing" {
+  if (caller === "command" || watch === "polled") return "nothing";
+  if (watch.startsWith("trace")) return "commands";
+  return watch === "tracking" ? "writes" : "a gap";
+}
+
+/** The later holds that the manual says may be removed. */
+function isDocumentedLimit(each: Case, watch: Watch): boolean {
+  const knowledge = findKnowledge(each, watch);
+  if (knowledge === "nothing") return each.value === "fixed ID" || !each.hasTtl;
+  return knowledge === "writes" && each.event === "taken again in one step" && each.hasTtl && each.value !== "constant";
+}
+
+/** The previewed holds that look exactly like a later one to the caller. */
+function isIndistinguishable(each: Case, watch: Watch): boolean {
+  if (each.value === "engine" || (each.event === "nothing" && each.hasTtl)) return false;
+  const knowledge = findKnowledge(each, watch);
+  if (knowledge === "nothing") return each.hasTtl && each.value !== "fixed ID";
+  if (knowledge === "writes") return each.event === "renewed" && (!each.hasTtl || each.value === "constant");
+  return knowledge === "a gap";
+}
+
+const REDISSON = `redis.call('hset', KEYS[1], ARGV[1], 1)
+  if ARGV[2] ~= '0' then redis.call('pexpire', KEYS[1], ARGV[2]) end`;
+
+function createLock({ value, hasTtl }: Case, name: string) {
+  const tokens = { "fixed ID": randomBytes(16).toString("hex"), worker: `worker-${randomUUID()}`, constant: "1" };
+  const token = value === "Redisson" || value === "engine" ? `${randomUUID()}:1` : tokens[value];
+  const acquire = (ttlMs: number, owner = token): string[] =>
+    value === "Redisson"
+      ? ["EVAL", REDISSON, "1", name, owner, String(hasTtl ? ttlMs : 0)]
+      : ["SET", name, owner, "NX", ...(hasTtl ? ["PX", String(ttlMs)] : [])];
+  const rewrite = value === "Redisson" ? acquire(0) : ["SET", name, token, "XX"];
+  const release = ["DEL", name];
+  const events: Record<Case["event"], string[][]> = {
+    nothing: [],
+    renewed: [hasTtl ? ["PEXPIRE", name, "900000"] : rewrite],
+    "taken again": [release, acquire(900_000)],
+    "taken again in one step": [release, acquire(900_000)],
+    "taken again after another": [release, acquire(900_000, `${randomUUID()}:2`), release, acquire(900_000)],
+  };
+  return { acquire: acquire(600_000), events };
+}
+
+async function send(client: Redis, commands: readonly string[][], isOneStep = false): Promise<void> {
+  if (isOneStep) await client.multi(commands.map(([name = "", ...args]) => [name.toLowerCase(), ...args])).exec();
+  else for (const [name = "", ...args] of commands) await client.call(name, ...args);
+}
+
+async function killTracking(client: Redis): Promise<void> {
+  const ids = String(await client.client("LIST")).matchAll(/^id=(\d+) .* flags=\w*t\w* /gm);
+  for (const [, id = ""] of ids) await client.client("KILL", "ID", id);
+}
+
+describe.each([
+  [1, WATCHES],
+  [3, ["tracking", "trace while tracking is lost"]],
+] as const)("on %i servers", (count, watches) => {
+  test.each(watches)("with the watch %s, only the previewed hold is removed", async (watch) => {
+    const started = await startRedisServers(count);
+    onTestFinished(() => started.stop());
+    const everywhere = (run: (client: Redis) => Promise<unknown>) =>
+      Promise.all(started.servers.map(({ client }) => run(client)));
+    const forbidTracking = () => everywhere((client) => client.call("ACL", "SETUSER", "default", "-client|tracking"));
+    const isTraced = watch.startsWith("trace");
+    if (watch === "polled") await forbidTracking();
+    await startConsoleForTest((env) => {
+      env.REDLOCK_NODES = started.servers.map(({ url }) => url).join(",");
+      env.REDLOCK_NODE_TIMEOUT_MS = String(PATIENT_MS);
+      if (isTraced) env.REDLOCK_IDENTIFY_HOLDERS = "1";
+    });
+    const cluster = await getCluster();
+    const second = inventoryOver(cluster.masters, { identifiesHolders: () => isTraced });
+    const command = inventoryOver(cluster.masters, { waitsForStatus: true });
+    onTestFinished(() => {
+      second.stop();
+      command.stop();
+    });
+    await second.start();
+    const consoles = [cluster.inventory, second];
+    const settle = () => Promise.all(watch === "polled" ? [] : consoles.map((inventory) => settled({ inventory })));
+    const areAll = (isSo: (inventory: typeof second, node: string) => boolean) =>
+      consoles.every((inventory) => cluster.masters.every(({ id }) => isSo(inventory, id)));
+    await settle();
+    if (isTraced) await until(() => areAll((each, id) => each.describeIdentification(id)?.state === "on"), "traces");
+    const inventories = { "same console": cluster.inventory, "second console": second, command };
+    const contextOf = (caller: Case["caller"]): ActionContext => ({
+      ...contextOver(fakeMasters(1)),
+      cluster: { ...cluster, inventory: inventories[caller] },
+    });
+
+    const redlock = new Redlock(
+      started.servers.map(({ url }) => url),
+      { nodeTimeoutMs: PATIENT_MS },
+    );
+    onTestFinished(() => redlock.quit());
+    const locks = CASES.map((each, index) => ({
+      each,
+      name: `lock:case:${index}`,
+      ...createLock(each, `lock:case:${index}`),
+    }));
+    for (const { each, name, acquire } of locks) {
+      if (each.value !== "engine") await everywhere((client) => send(client, [acquire]));
+      else {
+        await redlock.acquire([name], 600_000);
+        await until(async () => (await cluster.inventory.detail(name)).holder?.client != null, "the engine's client");
+      }
+    }
+    await settle();
+    const bodies = [];
+    const unwarned = [];
+    for (const { each, name } of locks) {
+      const body = { fingerprint: (await cluster.inventory.detail(name)).holder?.fingerprint ?? "", reason: "stuck" };
+      const input = inputOf({ resource: name }, { ...body, dryRun: true });
+      const { holdId, warnings = [] } = await forceExpire.run(input, contextOf("same console"));
+      const isWarned = warnings.some(({ kind }) => /^(not_watched|constant_value|holders_indist)/.test(kind));
+      if (isWarned !== (each.value === "constant" || (watch === "polled" && each.value !== "engine")))
+        unwarned.push(each);
+      bodies.push({ ...body, holdId, dryRun: false });
+    }
+    expect(unwarned).toEqual([]);
+
+    if (watch.endsWith("lost")) await forbidTracking();
+    if (watch.endsWith("lost") || watch === "reconnected") await everywhere(killTracking);
+    if (watch.endsWith("lost"))
+      await until(() => consoles.every((each) => each.scan().nodes.every(({ mode }) => mode === "polling")), "polling");
+    for (const { each, events } of locks)
+      await everywhere((client) => send(client, events[each.event], each.event === "taken again in one step"));
+    if (watch === "reconnected") await settle();
+
+    const removed: Case[] = [];
+    for (const [index, { each, name }] of locks.entries()) {
+      const outcome = await forceExpire.run(inputOf({ resource: name }, bodies[index]), contextOf(each.caller)).then(
+        ({ outcome }) => outcome,
+        ({ code }) => code,
+      );
+      const keys = await everywhere((client) => client.exists(name));
+      expect([outcome, ...keys], name).toEqual(
+        outcome === "expired" ? ["expired", ...Array(count).fill(0)] : ["lock_changed", ...Array(count).fill(1)],
+      );
+      if (outcome === "expired") removed.push(each);
+    }
+    expect(removed.filter((each) => !isSameHold(each) && !isDocumentedLimit(each, watch))).toEqual([]);
+    const refused = CASES.filter((each) => isSameHold(each) && !removed.includes(each));
+    expect(refused).toEqual(CASES.filter((each) => isSameHold(each) && isIndistinguishable(each, watch)));
+  });
+});
