@@ -61,7 +61,7 @@ test("a console that cannot keep up says so, and corrects a verdict whose change
     const read = master.read.bind(master);
     const delay = (ms: number) => new Promise<void>((resolve) => clock.schedule(ms, resolve));
     master.read = (resources) => delay(1.6 * resources.length).then(() => read(resources));
-    for (let id = 0; id < 5000; id += 1) master.set(`cache:item:${id}`, "x", 600_000);
+    for (let id = 0; id < 5000; id += 1) master.set(`cache:item:${id}`, "x", Number.POSITIVE_INFINITY);
   }
   for (const master of masters.slice(1)) master.set(LOCK, token, 600_000);
   await simulation.advanceTo(6);
