@@ -85,9 +85,11 @@ test("hiding a cache names its locks, also a free one, and the suggested rules s
       index < 2 ? take(name) : client.set(name, "{}"),
     ),
   );
-  await until(async () => (await listNames()).includes(mutex), "the mutex");
+  await settled();
+  expect(await listNames()).toContain(mutex);
   await client.del(mutex);
-  await until(async () => !(await listNames()).includes(mutex), "its release");
+  await settled();
+  expect(await listNames()).not.toContain(mutex);
   const body = { pattern: "app_cache:*", kind: "not_locks" } as const;
   const { warnings, exceptions = [] } = await call("GET /rules/preview", { query: body });
   expect(warnings).toEqual([

@@ -2,7 +2,6 @@ import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
 import { settled } from "../../support/console/settled";
-import { until } from "../../support/until";
 
 // Keys on one of three masters: whether that is a lock somebody holds depends on whose it is.
 
@@ -28,7 +27,7 @@ test("a Redisson lock on one server is held, on its page, in the list and in the
   const lock = await detail("orders-lock");
   expect(lock).toMatchObject(held);
   expect(lock.freeFromMs).toBeGreaterThan(0);
-  await until(async () => (await listed("orders-lock")) !== undefined, "the lock to be listed");
+  await settled();
   expect(await listed("orders-lock")).toMatchObject(held);
   expect((await list()).problems).toBe(0);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { apiConsole, PATIENT_MS } from "../../support/console/api-console";
+import { settled } from "../../support/console/settled";
 import { until } from "../../support/until";
 
 // Keys that say themselves when each holder's time is over, byte for byte as their clients write them.
@@ -34,7 +35,7 @@ test("a semaphore of DistributedLock whose only permit has ended is not held", a
     nodes: [{ reading: "foreign", type: "zset", reason: expect.stringContaining("has expired") }, {}, {}],
   });
   expect(await detail("lock:taken")).toMatchObject({ verdict: "held", holder: { label: "WEB2, pid 4712" } });
-  await until(async () => (await listed()).length > 0, "the taken one to be listed");
+  await settled();
   expect(await listed()).toEqual(["lock:taken"]);
 });
 
@@ -47,7 +48,8 @@ test("a permit is over at its time, with nobody touching the key", async () => {
   const { verdict, freeFromMs } = await detail("lock:sem");
   expect(verdict).toBe("held");
   expect(freeFromMs).toBeLessThan(5100);
-  await until(async () => (await listed()).length === 1, "the permit to be listed");
+  await settled();
+  expect(await listed()).toEqual(["lock:sem"]);
   await until(async () => (await listed()).length === 0, "the permit to be over");
   expect(await detail("lock:sem")).toMatchObject({ verdict: "free" });
 });
