@@ -147,7 +147,7 @@ describe.each([
       }
     }
     await settle();
-    const bodies = [];
+    const previewed = [];
     const unwarned = [];
     for (const { each, name } of locks) {
       const body = { fingerprint: (await cluster.inventory.detail(name)).holder?.fingerprint ?? "", reason: "stuck" };
@@ -156,7 +156,7 @@ describe.each([
       const isWarned = warnings.some(({ kind }) => /^(not_watched|constant_value|holders_indist)/.test(kind));
       if (isWarned !== (each.value === "constant" || (watch === "polled" && each.value !== "engine")))
         unwarned.push(each);
-      bodies.push({ ...body, holdId, dryRun: false });
+      previewed.push({ each, name, body: { ...body, holdId, dryRun: false } });
     }
     expect(unwarned).toEqual([]);
 
@@ -169,8 +169,8 @@ describe.each([
     if (watch === "reconnected") await settle();
 
     const removed: Case[] = [];
-    for (const [index, { each, name }] of locks.entries()) {
-      const outcome = await forceExpire.run(inputOf({ resource: name }, bodies[index]), contextOf(each.caller)).then(
+    for (const { each, name, body } of previewed) {
+      const outcome = await forceExpire.run(inputOf({ resource: name }, body), contextOf(each.caller)).then(
         ({ outcome }) => outcome,
         ({ code }) => code,
       );

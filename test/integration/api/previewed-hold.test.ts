@@ -77,16 +77,24 @@ describe.each([
   });
 });
 
-test("a renewal between the check and the deletion does not stop a force-expire", async () => {
-  await everywhere(set("0123456789abcdef0123456789abcdef"));
-  const body = await preview();
+/** Runs something once, between the console's check of the first node and its deletion there. */
+async function beforeDeletion(run: () => Promise<void>) {
   const [master] = (await getCluster()).masters;
+  if (master === undefined) throw new Error("The console has no master");
   const releaseLock = master.releaseLock.bind(master);
   const spy = vi.spyOn(master, "releaseLock").mockImplementationOnce(async (recipe) => {
-    await server("a").client.pexpire(job(), 90_000);
+    await run();
     return releaseLock(recipe);
   });
   onTestFinished(() => spy.mockRestore());
+}
+
+test("a renewal between the check and the deletion does not stop a force-expire", async () => {
+  await everywhere(set("0123456789abcdef0123456789abcdef"));
+  const body = await preview();
+  await beforeDeletion(async () => {
+    await server("a").client.pexpire(job(), 90_000);
+  });
   expect((await (await act(job(), "force-expire", body)).json()).data.outcome).toBe("expired");
   expect(await holders(job())).toEqual([null, null, null]);
 });
@@ -95,14 +103,10 @@ test("a hold that begins between the check and the deletion is spared", async ()
   const acquire = set("0123456789abcdef0123456789abcdef");
   await everywhere(acquire);
   const body = await preview();
-  const [master] = (await getCluster()).masters;
-  const releaseLock = master.releaseLock.bind(master);
-  const spy = vi.spyOn(master, "releaseLock").mockImplementationOnce(async (recipe) => {
+  await beforeDeletion(async () => {
     await server("a").client.del(job());
     await acquire(server("a").client);
-    return releaseLock(recipe);
   });
-  onTestFinished(() => spy.mockRestore());
   await act(job(), "force-expire", body);
   expect(await dump()).not.toBeNull();
 });

@@ -267,8 +267,9 @@ test.each([
 
 test("every lock of a crashed client has the same check, whether or not others wait for it", async () => {
   const lock = await inventory.detail("stuck");
-  const client = { id: "0a1b2c3d4e5f", name: "worker", host: "web-1", pid: 7, status: "disconnected" };
-  vi.spyOn(inventory, "detail").mockResolvedValue({ ...lock, holder: { ...lock.holder, client } });
+  const client = { id: "0a1b2c3d4e5f", name: "worker", host: "web-1", pid: 7, statusSince: 0 };
+  const holder = lock.holder && { ...lock.holder, client: { ...client, status: "disconnected" as const } };
+  vi.spyOn(inventory, "detail").mockResolvedValue({ ...lock, holder });
   expect(lock.advice.check).toBeNull();
   expect((await expire({ dryRun: true })).check).toMatch(/^Has worker.* exited, and is the lock meant to end with it/);
 });
