@@ -19,13 +19,26 @@ function startTimer(delayMs: number, callback: () => void, keepsAlive: boolean):
 
 const now = (): MonotonicMs => monotonicMs(performance.now());
 
-/** Real time for an engine. Its timers do not keep the process from ending. */
+/** The `deliver` of each network that has messages under way. */
+const pendingDeliveries = new Set<() => void>();
+
+/** Real time for an engine. Its timers do not keep the process from ending, and messages that are due arrive before they fire. */
 export function realClock(): Clock {
-  return { now, schedule: (delayMs, callback) => startTimer(delayMs, callback, false) };
+  const deliverAll = (): void => {
+    for (const deliver of [...pendingDeliveries]) deliver();
+  };
+  const schedule = (delayMs: number, callback: () => void): (() => void) => {
+    // Replies arrive through promises, which settle between the two timers.
+    const cancels = [deliverAll, callback].map((step) => startTimer(delayMs, step, false));
+    return () => {
+      for (const cancel of cancels) cancel();
+    };
+  };
+  return { now, schedule };
 }
 
 /**
- * Real time for simulated servers. A request and its reply pass within one timer, which is due before that of the engine's time limit. So no vote
+ * Real time for simulated servers. A request and its reply pass within one timer, or before the next timer of an engine. So no vote
  * times out, however long the process is stalled.
  */
 export function realNetworkClock(): SimulatedClock {
@@ -46,7 +59,9 @@ export function realNetworkClock(): SimulatedClock {
   const startTimers = (): (() => void) => {
     const cancel = startTimer(0, deliver, true);
     const real = setRealTimeout(deliver, 0);
+    pendingDeliveries.add(deliver);
     return () => {
+      pendingDeliveries.delete(deliver);
       cancel();
       clearRealTimeout(real);
     };
