@@ -1,4 +1,4 @@
-import { bytesOfKey } from "@/lib/engine/core";
+import { bytesOfKey, toLatin1 } from "@/lib/engine/core";
 
 const PRINTABLE_ASCII = /^[!-~]*$/;
 /** Characters without a glyph of their own, and blanks other than the space. U+2800 is the blank Braille pattern. */
@@ -18,7 +18,7 @@ const SEQUENCE = /.[\p{M}\u1160-\u11ff]*/gsu;
 export function readableKey(resource: string): string {
   if (PRINTABLE_ASCII.test(resource)) return resource.replace(ESCAPE_START, escapeText);
   const bytes = bytesOfKey(resource);
-  const text = (bytes === null ? resource : Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""))
+  const text = (bytes === null ? resource : toLatin1(bytes))
     .replace(ESCAPE_START, escapeText)
     .replace(HIDDEN_SPACES, escapeText);
   if (bytes !== null) return text.replace(/[^ -~]/g, (byte) => `\\x${toHex(byte, 2)}`);

@@ -1,4 +1,4 @@
-import { bytesOfKey, canonicalKey, keyFromBytes } from "@/lib/engine/core";
+import { bytesOfKey, canonicalKey, keyFromBytes, toLatin1 } from "@/lib/engine/core";
 
 /** First character of an id that is the base64url of a key's bytes. */
 const BYTES_MARK = "~";
@@ -51,7 +51,7 @@ export function resourceOfId(id: string): string | null {
 }
 
 function base64Url(bytes: Uint8Array): string {
-  const binary = Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+  const binary = toLatin1(bytes);
   return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
 }
 

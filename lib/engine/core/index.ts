@@ -38,7 +38,7 @@ export type * from "./outcomes";
 export { quorumWaitMs } from "./poll";
 export type * from "./ports";
 export { RedlockEngine } from "./redlock";
-export { bytesOfKey, canonicalKey, isGuardKey, keyFromBytes } from "./resource-key";
+export { bytesOfKey, canonicalKey, isGuardKey, keyFromBytes, toLatin1 } from "./resource-key";
 export {
   asFingerprint,
   asToken,

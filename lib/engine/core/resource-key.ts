@@ -1,6 +1,9 @@
 /** Prefix of the text that stands for a key whose bytes are not UTF-8. A key that really begins with this prefix is written in the same form. */
 const RAW_KEY_MARK = "\u0000bytes:";
 
+/** A call with many more arguments overflows the stack. */
+const ARGUMENTS_MAX = 8192;
+
 /** Prefix of the engine's own keys: restart guard, fence counters and queues of fair locks. */
 const GUARD_PREFIX = "redlock:{guard}:";
 
@@ -40,13 +43,24 @@ export function keyFromBytes(bytes: Uint8Array): string {
   } catch {
     // Not UTF-8: use the form with the prefix.
   }
-  return RAW_KEY_MARK + Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+  return RAW_KEY_MARK + toLatin1(bytes);
+}
+
+/** One character for each byte. Browsers have no `Buffer`, and their `TextDecoder` reads latin-1 as Windows-1252. */
+export function toLatin1(bytes: Uint8Array): string {
+  const parts: string[] = [];
+  for (let at = 0; at < bytes.length; at += ARGUMENTS_MAX)
+    parts.push(Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + ARGUMENTS_MAX)));
+  return parts.join("");
 }
 
 /** @returns the bytes of a key that is not UTF-8; null for an ordinary key */
 export function bytesOfKey(resource: string): Uint8Array | null {
   if (!resource.startsWith(RAW_KEY_MARK)) return null;
-  return Uint8Array.from(resource.slice(RAW_KEY_MARK.length), (character) => character.charCodeAt(0) & 0xff);
+  // `Uint8Array.from` would take seconds for a name of some megabytes.
+  const bytes = new Uint8Array(resource.length - RAW_KEY_MARK.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = resource.charCodeAt(RAW_KEY_MARK.length + at);
+  return bytes;
 }
 
 /** The only text that stands for a key. An ordinary key written in the form for bytes would otherwise pass every check of names. */

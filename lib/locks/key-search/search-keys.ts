@@ -11,6 +11,7 @@ import {
 } from "@/lib/contract";
 import { bytesOfKey, isGuardKey } from "@/lib/engine/core";
 import { createFailedScanner, type KeyScanner, type Master } from "@/lib/masters";
+import { isBeyondNames } from "@/lib/masters/layouts";
 import { decodeCursor, encodeCursor, type Position, shortHash } from "./cursor";
 import { scanServer } from "./scan-server";
 
@@ -123,7 +124,9 @@ function createMatcher(text: string): { readonly glob: string | Buffer; accepts(
     accepts(name) {
       const raw = bytesOfKey(name);
       const decoded = raw === null ? name : Buffer.from(raw).toString();
-      return decoded.includes(text) || decoded.normalize("NFC").toLowerCase().includes(composed.toLowerCase());
+      // Normalization is quadratic in a run of combining marks.
+      const normalized = isBeyondNames(decoded) ? decoded : decoded.normalize("NFC");
+      return decoded.includes(text) || normalized.toLowerCase().includes(composed.toLowerCase());
     },
   };
 }

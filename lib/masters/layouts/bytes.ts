@@ -1,11 +1,11 @@
-import { bytesOfKey, keyFromBytes } from "@/lib/engine/core";
+import { bytesOfKey, keyFromBytes, toLatin1 } from "@/lib/engine/core";
 
 /** Bytes, one character per byte (latin-1). */
 export type Bytes = string;
 
 export function bytesOf(key: string): Bytes {
   const bytes = bytesOfKey(key) ?? new TextEncoder().encode(key);
-  return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+  return toLatin1(bytes);
 }
 
 /** Whether bytes are UTF-8. */
