@@ -33,7 +33,8 @@ const MONITOR = "*1\r\n$7\r\nMONITOR\r\n";
 /** After MONITOR, this puts the connection under the server's buffer limit for subscribers. The lines keep coming. */
 const SUBSCRIBE = `*2\r\n$9\r\nSUBSCRIBE\r\n$${LIMITING_CHANNEL.length}\r\n${LIMITING_CHANNEL}\r\n`;
 const START_TIMEOUT_MS = 3000;
-const BACKLOG_BYTES = 8192;
+/** After reading for this time, the trace lets other work run. With less, the lines of the console's own scan would pile up. */
+const SLICE_MS = 10;
 
 /**
  * Takes over an idle, authenticated socket, runs MONITOR on it and destroys it at the end.
@@ -49,6 +50,7 @@ export function monitor(
     let startedAt: number | null = null;
     let isSubscribed = limits.maySubscribe;
     let bytes = 0;
+    let busyMs = 0;
     const lines = new MonitorLines();
     const quietTimer = setTimeout(() => {
       const bytesBefore = bytes;
@@ -105,13 +107,14 @@ export function monitor(
         finish({ kind: "refused", reason: "the server cannot limit its buffer" });
     }
     function receive(chunk: Buffer): void {
-      // Other requests get a turn during a backlog.
-      if (chunk.length >= BACKLOG_BYTES) {
-        socket.pause();
-        setImmediate(() => socket.resume());
-      }
+      const receivedAt = performance.now();
       quietTimer.refresh();
       attempt(() => readLines(chunk));
+      busyMs += performance.now() - receivedAt;
+      if (busyMs < SLICE_MS) return;
+      busyMs = 0;
+      socket.pause();
+      setImmediate(() => socket.resume());
     }
     function attempt(work: () => void): void {
       try {

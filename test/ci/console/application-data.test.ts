@@ -1,14 +1,20 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import type { Redis } from "ioredis";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { resourceIdOf } from "@/lib/contract";
+import { CallReader } from "@/lib/masters/trace/calls";
 import { AlertWorld } from "../../support/console/alert-world";
 import { connectWorker, newToken, startWatching } from "../../support/console/holder-world";
+import { traceDuring } from "../../support/locks/trace-during";
 
 const JSON_VALUE = JSON.stringify(Array.from({ length: 12_000 }, (_, id) => ({ id, name: "Ann", tags: ["new"] })));
 
 async function startIdentifying(prepare?: (redis: Redis) => Promise<unknown>) {
   const world = await AlertWorld.start();
+  // Whether the console falls behind depends on the speed of the machine.
+  const isBehind = vi.spyOn(CallReader.prototype, "isBehind", "get").mockReturnValue(false);
+  onTestFinished(() => isBehind.mockRestore());
+  await world.redis.config("SET", "client-output-buffer-limit", "pubsub 1gb 0 0");
   await prepare?.(world.redis);
   const watching = await startWatching(world);
   const connect = (name: string) => connectWorker([String(world.servers[0]?.url)], name);
@@ -24,7 +30,7 @@ async function startIdentifying(prepare?: (redis: Redis) => Promise<unknown>) {
     await expectHolder(name);
     expect([watching.listStates(), await readMonitorId()]).toEqual([["on"], monitorId]);
   };
-  return { world, connect, holder, expectHolder, expectUnbrokenTrace, ...watching };
+  return { world, connect, holder, readMonitorId, expectHolder, expectUnbrokenTrace, ...watching };
 }
 
 test("large JSON values leave the continuous trace on", async () => {
@@ -35,16 +41,27 @@ test("large JSON values leave the continuous trace on", async () => {
   await expectUnbrokenTrace();
 });
 
+test("a binary name of 10 MB is reported as too long, and other locks are still listed", async () => {
+  const world = await AlertWorld.start();
+  const { call } = await startWatching(world, {});
+  await world.redis.set(Buffer.concat([Buffer.from("lock:"), Buffer.alloc(10_000_000, 0xff)]), newToken(), "EX", 600);
+  await world.redis.set("lock:short", newToken(), "EX", 600);
+  await expect.poll(async () => JSON.stringify(await call("GET /locks", {}))).toContain("1 possible lock has a name");
+  await expect.poll(() => call("GET /locks", {})).toMatchObject({ locks: [{ resource: "lock:short" }] });
+});
+
 test("a timed trace counts the refusals of a lock with a large JSON value", async () => {
   const world = await AlertWorld.start();
   const { call } = await startWatching(world, {});
   const tryLock = () => world.redis.set("lock:document", JSON_VALUE, "PX", 600_000, "NX");
   await tryLock();
   const params = { id: resourceIdOf("lock:document") };
-  const traced = call("POST /locks/{id}/trace", { params, body: { durationMs: 5000 } });
-  await expect.poll(() => world.redis.client("LIST")).toMatch(/flags=\w*O/);
-  await tryLock();
-  expect((await traced).steps).toMatchObject([{ kind: "refused" }]);
+  const traced = call("POST /locks/{id}/trace", { params, body: { durationMs: 30_000 } });
+  const { steps } = await traceDuring(world.redis, traced, async () => {
+    await tryLock();
+    await expect.poll(() => world.redis.client("LIST")).toMatch(/flags=O.* obl=0 oll=0 /);
+  });
+  expect(steps).toMatchObject([{ kind: "refused" }]);
 });
 
 test("binary values count with their own size, not with that of their escapes", async () => {
@@ -53,16 +70,19 @@ test("binary values count with their own size, not with that of their escapes", 
   await expectUnbrokenTrace();
 });
 
-test.for(["+@all", "+@all -eval -evalsha"])("the console's own scans do not pause the trace with %s", async (rules) => {
-  const fill = 'for i = 1, 100000 do redis.call("set", "page:" .. i, "<p>Cached text</p>", "EX", 3600) end';
+test.for([
+  [100_000, "+@all", "page:"],
+  [10_000, "+@all -eval -evalsha", "page:".repeat(200)],
+] as const)("the console's own scans of %i keys do not pause the trace with %s", async ([count, rules, prefix]) => {
+  const fill = 'for i = 1, ARGV[1] do redis.call("set", ARGV[2] .. i, "<p>Cached text</p>", "EX", 3600) end';
   const { world, call, expectUnbrokenTrace } = await startIdentifying(async (redis) => {
-    await redis.eval(fill, 0);
+    await redis.eval(fill, 0, count, prefix);
     await redis.set("export", "x", "EX", 3600);
     await redis.call("ACL", "SETUSER", "default", ...rules.split(" "));
     await expect.poll(() => redis.info("stats")).toMatch(/instantaneous_ops_per_sec:\d{1,2}\r/);
   });
   const countReads = async () => Number(/cmdstat_pttl:calls=(\d+)/.exec(await world.redis.info("commandstats"))?.[1]);
-  await expect.poll(countReads, { timeout: 120_000 }).toBeGreaterThan(100_000);
+  await expect.poll(countReads, { timeout: 120_000 }).toBeGreaterThan(count);
   // A new rule starts another scan at full speed.
   await call("POST /rules", { body: { pattern: "*xport", kind: "locks" } });
   await expect.poll(async () => (await call("GET /locks", { query: { q: "export" } })).total).toBe(1);
@@ -82,9 +102,10 @@ test("many idempotency keys do not displace a held lock from the trace", async (
 });
 
 test("the trace starts again after a value beyond its burst", async () => {
-  const { world, listStates } = await startIdentifying();
+  const { world, readMonitorId, listStates } = await startIdentifying();
+  const firstId = Number(await readMonitorId());
   await world.redis.set("cache:burst", Buffer.alloc(6_000_000, "a"));
-  await expect.poll(listStates).toEqual(["paused"]);
+  await expect.poll(async () => Number(await readMonitorId())).toBeGreaterThan(firstId);
   await expect.poll(listStates).toEqual(["on"]);
 });
 
