@@ -52,9 +52,10 @@ test.for([
   expect([await count("host:127.0.0.1"), await count("host:127.0.0"), await count("is:stuck")]).toEqual([2, 0, 0]);
 });
 
-test("clients that keep retrying behind a closed connection are counted, and make it one alert", async () => {
+test("clients that keep retrying behind an overdue lock's closed connection are counted, and make it one alert", async () => {
   const { world, connect, runJobs, read, readConnection, call } = await start();
   await runJobs();
+  await call("POST /rules", { body: { pattern: KILLED, kind: "locks", expectedHoldMs: 20_000 } });
   const [holder, fresh, shared, other] = [await connect(), await connect(), await connect(), await connect()];
   await holder.acquire(KILLED, newToken());
   await other.acquire(SLOW, newToken());
