@@ -80,17 +80,17 @@ test("a Redisson waiter on a sharded channel is counted and woken, or the missin
     await setRights("+@all");
   });
   await waiter.ssubscribe("redisson_lock__channel:{b}");
-  const forceExpire = async () => {
-    await client.hset("b", "6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:42", "1");
+  const forceExpire = async (thread: number) => {
+    await client.hset("b", `6f0829ed-bfd3-4e6f-bba3-6f3d66cd176c:${thread}`, "1");
     const { holder, waiters } = await readLock("b");
     return { waiters, ...(await act("b", "force-expire", { ...SEEN, fingerprint: holder?.fingerprint })) };
   };
   const heard = new Promise((resolve) => waiter.once("smessage", (_, message) => resolve(message)));
-  expect(await forceExpire()).toMatchObject({ waiters: { count: 1 }, outcome: "expired", warnings: [] });
+  expect(await forceExpire(42)).toMatchObject({ waiters: { count: 1 }, outcome: "expired", warnings: [] });
   expect(await heard).toBe("0");
 
   await setRights("-spublish", "-pubsub|shardnumsub");
-  expect(await forceExpire()).toMatchObject({
+  expect(await forceExpire(43)).toMatchObject({
     waiters: { count: null, note: expect.stringContaining("+pubsub|shardnumsub") },
     outcome: "expired",
     warnings: [{ kind: "waiters_not_woken", text: expect.stringContaining("SPUBLISH: no permission") }],

@@ -168,12 +168,12 @@ function* checkIssues(expected: Expectation, all: readonly Issue[], simulation: 
   if (issues.length === 1) yield* compare("advice of the issue", first.advice?.action, expected.advice);
 }
 
-/** Principle 4. Only the issue of an absent client changes its ID with its severity: from the service's to the process's. */
+/** Principle 4. Only the issue of an absent client or a closed connection changes its ID with its severity: from the deployment's to that one holder's. */
 function* checkIds(all: readonly Issue[], known: Map<string, string>): Generator<string> {
   const issues = all.filter((issue) => !isAboutNodes(issue));
   if (issues.length === 0) known.clear();
-  for (const { kind, severity, id } of issues.length === 1 ? issues : []) {
-    const key = kind === "client" ? `${severity} ${kind}` : kind;
+  for (const { kind, severity, id, connection } of issues.length === 1 ? issues : []) {
+    const key = kind === "client" || connection ? `${severity} ${kind}` : kind;
     if ((known.get(key) ?? id) !== id) yield `ID: that of the ${key} issue changed`;
     known.set(key, id);
   }
