@@ -20,6 +20,7 @@ const PUBLISHED = {
     markdownOf(pickColumns(rows, ["framework", "fault", "issueAfterSeconds", "criticalAfterSeconds"])),
   holders: (rows) =>
     markdownOf(omitColumns(rows, /^(holds|reportedAsPossible|commandsPerSecond|heapAtStartMb|heapHalfwayMb)$/)),
+  values: (rows) => markdownOf(rows.filter(({ value }) => value !== "plain")),
   cache: (rows) => markdownOf(omitColumns(rows, /^(expiries|reruns)$/)),
   holds: (rows) =>
     markdownOf(
