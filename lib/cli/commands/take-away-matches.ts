@@ -51,7 +51,11 @@ export const MATCHES_OPTIONS = {
     help: "with Identify holders on: include holds whatever the state of their connection",
   },
   count: { type: "string", takes: "N", help: "with --yes: the number of holds that --dry-run printed" },
-  preview: { type: "string", takes: "ID", help: "preview ID printed by --dry-run; other holds are not changed" },
+  preview: {
+    type: "string",
+    takes: "ID",
+    help: "preview ID printed by --dry-run; other locks and holders are not changed",
+  },
 } as const;
 
 /** These name one hold, or skip a safeguard that a search needs. */
@@ -145,7 +149,7 @@ function printNextCommand(
   const unchecked = targets.filter((target) => !mayRepeat(target) || target.holdId?.includes("never"));
   if (unchecked.length > 0)
     output.note(
-      `A later command compares only the value of ${countOf(unchecked.length, "hold")}, so it also covers a later hold with the same value.`,
+      `Warning: for ${countOf(unchecked.length, "hold")}, the command below compares only the value. If the holder acquires again with the same value, it removes that later hold.`,
     );
   const options: Values = {
     ...values,
@@ -158,7 +162,7 @@ function printNextCommand(
     const value = options[name];
     return typeof value === "string" ? [[`--${name}`, value]] : value ? [`--${name}`] : [];
   });
-  output.note(`To act on only these holds, run: ${formatWithFlags([verb, ...words], context)}`);
+  output.note(`To confirm this preview, run: ${formatWithFlags([verb, ...words], context)}`);
 }
 
 function createSender(verb: Verb, { output, signal }: Arguments, session: Session): SendBulk<Result> {

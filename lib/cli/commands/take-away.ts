@@ -29,7 +29,11 @@ const OUTCOME_LABELS = {
 
 const options = {
   holder: { type: "string", takes: "ID", help: "holder ID printed by show; only this holder's lock is changed" },
-  hold: { type: "string", takes: "ID", help: "hold ID printed by --dry-run; a later hold is not changed" },
+  hold: {
+    type: "string",
+    takes: "ID",
+    help: "hold ID printed by --dry-run; refuses a hold that can be told apart from that one",
+  },
   expiry: {
     type: "string",
     takes: "VALUE",
@@ -97,7 +101,8 @@ function takeAway(verb: Verb, { summary, question }: { readonly summary: string;
         if (isDryRun) {
           output.answer(preview, () => printAnswer(verb, preview, output));
           printCautions(preview, output);
-          if (preview.holdId !== undefined) output.note(`To act only on this hold, add: --hold ${preview.holdId}`);
+          if (preview.holdId !== undefined)
+            output.note(`To confirm this preview, add: --holder ${fingerprint} --hold ${preview.holdId}`);
           return EXIT.done;
         }
         printAnswer(verb, preview, output);

@@ -390,7 +390,7 @@ export const CONDITIONS: readonly ConditionRow[] = [
       restate(
         "The holder's connection closed.",
         forceExpire(
-          "Its process may have exited, or have lost only its connection.",
+          "Its process may have exited, but pools and proxies also close the connections of working holders.",
           `Has the work on ${nameHost(facts)} stopped?`,
         ),
       ),

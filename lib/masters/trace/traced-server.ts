@@ -21,7 +21,7 @@ const OWN_BYTE_WEIGHT = 20;
 /** Free memory and limits change while a trace runs. */
 const BUFFER_CHECK_EVERY_MS = 30_000;
 
-const TOO_BUSY = "the application's commands exceed the budget of 1 MB a second";
+const TOO_BUSY = "the application's commands exceed the budget of 1 MB a second, or 4 MB at once";
 const NEEDED_RULES =
   "it needs the ACL permissions +monitor +client|list, and some proxies and providers do not support it";
 
