@@ -228,7 +228,7 @@ test("whatever is typed and whatever changes after the preview, exactly the name
   expect(removals).toBeGreaterThan(20);
 });
 
-test("more than one batch is recorded batch by batch, and can be stopped in between", { timeout: 90_000 }, async () => {
+test("more than one batch is recorded batch by batch, and can be stopped in between", async () => {
   const names = Array.from({ length: 520 }, (_, index) => `lock:import:late:${1000 + index}`);
   await Promise.all(names.map((name) => set(name)));
   await untilStuck(520);

@@ -24,11 +24,14 @@ test.for(["0", "3"])(
   "a suspension is a gap in one hold and no outage, with a server timeout of %s",
   async (timeout) => {
     const { running, redis } = await start(["--timeout", timeout]);
+    const read = () => running.get<HoldList>(`/api/v1/locks/${resourceIdOf(LOCK)}/holds`);
+    // Loading a route stalls the console, and an acquire and a renewal that arrive together are estimated to be two holds.
+    await read();
+    await running.get("/api/v1/locks");
     await redis.set(LOCK, randomUUID(), "PX", 5000);
     let renewals = 0;
     const timer = setInterval(() => void redis.pexpire(LOCK, 5000).then(() => (renewals += 1)), 1250);
     onTestFinished(() => clearInterval(timer));
-    const read = () => running.get<HoldList>(`/api/v1/locks/${resourceIdOf(LOCK)}/holds`);
     const untilRenewed = (count: number, from = renewals) => until(() => renewals >= from + count, "renewals", 60_000);
     await until(async () => ((await read()).holds[0]?.renewals ?? 0) > 1, "the hold");
     running.process.kill("SIGSTOP");
