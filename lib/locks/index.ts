@@ -4,24 +4,24 @@
 // A changed key passes mirror/watch.ts, monitor.ts, mirror/mirror.ts, publisher.ts, lock-store.ts, verdict/, holds/ and assess/ on its way to list/row.ts.
 // Promises: a node that hangs delays no other; what is not known reads unknown; no token is stored or returned.
 
-export { boundValidityMs } from "./assess/actions";
-export { explainFairQueue, processExited, workStopped } from "./assess/phrases";
-export { ABSENT_MS } from "./clients/directory";
-export { addAlsoHeld } from "./detail/also-held";
-export { Discovery } from "./discovery/discovery";
-export type { HeldFamily } from "./families/held-families";
+export { boundValidityMs } from "./diagnose/assess/actions";
+export { explainFairQueue, processExited, workStopped } from "./diagnose/assess/phrases";
+export { ABSENT_MS } from "./observe/clients/directory";
+export { addAlsoHeld } from "./query/detail/also-held";
+export { Discovery } from "./query/discovery/discovery";
+export type { HeldFamily } from "./query/held-families";
 export { entriesByLock } from "./holds/operator-actions";
-export { IncidentLog } from "./incidents/incident-log";
+export { IncidentLog } from "./diagnose/incidents/incident-log";
 export { Inventory } from "./inventory";
 export type { InventoryOptions } from "./inventory-options";
-export { findDataKeys } from "./key-search/find-data-keys";
-export { searchKeys } from "./key-search/search-keys";
-export { deriveHolderMarks } from "./list/holder-marks";
-export type { PageFeed, PageView } from "./list/page";
-export type { KeyFate } from "./mirror/continuity";
-export type { LockDifference } from "./publisher";
-export { isPatternWithin, LockRules } from "./rules";
-export { sleep, waitAtMost } from "./timing";
-export { readTopology, type Topology } from "./topology";
-export { concealName } from "./waits/conclusions";
-export { type FairQueue, readFairQueues } from "./waits/fair-queues";
+export { findDataKeys } from "./query/key-search/find-data-keys";
+export { searchKeys } from "./query/key-search/search-keys";
+export { deriveHolderMarks } from "./query/holder-marks";
+export type { PageFeed, PageView } from "./query/page";
+export type { KeyFate } from "./observe/mirror/continuity";
+export type { LockDifference } from "./loop/publisher";
+export { isPatternWithin, LockRules } from "./recognize/rules";
+export { sleep, waitAtMost } from "./common/timing";
+export { readTopology, type Topology } from "./observe/topology";
+export { concealName } from "./diagnose/waits/conclusions";
+export { type FairQueue, readFairQueues } from "./diagnose/waits/fair-queues";

@@ -2,9 +2,9 @@ import type { IsRetired, LockDetail } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
 import type { Master } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
-import type { ViewContext } from "./context";
-import type { IncidentLog } from "./incidents/incident-log";
-import type { LockRules } from "./rules";
+import type { ViewContext } from "./observe/context";
+import type { IncidentLog } from "./diagnose/incidents/incident-log";
+import type { LockRules } from "./recognize/rules";
 
 /** What the locks of an inventory are judged by. */
 export interface LockStoreOptions {

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
-import { LockStore } from "@/lib/locks/lock-store";
+import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { getCluster, getConsole } from "@/lib/server";
 import { callApi } from "../support/console/api";
 import { startRedisServers } from "../support/servers/redis-server";

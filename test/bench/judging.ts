@@ -2,9 +2,9 @@
 
 import { randomBytes } from "node:crypto";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
-import type { ViewContext } from "@/lib/locks/context";
-import { LockStore } from "@/lib/locks/lock-store";
-import { type NodeKeyState, ReplyTimes, storedKeyOf } from "@/lib/locks/mirror/key-state";
+import type { ViewContext } from "@/lib/locks/observe/context";
+import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { type NodeKeyState, ReplyTimes, storedKeyOf } from "@/lib/locks/observe/mirror/key-state";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { type BenchRow, rounded } from "./support/bench";
 

@@ -3,7 +3,7 @@
 
 import { randomBytes } from "node:crypto";
 import type { Redis } from "ioredis";
-import { ServerKeys } from "@/lib/locks/holders/server-keys";
+import { ServerKeys } from "@/lib/locks/observe/traces/server-keys";
 import { type CallListener, createMasters, type MasterNode } from "@/lib/masters";
 import { startRedisServers, type TestServer } from "../support/servers/redis-server";
 import { type BenchRow, median, rounded } from "./support/bench";

@@ -1,6 +1,6 @@
 import type { AgeLimits, HoldRecord } from "@/lib/contract";
 import type { Recognition } from "@/lib/masters/layouts";
-import { type Expectation, findHoldLimits, type HoldLimits, NO_LIMITS } from "../families/hold-limits";
+import { type Expectation, findHoldLimits, type HoldLimits, NO_LIMITS } from "./baselines/hold-limits";
 
 /** A TTL that is never renewed announces the hold's length, up to this. */
 export const ANNOUNCED_MS_MAX = 60 * 60_000;

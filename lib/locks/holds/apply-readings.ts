@@ -2,9 +2,9 @@
 
 import { createHold } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { isTtlJump } from "../assess/limits";
-import { isRenewed } from "../mirror/key-state";
-import type { Upset } from "../servers/upset";
+import { isTtlJump } from "../diagnose/assess/limits";
+import { isRenewed } from "../observe/mirror/key-state";
+import type { Upset } from "../observe/servers/upset";
 import { endCondition } from "./apply-reports";
 import { applyRenewal } from "./apply-traces";
 import { hasToken, trackDepartures } from "./departures";

@@ -1,7 +1,7 @@
 // The part of `step` that adds what clients report and what the assessment finds. Times are monotonic milliseconds.
 
 import { driftMs } from "@/lib/engine/core";
-import type { HolderFacts } from "../clients/directory";
+import type { HolderFacts } from "../observe/clients/directory";
 import type { Assessed, HoldReport, Waiter } from "./observation";
 import { append, type Draft, ENTRIES_MAX, isLasting } from "./state";
 import { WAIT_GAP_MS } from "./watched";

@@ -1,8 +1,8 @@
 // When the keys of a hold go, node by node. Times are monotonic milliseconds.
 
 import { driftMs } from "@/lib/engine/core";
-import { earliestEnd, isRenewed, JUMP_MS, type KeyState, latestEnd, type NodeKeyState } from "../mirror/key-state";
-import { isGap } from "../own-delay";
+import { earliestEnd, isRenewed, JUMP_MS, type KeyState, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import { isGap } from "../observe/own-delay";
 import type { Sight } from "./observation";
 
 /** A key that has gone, or will go early because its TTL was shortened. */

@@ -1,7 +1,7 @@
 // How a hold ended, from the fates of its keys.
 
 import { type HoldRecord, INCIDENT_CAUSES, type IncidentCause, type Loss, type LossCause } from "@/lib/contract";
-import type { Upset } from "../servers/upset";
+import type { Upset } from "../observe/servers/upset";
 import { type Fate, findFate } from "./fates";
 import type { Ending, HoldState } from "./state";
 

@@ -1,7 +1,7 @@
 // Why one key of a hold has gone. Times are monotonic milliseconds.
 
 import type { HoldRecord, IncidentCause } from "@/lib/contract";
-import type { Upset } from "../servers/upset";
+import type { Upset } from "../observe/servers/upset";
 import type { Departure } from "./departures";
 
 /** A TTL is rounded to milliseconds. */

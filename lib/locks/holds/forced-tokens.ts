@@ -2,10 +2,10 @@
 
 import type { Confirmation } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import type { LockFacts } from "../assess/facts";
-import type { ViewContext } from "../context";
-import { earliestEnd, type NodeKeyState } from "../mirror/key-state";
-import type { Claim } from "../verdict/claims";
+import type { LockFacts } from "../diagnose/assess/facts";
+import type { ViewContext } from "../observe/context";
+import { earliestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import type { Claim } from "./verdict/claims";
 import { isRemoved, type TakeAway } from "./operator-actions";
 import { type HoldState, NONE } from "./state";
 

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { findValidUntil } from "@/lib/contract";
-import { RecentMap } from "../recent-map";
+import { RecentMap } from "../common/recent-map";
 import { type HoldState, isDispossessed, NONE } from "./state";
 
 /** Past holds that stay in memory, by the tier of their name. The least recently changed name goes first. */

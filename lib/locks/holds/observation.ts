@@ -3,13 +3,13 @@
 import { type ClientIdentity, type Hold, type HoldRecord, type Refusals, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
 import { mayReuseValue, REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
-import type { HolderFacts } from "../clients/directory";
-import { selectDeciding, type ViewContext } from "../context";
-import type { KeyChange } from "../mirror/column";
-import { earliestEnd, type KeyState, type NodeKeyState } from "../mirror/key-state";
-import { isGap } from "../own-delay";
-import { hasSameKeys, isExtended } from "../verdict/compare";
-import { type Judged, longestRemaining } from "../verdict/view";
+import type { HolderFacts } from "../observe/clients/directory";
+import { selectDeciding, type ViewContext } from "../observe/context";
+import type { KeyChange } from "../observe/mirror/column";
+import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror/key-state";
+import { isGap } from "../observe/own-delay";
+import { hasSameKeys, isExtended } from "./verdict/compare";
+import { type Judged, longestRemaining } from "./verdict/view";
 import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
 

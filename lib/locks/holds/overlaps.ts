@@ -8,7 +8,7 @@ import {
   TIMING_ERROR_MS,
   TRACED_ERROR_MS,
 } from "@/lib/contract";
-import type { Claim } from "../verdict/claims";
+import type { Claim } from "./verdict/claims";
 import { type Action, listTakeAways } from "./operator-actions";
 import { type HoldState, isDispossessed, toRecord } from "./state";
 import { isUnseenLoss } from "./unseen-loss";

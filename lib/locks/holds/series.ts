@@ -1,5 +1,5 @@
 import { type HoldRecord, type IsRetired, OTHER_PATTERNS } from "@/lib/contract";
-import { RecentMap } from "../recent-map";
+import { RecentMap } from "../common/recent-map";
 
 /** So many expiries or crashes make a series, which lasts until this time has passed without another one. */
 const SERIES_MIN = 3;

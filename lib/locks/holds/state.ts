@@ -1,6 +1,6 @@
 import { closeAsUnknown, createHold, type HoldRecord, type InferredHold, type Purpose } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
-import type { NodeKeyState } from "../mirror/key-state";
+import type { NodeKeyState } from "../observe/mirror/key-state";
 import type { Departure } from "./departures";
 import type { Reading } from "./observation";
 import type { TakeAway } from "./operator-actions";

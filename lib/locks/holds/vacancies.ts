@@ -2,8 +2,8 @@
 
 import { escapeGlob, type HoldRecord, type Rule } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { selectDeciding, toEpoch, type ViewContext } from "../context";
-import type { NodeKeyState } from "../mirror/key-state";
+import { selectDeciding, toEpoch, type ViewContext } from "../observe/context";
+import type { NodeKeyState } from "../observe/mirror/key-state";
 import type { Slot } from "./hold-table";
 
 const LASTS_MS = 24 * 3_600_000;

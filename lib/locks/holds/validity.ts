@@ -2,7 +2,7 @@
 
 import { findValidUntil, type HoldRecord, type Loss } from "@/lib/contract";
 import { driftMs, type Verdict } from "@/lib/engine/core";
-import type { HolderFacts } from "../clients/directory";
+import type { HolderFacts } from "../observe/clients/directory";
 import { isHeld } from "./observation";
 import { type HoldState, isDispossessed, isLasting, toRecord } from "./state";
 

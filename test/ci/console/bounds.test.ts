@@ -7,14 +7,14 @@ import { Store } from "@/lib/database";
 import { VirtualClock } from "@/lib/engine/testing";
 import { Measurements } from "@/lib/history";
 import { IncidentLog } from "@/lib/locks";
-import { LateReleases } from "@/lib/locks/holders/late-releases";
-import { ServerKeys } from "@/lib/locks/holders/server-keys";
+import { LateReleases } from "@/lib/locks/holds/holders/late-releases";
+import { ServerKeys } from "@/lib/locks/observe/traces/server-keys";
 import { HoldLedger } from "@/lib/locks/holds/ledger";
 import { createState } from "@/lib/locks/holds/state";
 import { StreamQuota } from "@/lib/server/events/quota";
 import { serverSentEvents } from "@/lib/server/events/writer";
 import { metricsOf } from "@/lib/server/telemetry/metrics";
-import { contextAt, newLockStore, statesAt } from "../../unit/locks/lock-store-rig";
+import { contextAt, newLockStore, statesAt } from "../../unit/locks/diagnose/lock-store-rig";
 
 const CLOCKS = { clock: new VirtualClock(), wallClock: () => 0 };
 

@@ -1,7 +1,7 @@
 // Once read, the nodes tell what changes: the mirror is current without reading them again.
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FRESHEN_MS_MAX } from "@/lib/locks/mirror/mirror";
+import { FRESHEN_MS_MAX } from "@/lib/locks/observe/mirror/mirror";
 import { settled } from "../../support/console/settled";
 import { commandCounts, MirrorWorld } from "../../support/locks/mirror-world";
 import { until } from "../../support/until";

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { listNodeIssues } from "@/lib/locks/issues/node-issues";
+import { listNodeIssues } from "@/lib/locks/diagnose/issues/node-issues";
 import { makeCommandLine } from "../../support/console/command-line";
 import type { TestServer } from "../../support/servers/redis-server";
 import { TestSentinels } from "../../support/servers/sentinels";

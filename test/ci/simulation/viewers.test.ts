@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import type { Reader, StreamEvents } from "@/lib/contract";
-import { LockStore } from "@/lib/locks/lock-store";
+import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { followPage, followTopic } from "@/lib/server/events/feeds";
 import type { EventWriter, OutgoingEvent } from "@/lib/server/events/writer";
 import { readCluster } from "@/test/support/scorecard/observe";

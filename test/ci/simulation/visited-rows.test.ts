@@ -2,9 +2,9 @@
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { sightOf } from "@/lib/alerts/problems";
-import { LockRows } from "@/lib/locks/list/lock-rows";
-import type { LockRow } from "@/lib/locks/list/row";
-import { LockStore } from "@/lib/locks/lock-store";
+import { LockRows } from "@/lib/locks/diagnose/rows/lock-rows";
+import type { LockRow } from "@/lib/locks/diagnose/rows/row";
+import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { readCluster } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 

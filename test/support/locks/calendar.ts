@@ -3,10 +3,10 @@ import { type HoldRecord, learnedSchema, type Rule, type Severity } from "@/lib/
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { decodeHold, encodeHold } from "@/lib/history/holds/hold-rows";
 import { LockRules } from "@/lib/locks";
-import { advise } from "@/lib/locks/assess/advice";
-import type { ViewContext } from "@/lib/locks/context";
-import { LockStore } from "@/lib/locks/lock-store";
-import type { NodeKeyState } from "@/lib/locks/mirror/key-state";
+import { advise } from "@/lib/locks/diagnose/assess/advice";
+import type { ViewContext } from "@/lib/locks/observe/context";
+import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
 import type { Recognition } from "@/lib/masters/layouts";
 
 export const MINUTE = 60;

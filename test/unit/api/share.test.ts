@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type ActionContext, share } from "@/lib/api/actions/context";
 import type { Person } from "@/lib/contract";
 import { VirtualClock } from "@/lib/engine/testing";
-import { SharedWork } from "@/lib/locks/shared-work";
+import { SharedWork } from "@/lib/locks/common/shared-work";
 
 test("only callers with the same role, patterns and clusters share a result", async () => {
   const cluster = { inventory: { shared: new SharedWork(new VirtualClock()) } };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type LockState, nodeMeant, searchedTest, seenForMs } from "@/lib/contract";
-import { lockView } from "../locks/lock-view";
+import { lockView } from "../locks/diagnose/lock-view";
 
 const lock = lockView("orders:42", {
   verdict: "at_risk",

@@ -3,7 +3,7 @@ import { LOCK, type World } from "@/test/support/scorecard/world";
 const NO_TTL = Number.POSITIVE_INFINITY;
 const FRAMEWORK = { nodes: "one server", library: "unidentified" } as const;
 
-/** Those that take hours or days are in test/unit/locks/recurring-jobs.test.ts. */
+/** Those that take hours or days are in test/unit/locks/holds/recurring-jobs.test.ts. */
 export const PURPOSE_WORLDS: readonly World[] = [
   {
     row: 46,

@@ -1,0 +1,203 @@
+import { EVIDENCE_KINDS, type Evidence, identifyConnection, type LockStatusKind, PURPOSES } from "@/lib/contract";
+import { isCause } from "../../holds/loss-words";
+import { ABANDONED, CONDITIONS, type ConditionRow, type Found } from "./conditions";
+import {
+  type Assessment,
+  type Condition,
+  type Explanation,
+  has,
+  type LockFacts,
+  type LockIssue,
+  type Rating,
+} from "./facts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+const NO_CONDITIONS: readonly Condition[] = [];
+/** Shared, since nearly all of a hundred thousand locks get it. */
+const HEALTHY: Assessment = { status: "held", conditions: NO_CONDITIONS, issue: null, reassessAt: NEVER };
+
+const ROWS = new Map(CONDITIONS.map((row) => [row.kind, row]));
+
+export function findRow({ kind }: Pick<Condition, "kind">): ConditionRow {
+  return ROWS.get(kind) as ConditionRow;
+}
+
+/** The only place that decides a lock's status, severity and issue. */
+export function assess(facts: LockFacts): Assessment {
+  if (facts.fairQueue !== undefined) return { ...assess({ ...facts, fairQueue: undefined }), status: "blocked" };
+  if (
+    facts.verdict.kind === "free" &&
+    (facts.series ?? facts.lost ?? facts.rivals ?? facts.listConflict ?? facts.vacancy) === null
+  )
+    return { ...HEALTHY, status: "free" };
+  const { conditions, reassessAt } = findConditions(facts);
+  const active = conditions.filter(({ explainedBy }) => explainedBy === null);
+  const status = chooseStatus(facts, active);
+  if (conditions.length === 0 && status === "held" && reassessAt === NEVER) return HEALTHY;
+  const issue = facts.certainty === "confirmed" ? identifyIssue(facts, active) : null;
+  return { status, conditions: conditions.length === 0 ? NO_CONDITIONS : conditions, issue, reassessAt };
+}
+
+function findConditions(facts: LockFacts): Pick<Assessment, "conditions" | "reassessAt"> {
+  const found: Pick<Condition, "kind" | "explainedBy">[] = [];
+  let dueInMs = NEVER;
+  for (const row of CONDITIONS) {
+    if (facts.verdict.kind === "free" && row.isOfSeries !== true) continue;
+    const result = row.detect(facts, found);
+    if (result === false) continue;
+    if (result !== true && result > 0) dueInMs = Math.min(dueInMs, result);
+    else found.push({ kind: row.kind, explainedBy: findExplanation(row, facts, found) });
+  }
+  const conditions = found.map((condition): Condition => {
+    const { rating, worsensIn } = findRow(condition);
+    const worsensInMs = worsensIn?.(facts);
+    if (typeof worsensInMs === "number") dueInMs = Math.min(dueInMs, worsensInMs);
+    const rated = limitRating(typeof rating === "function" ? rating(facts, found) : rating, facts);
+    const before = facts.previous?.conditions.find(({ kind }) => kind === condition.kind);
+    // A fact that turns into an issue begins then.
+    const since =
+      before === undefined || (before.severity === null && rated.severity !== null) ? facts.now : before.since;
+    return {
+      kind: condition.kind,
+      explainedBy: condition.explainedBy,
+      status: rated.status,
+      severity: rated.severity,
+      since,
+    };
+  });
+  conditions.sort((a, b) => rank(a) - rank(b));
+  const { until = NEVER, claimedUntil } = facts.lost ?? {};
+  return { conditions, reassessAt: Math.min(facts.now + dueInMs, until, claimedUntil ?? NEVER) };
+}
+
+/** A cache's version key can have the cycles of a lock, so those alone justify no alert. */
+function limitRating(rating: Rating, { confirmedBy }: LockFacts): Rating {
+  if (confirmedBy !== "cycles") return rating;
+  return { status: rating.status === "stuck" ? "suspect" : rating.status, severity: rating.severity && "warning" };
+}
+
+/** An issue has the kind of its first condition, and only the kinds of critical conditions alert. */
+function rank({ kind, severity }: Condition): number {
+  return kind === "force_expire_unfinished" || severity === "critical" ? 0 : 1;
+}
+
+const EXPLAINS: Readonly<Record<Exclude<Explanation, "purpose">, (facts: LockFacts) => boolean>> = {
+  outage: ({ isInOutage }) => isInOutage,
+  manual: ({ isManual, hold }) => isManual && hold.expected === undefined,
+};
+
+function findExplanation(row: ConditionRow, facts: LockFacts, found: Found): Explanation | null {
+  if (isNormalForPurpose(row, facts, found)) return "purpose";
+  return row.explainedBy?.find((why) => EXPLAINS[why](facts)) ?? null;
+}
+
+/** A purpose explains a condition only while the lock behaves accordingly. */
+function isNormalForPurpose(
+  { kind, isOfSeries }: ConditionRow,
+  { purpose, holder, hold, rule }: LockFacts,
+  found: Found,
+): boolean {
+  if (!PURPOSES[purpose].ignores.some((each) => each === kind)) return false;
+  if (isOfSeries) return true;
+  // A rule's hold time overrides the purpose that a layout gave.
+  if (kind === "held_long" && hold.expected && !(holder?.holding.intent ?? rule?.intent)) return false;
+  if (purpose !== "expire") return !has(found, ...ABANDONED);
+  // A single extension may just set the final expiry.
+  const hasStopped = hold.unrenewed !== null && hold.unrenewed.forMs >= hold.unrenewed.limitMs;
+  return (holder?.client.status ?? "responsive") !== "responsive" || hold.renewals <= 1 || hasStopped;
+}
+
+function chooseStatus({ certainty, verdict, isRevoked }: LockFacts, active: readonly Condition[]): LockStatusKind {
+  const worst = active.find(({ status }) => status !== null)?.status;
+  if (verdict.kind === "free") return (certainty === "confirmed" && worst) || "free";
+  if (certainty === "possible") return verdict.kind === "possibly_held" ? "possibly_held" : "possible";
+  return worst ?? (isRevoked ? "revoked" : "held");
+}
+
+function identifyIssue(facts: LockFacts, active: readonly Condition[]): LockIssue | null {
+  const raised = active.filter(({ severity }) => severity !== null);
+  const [worst] = raised;
+  if (worst === undefined) return null;
+  const isForceExpireUnfinished = worst.kind === "force_expire_unfinished";
+  const severity = raised.some((condition) => condition.severity === "critical") ? "critical" : "warning";
+  // An unfinished force-expire keeps the kind under which its lock alerts.
+  const alerting = isForceExpireUnfinished
+    ? raised.find((each) => each.severity === "critical" || each.status === "stuck")
+    : undefined;
+  const kind = alerting?.status === "stuck" ? "stuck" : findRow(alerting ?? worst).issue;
+  const isOfConnection = worst.kind === "connection_closed";
+  const lost = kind === "lost" ? facts.lost : null;
+  return {
+    kind,
+    severity,
+    family: facts.hold.family,
+    groupKey: findGroupKey({ kind, severity, isForceExpireUnfinished, isOfConnection }, facts),
+    isOfConnection,
+    since:
+      lost?.record.seenAt ??
+      (kind === "no_leader" ? facts.vacancy?.last.seenAt : null) ??
+      Math.min(...raised.map(({ since }) => since)),
+    followsNodes: raised.every((condition) => findRow(condition).followsNodes === true),
+    isForceExpireUnfinished,
+    past: findOccurrence(kind, facts),
+    loss: lost && {
+      client: lost.client,
+      nodes: lost.loss.nodes.filter(({ fate }) => isCause(fate)).map(({ node }) => node),
+      until: lost.until,
+    },
+  };
+}
+
+function findOccurrence(kind: LockIssue["kind"], { lost, series }: LockFacts): LockIssue["past"] {
+  if (kind === "lost") return lost && { lastAt: lost.record.seenAt, until: lost.until };
+  if (kind === "crash_loop") return series?.crashLoop ?? null;
+  return kind === "expiring" ? (series?.lastExpiry ?? null) : null;
+}
+
+function findGroupKey(
+  {
+    kind,
+    severity,
+    isForceExpireUnfinished,
+    isOfConnection,
+  }: Pick<LockIssue, "kind" | "severity" | "isForceExpireUnfinished" | "isOfConnection">,
+  { hold: { family }, holder, layout, deadlock, verdict, lost, connection }: LockFacts,
+): string {
+  // A deployment closes many connections, and is one warning.
+  if (isOfConnection)
+    return `connection\0${severity === "critical" && connection ? identifyConnection(connection) : ""}`;
+  if (kind === "lost") return `lost\0${lost?.loss.event ?? lost?.loss.cause}`;
+  if (kind === "expiring" || kind === "crash_loop" || kind === "no_leader") return `${kind}\0${family}`;
+  if (kind === "two_holders" || kind === "different_masters") return `${kind}\0${family}`;
+  if (kind === "deadlock") return `deadlock\0${deadlock?.key}`;
+  // A deployment ends many processes of one service, and is one warning.
+  if (kind === "client")
+    return severity === "critical" ? `client\0${holder?.client.id}` : `service\0${holder?.client.name}`;
+  // Holders of one family that hang together have one cause, whatever their process.
+  if ((kind === "stuck" || kind === "no_expiry") && !isForceExpireUnfinished) return `${kind}\0${family}\0`;
+  const { holderLabel, holderProcess = holderLabel } = (verdict.fingerprint === null ? null : layout) ?? {};
+  // A TTL or a missing key is a matter of the code or the nodes, not of one client.
+  const clientId = isForceExpireUnfinished ? holder?.client.id : undefined;
+  return `${isForceExpireUnfinished ? "unfinished " : ""}${kind}\0${family}\0${clientId ?? holderProcess ?? ""}`;
+}
+
+/** The conditions that its purpose does not explain. */
+export function listShownConditions({ conditions }: Assessment): readonly Condition[] {
+  return conditions.filter(({ explainedBy }) => explainedBy !== "purpose" && explainedBy !== "manual");
+}
+
+/** The kinds that `describeEvidence` returns, without making the sentences. */
+export function listEvidenceKinds(assessment: Assessment, votes: number): Evidence["kind"][] {
+  const kinds: readonly string[] = listShownConditions(assessment).map(({ kind }) =>
+    votes > 0 && (kind === "split" || kind === "leftover") ? "minority" : kind === "stated_age" ? "held_long" : kind,
+  );
+  return kinds.length === 0 ? [] : EVIDENCE_KINDS.filter((kind) => kinds.includes(kind));
+}
+
+/** The conditions as sentences with their numbers. */
+export function describeEvidence(facts: LockFacts, assessment: Assessment): Evidence[] {
+  if (assessment.conditions.length === 0) return [];
+  return listShownConditions(assessment)
+    .flatMap((condition) => findRow(condition).evidence?.(facts, assessment.conditions) ?? [])
+    .sort((a, b) => EVIDENCE_KINDS.indexOf(a.kind) - EVIDENCE_KINDS.indexOf(b.kind));
+}

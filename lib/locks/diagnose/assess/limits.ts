@@ -1,0 +1,62 @@
+// When a hold departs from what is usual for its name.
+
+import type { Normal } from "../../holds/baselines/normal-holds";
+import type { ResourceFacts } from "../../holds/holds";
+
+/** A TTL is long from this multiple of the usual one on, and at least this much above it. */
+const LONG_TTL_FACTOR = 10;
+const LONG_TTL_MARGIN_MS = 60_000;
+const YEAR_MS = 366 * 24 * 60 * 60_000;
+/** A slow acquire spreads the expiries of one token by less than these. An extension that misses a node spreads them by a third of the TTL. */
+export const UNEVEN_MS = 250;
+const UNEVEN_SHARE = 0.05;
+
+export function findBaseline({ usual }: ResourceFacts): Normal | null {
+  return usual.normal;
+}
+
+/** Whether a rule or the normal holds say how long a hold may take. */
+export function hasBaseline(hold: ResourceFacts): boolean {
+  return hold.expected !== undefined || hold.usual.normal !== null;
+}
+
+/** When a hold is overdue; null if it never is. */
+export function findHoldLimitMs({ expected, limits }: ResourceFacts): number | null {
+  return expected?.holdMs ?? (Number.isFinite(limits.unusualMs) ? limits.unusualMs : null);
+}
+
+/** When a hold is stuck by its length alone; null if it never is. */
+export function findStuckLimitMs({ expected, limits }: ResourceFacts): number | null {
+  return expected?.holdMs ?? (Number.isFinite(limits.stuckMs) ? limits.stuckMs : null);
+}
+
+export function hasLongTtl({ renewals, fullMs, length }: ResourceFacts): boolean {
+  if (renewals > 0 || fullMs === null || length === null) return false;
+  return fullMs >= LONG_TTL_FACTOR * length.baselineMs && fullMs - length.baselineMs >= LONG_TTL_MARGIN_MS;
+}
+
+/** @param isExact false if `fromMs` is only what remained of a TTL when the console started */
+export function isTtlJump(fromMs: number, toMs: number, isExact: boolean): boolean {
+  return toMs >= LONG_TTL_FACTOR ** (isExact ? 1 : 2) * fromMs && toMs - fromMs >= LONG_TTL_MARGIN_MS;
+}
+
+/** As when a timestamp is passed as the TTL. */
+export function isOverYear(ttlMs: number | null): boolean {
+  return ttlMs !== null && Number.isFinite(ttlMs) && ttlMs > YEAR_MS;
+}
+
+/** One renewal may only have set the final expiry, and after a jump of the TTL no further one is due for long. */
+export function keepsRenewing({ renewals, ttlJump }: ResourceFacts): boolean {
+  return renewals > 1 && ttlJump === undefined;
+}
+
+export function isUneven(spreadMs: number, fullMs: number | null): boolean {
+  return spreadMs > Math.max(UNEVEN_MS, UNEVEN_SHARE * (fullMs ?? 0));
+}
+
+/** A number that changes when any limit of the hold does, or its family. */
+export function hashLimits(hold: ResourceFacts): number {
+  const limitsMs =
+    (findHoldLimitMs(hold) ?? 0) + 3 * (findStuckLimitMs(hold) ?? 0) + 5 * (hold.unrenewed?.limitMs ?? 0);
+  return Math.round(2 * limitsMs) + 2 * hold.family.length + (hasLongTtl(hold) || hold.hadTtl === "family" ? 1 : 0);
+}

@@ -1,0 +1,123 @@
+import { countDrops, type DoubleHolder, type HoldRecord, isExpectedOverlap, isPossibleOverlap } from "@/lib/contract";
+import type { Clocks } from "@/lib/engine/core";
+import { fingerprintOf } from "@/lib/engine/redis";
+import type { Overlap } from "../../holds/overlaps";
+import { RecentMap } from "../../common/recent-map";
+import { describeOverlap } from "./report";
+
+/** Incidents that stay listed. Those of a burst stay beyond that number, until the alerts and the history have read them. */
+const INCIDENTS_MAX = 200;
+const BURST_MS = 60_000;
+const BURST_MAX = 5000;
+/** Work that outlasts its TTL tends to do so every time, so only this many cases per pattern and minute become incidents. */
+const OUTLASTED_PER_MINUTE_MAX = { possible: 3, proven: 60 };
+const OUTLASTED_PATTERNS_MAX = 1000;
+/** A client that released a lost lock in time reports that within this time. Its lock is looked at again when the second hold settles. */
+const REPORT_MS = 2000;
+
+interface Entry {
+  incident: DoubleHolder;
+  /** When the hold in the report was first seen, and when the latest that is counted was. */
+  reportedAt: number;
+  countedUntil: number;
+  /** Kept, so that a step of the wall clock does not move the incident. */
+  readonly epochOffsetMs: number;
+}
+
+/** Publishes the overlaps in the record of holds as incidents, one for each first hold, and keeps the latest of them current. */
+export class IncidentLog {
+  /** When the console started, Unix time. */
+  readonly since: number;
+  /** By the first hold, oldest first. */
+  readonly #entries = new Map<string, Entry>();
+  /** The first holds that have had their turn to become an incident. */
+  readonly #considered = new RecentMap<true>(8 * BURST_MAX);
+  /** The times of the latest incidents with the cause `outlasted_ttl`, by pattern. */
+  readonly #outlastedAt = new RecentMap<readonly number[]>(OUTLASTED_PATTERNS_MAX);
+  readonly #listeners = new Set<(incident: DoubleHolder) => void>();
+  readonly #startedAt: number;
+
+  constructor({ clock, wallClock }: Clocks) {
+    this.since = Math.round(wallClock());
+    this.#startedAt = clock.now();
+  }
+
+  /** Newest first. */
+  list(): readonly DoubleHolder[] {
+    return Array.from(this.#entries.values(), ({ incident }) => incident).reverse();
+  }
+
+  /** Calls back with each new incident, and again when an expected overlap turns out to be a fact. @returns unsubscribes */
+  onIncident(listener: (incident: DoubleHolder) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  readonly has = (first: HoldRecord, second: HoldRecord): boolean =>
+    this.#entries.get(toKey(first))?.reportedAt === second.firstSeenAt;
+
+  /** @param now monotonic milliseconds @param epochOffsetMs see `ViewContext` */
+  note(overlap: Overlap, now: number, epochOffsetMs: number): void {
+    const { first, second } = overlap;
+    const key = toKey(first);
+    const entry = this.#entries.get(key);
+    if (entry !== undefined) this.#revise(entry, overlap, now);
+    else if (this.#admit(key, overlap, now)) {
+      const report = describeOverlap(overlap, epochOffsetMs);
+      const id = `${report.at}-${fingerprintOf(`${report.first.heldFrom} ${first.resource}`)}`;
+      const incident = { ...report, id, successors: 1, updatedAt: Math.round(now + epochOffsetMs) };
+      const { firstSeenAt } = second;
+      this.#entries.set(key, { incident, epochOffsetMs, reportedAt: firstSeenAt, countedUntil: firstSeenAt });
+      this.#trim(incident.at);
+      for (const listener of this.#listeners) listener(incident);
+    }
+  }
+
+  #revise(entry: Entry, overlap: Overlap, now: number): void {
+    const { incident: before, epochOffsetMs } = entry;
+    const { firstSeenAt } = overlap.second;
+    if (overlap.activeAt !== null && isPossibleOverlap(before)) entry.reportedAt = firstSeenAt;
+    const isNew = firstSeenAt > entry.countedUntil;
+    if (isNew) entry.countedUntil = firstSeenAt;
+    else if (firstSeenAt !== entry.reportedAt) return;
+    const report = firstSeenAt === entry.reportedAt ? describeOverlap(overlap, epochOffsetMs) : {};
+    const revised = { ...before, ...report, at: before.at, successors: (before.successors ?? 1) + Number(isNew) };
+    if (JSON.stringify(revised) === JSON.stringify(before)) return;
+    entry.incident = { ...revised, updatedAt: Math.round(now + epochOffsetMs) };
+    if (isExpectedOverlap(before) && !isExpectedOverlap(revised))
+      for (const listener of this.#listeners) listener(entry.incident);
+  }
+
+  #admit(firstKey: string, { first, second, activeAt }: Overlap, now: number): boolean {
+    const mayHaveReleased =
+      (first.end === "lost" || first.end === "expired") && first.client !== null && activeAt === null;
+    if (mayHaveReleased && now - second.firstSeenAt < REPORT_MS) return false;
+    // A possible overlap that was left out can still be proven later.
+    const turn = `${activeAt === null} ${firstKey}`;
+    if (this.#considered.get(turn)) return false;
+    // A console that ran before has published it.
+    if (Math.max(second.firstSeenAt, first.releasedAt ?? second.firstSeenAt) < this.#startedAt) return false;
+    this.#considered.set(turn, true);
+    if (first.end !== "expired") return true;
+    // Possible overlaps must not use up the share of the proven ones.
+    const share = `${activeAt === null} ${first.pattern}`;
+    const recent = (this.#outlastedAt.get(share) ?? []).filter((at) => now - at < 60_000);
+    if (recent.length >= OUTLASTED_PER_MINUTE_MAX[activeAt === null ? "possible" : "proven"]) {
+      countDrops("overlaps");
+      return false;
+    }
+    this.#outlastedAt.set(share, [...recent, now]);
+    return true;
+  }
+
+  #trim(at: number): void {
+    for (const [key, { incident }] of this.#entries) {
+      if (this.#entries.size <= (Math.abs(at - incident.at) < BURST_MS ? BURST_MAX : INCIDENTS_MAX)) return;
+      this.#entries.delete(key);
+    }
+  }
+}
+
+function toKey({ firstSeenAt, resource }: HoldRecord): string {
+  return `${firstSeenAt} ${resource}`;
+}

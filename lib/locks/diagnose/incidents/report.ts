@@ -1,0 +1,128 @@
+import { type DoubleHolder, formatDuration, type HoldRecord, resourceIdOf } from "@/lib/contract";
+import { describeLoss, isCause, LOSS_WORDS, nameFormerHolder } from "../../holds/loss-words";
+import { describeAction } from "../../holds/operator-actions";
+import type { Overlap } from "../../holds/overlaps";
+
+const CHECK = "Check what both clients did to the resource.";
+export const ONE_LIST =
+  "Give every client the same list of masters, and stop those with another. Add or remove only one master at a time.";
+/** A length that may be wrong by more than this is shown as a bound. */
+const MEASURED_WITHIN_MS = 500;
+const THROUGH = " through this console";
+
+type Event = { readonly at: number | null; readonly text: string };
+
+/** An overlap as the API returns it. @param epochOffsetMs see `ViewContext` */
+export function describeOverlap(overlap: Overlap, epochOffsetMs: number): Omit<DoubleHolder, "id"> {
+  const { first, second, until, activeAt } = overlap;
+  const { resource, expiresAt } = first;
+  const toEpoch = (at: number): number => Math.round(at + epochOffsetMs);
+  const toAnyEpoch = (at: number | null): number | undefined => (at === null ? undefined : toEpoch(at));
+  const describeHold = (hold: HoldRecord): DoubleHolder["second"] => ({
+    fingerprint: hold.fingerprint ?? "",
+    label: hold.client?.name ?? hold.label,
+    client: hold.client ?? undefined,
+    heldFrom: toEpoch(hold.startedAt),
+    heldUntil: toAnyEpoch(hold.endedAt),
+    releasedAt: toAnyEpoch(hold.releasedAt),
+  });
+  const date = (events: readonly Event[], { fingerprint }: HoldRecord): DoubleHolder["timeline"] =>
+    events.flatMap(({ at, text }) => (at === null ? [] : { at: toEpoch(at), text, fingerprint }));
+  const knownMs = Math.max(0, Math.round(until - second.startedAt));
+  const mayBeLonger = (overlap.longestMs ?? 0) > knownMs + MEASURED_WITHIN_MS;
+  // See `isReportedOverlap`. A length of zero means that there was no overlap.
+  const isMeasured = first.releasedAt !== null && (activeAt !== null || (knownMs === 0 && !mayBeLonger));
+  const overlapMs = Math.max(knownMs, isMeasured ? Number(mayBeLonger) : Math.ceil(overlap.longestMs ?? 0));
+  return {
+    kind: "double_holder",
+    at: toEpoch(second.startedAt),
+    lock: { id: resourceIdOf(resource), resource },
+    first: { ...describeHold(first), promisedUntil: toAnyEpoch(expiresAt) ?? null },
+    second: describeHold(second),
+    overlapMs: Number.isFinite(overlapMs) ? overlapMs : null,
+    isLowerBound: (isMeasured && mayBeLonger) || undefined,
+    oldHolderActiveAt: toAnyEpoch(activeAt),
+    cause: describeCause(overlap),
+    nodes: first.loss?.nodes.map((each) => ({ ...each, at: toAnyEpoch(each.at) ?? null })) ?? [],
+    timeline: [...date(listFirstEvents(overlap), first), ...date(listSecondEvents(second), second)].sort(
+      (a, b) => a.at - b.at,
+    ),
+  };
+}
+
+function describeCause(overlap: Overlap): DoubleHolder["cause"] {
+  const { first, activeAt, actions } = overlap;
+  if (overlap.hasOtherMasters)
+    return { kind: "different_masters", text: describeRivals(overlap), nextStep: `${CHECK} ${ONE_LIST}` };
+  const activity = activeAt === null ? [] : [describeActivity(overlap)];
+  if (first.end === "expired") {
+    const ttl = first.ttlMs === null || !first.isStartExact ? "" : ` of ${formatDuration(first.ttlMs)}`;
+    return {
+      kind: "outlasted_ttl",
+      text: [
+        ...activity,
+        `${activeAt === null ? "The first holder's work may have" : "Its work"} outlasted the TTL${ttl}.`,
+      ].join(" "),
+      nextStep: `${CHECK} Use a TTL above the longest work, or renew the lock while the work runs, as using() does.`,
+    };
+  }
+  const loss = first.loss ?? { cause: "forced", event: null, nodes: [], earlyMs: null };
+  const kind = loss.cause;
+  const byOperator = kind === "forced" ? actions.map((action) => describeAction(action, THROUGH)).join(" ") : undefined;
+  if (first.releasedAt !== null && first.releasedAt <= overlap.second.startedAt) {
+    const text = `${describeLoss(loss, byOperator)} The first holder later reported that it had released before the second acquired.`;
+    return { kind, text, nextStep: LOSS_WORDS[kind].cure };
+  }
+  const check =
+    activeAt === null ? "If the first holder was still running, check what both clients did to the resource." : CHECK;
+  const cure =
+    kind === "forced" && activeAt !== null
+      ? "The work must stop when its lock is lost. Until it does, stop the holder's process before removing its lock."
+      : LOSS_WORDS[kind].cure;
+  return { kind, text: [describeLoss(loss, byOperator), ...activity].join(" "), nextStep: `${check} ${cure}` };
+}
+
+/** For an overlap in which both holders kept their keys. */
+export function describeRivals({ first, second }: Overlap): string {
+  const [one, other] = [nameFormerHolder(first) ?? "another holder", nameFormerHolder(second)];
+  return other === null
+    ? `A second token kept being renewed on a minority of the nodes while ${one} had a quorum. Its client may use another list of masters, and have a quorum there.`
+    : `${one} and ${other} both reported the lock as theirs. They use different lists of masters, and each had a quorum in its own.`;
+}
+
+function describeActivity({ first, second, until }: Overlap): string {
+  const [one, other] = [nameFormerHolder(first) ?? "The first holder", nameFormerHolder(second) ?? "the second"];
+  if (first.releasedAt === null) return `${one} still renewed or reported the lock after ${other} had acquired it.`;
+  return `${one} had not released ${formatDuration(until - second.startedAt)} after ${other} acquired.`;
+}
+
+function listFirstEvents({ first, actions }: Overlap): Event[] {
+  const name = nameFormerHolder(first) ?? "The first holder";
+  const { releasedAt, expiresAt, loss } = first;
+  const losses = [...new Set(loss?.nodes.map(({ fate }) => fate))].filter(isCause).map((cause) => {
+    const nodes = loss?.nodes.filter(({ fate }) => fate === cause) ?? [];
+    const text = `Key ${LOSS_WORDS[cause].fate} on ${nodes.map(({ node }) => node).join(", ")}.`;
+    return { at: Math.min(...nodes.map(({ at }) => at ?? first.seenAt)), text };
+  });
+  const isReleasedInTime = releasedAt !== null && releasedAt < (expiresAt ?? releasedAt);
+  return [
+    describeStart(first, name),
+    ...actions.map((action) => ({ at: action.at, text: describeAction(action, THROUGH) })),
+    ...losses,
+    {
+      at: isReleasedInTime ? null : expiresAt,
+      text: first.end === "expired" ? "The lock expired." : "The first holder's validity ends.",
+    },
+    { at: releasedAt, text: `${name} released.` },
+  ];
+}
+
+function listSecondEvents(second: HoldRecord): Event[] {
+  const name = nameFormerHolder(second) ?? "The second holder";
+  const releasedAt = second.end === "released" ? second.endedAt : second.releasedAt;
+  return [describeStart(second, name), { at: releasedAt, text: `${name} released.` }];
+}
+
+function describeStart({ startedAt, isStartExact }: HoldRecord, name: string): Event {
+  return { at: startedAt, text: `${name} ${isStartExact ? "acquired" : "was first seen"}.` };
+}

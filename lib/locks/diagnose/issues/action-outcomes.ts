@@ -1,0 +1,76 @@
+// What followed the latest force-expires and revokes, according to the holds. Times are monotonic milliseconds.
+
+import { type Followed, groupedBy, type HoldRecord, type StillBlockedKind } from "@/lib/contract";
+import type { TakeAway } from "../../holds/operator-actions";
+import { type HoldState, toRecord } from "../../holds/state";
+
+const SHOWN_MS = 60_000;
+/** An action that may have left clients blocked is shown until one of them acquires or they time out, but at most this long. */
+const BLOCKED_MS_MAX = 3_600_000;
+const ACTIONS_MAX = 20;
+/** A client that acquired longer before the action was recorded did not need it: the action only removed leftover keys. */
+const RECORD_LATE_MS = 5000;
+
+/** What followed an action on one lock. */
+export interface ActionOutcome {
+  readonly resource: string;
+  readonly takeAway: TakeAway;
+  /** When another client got the lock; null if none has. */
+  readonly acquiredAt: number | null;
+  /** It is held with the removed value again. */
+  readonly hasReturned: boolean;
+  readonly stillBlocked: readonly StillBlockedKind[];
+}
+
+/** @param holds of one lock, oldest first */
+export function listActionOutcomes(holds: readonly HoldState[], now: number): ActionOutcome[] {
+  const isShown = ({ at, outcome }: TakeAway): boolean =>
+    now - at < BLOCKED_MS_MAX && ["expired", "revoked", "partial"].includes(outcome);
+  return holds.flatMap(({ takeAways, record: { resource } }) =>
+    takeAways.filter(isShown).map((takeAway) => {
+      const { at, fingerprint, stillBlocked } = takeAway;
+      const records = holds.map(toRecord);
+      const acquiredAt = findNextAcquire(records, takeAway);
+      const last = records.at(-1);
+      const hasReturned =
+        last?.kind === "hold" && last.end === null && last.fingerprint === fingerprint && last.startedAt >= at;
+      const isBlocked = stillBlocked && acquiredAt === null && now - at < (stillBlocked.forMs ?? BLOCKED_MS_MAX);
+      return { resource, takeAway, acquiredAt, hasReturned, stillBlocked: isBlocked ? stillBlocked.kinds : [] };
+    }),
+  );
+}
+
+/** One entry for each action, newest first. */
+export function summarizeActions(
+  outcomes: readonly ActionOutcome[],
+  now: number,
+  toEpoch: (at: number) => number,
+): Followed[] {
+  const actions = [...groupedBy(outcomes, ({ takeAway }) => takeAway.id).values()].flatMap((locks): Followed[] => {
+    const [{ resource, takeAway }] = locks;
+    const { id, at, actor, reason } = takeAway;
+    const stillBlocked = [...new Set(locks.flatMap((lock) => lock.stillBlocked))];
+    if (now - at >= SHOWN_MS && stillBlocked.length === 0) return [];
+    const takenAt = locks.flatMap(({ acquiredAt }) => acquiredAt ?? []);
+    const firstAfterMs = Math.round(Math.min(...takenAt) - at);
+    return [
+      {
+        ...{ id, at: toEpoch(at), actor, reason, locks: locks.length, resource, taken: takenAt.length },
+        action: takeAway.action === "revoke" ? "lock.revoked" : "lock.force_expired",
+        returned: locks.filter(({ hasReturned }) => hasReturned).length || undefined,
+        stillBlocked: stillBlocked.length === 0 ? undefined : stillBlocked,
+        firstAfterMs: takenAt.length > 0 && firstAfterMs > -RECORD_LATE_MS ? Math.max(0, firstAfterMs) : null,
+      },
+    ];
+  });
+  return actions.sort((a, b) => b.at - a.at).slice(0, ACTIONS_MAX);
+}
+
+function findNextAcquire(holds: readonly HoldRecord[], { at, fingerprint, replacement }: TakeAway): number | null {
+  const isOld = (hold: HoldRecord): boolean =>
+    hold.fingerprint !== null && [fingerprint, replacement].includes(hold.fingerprint);
+  // A waiter can acquire before the action is recorded, and an old token can return with its nodes long after.
+  const last = holds.findLastIndex((hold) => isOld(hold) && hold.kind !== "unseen" && hold.startedAt <= at);
+  const later = last === -1 ? holds.filter(({ startedAt }) => startedAt >= at) : holds.slice(last + 1);
+  return later.find((hold) => hold.kind === "hold" && hold.fingerprint !== null && !isOld(hold))?.startedAt ?? null;
+}

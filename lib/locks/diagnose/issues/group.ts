@@ -1,0 +1,352 @@
+import {
+  type Advice,
+  BULK_ITEMS_MAX,
+  CAUSE_KINDS,
+  type Cause,
+  type Cluster,
+  type Diagnosis,
+  describeClient,
+  EVIDENCE_KINDS,
+  type Evidence,
+  resourceIdOf,
+  toApiConnection,
+  VERDICTS,
+  type Waiting,
+} from "@/lib/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
+import { ABANDONED } from "../assess/conditions";
+import { has, type LockIssue } from "../assess/facts";
+import { investigate } from "../assess/phrases";
+import { orderOf } from "../rows/lock-rows";
+import type { LockRow } from "../rows/row";
+import { joinRows, type RowGroup } from "../rows/row-groups";
+import { encodeConnection, NAMED_MAX, selectFirst } from "../rows/traits";
+import type { IssueAges } from "./issue-ages";
+import { listNodeIssues, type NodeIssue } from "./node-issues";
+
+/** The locks of one cause. */
+interface Group
+  extends Omit<NodeIssue, "severity">,
+    Pick<Cause, "severity" | "forceExpireUnfinished" | "locksListedSeparately"> {
+  /** Of the locks' names; null where the cause is about nodes or processes. */
+  readonly pattern: string | null;
+  readonly parts: Pick<RowGroup, "first" | "rows">[];
+  /** The samples of its parts. What holds for all of these holds for all its locks. */
+  readonly sample: LockRow[];
+  /** Monotonic milliseconds. */
+  since: number;
+}
+
+/** An issue without its advice and texts, which are too costly to compute for thousands. */
+export interface Issue extends Pick<Cause, "id" | "kind" | "severity"> {
+  readonly locks: readonly Pick<LockRow, "resource" | "fingerprint">[];
+  /** So many of the locks, at the end, are only warnings. */
+  readonly warnings: number;
+  readonly lacksConnections: boolean;
+  /** @param itemsMax number of locks to name */
+  describe(itemsMax: number): Cause;
+  diagnose(resource: string): Diagnosis;
+}
+
+export interface Grouping {
+  /** Monotonic milliseconds. */
+  readonly now: number;
+  readonly ages: IssueAges;
+  toEpoch(at: number): number;
+  adviseLock(lock: LockRow): Advice;
+  diagnose(lock: LockRow): Diagnosis;
+  countWaiting(lock: LockRow): Waiting | null;
+  findLostVotes(nodes: readonly string[], itemsMax: number): Cause["lostVotes"];
+}
+
+/** Kinds whose advice is that of one lock, which is listed first: the one whose action comes first here. */
+const LEADING_ACTIONS: Partial<Record<Cause["kind"], readonly Advice["action"][]>> = {
+  // One lock is enough, so the least disruptive step wins.
+  deadlock: ["wait", "request_release", "revoke"],
+  // The check is about the process, so it also covers the locks that nobody waits for.
+  client: ["force_expire", "investigate"],
+};
+const BY_ATTENTION = orderOf("attention").compare;
+const NAMES_MAX = 3;
+const OWN_HOLDERS = investigate("Some of these locks may still be in use.", "Open each lock, and follow its advice.");
+const EACH_LOCK = investigate("Advice may differ between these locks.", "Open each lock to see its advice.");
+
+/** Groups the assessed locks by their cause, most urgent first. A lock whose only conditions follow from a node's failure belongs to that node's issue. */
+export function listIssues(
+  alike: readonly Pick<RowGroup, "first" | "rows" | "sample">[],
+  cluster: Cluster,
+  grouping: Grouping,
+): Issue[] {
+  const { now } = grouping;
+  const troubled = listNodeIssues(cluster).map(
+    (issue): Group => ({ ...issue, pattern: null, parts: [], sample: [], since: now }),
+  );
+  const groups = new Map(troubled.map((group) => [group.key, group]));
+  const byNode = new Map(troubled.flatMap((group) => group.nodes.map((node) => [node, group] as const)));
+  const withIssue = alike.filter(({ first }) => first.severity !== null).sort((a, b) => BY_ATTENTION(a.first, b.first));
+  for (const { first, rows, sample } of withIssue) {
+    const issue = first.assessment.issue as LockIssue;
+    const failure = findNodeFailure(first, byNode);
+    const group = (issue.followsNodes ? failure : undefined) ?? groups.get(issue.groupKey) ?? createGroup(issue);
+    groups.set(group.key, group);
+    group.parts.push({ first, rows });
+    for (const lock of sample) group.sample.push(lock);
+    if (issue.loss?.nodes.some((node) => !group.nodes.includes(node)))
+      group.nodes = [...new Set([...group.nodes, ...issue.loss.nodes])].sort();
+    if (group === failure) continue;
+    for (const each of troubled)
+      if (each === failure || issue.loss?.nodes.some((node) => byNode.get(node) === each))
+        each.locksListedSeparately = (each.locksListedSeparately ?? 0) + rows.length;
+    if (issue.severity === "critical") group.severity = "critical";
+    for (const { assessment } of sample) group.since = Math.min(group.since, assessment.issue?.since ?? now);
+  }
+  grouping.ages.update(groups, now);
+  const ranked = [...groups.values()].map((group) => ({ group, impact: rateImpact(group) })).sort(byUrgency);
+  return ranked.map(({ group }) => {
+    const locks = listLocks(group);
+    return {
+      id: idOf(group),
+      kind: group.kind,
+      severity: group.severity,
+      locks,
+      warnings: joinRows(group.parts.filter(({ first }) => first.severity === "warning")).length,
+      lacksConnections: group.sample.every(({ connection }) => connection === undefined),
+      describe: (itemsMax) => describeGroup(group, locks, itemsMax, grouping),
+      diagnose: (name) => grouping.diagnose(locks.find(({ resource }) => resource === name) as LockRow),
+    };
+  });
+}
+
+/** The critical locks come first. Only those that an issue names are sorted further. */
+function listLocks({ parts, sample }: Group): LockRow[] {
+  const locks = joinRows(parts);
+  for (const [place, lock] of selectFirst(sample, NAMED_MAX, BY_ATTENTION).entries()) {
+    locks[locks.indexOf(lock)] = locks[place] as LockRow;
+    locks[place] = lock;
+  }
+  return locks;
+}
+
+function createGroup({
+  kind,
+  family,
+  severity,
+  groupKey,
+  since,
+  isForceExpireUnfinished,
+  isOfConnection,
+}: LockIssue): Group {
+  const pattern = kind in LEADING_ACTIONS || kind === "lost" || isOfConnection ? null : family;
+  const forceExpireUnfinished = isForceExpireUnfinished || undefined;
+  return {
+    key: groupKey,
+    kind,
+    severity,
+    since,
+    pattern,
+    forceExpireUnfinished,
+    nodes: [],
+    trouble: null,
+    parts: [],
+    sample: [],
+  };
+}
+
+function findNodeFailure({ states, assessment }: LockRow, byNode: ReadonlyMap<string, Group>): Group | undefined {
+  if (byNode.size === 0) return undefined;
+  const silent = states.find(({ node, silent }) => silent !== null && byNode.has(node));
+  // A node that answers but may not vote, such as a quarantined one.
+  const barred = states.find(({ node }) => !["slow", "faulty"].includes(byNode.get(node)?.trouble ?? "slow"));
+  return byNode.get((silent ?? barred)?.node ?? assessment.issue?.loss?.nodes.find((node) => byNode.has(node)) ?? "");
+}
+
+function idOf({ kind, key }: Group): string {
+  return `${kind === "no_quorum" ? "nodes" : kind}-${fingerprintOf(key)}`;
+}
+
+function describeGroup(group: Group, all: readonly LockRow[], itemsMax: number, grouping: Grouping): Cause {
+  const { kind, pattern, trouble } = group;
+  const locks = group.sample.sort(BY_ATTENTION);
+  const freeAt = locks.reduce((latest, lock) => Math.max(latest, lock.freeAt), 0);
+  const { now, adviseLock } = grouping;
+  const clients = new Map<string | undefined, LockRow["client"]>();
+  for (const each of trouble === null ? locks.map(findClient) : []) clients.set(each?.id, each);
+  const [firstClient] = clients.values();
+  const client = (clients.size === 1 && firstClient) || undefined;
+  const service =
+    kind === "client" && firstClient && !client ? { name: firstClient.name, processes: clients.size } : undefined;
+  // A check names one process, so it cannot cover a service.
+  const order = service ? undefined : LEADING_ACTIONS[kind];
+  const leading = order && pickByAdvice(locks, order, adviseLock);
+  const named = itemsMax > NAMED_MAX ? selectFirst(all, itemsMax, BY_ATTENTION) : locks;
+  const first = (leading ? [leading, ...named.filter((lock) => lock !== leading)] : named).slice(0, itemsMax);
+  const counts = Object.fromEntries(VERDICTS.map((verdict) => [verdict, 0])) as Cause["counts"];
+  for (const part of group.parts) counts[part.first.verdict] += part.rows.length;
+  const evidence = new Set<Evidence["kind"]>();
+  for (const lock of locks) for (const each of lock.evidence) evidence.add(each.kind);
+  const names = pattern === null ? listNames(locks) : locks.length === 1 ? (locks[0]?.resource ?? pattern) : pattern;
+  const holder = client ? describeClient(client) : pattern === null ? null : findProcess(locks);
+  const connection = trouble === null ? findCommonConnection(locks) : undefined;
+  const isClosed =
+    connection !== undefined && locks.every(({ assessment }) => has(assessment.conditions, "connection_closed"));
+  const isShared = isClosed || sharesEvidence(group, holder !== null);
+  return {
+    id: idOf(group),
+    kind,
+    severity: group.severity,
+    blocking: (kind === "stuck" && locks.every(({ status }) => status === "blocking")) || undefined,
+    suspect: (kind === "stuck" && locks.every(({ status }) => status === "suspect")) || undefined,
+    since: grouping.toEpoch(group.since),
+    past: describePast(locks, grouping),
+    waiting: sumWaiting(locks.map(grouping.countWaiting)),
+    locks: all.length,
+    locksListedSeparately: group.locksListedSeparately,
+    lostVotes: trouble === null ? undefined : grouping.findLostVotes(group.nodes, itemsMax),
+    counts,
+    names: trouble === null ? names : null,
+    holder,
+    client,
+    connection: toApiConnection(connection, false, grouping.toEpoch(now) - now) ?? undefined,
+    service,
+    nodes: group.nodes,
+    trouble,
+    troubles: group.troubles,
+    unconfirmed: group.unconfirmed,
+    shardOutage: group.shardOutage,
+    forceExpireUnfinished: group.forceExpireUnfinished,
+    search:
+      kind === "client"
+        ? `is:stuck process:${client?.id ?? quote(service?.name ?? "")}`
+        : describeSearch(group, counts),
+    advice: service
+      ? adviseOnService(adviseGroup(locks, all, adviseLock, false))
+      : trouble === null
+        ? ((leading && adviseLock(leading)) ?? adviseGroup(locks, all, adviseLock, isShared))
+        : null,
+    evidence: EVIDENCE_KINDS.filter((each) => evidence.has(each)),
+    purpose: locks.every(({ purpose }) => purpose === locks[0]?.purpose) ? locks[0]?.purpose : undefined,
+    sharesEvidence: isShared || undefined,
+    freeFromMs: Number.isFinite(freeAt) ? Math.max(0, Math.round(freeAt - now)) : null,
+    items: first.map(({ resource, fingerprint }) => ({ id: resourceIdOf(resource), resource, fingerprint })),
+  };
+}
+
+function describePast(locks: readonly LockRow[], { now, toEpoch }: Grouping): Cause["past"] {
+  let [lastAt, until] = [Number.NEGATIVE_INFINITY, now];
+  for (const { assessment } of locks) {
+    lastAt = Math.max(lastAt, assessment.issue?.past?.lastAt ?? lastAt);
+    until = Math.max(until, assessment.issue?.past?.until ?? until);
+  }
+  return Number.isFinite(lastAt) ? { lastAt: toEpoch(lastAt), clearsInMs: Math.round(until - now) } : undefined;
+}
+
+function findCommonConnection([first, ...others]: readonly LockRow[]): LockRow["connection"] {
+  return first && others.every((lock) => encodeConnection(lock) === encodeConnection(first))
+    ? first.connection
+    : undefined;
+}
+
+function findProcess(locks: readonly LockRow[]): string | null {
+  const process = locks[0]?.holderProcess ?? null;
+  return process !== null && locks.every(({ holderProcess }) => holderProcess === process) ? process : null;
+}
+
+/** The holder that the issue is about. */
+function findClient({ client, assessment: { issue } }: LockRow): LockRow["client"] {
+  return issue?.loss ? issue.loss.client : client;
+}
+
+function sumWaiting(all: readonly (Waiting | null)[]): Waiting | null {
+  const known = all.filter((waiting) => waiting !== null);
+  const count = known.reduce((sum, waiting) => sum + waiting.count, 0);
+  // Nobody waits only if that is known of every lock.
+  if (count === 0 && (known.length < all.length || all.length === 0)) return null;
+  return { count, longestMs: known.reduce((longestMs, waiting) => Math.max(longestMs, waiting.longestMs), 0) };
+}
+
+/** A common family or a missing TTL is no evidence: one job may have crashed while the next is running. */
+function sharesEvidence({ kind, sample, forceExpireUnfinished }: Group, hasOneHolder: boolean): boolean {
+  if (forceExpireUnfinished || kind === "split" || kind === "leftover") return true;
+  return hasOneHolder && kind !== "lost" && sample.every(({ assessment }) => has(assessment.conditions, ...ABANDONED));
+}
+
+/** Anything but `investigate` must hold for every lock, since operators act on the whole group. */
+function adviseGroup(
+  sample: readonly LockRow[],
+  locks: readonly LockRow[],
+  adviseLock: Grouping["adviseLock"],
+  isShared: boolean,
+): Advice | null {
+  if (locks[0] === undefined) return null;
+  const advice = adviseLock(locks[0]);
+  // Such advice says whether the holder is connected, which must not be taken for the state of the others.
+  const mayMislead = locks[0].connection != null && findCommonConnection(sample) === undefined;
+  if (advice.action === "investigate") return mayMislead ? EACH_LOCK : advice;
+  if (advice.check !== null && locks.length > 1 && !isShared) return OWN_HOLDERS;
+  if (locks.length > BULK_ITEMS_MAX) return EACH_LOCK;
+  const isSame = ({ reason, check }: Advice): boolean => reason === advice.reason && check === advice.check;
+  return locks.slice(1).every((lock) => isSame(adviseLock(lock))) ? advice : EACH_LOCK;
+}
+
+function adviseOnService(advice: Advice | null): Advice {
+  if (advice?.action === "wait") return advice;
+  return investigate(
+    "Several processes of one service cannot be reached, as after a deployment. Their locks expire by themselves.",
+    "If no deployment or restart explains it, check whether the processes are still running.",
+  );
+}
+
+/** The lock whose advice comes first in `order`, among as many as one action takes. */
+function pickByAdvice(
+  locks: readonly LockRow[],
+  order: readonly Advice["action"][],
+  adviseLock: Grouping["adviseLock"],
+): LockRow | undefined {
+  const actions = locks.slice(0, BULK_ITEMS_MAX).map((lock) => adviseLock(lock).action);
+  const best = order.find((action) => actions.includes(action));
+  return locks[best === undefined ? 0 : actions.indexOf(best)];
+}
+
+/** "a, b", or with many locks their patterns: "orders:*, report, …". */
+function listNames(locks: readonly LockRow[]): string {
+  const shorten = ({ resource, assessment }: LockRow): string =>
+    (locks.length > NAMES_MAX ? assessment.issue?.family : null) ?? resource;
+  const names = [...new Set(locks.map(shorten))].sort();
+  return (names.length > NAMES_MAX ? [...names.slice(0, NAMES_MAX), "…"] : names).join(", ");
+}
+
+function describeSearch({ kind, pattern }: Group, counts: Cause["counts"]): string {
+  if (kind === "deadlock") return "evidence:deadlock";
+  if (kind === "lost") return "evidence:lost";
+  if (pattern === null) return kind === "stuck" ? "evidence:connection_closed" : "is:problem";
+  const name = quote(pattern.replace(/\*.*/s, ""));
+  const verdicts = `verdict:${VERDICTS.filter((verdict) => counts[verdict] > 0).join()}`;
+  const flag = { split: verdicts, leftover: verdicts, no_expiry: "is:problem no-expiry" }[kind as string];
+  return `${flag ?? "is:problem"}${name === '""' ? "" : ` ${name}`}`;
+}
+
+/** A quote cannot be searched for, so a name with one is found by the part before it. */
+function quote(name: string): string {
+  return `"${name.split('"')[0]}"`;
+}
+
+/** An outage blocks everybody. Waiters count by their order of magnitude, so that issues do not swap places with each one that comes or goes. */
+function rateImpact({ kind, severity, sample }: Group): number {
+  if (kind === "no_quorum") return Number.MAX_SAFE_INTEGER;
+  // Two holders do more harm than any wait.
+  if (kind === "two_holders" || kind === "lost" || (kind === "expiring" && severity === "critical"))
+    return Number.MAX_SAFE_INTEGER - 1;
+  let waiters = 0;
+  for (const { waiting, evidence } of sample)
+    waiters += waiting?.count || Number(evidence.some((each) => each.kind === "clients_refused"));
+  return Math.ceil(Math.log10(waiters + 1));
+}
+
+type Ranked = { readonly group: Group; readonly impact: number };
+
+/** By severity, impact, kind and age. Not by TTL, which would change the order with every renewal. */
+function byUrgency({ group: a, impact }: Ranked, { group: b, impact: otherImpact }: Ranked): number {
+  if (a.severity !== b.severity) return a.severity === "critical" ? -1 : 1;
+  const kinds = CAUSE_KINDS.indexOf(a.kind) - CAUSE_KINDS.indexOf(b.kind);
+  return otherImpact - impact || kinds || a.since - b.since || (a.key < b.key ? -1 : 1);
+}

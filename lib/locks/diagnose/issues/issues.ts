@@ -1,0 +1,77 @@
+import { BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/contract";
+import { advise } from "../assess/advice";
+import { diagnose } from "../assess/diagnose";
+import type { Assessment, LockFacts } from "../assess/facts";
+import { toEpoch, type ViewContext } from "../../observe/context";
+import type { LockRow } from "../rows/row";
+import { NAMED_MAX } from "../rows/traits";
+import { countWaiting } from "../lock-state";
+import type { LockStore } from "../lock-store";
+import { listActionOutcomes, summarizeActions } from "./action-outcomes";
+import { type Issue, listIssues } from "./group";
+import { IssueAges } from "./issue-ages";
+import { describeLostVotes } from "./lost-votes";
+
+const CAUSES_MAX = 50;
+
+export type CausesNow = ReturnType<Causes["at"]>;
+
+/** What needs attention, by its cause. */
+export class Causes {
+  readonly #store: LockStore;
+  readonly #ages = new IssueAges();
+
+  constructor(store: LockStore) {
+    this.#store = store;
+  }
+
+  at(cluster: Cluster, context: ViewContext) {
+    const { readAt, now } = context;
+    const store = this.#store;
+    const nodes = cluster.nodes.map(({ id }) => id);
+    store.assessFreeLocks(nodes, context);
+    const inspect = ({ resource, states }: LockRow): [LockFacts, Assessment] => {
+      // An issue is described on demand, when its lock may have left the list.
+      const { facts, assessment } = store.inspect(resource, context, store.rows.all.get(resource)?.states ?? states);
+      return [facts, assessment];
+    };
+    const group = (): Issue[] =>
+      listIssues(store.rows.groups.list(), cluster, {
+        now,
+        ages: this.#ages,
+        toEpoch: (at) => toEpoch(at, context),
+        adviseLock: (lock) => advise(...inspect(lock)),
+        diagnose: (lock) => diagnose(...inspect(lock)),
+        findLostVotes: (troubled, itemsMax) => describeLostVotes(troubled, store.rows.groups.list(), itemsMax),
+        countWaiting: ({ resource, waiting, fingerprint, firstSeenAt, states, client }) =>
+          countWaiting(
+            {
+              resource,
+              waiting,
+              trace: store.traces.find(resource, fingerprint, firstSeenAt),
+              holder: client && (context.clients?.findHolder(fingerprint, states) ?? null),
+            },
+            context,
+          ),
+      });
+    return {
+      /** Every issue, most urgent first. */
+      all: group,
+      list: (): CauseList => {
+        const issues = group();
+        const causes = issues.slice(0, CAUSES_MAX).map((issue) => issue.describe(NAMED_MAX));
+        const outcomes = [...store.holds.listActedOn()].flatMap((name) =>
+          listActionOutcomes(store.holds.listStates(name), now),
+        );
+        const followed = summarizeActions(outcomes, now, (at) => toEpoch(at, context));
+        const { confirmed, possible } = store.rows.counters();
+        return { readAt, causes, total: issues.length, confirmed, possible, followed };
+      },
+      /** One cause, with as many of its locks as one action takes; null when it is over. */
+      find: (id: string): Cause | null =>
+        group()
+          .find((issue) => issue.id === id)
+          ?.describe(BULK_ITEMS_MAX) ?? null,
+    };
+  }
+}

@@ -1,0 +1,54 @@
+import { type Cause, countOf, readableKey, resourceIdOf } from "@/lib/contract";
+import { isHeld, type LockFacts } from "../assess/facts";
+import { compareNames } from "../rows/compare-names";
+import type { LockRow } from "../rows/row";
+import { joinRows, type RowGroup } from "../rows/row-groups";
+import { NAMED_MAX, selectFirst } from "../rows/traits";
+
+const SUMMARIZED_MAX = 3;
+
+/** The nodes from which the keys of a held lock have gone, and how many more it can lose. */
+export interface LostVotes {
+  readonly nodes: string[];
+  readonly spare: number;
+}
+
+export function findLostVotes(facts: LockFacts): LostVotes | null {
+  const hold = facts.holds.at(-1);
+  if (!hold?.departures.length || hold.record.end !== null || facts.confirmedBy === null || !isHeld(facts)) return null;
+  const nodes = hold.departures.flatMap(({ node, at, endAt }) => (at < endAt ? node : []));
+  return { nodes: nodes.sort(), spare: Math.max(0, facts.verdict.votes - hold.quorum) };
+}
+
+/** The locks that are still held, but whose keys have gone from these nodes. A node that has restarted votes again, so the cluster looks whole. */
+export function describeLostVotes(
+  nodes: readonly string[],
+  all: readonly RowGroup[],
+  itemsMax: number,
+): Cause["lostVotes"] {
+  const groups = all.filter(({ first }) => first.lostVotes?.nodes.some((node) => nodes.includes(node)));
+  const countSpare = ({ lostVotes }: LockRow): number => lostVotes?.spare ?? 0;
+  const found = joinRows(groups);
+  const named = selectFirst(
+    itemsMax > NAMED_MAX ? found : groups.flatMap(({ sample }) => sample),
+    Math.max(itemsMax, SUMMARIZED_MAX),
+    (a, b) => countSpare(a) - countSpare(b) || compareNames(a.resource, b.resource),
+  ).flatMap(({ resource, votes, lostVotes }) => (lostVotes ? { resource, votes, ...lostVotes } : []));
+  const spare = named[0]?.spare;
+  if (spare === undefined) return undefined;
+  const weakest = joinRows(groups.filter(({ first }) => countSpare(first) === spare)).length;
+  const names = named.slice(0, SUMMARIZED_MAX).map(({ resource }) => readableKey(resource));
+  const more = found.length > names.length ? ` and ${(found.length - names.length).toLocaleString("en-US")} more` : "";
+  const them = found.length === 1 ? "it" : "them";
+  const outlook =
+    spare === 0
+      ? `another empty restart loses ${weakest === found.length ? them : `${weakest.toLocaleString("en-US")} of them`}`
+      : `${countOf(spare, "more empty restart")} would not lose ${them}, but ${spare + 1} can`;
+  return {
+    locks: found.length,
+    withoutSpare: spare === 0 ? weakest : 0,
+    summary: `${countOf(found.length, "lock")} lost a vote (${names.join(", ")}${more}); ${outlook}`,
+    nextStep: `Before you restart another node without its data, wait until ${found.length === 1 ? "this lock is" : "these locks are"} released or on all nodes again. Many libraries do not restore a missing key when they renew.`,
+    items: named.slice(0, itemsMax).map((lock) => ({ id: resourceIdOf(lock.resource), ...lock })),
+  };
+}

@@ -1,0 +1,124 @@
+import {
+  type LockState,
+  maySeeKey,
+  type Reader,
+  type RecordedConnection,
+  resourceIdOf,
+  toApiConnection,
+  type Waiting,
+} from "@/lib/contract";
+import { findResemblance } from "@/lib/masters/layouts";
+import { listActions } from "./assess/actions";
+import { advise } from "./assess/advice";
+import { describeEvidence } from "./assess/assess";
+import type { Assessment, LockFacts } from "./assess/facts";
+import { findBaseline } from "./assess/limits";
+import { epochOffsetOf, toEpoch, type ViewContext } from "../observe/context";
+import { listFormerHolders, measureHolderValidityMs, measureValidityMs } from "../holds/validity";
+import { findHolderName, type NodeKeyState } from "../observe/mirror/key-state";
+import type { Known } from "../holds/verdict/claims";
+import { layoutOf, rounded } from "../holds/verdict/view";
+
+/** One reading of a lock, with what follows from it. */
+export interface AssessedLock {
+  readonly states: readonly NodeKeyState[];
+  readonly known: Known;
+  readonly confirmedBy: LockState["confirmedBy"];
+  readonly facts: LockFacts;
+  readonly assessment: Assessment;
+}
+
+/** The lock as the API returns it. Decides nothing. */
+export function toLockState(
+  { states, known, confirmedBy, facts, assessment }: AssessedLock,
+  context: ViewContext,
+): LockState {
+  const { resource, verdict, layout, hold } = facts;
+  const { fingerprint } = verdict;
+  const keys = states.map(({ key }) => key);
+  return {
+    id: resourceIdOf(resource),
+    resource,
+    readAt: context.readAt,
+    layout: layout === null ? null : layoutOf(layout, verdict, known),
+    certainty: facts.certainty,
+    confirmedBy,
+    resemblance: confirmedBy === null ? findResemblance(resource, keys) : undefined,
+    verdict: verdict.kind,
+    status: assessment.status,
+    severity: assessment.issue?.severity ?? null,
+    waiting: countWaiting(facts, context),
+    actions: listActions(facts),
+    advisedAction: assessment.issue ? advise(facts, assessment).action : undefined,
+    holder:
+      fingerprint === null
+        ? null
+        : {
+            fingerprint,
+            label: facts.neighbor?.holder ?? layout?.holderLabel ?? null,
+            shortLabel: facts.neighbor?.holder ?? layout?.holderProcess,
+            client: facts.holder?.client ?? null,
+            connection: toApiConnection(facts.connection, false, epochOffsetOf(context)),
+          },
+    votes: verdict.votes,
+    margin: verdict.margin,
+    heldForAtLeastMs: rounded(verdict.heldForAtLeastMs),
+    holderValidityMs: measureHolderValidityMs(facts),
+    formerHolder: describeFormerHolder(facts),
+    freeFromMs: rounded(verdict.freeFromMs),
+    noExpiry: verdict.noExpiry,
+    purpose: facts.purpose,
+    firstSeenAt: hold.firstSeenAt === null ? null : toEpoch(hold.firstSeenAt, context),
+    isAgeLowerBound: (hold.firstSeenAt !== null && !hold.isStartExact) || undefined,
+    renewals: hold.renewals,
+    fullMs: rounded(hold.fullMs),
+    usualHoldMs: findBaseline(hold)?.holdMs ?? null,
+    revoked: facts.isRevoked,
+    evidence: describeEvidence(facts, assessment),
+    nodes: [...facts.nodes()],
+  };
+}
+
+function describeFormerHolder({ holds, now }: LockFacts): LockState["formerHolder"] {
+  // An operator who removed an unconfirmed key took it for a lock. Its value may still be private.
+  const hold = listFormerHolders(holds, now).find(({ isConfirmed, record }) => isConfirmed || record.end !== "lost");
+  if (hold === undefined) return undefined;
+  const { record, isConfirmed } = hold;
+  const { client, end, lostBy } = record;
+  const { fingerprint = null, label = null } = isConfirmed ? record : {};
+  return { fingerprint, client, label, end, lostBy, validityMs: measureValidityMs(record, now) };
+}
+
+/**
+ * Adds the address of the connection and the name in a confirmed lock's value, for a reader who may see them. Without a reader the lock goes to
+ * alerts, logs or the database.
+ */
+export function nameHolder<Lock extends LockState>(
+  lock: Lock,
+  states: readonly NodeKeyState[],
+  connection: RecordedConnection | undefined,
+  reader?: Reader,
+): Lock {
+  const { holder, certainty, resource } = lock;
+  if (reader === undefined || holder === null) return lock;
+  const label = holder.label === null && certainty === "confirmed" ? findHolderName(states, holder.fingerprint) : null;
+  if ((label === null && !holder.connection) || !maySeeKey(reader, resource)) return lock;
+  const { address = null, name = null, library = null } = connection ?? {};
+  const named = { ...holder, connection: holder.connection && { ...holder.connection, address, name, library } };
+  return { ...lock, holder: label === null ? named : { ...named, label, shortLabel: undefined, isValue: true } };
+}
+
+/** Includes waiters that have only just been reported, those of a trace, and those of a lock without a holder. */
+export function countWaiting(
+  { resource, waiting, holder, trace }: Pick<LockFacts, "resource" | "waiting" | "holder" | "trace">,
+  { clients }: ViewContext,
+): Waiting | null {
+  if (waiting !== null) return waiting;
+  const reported = clients?.listWaiters(resource) ?? [];
+  if (reported.length === 0 && trace?.waiters) return { count: trace.waiters, longestMs: trace.waitedMs };
+  if (reported.length === 0 && holder?.client.status !== "responsive") return null;
+  return {
+    count: reported.length,
+    longestMs: Math.min(reported[0]?.waitingMs ?? 0, holder?.heldMs ?? Number.POSITIVE_INFINITY),
+  };
+}

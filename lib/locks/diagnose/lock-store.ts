@@ -1,0 +1,616 @@
+import {
+  CONSOLE_CLIENT_NAME,
+  type HoldRecord,
+  type LockState,
+  PURPOSES,
+  type Reader,
+  type Reading,
+  type RecordedConnection,
+  selectConnection,
+  shiftHold,
+  type Waiting,
+} from "@/lib/contract";
+import { nodeId, quorumOf, type Verdict } from "@/lib/engine/core";
+import { isNamedLikeData, REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
+import { assess, findRow, listEvidenceKinds } from "./assess/assess";
+import { type Assessment, has, type LockFacts } from "./assess/facts";
+import { hashLimits, isUneven } from "./assess/limits";
+import type { Client } from "../observe/clients/client";
+import { ListConflicts } from "../holds/list-conflicts";
+import { Confirmations, type Proof } from "../recognize/confirmations";
+import { epochOffsetOf, type ViewContext } from "../observe/context";
+import { Neighbors } from "./neighbors";
+import type { Failures } from "../common/failures";
+import { BaselineCheck } from "./rows/baseline-check";
+import { looksUnique } from "../holds/holders/attribution";
+import { findLearningName } from "../holds/holders/learning";
+import {
+  findForcedClaims,
+  findMarkerProof,
+  hasReturned,
+  isForceExpireUnfinished,
+  listForced,
+} from "../holds/forced-tokens";
+import type { ResourceFacts } from "../holds/holds";
+import { Holds } from "../holds/holds";
+import { type Assessed, toReading, toSight } from "../holds/observation";
+import { findRenewedOverlap, type Overlap, recallRenewedOverlap } from "../holds/overlaps";
+import { findLostHold, measurePromiseMs } from "../holds/validity";
+import type { LockStoreOptions } from "../inventory-options";
+import { LockRows } from "./rows/lock-rows";
+import { LockRow } from "./rows/row";
+import { type AssessedLock, nameHolder, toLockState } from "./lock-state";
+import type { KeyChange } from "../observe/mirror/column";
+import { earliestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import { PossibleLocks } from "../query/review/review";
+import { type Claim, claimsAfter, isRenewedOnMinority, type Known } from "../holds/verdict/claims";
+import { hasExpiryMoved, hasOtherCountdown, type Period, spreadOf, unevenPeriod } from "../holds/verdict/compare";
+import { Placements } from "../holds/verdict/placements";
+import {
+  completeReading,
+  deferExpiries,
+  type Judged,
+  judgedAt,
+  keepLastKnown,
+  readingView,
+  unifyFingerprints,
+  unreadFor,
+} from "../holds/verdict/view";
+import { AccessWatch } from "./waits/accesses";
+import { Conclusions } from "./waits/conclusions";
+import { QueueWatch } from "./waits/queues";
+import { Traces } from "./waits/traces";
+import { isStillWaiting, WaitGraph } from "./waits/wait-graph";
+
+const REVIEW_EVERY_MS = 1000;
+/** So many lost locks are assessed for each list of issues. The others keep the assessment of the loop. */
+const LOST_ASSESSED_MAX = 12;
+/** Of a large loss, so many locks are assessed without delay, so that its issue does not look small. */
+const LOST_AT_ONCE = 1000;
+/** A sample of the waiters stands for the time since the last one, up to this. */
+const SAMPLE_MS_MAX = 2000;
+
+/** What a reading changed. */
+export type Judgement =
+  | { readonly kind: "same" | "changed" | "removed" }
+  /** The nodes disagree, perhaps only because an acquire or a release is under way. Nothing changes until a second reading has this finding too. */
+  | { readonly kind: "unconfirmed"; readonly finding: string };
+
+/** One reading of a resource on all nodes, and what the votes add up to. */
+interface Counted extends Judged {
+  readonly resource: string;
+  readonly states: readonly NodeKeyState[];
+  readonly before: LockRow | undefined;
+  readonly proof: Proof;
+  readonly vacancy: LockFacts["vacancy"];
+}
+
+/** Stands in for the facts of a hold that could not be computed. */
+const NO_HOLD_FACTS: ResourceFacts = new Holds().factsOf("");
+
+/** The listed locks. Turns each reading into the current hold and its assessment, without I/O. */
+export class LockStore {
+  readonly holds: Holds;
+  readonly possible: PossibleLocks;
+  readonly lists: ListConflicts;
+  readonly neighbors = new Neighbors();
+  readonly traces = new Traces();
+  readonly conclusions = new Conclusions();
+  readonly rows: LockRows;
+  readonly accesses: AccessWatch;
+  readonly queues: QueueWatch;
+  readonly waits: WaitGraph;
+  readonly #options: LockStoreOptions;
+  readonly #failures: Failures | undefined;
+  readonly #confirmations: Confirmations;
+  readonly #placements = new Placements();
+  /** By resource, until the incidents have taken them. */
+  readonly #rivals = new Map<string, Overlap>();
+  readonly #baselines: BaselineCheck;
+  /** The free locks that the last request has assessed. */
+  #requested: readonly string[] = [];
+  #freeStates: readonly NodeKeyState[] = [];
+  /** Requests that share a moment share the locks that were made for it. */
+  readonly #published = new WeakMap<ViewContext, Map<LockRow, LockState>>();
+  #reviewedAt = Number.NEGATIVE_INFINITY;
+  #keylessAt = Number.NEGATIVE_INFINITY;
+  #sampledAt = Number.POSITIVE_INFINITY;
+
+  constructor(options: LockStoreOptions, failures?: Failures) {
+    this.#failures = failures;
+    this.#options = options;
+    this.#confirmations = new Confirmations(options);
+    this.holds = new Holds(options.rules, options.isRetired);
+    this.rows = new LockRows(this.holds.families);
+    this.#baselines = new BaselineCheck(this.rows);
+    this.accesses = new AccessWatch(this.rows);
+    this.queues = new QueueWatch(this.rows, (...asked) => this.holds.findWaitingSince(...asked));
+    this.waits = new WaitGraph(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
+    this.lists = new ListConflicts(this.holds);
+    this.possible = new PossibleLocks(this.rows, this.holds, options.rules);
+  }
+
+  /**
+   * Stores a reading of a resource.
+   *
+   * @param confirmed the finding of the previous reading, or true if none is needed
+   */
+  judge(
+    resource: string,
+    asRead: readonly NodeKeyState[],
+    context: ViewContext,
+    confirmed: string | boolean,
+    changes: readonly KeyChange[] = [],
+  ): Judgement {
+    const before = this.rows.all.get(resource);
+    const unified = keepLastKnown(unifyFingerprints(asRead, before?.states), before?.states);
+    const states = completeReading(unified, before?.states, context);
+    if (before?.isUntouched(states, context)) return { kind: "same" };
+    if (!states.some(({ key }) => key !== null && earliestEnd(key) > context.now))
+      return this.#remove(resource, states, context, changes);
+    const counted = this.#count(resource, states, context);
+    const { verdict, proof } = counted;
+    if (!this.#confirmations.isListed(resource, states, proof, counted.recognition !== null))
+      return this.#remove(resource, states, context, changes);
+    // A node can reply before it counts as reachable again. Only then does it show whether an interrupted hold has lasted.
+    const isUnread = verdict.kind === "possibly_held" && verdict.fingerprint === null;
+    if (before === undefined && isUnread && this.holds.listStates(resource).at(-1)?.isObserved === false)
+      return { kind: "same" };
+    if (confirmed !== true && isInDoubt(counted)) {
+      const finding = `${verdict.kind} ${states.map(({ silent, key }) => (silent === null ? key?.fingerprint : "?"))}`;
+      if (finding !== confirmed) return { kind: "unconfirmed", finding };
+    }
+
+    const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
+    this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes));
+    context.holders?.attribute(resource);
+    // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
+    const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
+    const { facts, uneven } = this.#gatherFacts(counted, isNewPeriod ? null : before?.uneven, context);
+    const { claims } = counted.known;
+    const row = new LockRow({ states, facts, assessment: this.#assess(facts), proof, claims, uneven }, context);
+    this.holds.noteAssessment(resource, summarizeForHold(facts, row));
+    this.neighbors.noteLock(row);
+    this.queues.noteLock(row);
+    // A recalled rival already has its incident.
+    const rivals = facts.rivals && this.#findRivals(resource, claims, context);
+    if (rivals && facts.certainty === "confirmed") this.#rivals.set(resource, rivals);
+    this.#placements.observe(facts.hold.family, before, row);
+    const isSame = before !== undefined && !hasOtherCountdown(before.states, states) && row.isShownLike(before);
+    this.rows.put(row, !isSame);
+    return { kind: isSame ? "same" : "changed" };
+  }
+
+  /** Compares the clients' lists of masters after a poll. @returns the locks to assess again */
+  compareLists(clients: Iterable<Client>, isVisible: (resource: string) => boolean, now: number): string[] {
+    const isLock = (name: string): boolean => isVisible(name) && this.#options.rules?.match(name)?.kind !== "not_locks";
+    const changed = this.lists.update(clients, isLock, now);
+    for (const resource of changed) {
+      const overlap = this.lists.findOverlap(resource);
+      if (overlap !== null) this.#rivals.set(resource, overlap);
+    }
+    return changed;
+  }
+
+  /** The overlaps on different masters that were found since the last call. */
+  takeRivals(): Overlap[] {
+    const overlaps = [...this.#rivals.values()];
+    this.#rivals.clear();
+    return overlaps;
+  }
+
+  /** The locks whose assessment time alone may have changed. */
+  takeDue(now: number): readonly string[] {
+    return [...this.rows.takeDue(now), ...this.#review(now)].map(({ resource }) => resource);
+  }
+
+  #review(now: number): readonly LockRow[] {
+    if (now - this.#reviewedAt < REVIEW_EVERY_MS) return [];
+    this.#reviewedAt = now;
+    this.#attempt(() => this.holds.settle(now));
+    this.rows.keptOrders.expire(now);
+    const due = [
+      ...this.holds.series.takeChanged(now).flatMap((resource) => this.rows.all.get(resource) ?? []),
+      ...this.#baselines.findOutdated(now, (row) => this.#isOutdated(row, now)),
+    ];
+    for (const row of due) row.isOutdated = true;
+    return due;
+  }
+
+  #isOutdated(row: LockRow, now: number): boolean {
+    const { resource, assessment } = row;
+    if (has(assessment.conditions, "lost") && !findLostHold(this.holds.listRelevant(resource), now)) return true;
+    if (row.isKeyless) return row.family !== this.holds.families.find(resource);
+    const hold = this.#findHoldFacts(resource, row.purpose, row.recognition);
+    return (
+      row.expectation !== hashLimits(hold) ||
+      (this.#options.isShared === true && this.#placements.isOutdated(hold.family, row)) ||
+      (row.confirmedBy === null && this.#isCycled(resource, row.states))
+    );
+  }
+
+  /** Assesses a reading without storing it. @param asRead by default the last one of a listed lock */
+  inspect(
+    resource: string,
+    context: ViewContext,
+    asRead: readonly NodeKeyState[] = this.statesOf(resource),
+  ): AssessedLock {
+    const before = this.rows.all.get(resource);
+    const completed = completeReading(unifyFingerprints(asRead, before?.states), before?.states, context);
+    // A listed lock is shown as it is filtered and counted.
+    const listed = before?.states === asRead ? before : undefined;
+    const states = listed ? deferExpiries(completed, listed.at, context.now) : completed;
+    // A deferred expiry must not count as a renewal.
+    const counted = this.#count(resource, states, context, states === completed ? undefined : listed?.claims);
+    const proof = listed ?? counted.proof;
+    const { facts } = this.#gatherFacts({ ...counted, proof }, before?.uneven, context);
+    return { states, known: counted.known, confirmedBy: proof.confirmedBy, facts, assessment: this.#assess(facts) };
+  }
+
+  /** The holds of a lock that are in memory, oldest first, with Unix times. @param isConfirmed see `Holds.list` */
+  listHolds(resource: string, context: ViewContext, isConfirmed = false): HoldRecord[] {
+    return this.holds
+      .list(resource, isConfirmed)
+      .map((hold) => shiftHold(hold.end === null ? { ...hold, seenAt: context.now } : hold, epochOffsetOf(context)));
+  }
+
+  /** Updates the rows of the free locks that may have an issue because of their earlier holds. No change of a key announces those. */
+  assessFreeLocks(nodes: readonly string[], context: ViewContext): void {
+    const { series, vacancies } = this.holds;
+    const taken: string[] = [];
+    for (const resource of this.holds.listTaken()) if (taken.push(resource) === LOST_ASSESSED_MAX) break;
+    const names = [...taken, ...this.lists.listResources(), ...series.listFlagged(), ...vacancies.list(context.now)];
+    for (const resource of new Set([...this.#requested, ...names]))
+      if (!this.rows.all.has(resource)) this.#assessFree(resource, nodes, context);
+    this.#requested = names;
+    this.#keylessAt = context.now;
+  }
+
+  /** As `assessFreeLocks`, but once a second for all requests. */
+  updateKeyless(nodes: readonly string[], context: ViewContext): void {
+    if (context.now - this.#keylessAt >= REVIEW_EVERY_MS) this.assessFreeLocks(nodes, context);
+  }
+
+  #assessFree(resource: string, nodes: readonly string[], context: ViewContext): void {
+    if (this.#freeStates.length !== nodes.length)
+      this.#freeStates = nodes.map((node) => ({ node: nodeId(node), key: null, silent: null, roundTripMs: null }));
+    const states = this.#freeStates;
+    const { facts, assessment, confirmedBy } = this.inspect(resource, context, states);
+    const proof = { confirmedBy, observedBy: null };
+    const row = new LockRow({ states, facts, assessment, claims: [], uneven: null, proof }, context);
+    if (assessment.issue === null) this.rows.remove(resource);
+    else this.rows.put(row, !this.rows.find(resource)?.isShownLike(row));
+  }
+
+  /** Adds the known waiters of this moment to the holds. A fair waiter is both in the queue and in its client's report. */
+  sampleWaiters({ now, clients, holders }: ViewContext): void {
+    const forMs = Math.max(0, Math.min(SAMPLE_MS_MAX, now - this.#sampledAt));
+    this.#sampledAt = now;
+    for (const resource of new Set([
+      ...(clients?.listAwaited() ?? []),
+      ...this.queues.listAwaited(),
+      ...(holders?.listRefusing() ?? []),
+    ])) {
+      if (this.#options.rules?.match(resource)?.kind === "not_locks") continue;
+      const reported = (clients?.listWaiters(resource) ?? []).filter(isStillWaiting);
+      const waiters = reported.map(({ id, name, host, pid, waitingMs }) => ({
+        client: { id, name, host, pid },
+        count: 1,
+        waitingMs,
+      }));
+      const row = this.rows.all.get(resource);
+      const hold = row?.confirmedBy ? this.holds.findCurrent(resource) : undefined;
+      const { count = 0, longestMs = 0 } =
+        combineWaiting(row && this.queues.measure(resource, row), hold && findTracedWaiting(hold)) ?? {};
+      const others =
+        count > waiters.length ? [{ client: null, count: count - waiters.length, waitingMs: longestMs }] : [];
+      if (waiters.length + others.length > 0) this.holds.noteWaiting(resource, [...waiters, ...others], now, forMs);
+    }
+  }
+
+  /** A listed lock as the API returns it. */
+  published(resource: string, context: ViewContext, reader?: Reader): LockState {
+    const row = this.rows.find(resource);
+    const made = this.#published.get(context) ?? new Map<LockRow, LockState>();
+    const lock = (row && made.get(row)) ?? {
+      ...toLockState(this.inspect(resource, context, row?.states), context),
+      family: this.holds.families.find(resource),
+    };
+    if (row !== undefined) this.#published.set(context, made.set(row, lock));
+    return nameHolder(
+      lock,
+      this.statesOf(resource),
+      selectConnection(this.holds.findCurrent(resource)?.connections ?? []),
+      reader,
+    );
+  }
+
+  /** The keys of a listed lock, node by node; empty when it is not listed. */
+  statesOf(resource: string): readonly NodeKeyState[] {
+    return this.rows.all.get(resource)?.states ?? [];
+  }
+
+  /** See `measurePromiseMs`. @param fingerprint also that of one node, where each has another owner for the lock */
+  promisedForMs(resource: string, fingerprint: string, now: number): number | null {
+    const shown = this.statesOf(resource).find(({ key }) => key?.ownFingerprint === fingerprint)?.key?.fingerprint;
+    return measurePromiseMs(this.holds.listStates(resource), shown ?? fingerprint, now);
+  }
+
+  /** A lock that cannot be assessed has the status "unknown", so that it can still be listed and acted on. */
+  #assess(facts: LockFacts): Assessment {
+    const assessment = facts.hold === NO_HOLD_FACTS ? undefined : this.#attempt(() => assess(facts));
+    return (
+      assessment ?? { status: "possibly_held", conditions: [], issue: null, reassessAt: facts.now + REVIEW_EVERY_MS }
+    );
+  }
+
+  #findHoldFacts(...asked: Parameters<Holds["factsOf"]>): ResourceFacts {
+    return this.#attempt(() => this.holds.factsOf(...asked)) ?? NO_HOLD_FACTS;
+  }
+
+  #attempt<Result>(work: () => Result): Result | undefined {
+    return this.#failures === undefined ? work() : this.#failures.attempt("assessment", work);
+  }
+
+  #count(resource: string, states: readonly NodeKeyState[], context: ViewContext, claims?: readonly Claim[]): Counted {
+    const before = this.rows.all.get(resource);
+    const holds = this.holds.listStates(resource);
+    const forced = listForced(holds);
+    const audited = findForcedClaims(forced, states, context);
+    const known = this.#known(resource, before, mergeClaims(claims ?? claimsAfter(before, states, context), audited));
+    const { verdict, recognition } = judgedAt(states, context, known);
+    const hasWaiters = before !== undefined && this.#measureWaiting(resource, before) !== null;
+    const vacancy =
+      verdict.kind === "free"
+        ? this.holds.vacancies.find(resource, this.#options.rules?.match(resource) ?? null, states, context)
+        : null;
+    // Only a confirmed lock has a series, a lost hold or a vacancy.
+    const hasPast =
+      vacancy !== null ||
+      (verdict.kind === "free" && (this.holds.series.find(resource) ?? findLostHold(holds, context.now)) !== null);
+    const wasCycled = holds.findLast(({ record }) => record.kind === "hold")?.record.observedBy === "cycles";
+    const actsAsLock = hasWaiters || this.lists.has(resource) || (hasPast && !wasCycled);
+    const byCycles = (hasPast && wasCycled) || this.#isCycled(resource, states) ? "cycles" : null;
+    const { fingerprint } = verdict;
+    const byOperator =
+      this.traces.confirms(resource, fingerprint) || this.#isOfTracedFamily(resource, states)
+        ? "trace"
+        : findMarkerProof(forced, fingerprint);
+    const recorded =
+      audited.length > 0 ? "masters" : actsAsLock ? "behavior" : (byOperator ?? this.holds.findProof(resource, states));
+    const proof = this.#confirmations.prove(resource, states, before, context, recorded ?? byCycles);
+    return { resource, states, before, known, verdict, recognition, proof, vacancy };
+  }
+
+  #gatherFacts(
+    { resource, states, before, known, verdict, recognition, proof, vacancy }: Counted,
+    unevenBefore: Period | null | undefined,
+    context: ViewContext,
+  ): { readonly facts: LockFacts; readonly uneven: Period | null } {
+    const { now } = context;
+    const { fingerprint } = verdict;
+    const { rules, maxTtlMs } = this.#options;
+    const holder = this.holds.continueAbsence(resource, context.clients?.findHolder(fingerprint, states) ?? null, now);
+    const rule = rules?.match(resource) ?? null;
+    const holds = this.holds.listRelevant(resource);
+    const isRevoked = recognition?.id === REVOKED_LAYOUT_ID;
+    // A key that is gone or revoked no longer shows its layout.
+    const byLayout =
+      verdict.kind === "free" || isRevoked
+        ? holds.findLast(({ record }) => record.kind === "hold")?.record.layoutPurpose
+        : recognition?.usage?.purpose;
+    const purpose = holder?.holding.intent ?? rule?.intent ?? byLayout ?? "mutex";
+    const hold = this.#findHoldFacts(resource, purpose, recognition);
+    const { firstSeenAt } = hold;
+    const spreadMs = spreadOf(states, fingerprint, now);
+    const ownPeriod = before?.fingerprint === fingerprint ? (unevenBefore ?? null) : null;
+    const uneven = isUneven(spreadMs, hold.fullMs)
+      ? unevenPeriod(resource, states, fingerprint, context, ownPeriod)
+      : null;
+    const forced = listForced(holds);
+    const lost = rule?.kind === "not_locks" ? null : findLostHold(holds, now);
+    const current = this.holds.findCurrent(resource);
+    const traced = current?.end === null && current.fingerprint === fingerprint ? current : undefined;
+    const waiting = this.#measureWaiting(resource, { fingerprint, firstSeenAt });
+    let readings: readonly Reading[] | undefined;
+    const nodes = (): readonly Reading[] => {
+      readings ??= states.map((state) => readingView(state, context, known));
+      return readings;
+    };
+    const facts: LockFacts = {
+      resource,
+      now,
+      verdict,
+      certainty: proof.confirmedBy === null ? "possible" : "confirmed",
+      confirmedBy: proof.confirmedBy,
+      layout: recognition,
+      isRevoked,
+      nodeCount: states.length,
+      nodes,
+      findUptimeMs: context.findUptimeMs,
+      wrongServer: context.wrongServer,
+      isInOutage:
+        verdict.kind === "possibly_held" ||
+        context.refusesWrites === true ||
+        (verdict.kind === "at_risk" && context.votingNodes < quorumOf(states.length)),
+      hold,
+      holds,
+      mayLackHolder: this.holds.mayLackHolder(resource, now),
+      lost: lost && { client: context.clients?.findById(lost.record.client?.id ?? "") ?? null, ...lost },
+      heldMs: mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - firstSeenAt : null,
+      readAt: context.readAt,
+      unreadMs: unreadFor(resource, states, context),
+      spreadMs,
+      unevenForMs: uneven && uneven.until - uneven.since,
+      maxTtlMs,
+      holder,
+      isManual: proof.observedBy === "console" || holder?.client.name === CONSOLE_CLIENT_NAME,
+      purpose,
+      vacancy,
+      rivals:
+        this.#findRivals(resource, known.claims, context) ??
+        recallRenewedOverlap(this.holds.findCurrentState(resource), known.claims, now),
+      listConflict: this.lists.findConflict(resource),
+      isMinorityInUse:
+        known.claims.some(isRenewedOnMinority) ||
+        (holder?.validUntil !== undefined && known.claims.every(({ kind }) => kind !== "majority")),
+      series: rule?.kind === "not_locks" ? null : this.holds.series.find(resource),
+      waiting: combineWaiting(waiting, traced && findTracedWaiting(traced)),
+      isWaitingTraced: !waiting?.count,
+      connection:
+        traced && holder === null && proof.observedBy !== "console" ? this.#findConnection(traced, now) : undefined,
+      refusals: traced?.refusals,
+      neighbor: this.neighbors.find(resource, fingerprint, firstSeenAt),
+      deadlock: this.waits.findDeadlock(resource, fingerprint),
+      trace: this.traces.find(resource, fingerprint, firstSeenAt),
+      isData: this.conclusions.hasFoundData(resource) && states.some(({ key }) => key?.valueKind === "other"),
+      isAccessed: this.accesses.isAccessed(resource, { fingerprint, firstSeenAt }),
+      hasReturned: hasReturned(forced, fingerprint, states),
+      isForceExpireUnfinished: isForceExpireUnfinished(forced, { verdict, nodes, now, hold }),
+      rule,
+      areRulesLoaded: rules?.isLoaded !== false,
+      previous: before?.firstSeenAt === firstSeenAt ? before.assessment : null,
+    };
+    return { facts, uneven };
+  }
+
+  /** The keys count only where the reports do not cover the second token. */
+  #findRivals(resource: string, claims: readonly Claim[], { clients }: ViewContext): Overlap | null {
+    const reported = this.lists.findOverlap(resource);
+    if (reported !== null || claims.length < 2) return reported;
+    const renewed = findRenewedOverlap(this.holds.findCurrent(resource), claims);
+    const isCovered =
+      this.lists.has(resource) &&
+      renewed?.first.client &&
+      clients?.findClient(renewed.second.fingerprint, this.statesOf(resource));
+    return isCovered ? null : renewed;
+  }
+
+  #measureWaiting(resource: string, hold: Pick<LockRow, "fingerprint" | "firstSeenAt">): Waiting | null {
+    return combineWaiting(this.queues.measure(resource, hold), this.waits.measure(resource, hold.fingerprint));
+  }
+
+  /** A close stops being unexpected when another hold of the family outlasts its connection. */
+  #findConnection(hold: HoldRecord, now: number): RecordedConnection | undefined {
+    const connection = selectConnection(hold.connections);
+    if (connection?.cause !== "unexpected") return connection;
+    const isUsual = this.holds.traced.keepsConnections(findLearningName(this.holds, hold), now) === "no";
+    return isUsual ? { ...connection, cause: "usual" } : connection;
+  }
+
+  #isCycled(resource: string, states: readonly NodeKeyState[]): boolean {
+    return states.some(({ key }) => this.holds.cycled.confirms(resource, key));
+  }
+
+  #isOfTracedFamily(resource: string, states: readonly NodeKeyState[]): boolean {
+    if (this.holds.traced.find(this.holds.families.find(resource))?.isConfirmed !== true) return false;
+    return states.some(
+      ({ key }) => key !== null && looksUnique(key) && !isNamedLikeData(resource, key.recognition?.id),
+    );
+  }
+
+  #remove(
+    resource: string,
+    states: readonly NodeKeyState[],
+    context: ViewContext,
+    changes: readonly KeyChange[],
+  ): Judgement {
+    const before = this.rows.all.get(resource);
+    if (before !== undefined) this.#endHold(before, states, context, changes);
+    if (this.rows.find(resource) ?? findLostHold(this.holds.listStates(resource), context.now)) {
+      const nodes = states.map(({ node }) => node);
+      // After a large loss, all holds are ended first. Those that are dropped from memory by then need no assessment.
+      const isDeferred = before !== undefined && context.isBehind === true && this.rows.keylessCount >= LOST_AT_ONCE;
+      if (!isDeferred) this.#assessFree(resource, nodes, context);
+      this.holds.setRevised(resource, isDeferred);
+    }
+    return { kind: before === undefined ? "same" : "removed" };
+  }
+
+  #endHold(
+    before: LockRow,
+    states: readonly NodeKeyState[],
+    context: ViewContext,
+    changes: readonly KeyChange[],
+  ): void {
+    const { resource } = before;
+    this.rows.remove(resource);
+    // A key that is still there was hidden by a rule, or overwritten with data: nobody released it.
+    const remains = states.some(({ key }) => key !== null && earliestEnd(key) > context.now);
+    const isRuledOut = this.#options.rules?.match(resource)?.kind === "not_locks";
+    const fullMs = this.holds.findCurrentState(resource)?.fullMs ?? null;
+    const end = this.holds.remove(resource, toSight(resource, states, context, changes), isRuledOut);
+    this.#confirmations.noteEnd(before, remains ? "unknown" : end, fullMs);
+    if (!remains) this.possible.noteGone(before, context.now);
+  }
+
+  #known(resource: string, before: LockRow | undefined, claims: readonly Claim[]): Known {
+    const ruleOf = (layoutId: string) => this.#placements.ruleOf(this.holds.families.find(resource), layoutId);
+    return { claims, holder: before?.fingerprint ?? null, isShared: this.#options.isShared === true, ruleOf };
+  }
+}
+
+/** One waiter can be in a queue, in its client's report and in a trace, so the counts are not added up. */
+function combineWaiting(one: Waiting | null | undefined, other: Waiting | null | undefined): Waiting | null {
+  if (!one || !other) return one ?? other ?? null;
+  return { count: Math.max(one.count, other.count), longestMs: Math.max(one.longestMs, other.longestMs) };
+}
+
+/** A client that is refused a scheduled task or a unique job skips it, however often it tries. */
+function findTracedWaiting({ refusals, purpose }: HoldRecord): Waiting | null {
+  return purpose === "mutex" || purpose === "leader" ? (refusals?.waiting ?? null) : null;
+}
+
+function mayBeHeld({ kind }: Verdict): boolean {
+  return kind === "held" || kind === "at_risk" || kind === "possibly_held";
+}
+
+/** The nodes are not read at one instant, so a new verdict is in doubt while a reachable node lacks the token. */
+function isInDoubt({ verdict: { kind, votes }, states, before }: Counted): boolean {
+  if (before?.verdict === kind && before.votes === votes) return false;
+  return votes > 0 && votes < states.filter(({ silent }) => silent === null).length;
+}
+
+/** The audit log decides what the readings leave open. */
+function mergeClaims(read: readonly Claim[], audited: readonly Claim[]): readonly Claim[] {
+  let claims = read;
+  for (const claim of audited) {
+    const own = claims.find(({ fingerprint }) => fingerprint === claim.fingerprint);
+    // Keys that return on several nodes do not show that their token had a majority before.
+    const isOpen = own?.kind === "undetermined" || (own?.kind === "several" && claim.kind === "majority");
+    if (own === undefined || isOpen) claims = [...claims.filter((each) => each !== own), claim];
+  }
+  return claims;
+}
+
+function summarizeForHold(facts: LockFacts, { assessment, observedBy, holderName }: LockRow): Assessed {
+  const { now, holder, isInOutage, verdict } = facts;
+  const { issue, status, conditions } = assessment;
+  const { holderLabel, holderProcess = holderLabel } = facts.layout ?? {};
+  const isOwn = (condition: Assessment["conditions"][number]): boolean => {
+    const { followsNodes, isOfSeries } = findRow(condition);
+    return condition.severity !== null && condition.explainedBy === null && !followsNodes && !isOfSeries;
+  };
+  return {
+    kind: "assessment",
+    at: now,
+    holder,
+    isInOutage,
+    isExempt: facts.isManual || PURPOSES[facts.purpose].age === null,
+    purpose: facts.purpose,
+    layoutPurpose: facts.layout?.usage?.purpose ?? "mutex",
+    isOverdue: has(conditions, "held_long"),
+    observedBy,
+    isConfirmed: facts.certainty === "confirmed",
+    label: holderProcess || null,
+    holderName,
+    isHolderAbsent: has(conditions, "holder_disconnected"),
+    condition: issue && {
+      evidence: listEvidenceKinds(assessment, verdict.votes),
+      verdict: verdict.kind,
+      status,
+      severity: issue.severity,
+    },
+    isNotable: issue !== null && conditions.some(isOwn),
+  };
+}

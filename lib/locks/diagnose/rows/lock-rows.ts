@@ -1,0 +1,395 @@
+import {
+  createPatternTest,
+  dependsOnTime,
+  includesFree,
+  type LOCK_SORTS,
+  type LocksQuery,
+  mayContainToken,
+  maySeeEveryKey,
+  maySeeKey,
+  maySeeLock,
+  type PageNow,
+  type Reader,
+  SEVERITY,
+  searchedTest,
+  setBounded,
+  VERDICTS,
+} from "@/lib/contract";
+import type { ViewContext } from "../../observe/context";
+import { DueHeap } from "../../common/due-heap";
+import type { Families } from "../../recognize/families";
+import { compareNames } from "./compare-names";
+import { deriveHolderMarks } from "../../query/holder-marks";
+import { KeptOrders } from "./kept-orders";
+import type { LockRow, Moment } from "./row";
+import { joinRows, RowGroups } from "./row-groups";
+
+/** Lists that are kept up to date; the least recently used is removed first. Each costs one pointer for each lock in it. */
+const LISTS_MAX = 24;
+
+/** What a list is filtered and sorted by. */
+export interface Listing
+  extends Pick<
+    LocksQuery,
+    "q" | "exclude" | "family" | "pattern" | "include" | "verdict" | "certainty" | "layout" | "node" | "sort"
+  > {
+  /** Whom it is for; left out for the console's own use. */
+  readonly reader?: Reader | undefined;
+}
+
+/** How many locks there are, whatever the filter. */
+type Counters = Pick<
+  PageNow,
+  "counts" | "confirmedCounts" | "confirmed" | "possible" | "noExpiry" | "possibleNoExpiry" | "problems"
+>;
+
+/**
+ * Every listed lock as a row, and the lists that were requested lately, sorted. A change replaces one row, and a list is updated when it is next
+ * requested: a page of a hundred thousand locks is not filtered and sorted again while little changes.
+ */
+export class LockRows {
+  /** Of lists that are read page by page. */
+  readonly keptOrders = new KeptOrders();
+  readonly groups = new RowGroups();
+  readonly #rows = new Map<string, LockRow>();
+  /** The free locks that have an issue. They are in the groups and the sorted lists, but not in `all` or the counters. */
+  readonly #keyless = new Map<string, LockRow>();
+  readonly #due = new DueHeap<LockRow>();
+  readonly #lists = new Map<string, SortedRows>();
+  readonly #counts = Object.fromEntries(VERDICTS.map((verdict) => [verdict, 0])) as Counters["counts"];
+  readonly #confirmedCounts = { ...this.#counts };
+  readonly #byCertainty = { confirmed: 0, possible: 0 };
+  readonly #noExpiry = { confirmed: 0, possible: 0 };
+  #problems = 0;
+  #changes = 0;
+  readonly #families: Families;
+
+  constructor(families: Families) {
+    this.#families = families;
+  }
+
+  /** Each lock as it was last read. */
+  get all(): ReadonlyMap<string, LockRow> {
+    return this.#rows;
+  }
+
+  get keylessCount(): number {
+    return this.#keyless.size;
+  }
+
+  /** Puts the row of a reading in the place of the one its resource has. @param isChanged in a way that is sent to pages */
+  put(row: LockRow, isChanged: boolean): void {
+    const before = this.find(row.resource);
+    if (isChanged) this.#changes += 1;
+    row.version = isChanged || before === undefined ? this.#changes : before.version;
+    if (before !== undefined) this.#count(before, -1);
+    (row.isKeyless ? this.#rows : this.#keyless).delete(row.resource);
+    (row.isKeyless ? this.#keyless : this.#rows).set(row.resource, row);
+    this.#count(row, 1);
+    this.groups.put(row, before);
+    // The other free locks are assessed when they are requested.
+    if (!row.isKeyless || row.assessment.issue?.loss) this.#due.add(row);
+  }
+
+  remove(resource: string): void {
+    const row = this.find(resource);
+    if (row === undefined) return;
+    (row.isKeyless ? this.#keyless : this.#rows).delete(resource);
+    this.#count(row, -1);
+    this.groups.remove(row);
+    this.#due.shrinkTo(this.#rows.size + this.#keyless.size);
+  }
+
+  /** Also a row without keys. */
+  find(resource: string): LockRow | undefined {
+    return this.#rows.get(resource) ?? this.#keyless.get(resource);
+  }
+
+  /** The counters that come with a list. */
+  countFor(listing: Listing): Counters & Pick<PageNow, "freeWithIssues"> {
+    const { size } = this.#keyless;
+    return { ...this.counters(listing.reader), ...(size > 0 && includesFree(listing) && { freeWithIssues: size }) };
+  }
+
+  /** Up to `max` confirmed locks that were first seen before a time. */
+  findConfirmed(seenBefore: number, max: number): readonly LockRow[] {
+    const found: LockRow[] = [];
+    for (const row of this.groups.select(({ confirmedBy, isKeyless }) => confirmedBy !== null && !isKeyless))
+      if ((row.firstSeenAt ?? seenBefore) < seenBefore && found.push(row) === max) break;
+    return found;
+  }
+
+  /** The rows that time alone has changed. Each is returned once. */
+  takeDue(now: number): readonly LockRow[] {
+    return this.#due.take(now);
+  }
+
+  counters(reader?: Reader): Counters {
+    const counters = {
+      counts: { ...this.#counts },
+      confirmedCounts: { ...this.#confirmedCounts },
+      ...this.#byCertainty,
+      noExpiry: this.#noExpiry.confirmed,
+      possibleNoExpiry: this.#noExpiry.possible,
+      problems: this.#problems,
+    };
+    for (const { verdict, noExpiry } of this.#listHidden(reader)) {
+      counters.counts[verdict] -= 1;
+      if (verdict === "free") continue;
+      counters.possible -= 1;
+      if (noExpiry) counters.possibleNoExpiry -= 1;
+    }
+    return counters;
+  }
+
+  #listHidden(reader: Reader | undefined): readonly LockRow[] {
+    if (reader === undefined || maySeeEveryKey(reader)) return [];
+    const order = orderOf("resource");
+    const isHidden = (row: LockRow): boolean => !maySeeLock(reader, row);
+    const list = (): LockRow[] => [...this.groups.select(({ confirmedBy }) => confirmedBy === null)].filter(isHidden);
+    const make = (): SortedRows => new SortedRows(order, isHidden, list().sort(order.compare));
+    return this.#kept(JSON.stringify([reader.role, reader.patterns]), make).rows;
+  }
+
+  /** Locks that fit, in order, as of `context`. */
+  list(listing: Listing, context: ViewContext): readonly LockRow[] {
+    const order = orderOf(listing.sort);
+    const listAll = (): readonly LockRow[] => this.#whole(order, includesFree(listing)).rows;
+    if (isWhole(listing) && this.#listHidden(listing.reader).length === 0) return listAll();
+    const fits = filterOf(listing, this.#families);
+    // Such a list is valid at one moment only, or would keep a token in memory.
+    if (dependsOnTime(listing) || mayContainToken(listing.q) || mayContainToken(listing.exclude ?? ""))
+      return listAll().filter((row) => fits(row, context));
+    const { family, reader } = listing;
+    // A merge of families changes which rows fit.
+    const version = family ? this.#families.version : null;
+    const key = JSON.stringify([encodeListing(listing), version, reader?.role, reader?.patterns]);
+    const fitsAlways = (row: LockRow) => fits(row, context);
+    return this.#kept(key, () => new SortedRows(order, fitsAlways, listAll().filter(fitsAlways))).rows;
+  }
+
+  /** The length of a list, which takes no sorting unless it has a filter. */
+  count(listing: Listing, context: ViewContext): number {
+    if (!isWhole(listing)) return this.list(listing, context).length;
+    return this.#rows.size + (includesFree(listing) ? this.#keyless.size : 0) - this.#listHidden(listing.reader).length;
+  }
+
+  /** Finds the row of a resource where it fits, as of `context`. */
+  finder(listing: Listing, context: ViewContext): (resource: string) => LockRow | undefined {
+    const fits = filterOf(listing, this.#families);
+    return (resource) => {
+      const row = this.find(resource);
+      return row !== undefined && fits(row, context) ? row : undefined;
+    };
+  }
+
+  #whole(order: Order, hasKeyless: boolean): SortedRows {
+    const fits = (row: LockRow): boolean => hasKeyless || !row.isKeyless;
+    const sort = (): LockRow[] => [...this.#rows.values(), ...this.#keyless.values()].filter(fits).sort(order.compare);
+    return this.#kept(`${order.name} ${hasKeyless}`, () => new SortedRows(order, fits, sort()));
+  }
+
+  #kept(key: string, make: () => SortedRows): SortedRows {
+    const list = this.#lists.get(key) ?? make();
+    setBounded(this.#lists, key, list, LISTS_MAX);
+    return list;
+  }
+
+  /** Adds a row to the lists and counters, or takes it out. */
+  #count(row: LockRow, change: 1 | -1): void {
+    const { verdict, certainty, noExpiry, severity } = row;
+    row.isCurrent = change === 1;
+    for (const [key, list] of this.#lists) {
+      list.note(row);
+      if (list.isWornOut) this.#lists.delete(key);
+    }
+    if (row.isKeyless) return;
+    this.#counts[verdict] += change;
+    if (certainty === "confirmed") this.#confirmedCounts[verdict] += change;
+    if (verdict === "free") return;
+    this.#byCertainty[certainty] += change;
+    if (noExpiry) this.#noExpiry[certainty] += change;
+    if (severity !== null) this.#problems += change;
+  }
+}
+
+/** The same text for the same filter and order. */
+export function encodeListing({
+  q,
+  exclude,
+  family,
+  pattern,
+  include,
+  verdict,
+  certainty,
+  layout,
+  node,
+  sort,
+}: Listing): string {
+  return JSON.stringify([q, exclude, family, pattern, include, verdict, certainty, layout, node, sort]);
+}
+
+/** Nothing is filtered out. */
+export function isWhole({ q, exclude, family, pattern, verdict, certainty, layout, node }: Listing): boolean {
+  return (
+    !q &&
+    !exclude &&
+    !family &&
+    !pattern &&
+    !verdict?.length &&
+    certainty === undefined &&
+    layout === undefined &&
+    !node
+  );
+}
+
+function filterOf(listing: Listing, families: Families): (row: LockRow, at: Moment) => boolean {
+  const { verdict, certainty, layout, node, reader } = listing;
+  const maySeeValue = (resource: string): boolean => reader !== undefined && maySeeKey(reader, resource);
+  const fits = searchedTest(listing, maySeeValue, deriveHolderMarks);
+  const family = listing.family ? families.find(listing.family) : null;
+  const fitsPattern = listing.pattern ? createPatternTest(listing.pattern) : null;
+  const hasKeyless = includesFree(listing);
+  return (row, at) =>
+    (hasKeyless || !row.isKeyless) &&
+    (family === null || families.find(row.family) === family) &&
+    (fitsPattern === null || fitsPattern(row.resource)) &&
+    (!verdict?.length || verdict.includes(row.verdict)) &&
+    (certainty === undefined || row.certainty === certainty) &&
+    (layout === undefined || row.recognition?.id === layout) &&
+    (node === undefined || row.hasKeyOn(node)) &&
+    (reader === undefined || maySeeLock(reader, row)) &&
+    fits(row, at);
+}
+
+type SortKey = string | number;
+
+type Column = (typeof LOCK_SORTS)[number];
+
+/** An order of the list: by a column, equal rows by their resource. */
+export interface Order {
+  /** As in the query: the column, with `-` in front for descending. */
+  readonly name: string;
+  /** No lock ever changes its place. */
+  readonly isSteady: boolean;
+  compare(a: LockRow, b: LockRow): number;
+  /** Compares a row with a place, given by sort key and resource: negative = before it, positive = after it. */
+  compareTo(row: LockRow, key: SortKey, resource: string): number;
+}
+
+/** Above every severity and Unix time in milliseconds. */
+const LAST = 1e14;
+/** Confirmed locks come first. Of the possible ones, those without a TTL lead: if they are locks, they block forever. */
+const rankCertainty = ({ confirmedBy, noExpiry }: LockRow): number =>
+  confirmedBy === null ? (noExpiry ? 2 : 4) * LAST : 0;
+
+export const rankSeverity = ({ severity }: LockRow): number =>
+  severity === "critical" ? 0 : severity === "warning" ? 1 : 2;
+/** Below every monotonic time, which is negative for a hold from before the start. Within a verdict, locks without a vote come last. */
+const rankIssue = (row: LockRow): number =>
+  -LAST / 2 + 2 * (SEVERITY.length * rankSeverity(row) + SEVERITY.indexOf(row.verdict)) + Number(row.votes === 0);
+
+const KEYS: Readonly<Record<Column, (row: LockRow) => SortKey>> = {
+  // Within a verdict, locks with issues come first, so that a stuck lock is not buried among held ones.
+  verdict: (row) => rankCertainty(row) + 3 * SEVERITY.indexOf(row.verdict) + rankSeverity(row),
+  resource: ({ resource }) => resource,
+  holder: ({ fingerprint, recognition, client }) =>
+    fingerprint === null ? "" : (client?.name ?? recognition?.holderLabel ?? fingerprint),
+  remaining: ({ endAt }) => endAt,
+  since: ({ firstSeenAt }) => firstSeenAt ?? 0,
+  votes: ({ votes }) => votes,
+  waiting: ({ shownWaiters }) => shownWaiters ?? -1,
+  client: ({ recognition }) => recognition?.label ?? "",
+  // Locks with issues, worst first, then the others by the time at which they were seen first.
+  attention: (row) => rankCertainty(row) + (row.severity === null ? (row.firstSeenAt ?? LAST) : rankIssue(row)),
+};
+
+/** @param sort checked by the schema of the query */
+export function orderOf(sort: string): Order {
+  const isDescending = sort.startsWith("-");
+  const column = (isDescending ? sort.slice(1) : sort) as Column;
+  const keyOf = KEYS[column];
+  const direction = isDescending ? -1 : 1;
+  const compareTo = (row: LockRow, key: SortKey, resource: string) =>
+    direction * ascending(keyOf(row), key) || ascending(row.resource, resource);
+  return {
+    name: sort,
+    isSteady: column === "resource",
+    compareTo,
+    compare: (a, b) => compareTo(a, keyOf(b), b.resource),
+  };
+}
+
+/** The first place in sorted rows at which `isBehind` holds; it must hold for all that follow. */
+export function firstPlace(rows: readonly LockRow[], isBehind: (row: LockRow) => boolean): number {
+  let [low, high] = [0, rows.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const row = rows[middle];
+    if (row !== undefined && isBehind(row)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+function ascending(a: SortKey, b: SortKey): number {
+  if (typeof a === "string" && typeof b === "string") return compareNames(a, b);
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+/** With fewer changes a list is always updated, never built again. */
+const CHANGES_MIN = 1000;
+
+/** The rows that fit a filter, sorted. Changes are merged when the rows are read. */
+class SortedRows {
+  readonly #order: Order;
+  readonly #fits: (row: LockRow) => boolean;
+  #rows: readonly LockRow[];
+  #added: LockRow[] = [];
+  #gone: LockRow[] = [];
+
+  /** @param rows in order, and fitting */
+  constructor(order: Order, fits: (row: LockRow) => boolean, rows: readonly LockRow[]) {
+    this.#order = order;
+    this.#fits = fits;
+    this.#rows = rows;
+  }
+
+  /** So many rows were added that building the list again is cheaper. */
+  get isWornOut(): boolean {
+    return this.#added.length > CHANGES_MIN + this.#rows.length / 2;
+  }
+
+  /** A row is new, or no longer current. */
+  note(row: LockRow): void {
+    if (this.#fits(row)) (row.isCurrent ? this.#added : this.#gone).push(row);
+    // A list that nobody reads must not keep the rows of a flush alive.
+    if (this.#gone.length - this.#added.length > CHANGES_MIN + this.#rows.length / 2) this.#update();
+  }
+
+  /** The rows as of now. */
+  get rows(): readonly LockRow[] {
+    if (this.#added.length > 0 || this.#gone.length > 0) this.#update();
+    return this.#rows;
+  }
+
+  #update(): void {
+    const { compare } = this.#order;
+    // From some number of removals on, one pass is cheaper than a search for each.
+    const isSwept = this.#gone.length > this.#rows.length / 100;
+    const rows = isSwept ? this.#rows.filter(({ isCurrent }) => isCurrent) : this.#rows;
+    const changed = [...this.#added.filter(({ isCurrent }) => isCurrent), ...(isSwept ? [] : this.#gone)];
+    const pieces: { rows: readonly LockRow[] }[] = [];
+    let from = 0;
+    // Sorting is stable, so a new row comes before the one that it replaces.
+    for (const row of changed.sort(compare)) {
+      const at = firstPlace(rows, (other) => compare(other, row) >= 0);
+      if (at > from) pieces.push({ rows: rows.slice(from, at) });
+      if (row.isCurrent) pieces.push({ rows: [row] });
+      from = Math.max(from, rows[at] === row ? at + 1 : at);
+    }
+    this.#rows = joinRows([...pieces, { rows: rows.slice(from) }]);
+    this.#added = [];
+    this.#gone = [];
+  }
+}

@@ -1,0 +1,313 @@
+import {
+  type Certainty,
+  type Confirmation,
+  EVIDENCE_KINDS,
+  type Evidence,
+  type HolderClient,
+  type HolderMarks,
+  hostOf,
+  type LockState,
+  nodeMeant,
+  type Searched,
+  type Waiting,
+} from "@/lib/contract";
+import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
+import { listEvidenceKinds } from "../assess/assess";
+import type { Assessment, LockFacts } from "../assess/facts";
+import { hashLimits } from "../assess/limits";
+import type { ClientDirectory } from "../../observe/clients/directory";
+import type { Proof } from "../../recognize/confirmations";
+import { membershipOf, type ViewContext } from "../../observe/context";
+import { listFormerHolders } from "../../holds/validity";
+import { findLostVotes, type LostVotes } from "../issues/lost-votes";
+import { countWaiting } from "../lock-state";
+import { earliestEnd, findHolderName, type NodeKeyState } from "../../observe/mirror/key-state";
+import type { Claim } from "../../holds/verdict/claims";
+import type { Period } from "../../holds/verdict/compare";
+import { nextHoldersEnd, readingAt } from "../../holds/verdict/view";
+
+/** The time of a list, monotonic milliseconds. */
+export type Moment = Pick<ViewContext, "now">;
+
+/** Shared by all rows. */
+const EVIDENCE = Object.fromEntries(EVIDENCE_KINDS.map((kind) => [kind, { kind }])) as Record<
+  Evidence["kind"],
+  Pick<Evidence, "kind">
+>;
+
+interface RowSource extends Pick<LockRow, "states" | "assessment" | "claims" | "uneven"> {
+  readonly proof: Proof;
+  readonly facts: LockFacts;
+}
+
+/**
+ * One listed lock: what lists filter and sort it by, and what its next reading is compared with. Its `LockState` is made only when it is on a page.
+ *
+ * What lists sort by never changes in a row, so a sorted list finds an old one by its sort key. One object for each lock, since there may be a
+ * hundred thousand.
+ */
+export class LockRow implements Searched<Moment>, Proof {
+  readonly resource: string;
+  /** As it was known when the row was made; `Families.find` gives the present one. */
+  readonly family: string;
+  readonly states: readonly NodeKeyState[];
+  readonly recognition: Recognition | null;
+  readonly verdict: LockState["verdict"];
+  readonly assessment: Assessment;
+  readonly confirmedBy: Confirmation | null;
+  readonly observedBy: Confirmation | null;
+  readonly fingerprint: string | null;
+  readonly client: HolderClient | null;
+  readonly connection: LockFacts["connection"];
+  readonly purpose: LockFacts["purpose"];
+  readonly votes: number;
+  readonly noExpiry: boolean;
+  readonly freeFromMs: number | null;
+  /** Monotonic milliseconds, as all times here. */
+  readonly firstSeenAt: number | null;
+  readonly renewals: number;
+  readonly waiting: Waiting | null;
+  /** The count that lists show, see `countWaiting`; null if unknown. */
+  readonly shownWaiters: number | null;
+  /** See `hashLimits`. */
+  readonly expectation: number;
+  readonly claims: readonly Claim[];
+  /** When the expiries of its token were read to lie apart; null when they do not. */
+  readonly uneven: Period | null;
+  readonly lostVotes: LostVotes | null;
+  /** Grows with every change that is sent to pages. */
+  version = 0;
+  /** False as soon as another row has taken its place. */
+  isCurrent = true;
+  /** Something other than its keys has changed, such as a rule or its waiters. */
+  isOutdated = false;
+  /** End of the last key on any node: unlike the remaining time it is the same on the next page. */
+  readonly endAt: number;
+  /** When time alone changes its assessment, other than by the expiry of a key. */
+  readonly nextChangeAt: number;
+  /** When it was made. */
+  readonly at: number;
+  /** `endAt` on the nodes that are reachable. */
+  readonly #heardEndAt: number;
+  readonly #activity: number;
+  readonly #formerHolders: number;
+  readonly #membership: number;
+  /** Whose the token is, as far as this process knows itself. */
+  readonly #owner: string | null;
+  #evidence: readonly Pick<Evidence, "kind">[] | null = null;
+
+  constructor({ states, assessment, claims, uneven, proof, facts }: RowSource, context: ViewContext) {
+    const { verdict, hold } = facts;
+    this.resource = facts.resource;
+    this.family = hold.family;
+    this.states = states;
+    this.recognition = facts.layout;
+    this.verdict = verdict.kind;
+    this.assessment = assessment;
+    this.confirmedBy = proof.confirmedBy;
+    this.observedBy = proof.observedBy;
+    this.fingerprint = verdict.fingerprint;
+    this.client = facts.holder?.client ?? null;
+    this.#activity = context.clients?.summarizeActivity(this.resource, this.fingerprint, this.client) ?? 0;
+    this.#formerHolders = listFormerHolders(facts.holds, facts.now).length;
+    this.connection = facts.connection;
+    this.purpose = facts.purpose;
+    this.votes = verdict.votes;
+    this.noExpiry = verdict.noExpiry;
+    this.freeFromMs = verdict.freeFromMs;
+    this.firstSeenAt = hold.firstSeenAt;
+    this.renewals = hold.renewals;
+    this.waiting = facts.waiting;
+    this.shownWaiters = countWaiting(facts, context)?.count ?? null;
+    this.expectation = hashLimits(hold);
+    this.claims = claims;
+    this.uneven = uneven;
+    this.lostVotes = findLostVotes(facts);
+    this.at = context.now;
+    this.#membership = membershipOf(states, context);
+    this.#owner = ownerIn(context, verdict.fingerprint);
+    let [endAt, heardEndAt] = [0, 0];
+    for (const { key, silent } of states) {
+      if (key === null) continue;
+      endAt = Math.max(endAt, earliestEnd(key));
+      if (silent === null) heardEndAt = Math.max(heardEndAt, earliestEnd(key));
+    }
+    this.endAt = Number.isFinite(endAt) ? Math.round(endAt) : Number.MAX_SAFE_INTEGER;
+    this.#heardEndAt = heardEndAt;
+    this.nextChangeAt = Math.min(assessment.reassessAt, nextHoldersEnd(states, context.now));
+  }
+
+  /** A free lock that is only shown because of its issue. */
+  get isKeyless(): boolean {
+    return this.verdict === "free" && this.states.every(({ key }) => key === null);
+  }
+
+  /** Its token may name a client of the engine. */
+  get isTagged(): boolean {
+    return this.states.some(({ key }) => key?.clientTag && key.fingerprint === this.fingerprint);
+  }
+
+  /** A client reports that it holds the lock or waits for it. */
+  get hasActivity(): boolean {
+    return this.#activity > 0;
+  }
+
+  /** When it becomes free, or its loss stops being an issue; infinite if never, or unknown. */
+  get freeAt(): number {
+    return this.assessment.issue?.loss?.until ?? this.at + (this.freeFromMs ?? Number.POSITIVE_INFINITY);
+  }
+
+  get status(): LockState["status"] {
+    return this.assessment.status;
+  }
+
+  get severity(): LockState["severity"] {
+    return this.assessment.issue?.severity ?? null;
+  }
+
+  get evidence(): readonly Pick<Evidence, "kind">[] {
+    this.#evidence ??= listEvidenceKinds(this.assessment, this.votes).map((kind) => EVIDENCE[kind]);
+    return this.#evidence;
+  }
+
+  get certainty(): Certainty {
+    return this.confirmedBy === null ? "possible" : "confirmed";
+  }
+
+  get layout(): Recognition | null {
+    return this.recognition;
+  }
+
+  get holder(): LockState["holder"] {
+    const { fingerprint, recognition } = this;
+    if (fingerprint === null) return null;
+    return {
+      fingerprint,
+      label: recognition?.holderLabel ?? null,
+      shortLabel: recognition?.holderProcess,
+      client: this.client,
+    };
+  }
+
+  /** The part of the holder's name that its locks have in common. */
+  get holderProcess(): string | null {
+    if (this.fingerprint === null || this.recognition === null) return null;
+    const { holderLabel, holderProcess = holderLabel } = this.recognition;
+    return holderProcess || null;
+  }
+
+  /** Only for operators: see `nameHolder`. */
+  get holderName(): string | null {
+    return this.confirmedBy === null ? null : findHolderName(this.states, this.fingerprint);
+  }
+
+  get holderHost(): string | null {
+    return this.connection === undefined ? null : hostOf(this.connection.address);
+  }
+
+  get revoked(): boolean {
+    return this.recognition?.id === REVOKED_LAYOUT_ID;
+  }
+
+  hasKeyOn(name: string): boolean {
+    const meant = nodeMeant(name, this.states);
+    return this.states.some(
+      ({ node, key, silent }) => node === meant && silent === null && key !== null && earliestEnd(key) > this.at,
+    );
+  }
+
+  /** On any node: a token may have only a minority, and Redisson's RedLock has another client on each. */
+  hasKeyOf({ fingerprints, clientId, process }: HolderMarks): boolean {
+    return this.states.some(
+      ({ key }) =>
+        key !== null &&
+        (fingerprints.includes(key.ownFingerprint ?? key.fingerprint ?? "") ||
+          key.clientTag?.clientId === clientId ||
+          (process !== null && key.recognition?.holderProcess === process)),
+    );
+  }
+
+  remainingMs({ now }: Moment): number {
+    return Math.max(0, this.#heardEndAt - now);
+  }
+
+  seenForMs({ now }: Moment): number {
+    return this.firstSeenAt === null ? 0 : Math.max(0, now - this.firstSeenAt);
+  }
+
+  /** Whether its holder and waiters are still as in this row. */
+  hasSameClients(clients: ClientDirectory): boolean {
+    const { resource, fingerprint, client } = this;
+    const former = this.assessment.issue?.loss?.client;
+    return (
+      (!former || former === clients.findById(former.id)) &&
+      client === clients.findClient(fingerprint, this.states) &&
+      this.#activity === clients.summarizeActivity(resource, fingerprint, client)
+    );
+  }
+
+  /** Whether a page would show both alike but for the countdown. */
+  isShownLike(other: LockRow): boolean {
+    return (
+      this.confirmedBy === other.confirmedBy &&
+      this.verdict === other.verdict &&
+      this.fingerprint === other.fingerprint &&
+      this.client === other.client &&
+      this.connection === other.connection &&
+      this.#activity === other.#activity &&
+      this.#formerHolders === other.#formerHolders &&
+      this.votes === other.votes &&
+      this.purpose === other.purpose &&
+      this.noExpiry === other.noExpiry &&
+      this.recognition?.id === other.recognition?.id &&
+      this.recognition?.label === other.recognition?.label &&
+      this.recognition?.holderLabel === other.recognition?.holderLabel &&
+      this.holderName === other.holderName &&
+      this.renewals === other.renewals &&
+      this.firstSeenAt === other.firstSeenAt &&
+      this.waiting?.count === other.waiting?.count &&
+      this.waiting?.longestMs === other.waiting?.longestMs &&
+      isAssessedAlike(this.assessment, other.assessment) &&
+      // Without the first bit, which only the verdict rests on.
+      Math.floor(this.#membership / 2) === Math.floor(other.#membership / 2) &&
+      this.states.length === other.states.length &&
+      this.states.every((state, index) => isReadAlike(state, this.at, other.states[index], other.at))
+    );
+  }
+
+  /**
+   * Whether the lock is certainly as in this row: the same keys, none of which expired since, and the same states of the nodes. When a node's
+   * state changes, all locks are judged again, and most of them end here after a few comparisons.
+   */
+  isUntouched(states: readonly NodeKeyState[], context: ViewContext): boolean {
+    if (this.isOutdated || this.nextChangeAt <= context.now) return false;
+    if (this.states.length !== states.length || this.#membership !== membershipOf(states, context)) return false;
+    if (this.#owner !== ownerIn(context, this.fingerprint)) return false;
+    if (context.clients !== undefined && !this.hasSameClients(context.clients)) return false;
+    return states.every(({ key, silent }, index) => {
+      const known = this.states[index];
+      if (known === undefined || known.key !== key || known.silent !== silent) return false;
+      if (key === null) return true;
+      const end = earliestEnd(key);
+      return end > context.now || end <= this.at;
+    });
+  }
+}
+
+function isAssessedAlike(one: Assessment, other: Assessment): boolean {
+  const encode = ({ status, issue, conditions }: Assessment): string =>
+    `${status} ${issue?.severity} ${conditions.map(({ kind, explainedBy }) => `${kind} ${explainedBy}`)}`;
+  return one === other || encode(one) === encode(other);
+}
+
+function ownerIn({ ownerOf }: ViewContext, fingerprint: string | null): string | null {
+  return fingerprint === null ? null : (ownerOf?.(fingerprint) ?? null);
+}
+
+function isReadAlike(one: NodeKeyState, oneAt: number, other: NodeKeyState | undefined, otherAt: number): boolean {
+  if (other === undefined) return false;
+  const [first, second] = [readingAt(one, oneAt), readingAt(other, otherAt)];
+  if ([first.kind, second.kind].some((kind) => kind === "free" || kind === "unknown"))
+    return first.kind === second.kind;
+  return one.key?.type === other.key?.type && one.key?.fingerprint === other.key?.fingerprint;
+}

@@ -1,0 +1,99 @@
+import { hash } from "node:crypto";
+import * as z from "zod";
+import {
+  type AuditEntry,
+  type HoldList,
+  type StoredConclusion,
+  storedConclusionSchema,
+  type Trace,
+  toConclusion,
+} from "@/lib/contract";
+import { RecentMap } from "../../common/recent-map";
+
+const RESOURCES_MAX = 1000;
+const PER_RESOURCE_MAX = 20;
+const RUNS_MAX = 50;
+const KEPT_MS = 7 * 24 * 3_600_000;
+/** The console dates the end of a hold by a notification, which comes at about the same time as the traced command. */
+const SAME_END_MS = 250;
+const START_ERROR_MS = 25;
+
+const detailsSchema = z.object({ conclusions: z.array(storedConclusionSchema) });
+
+interface Run extends Pick<Trace, "steps" | "durationMs"> {
+  /** Its end. */
+  readonly at: number;
+}
+
+/** For a name that not every reader of the audit log may see. */
+export function concealName(conclusion: StoredConclusion): StoredConclusion {
+  return { ...conclusion, resource: "", nameHash: hashName(conclusion.resource) };
+}
+
+/** What traces have concluded about each lock, whoever holds it now. Times are Unix milliseconds. */
+export class Conclusions {
+  /** Oldest first. */
+  readonly #byNameHash = new RecentMap<readonly StoredConclusion[]>(RESOURCES_MAX);
+  /** The latest trace of each lock in this process: the audit log gets no addresses. */
+  readonly runs = new RecentMap<Run>(RUNS_MAX);
+  /** Saves a hash for every assessed key. */
+  #hasAnyData = false;
+
+  note({ action, details }: AuditEntry): void {
+    if (action === "lock.traced") this.add(detailsSchema.safeParse(details).data?.conclusions ?? []);
+  }
+
+  add(conclusions: readonly StoredConclusion[]): void {
+    for (const added of conclusions) {
+      const key = added.nameHash ?? hashName(added.resource);
+      this.#hasAnyData ||= added.kind === "data_key";
+      const others = (this.#byNameHash.get(key) ?? []).filter(({ kind, at }) => kind !== added.kind || at !== added.at);
+      this.#byNameHash.set(key, [...others, added].sort((a, b) => a.at - b.at).slice(-PER_RESOURCE_MAX));
+    }
+  }
+
+  /** The latest of each kind, newest first. */
+  listLatest(resource: string, now: number): StoredConclusion[] {
+    return selectLatest(this.#list(resource).filter(({ at }) => now - at <= KEPT_MS));
+  }
+
+  /** Whether a trace found data under this name. */
+  hasFoundData(resource: string): boolean {
+    return this.#hasAnyData && this.#list(resource).at(-1)?.kind === "data_key";
+  }
+
+  /** Adds to each hold the conclusions that are about it. */
+  annotate(resource: string, holds: HoldList["holds"]): HoldList["holds"] {
+    const findEnded = (at: number): HoldList["holds"] => {
+      const distance = ({ endedAt }: (typeof holds)[number]): number => Math.abs((endedAt ?? 0) - at);
+      const near = holds.filter(
+        (hold) => hold.end !== "expired" && hold.startedAt <= at + START_ERROR_MS && distance(hold) <= SAME_END_MS,
+      );
+      return near.sort((a, b) => distance(a) - distance(b)).slice(0, 1);
+    };
+    const subjects = this.#list(resource).map((conclusion) => {
+      const { ends, from, at } = conclusion;
+      const about =
+        ends?.flatMap(findEnded) ??
+        holds.filter(({ startedAt, endedAt }) => startedAt <= at && (endedAt ?? at) >= from);
+      return { conclusion, about: new Set(about) };
+    });
+    return holds.map((hold) => {
+      const own = selectLatest(subjects.flatMap(({ conclusion, about }) => (about.has(hold) ? conclusion : [])));
+      return own.length === 0 ? hold : { ...hold, conclusions: own.map(toConclusion) };
+    });
+  }
+
+  #list(resource: string): readonly StoredConclusion[] {
+    return this.#byNameHash.get(hashName(resource)) ?? [];
+  }
+}
+
+/** UTF-8 would lose the unpaired surrogates of a binary name. */
+function hashName(resource: string): string {
+  return hash("sha256", Buffer.from(resource, "utf16le")).slice(0, 16);
+}
+
+function selectLatest(oldestFirst: readonly StoredConclusion[]): StoredConclusion[] {
+  return [...new Map(oldestFirst.map((each) => [each.kind, each])).values()].sort((a, b) => b.at - a.at);
+}

@@ -1,0 +1,65 @@
+import * as z from "zod";
+import { type AuditEntry, type Trace, type TraceFinding, traceFindingSchema } from "@/lib/contract";
+import { RecentMap } from "../../common/recent-map";
+
+const RESOURCES_MAX = 1000;
+/** The console lists a key within this time of a trace that found it. */
+const LISTED_WITHIN_MS = 10_000;
+/** Two traces of one duration differ by less than this factor. */
+const LONGER = 1.1;
+
+const detailsSchema = z.object({ node: z.string(), durationMs: z.number(), findings: z.array(traceFindingSchema) });
+
+export interface Traced extends TraceFinding {
+  /** Its end, monotonic milliseconds. */
+  readonly at: number;
+  readonly node: string;
+  readonly durationMs: number;
+  /** Only the process that traced knows them, since the audit log gets no addresses. */
+  readonly clients: Trace["clients"] | null;
+}
+
+/** What the latest trace found about each lock, according to the audit log. */
+export class Traces {
+  readonly #byResource = new RecentMap<Traced>(RESOURCES_MAX);
+
+  /** @param epochOffsetMs see `ViewContext` @returns the locks that the entry is about */
+  note({ action, phase, at, details }: AuditEntry, epochOffsetMs: number): readonly string[] {
+    const trace = action === "lock.traced" && phase === "outcome" ? detailsSchema.safeParse(details).data : undefined;
+    if (trace === undefined) return [];
+    const { findings, ...run } = trace;
+    for (const finding of findings) {
+      const traced = { ...finding, ...run, at: at - epochOffsetMs, clients: null };
+      if (traced.at > (this.#byResource.get(finding.resource)?.at ?? Number.NEGATIVE_INFINITY)) this.add(traced);
+    }
+    return findings.map(({ resource }) => resource);
+  }
+
+  /** Adds what this process has traced, which includes more than the audit log. */
+  add(traced: Traced): void {
+    const confirms = traced.confirms || this.confirms(traced.resource, traced.fingerprint);
+    this.#byResource.set(traced.resource, { ...traced, confirms });
+  }
+
+  /** Those whose waiters a trace of this duration on this node would find again. */
+  listBlocking(node: string, durationMs: number): TraceFinding[] {
+    return [...this.#byResource.entries()].flatMap(([, traced]) =>
+      traced.isBlocking && traced.node === node && traced.durationMs <= durationMs * LONGER
+        ? traceFindingSchema.parse(traced)
+        : [],
+    );
+  }
+
+  /** A trace confirms a key while it keeps its value. */
+  confirms(resource: string, fingerprint: string | null): boolean {
+    const traced = this.#byResource.get(resource);
+    return traced?.fingerprint === fingerprint && traced.confirms;
+  }
+
+  /** Null unless it was this hold that was traced. A value that repeats does not show that by itself. */
+  find(resource: string, fingerprint: string | null, firstSeenAt: number | null): Traced | null {
+    const traced = this.#byResource.get(resource);
+    if (traced?.fingerprint !== fingerprint) return null;
+    return traced.isUnique || (firstSeenAt ?? Number.POSITIVE_INFINITY) <= traced.at + LISTED_WITHIN_MS ? traced : null;
+  }
+}

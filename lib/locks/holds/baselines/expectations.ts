@@ -1,0 +1,203 @@
+import { type AgeLimits, type HoldRecord, type Learned, PURPOSES } from "@/lib/contract";
+import { RecentMap } from "../../common/recent-map";
+import type { Families } from "../../recognize/families";
+import { BLOCKING_STUCK_MS, type Expectation, findHoldLimits } from "./hold-limits";
+import { NormalHolds } from "./normal-holds";
+
+/** Those with one hold are kept apart, so that a stream of slugs does not push out a nightly job. */
+const RECURRING_MAX = 4000;
+const SINGLE_MAX = 2000;
+const STORED_MAX = 1000;
+/** So many names that exceed their family at once have a common cause. */
+const SEVERAL = 3;
+
+/** In a family with fewer names, each may be a job of its own. */
+const MANY_NAMES = 20;
+
+const NOTHING: Expectation = { normal: null, isTentative: false, longestMs: 0 };
+
+/**
+ * Learns the normal holds at up to three levels: the name, the name with its IDs masked, and the learned family that this belongs to. Among many
+ * names, only those that had an unusual hold are followed one by one.
+ */
+export class Expectations {
+  readonly #families: Families;
+  readonly #recurring = new RecentMap<NormalHolds>(RECURRING_MAX);
+  readonly #single = new RecentMap<NormalHolds>(SINGLE_MAX);
+  /** The locks that are held unusually long now, by family. */
+  readonly #overdue = new Map<string, Set<string>>();
+  /** The names whose holds a learned family has too. */
+  readonly #joined = new WeakSet<NormalHolds>();
+  /** By masked name. */
+  readonly #names = new RecentMap<Set<string> | "many">(RECURRING_MAX);
+  #version = 0;
+  #isChanged = false;
+
+  constructor(families: Families) {
+    this.#families = families;
+  }
+
+  /** Call it at the start of each hold. */
+  noteName(resource: string): void {
+    const masked = this.#families.mask(resource);
+    if (masked === resource) return;
+    const names = this.#names.get(masked) ?? new Set<string>();
+    this.#names.set(masked, names === "many" || names.add(resource).size >= MANY_NAMES ? "many" : names);
+  }
+
+  /** Whether the name may be another job than the names that differ from it only in an ID. */
+  #isOwnJob(resource: string, age: AgeLimits): boolean {
+    return age.byFamily !== "critical" || this.hasFewNames(this.#families.mask(resource));
+  }
+
+  hasFewNames(masked: string): boolean {
+    return this.#names.get(masked) !== "many";
+  }
+
+  find(resource: string, age: AgeLimits | null): Expectation {
+    if (age === null) return NOTHING;
+    this.#followMerges();
+    const levels = this.#listLevels(resource, age);
+    const own = this.#isOwnJob(resource, age) ? resource : this.#families.mask(resource);
+    const longestMs = this.#get(resource)?.longestUnstuckMs ?? 0;
+    let raisedMs = 0;
+    for (const [index, name] of levels.entries()) {
+      const holds = this.#get(name);
+      raisedMs = Math.max(raisedMs, holds?.longestMs ?? 0);
+      const normal = index < levels.indexOf(own) ? null : holds?.summarize();
+      if (!normal) continue;
+      const isCommon = age.byFamily === "critical" && (this.#overdue.get(levels.at(-1) ?? "")?.size ?? 0) >= SEVERAL;
+      return {
+        normal: raisedMs > normal.longestMs ? { ...normal, longestMs: raisedMs } : normal,
+        wider: this.#get(levels[index + 1] ?? "")?.summarize(),
+        isTentative: name !== own && !isCommon,
+        longestMs,
+      };
+    }
+    return { normal: null, isTentative: false, longestMs };
+  }
+
+  noteOverdue(resource: string, isOverdue: boolean): void {
+    if (!isOverdue && this.#overdue.size === 0) return;
+    const family = this.#families.find(resource);
+    const names = this.#overdue.get(family);
+    if (isOverdue) this.#overdue.set(family, (names ?? new Set<string>()).add(resource));
+    else if (names?.delete(resource) && names.size === 0) this.#overdue.delete(family);
+  }
+
+  /** Only a hold that was seen from its start to its release says how long the work takes. */
+  learn(hold: HoldRecord, isConfirmed: boolean): void {
+    const { resource, startedAt, seenAt, renewals } = hold;
+    const { age } = PURPOSES[hold.purpose];
+    // Its family is stored with the expectations, even if no hold is ever learned.
+    this.#isChanged ||= isConfirmed;
+    if (age === null || hold.end !== "released" || !hold.isStartExact || hold.isExempt || hold.actions.length > 0)
+      return;
+    const heldMs = Math.round(seenAt - startedAt);
+    const expected = this.find(resource, age);
+    if (hasBlocked(hold) && heldMs > (expected.normal?.longestMs ?? 0)) return;
+    const shape = { isUnbounded: age.isUnbounded || hold.expiresAt === null, isStartExact: true };
+    const limits = findHoldLimits({ ...expected, longestMs: this.#get(resource)?.longestMs ?? 0 }, age, shape);
+    const wasCritical = hold.conditions.some(({ status, severity }) => status === "stuck" && severity === "critical");
+    const learners = this.#listLearners(resource, age, isConfirmed, wasCritical || heldMs > limits.unusualMs);
+    for (const [name, holds] of learners) {
+      // A hold that is normal for its name can be unusual for its family.
+      const normal = name === resource ? null : holds.summarize();
+      const { unusualMs, stuckMs } =
+        normal === null
+          ? limits
+          : findHoldLimits({ ...NOTHING, normal, isTentative: age.byFamily !== "critical" }, age, shape);
+      const isStuck = wasCritical || heldMs > stuckMs;
+      if (isStuck || heldMs > unusualMs) holds.addUnusual(seenAt, heldMs, renewals, { name: resource, isStuck });
+      else holds.add(seenAt, heldMs, renewals);
+    }
+  }
+
+  /** A hold that was too short to be read. Had it been long, it would have been. */
+  count(resource: string, heldMs: number, age: AgeLimits): void {
+    this.noteName(resource);
+    for (const [, holds] of this.#listLearners(resource, age, true)) holds.count(heldMs);
+  }
+
+  /** Null if nothing has changed since the last call. @param epochOffsetMs see `ViewContext` */
+  take(epochOffsetMs: number, evenIfUnchanged: boolean = false): Learned["expectations"] | null {
+    this.#followMerges();
+    if (!this.#isChanged && !evenIfUnchanged) return null;
+    this.#isChanged = false;
+    const all = [...this.#recurring.entries(), ...this.#single.entries()].flatMap(([, holds]) =>
+      holds.isConfirmed ? holds : [],
+    );
+    const families = all.filter((holds) => !this.#joined.has(holds)).slice(0, STORED_MAX);
+    // Without its own holds a slow job would be compared with its quick family again, so the slowest are kept.
+    all.sort((a, b) => b.longestUnstuckMs - a.longestUnstuckMs);
+    return [...new Set([...families, ...all])].slice(0, STORED_MAX).map((holds) => {
+      const stored = holds.store(epochOffsetMs);
+      return { ...stored, hasManyNames: this.#names.get(stored.name) === "many" };
+    });
+  }
+
+  /** Call it after the stored families were added. */
+  restore(stored: Learned["expectations"], epochOffsetMs: number): void {
+    this.#followMerges();
+    for (const each of stored) {
+      this.#open(each.name, each.holds + each.unusual.length > 1).merge(each, -epochOffsetMs, true);
+      if (each.hasManyNames) this.#names.set(each.name, "many");
+      else this.noteName(each.name);
+    }
+  }
+
+  /** The names under which a lock's holds are learned, the narrowest first. */
+  #listLevels(resource: string, { byFamily }: AgeLimits): string[] {
+    if (byFamily === "none") return [resource];
+    const levels = [resource, this.#families.mask(resource), this.#families.find(resource)];
+    return levels.filter((name, index) => name !== levels[index - 1]);
+  }
+
+  #listLearners(resource: string, age: AgeLimits, isConfirmed: boolean, isUnusual = false): [string, NormalHolds][] {
+    this.#followMerges();
+    this.#isChanged ||= isConfirmed;
+    const masked = this.#families.mask(resource);
+    const isFollowed = isUnusual || this.#isOwnJob(resource, age) || this.#get(resource) !== undefined;
+    return this.#listLevels(resource, age)
+      .slice(isFollowed || masked === resource ? 0 : 1)
+      .map((name) => {
+        const holds = this.#open(name, isUnusual || age.byFamily === "none" || (name !== resource && name !== masked));
+        holds.isConfirmed ||= isConfirmed;
+        return [name, holds];
+      });
+  }
+
+  #get(name: string): NormalHolds | undefined {
+    return this.#recurring.get(name) ?? this.#single.get(name);
+  }
+
+  #open(name: string, isRecurring = false): NormalHolds {
+    const known = this.#get(name);
+    const holds = known ?? new NormalHolds(name);
+    if (known !== undefined) this.#single.delete(name);
+    else if (this.#families.find(name) !== name) this.#joined.add(holds);
+    (known !== undefined || isRecurring ? this.#recurring : this.#single).set(name, holds);
+    return holds;
+  }
+
+  /** A new family starts with the holds of its names. */
+  #followMerges(): void {
+    if (this.#version === this.#families.version) return;
+    this.#version = this.#families.version;
+    this.#isChanged = true;
+    for (const [name, holds] of [...this.#recurring.entries(), ...this.#single.entries()]) {
+      const family = this.#joined.has(holds) ? name : this.#families.find(name);
+      if (family === name) continue;
+      this.#joined.add(holds);
+      this.#open(family, true).merge(holds.store(0), 0, holds.isConfirmed);
+    }
+    const overdue = [...this.#overdue.values()].flatMap((names) => [...names]);
+    this.#overdue.clear();
+    for (const resource of overdue) this.noteOverdue(resource, true);
+  }
+}
+
+/** Whether it has kept a client waiting for minutes, as a hung job or a leader does. */
+export function hasBlocked({ waits }: HoldRecord): boolean {
+  return waits.some(({ from, until }) => until - from >= BLOCKING_STUCK_MS);
+}

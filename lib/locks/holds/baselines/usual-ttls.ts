@@ -1,0 +1,72 @@
+import { RecentMap } from "../../common/recent-map";
+import { HOLDS_MIN } from "./normal-holds";
+import { Sample } from "./sample";
+
+const FAMILIES_MAX = 2000;
+const TTLS_MAX = 100;
+/** The usual TTL of a family is the one that this share of its locks does not exceed. The others may be stuck. */
+const USUAL_SHARE = 0.8;
+/** Of a lock from before the console's start only the remaining time is known. Its full time is taken to be this many times as long. */
+const FOUND_FACTOR = 10;
+
+export interface UsualTtl {
+  readonly name: string;
+  readonly locks: number;
+  /** Observed: `USUAL_SHARE` of the locks had at most this TTL when first seen. */
+  readonly ms: number;
+  /** The same with `FOUND_FACTOR` applied. An estimate that prevents false alarms; never display it. */
+  readonly baselineMs: number;
+}
+
+interface Samples {
+  readonly observed: Sample;
+  readonly baseline: Sample;
+  withTtl: number;
+  withoutTtl: number;
+  isOptional: boolean;
+}
+
+/** The TTLs that the locks of each family get. */
+export class UsualTtls {
+  readonly #samples = new RecentMap<Samples>(FAMILIES_MAX);
+
+  /** @param ttlMs null = it never expires @param isFound only the remaining time of an older lock is known */
+  note(family: string, ttlMs: number | null, isFound: boolean): void {
+    const samples = this.#samples.get(family) ?? {
+      observed: new Sample(TTLS_MAX),
+      baseline: new Sample(TTLS_MAX),
+      withTtl: 0,
+      withoutTtl: 0,
+      isOptional: false,
+    };
+    this.#samples.set(family, samples);
+    samples[ttlMs === null ? "withoutTtl" : "withTtl"] += 1;
+    if (ttlMs === null) return;
+    samples.observed.add(ttlMs);
+    samples.baseline.add(isFound ? FOUND_FACTOR * ttlMs : ttlMs);
+  }
+
+  noteReleasedWithoutTtl(family: string): void {
+    const samples = this.#samples.get(family);
+    if (samples !== undefined) samples.isOptional = true;
+  }
+
+  /** Whether all holds of a family had a TTL, except for a few that were never released. */
+  isTtlUsual(family: string): boolean {
+    const samples = this.#samples.get(family);
+    return samples?.isOptional === false && samples.withTtl >= HOLDS_MIN * Math.max(1, samples.withoutTtl);
+  }
+
+  /** Null when too few locks were seen. The lock's own TTL is among them. */
+  find(name: string): UsualTtl | null {
+    const samples = this.#samples.get(name);
+    if (samples === undefined || samples.observed.size <= HOLDS_MIN) return null;
+    const { observed, baseline } = samples;
+    return {
+      name,
+      locks: observed.size,
+      ms: observed.quantile(USUAL_SHARE),
+      baselineMs: baseline.quantile(USUAL_SHARE),
+    };
+  }
+}

@@ -1,0 +1,348 @@
+import { countDrops, pushBounded } from "@/lib/contract";
+import { type Clock, quorumOf } from "@/lib/engine/core";
+import { confirmKey, hasLockWord, isBeyondNames, isConfirmedByAgreement, looksLikeLock } from "@/lib/masters/layouts";
+import type { ViewContext } from "../../observe/context";
+import type { Failures } from "../../common/failures";
+import type { Holds } from "../holds";
+import type { HoldState } from "../state";
+import type { LockRow } from "../../diagnose/rows/row";
+import type { KeyState } from "../../observe/mirror/key-state";
+import type { Mirror } from "../../observe/mirror/mirror";
+import { isGap, type OwnDelay } from "../../observe/own-delay";
+import { forEachInSlices } from "../../common/timing";
+import { agree, findMedian, type NodeSpan } from "./agree";
+import { decode, type Span } from "./decode";
+import { ExtraReadings } from "./extra-readings";
+import { type Family, LockFamilies } from "../../recognize/lock-families";
+import { createTrail, type Sighting, type Trail, takeStretch } from "./trail";
+
+/** Names that are followed at a time, those among them that are not known to be locks, and the messages of one on one node. */
+const NAMES_MAX = 30_000;
+const UNCONFIRMED_NAMES_MAX = 5000;
+const MESSAGES_MAX = 20_000;
+/** A key that is still there has been read by this time after its last message. */
+const QUIET_MS = 750;
+/** Messages wait this long for a reading, and spans for those of other nodes. A longer hold is left to the record. */
+const WAIT_MS = 3000;
+/** A name with more unread messages has changed hands. */
+const BUSY_MESSAGES = 2;
+/** After an acquire with two writes, so many pairs of messages in its family are verified by a reading. */
+const PAIRS_AFTER_TWO_WRITES = 20;
+const IGNORE_MS = 60_000;
+const PENDING_MS = 10 * 60_000;
+/** The error of a recorded time. */
+const SLACK_MS = 10;
+
+interface Activity {
+  family: Family;
+  readonly isDeclared: boolean;
+  /** Cycles confirm this name, but not every name of its family. */
+  isCycled: boolean;
+  /** By node. */
+  readonly trails: (Trail | undefined)[];
+  spans: NodeSpan[];
+  lastAt: number;
+  decodedAt: number;
+  /** The recorded holds that were first seen by then are matched with their messages. */
+  matchedUntil: number;
+}
+
+interface ShortHoldsSetup {
+  readonly clock: Clock;
+  readonly delay: OwnDelay;
+  readonly mirror: Mirror;
+  readonly failures: Failures;
+  readonly holds: Holds;
+  isClient(clientId: string): boolean;
+  /** Reads the records of the engine's new clients, which an idle console would put off. */
+  readNewClients(): Promise<void>;
+}
+
+/** Counts and times the holds that end before they are read, from the arrival of tracking messages. Times are monotonic milliseconds. */
+export class ShortHolds {
+  readonly families: LockFamilies;
+  readonly #setup: ShortHoldsSetup;
+  readonly #active = new Map<string, Activity>();
+  readonly #extra = new ExtraReadings();
+  #overflowAt = Number.NEGATIVE_INFINITY;
+
+  constructor(setup: ShortHoldsSetup) {
+    this.#setup = setup;
+    this.families = new LockFamilies(setup.holds.families);
+  }
+
+  /** @returns whether the name is probably a lock's */
+  noteMessage(resource: string, node: number, now: number): boolean {
+    if (this.#isUndecodable(resource, node)) {
+      this.#active.delete(resource);
+      // A backlog must not pass for a high rate of other traffic.
+      return true;
+    }
+    const activity = this.#active.get(resource) ?? this.#begin(resource, now);
+    // A burst of locks must not pass for other traffic, which would end the tracking.
+    if (activity === undefined) return this.#overflowAt === now;
+    const { mirror } = this.#setup;
+    const { family, trails } = activity;
+    trails[node] ??= createTrail(mirror.table.find(resource)?.seen[node] ?? null);
+    const { times, phase } = trails[node];
+    pushBounded(times, now, MESSAGES_MAX, "short_holds");
+    activity.lastAt = now;
+    if (family.isConfirmed || activity.isDeclared || activity.isCycled) return true;
+    const isNamedLock = hasLockWord(resource);
+    const mayBeAcquire = (phase + times.length) % 2 === 1 && (family.isShortLived || isNamedLock);
+    if (mayBeAcquire && this.#extra.admitProbe(family, now))
+      void this.#setup.failures.settle("estimates", this.#probe(resource));
+    return isNamedLock;
+  }
+
+  /** Renewals that arrive together after a stall look like acquires and releases. Nothing is counted for a gap. */
+  #isUndecodable(resource: string, node: number): boolean {
+    const { delay, mirror, holds } = this.#setup;
+    const stall = delay.findUnreadStall(mirror.watches[node]?.changesReadUntil ?? Number.POSITIVE_INFINITY);
+    if (stall === undefined || isGap(stall)) return stall !== undefined;
+    return (holds.findCurrent(resource)?.firstSeenAt ?? stall.from) < stall.from - QUIET_MS;
+  }
+
+  noteReading(resource: string, node: number, sighting: Sighting): void {
+    const activity = this.#active.get(resource);
+    if (activity === undefined) return;
+    const { key, receivedAt } = sighting;
+    if (key !== null && isFirstPair(activity.trails[node])) activity.family.pairsToVerify = PAIRS_AFTER_TWO_WRITES;
+    if (key === null || activity.isDeclared || key.valueKind !== "other" || looksLikeLock(resource, key))
+      activity.trails[node]?.sightings.push(sighting);
+    else {
+      activity.family.ignoredUntil = receivedAt + IGNORE_MS;
+      this.#active.delete(resource);
+    }
+  }
+
+  /** A lock was assessed. */
+  noteLock({ resource, confirmedBy, observedBy, states }: LockRow): void {
+    if (confirmedBy === null) return;
+    const family = this.families.open(resource, true);
+    family.isConfirmed ||= observedBy !== null && observedBy !== "cycles";
+    const hold = this.#setup.holds.listStates(resource).at(-1);
+    if (states.length > 1 && hold?.record.kind === "hold") family.isOnOneServer = hold.quorum === 1;
+  }
+
+  /** Its cycles have just confirmed a name, so the holds that led to that are counted. */
+  noteCycled(resource: string): void {
+    const { clock, holds } = this.#setup;
+    const activity = this.#active.get(resource);
+    if (activity !== undefined) activity.isCycled = true;
+    for (const hold of this.families.takeDeferred(resource)) holds.noteInferred(hold, clock.now());
+  }
+
+  /** Whether the short holds of a family cannot be counted now. */
+  isPartial(pattern: string, now: number): boolean {
+    const answering = this.#setup.mirror.watches.filter(({ column }) => !column.isSilent);
+    const needed = this.families.find(pattern)?.isOnOneServer ? Math.max(1, answering.length) : this.#quorum;
+    return answering.filter((watch) => watch.isReported(pattern)).length < needed || now - this.#overflowAt < WAIT_MS;
+  }
+
+  /** Counts the holds that have ended. Call it at intervals, when all readings are assessed. */
+  async settle(readStall: () => ViewContext["stall"]): Promise<void> {
+    const { clock } = this.#setup;
+    // Names that arrive during the pauses wait for the next call.
+    await forEachInSlices(clock, [...this.#active.keys()], (name) => this.#settleName(name, readStall(), false));
+    this.#countConfirmed();
+  }
+
+  /** Counts all holds at once, without waiting for more readings. */
+  finish(stall: ViewContext["stall"]): void {
+    for (const name of this.#active.keys()) this.#settleName(name, stall, true);
+    this.#countConfirmed();
+  }
+
+  #countConfirmed(): void {
+    const { clock, holds, isClient } = this.#setup;
+    const now = clock.now();
+    for (const hold of this.families.takeConfirmed(now - PENDING_MS, isClient)) holds.noteInferred(hold, now);
+  }
+
+  #settleName(resource: string, stall: ViewContext["stall"], isLast: boolean): void {
+    const activity = this.#active.get(resource);
+    try {
+      if (activity !== undefined) this.#settleLock(resource, activity, this.#setup.clock.now(), stall, isLast);
+    } catch (error) {
+      // The same messages would fail again in every turn.
+      this.#active.delete(resource);
+      this.#setup.failures.note("estimates", error);
+    }
+  }
+
+  #settleLock(resource: string, activity: Activity, now: number, stall: ViewContext["stall"], isLast: boolean): void {
+    const { holds, mirror } = this.#setup;
+    const { family, trails, lastAt } = activity;
+    const isQuiet = isLast || now - lastAt >= QUIET_MS;
+    const isLock = family.isConfirmed || activity.isDeclared || activity.isCycled;
+    if (isLock && !isQuiet && trails.some(isBusy) && this.#extra.admitAnchor(family, now))
+      for (const watch of mirror.watches) watch.hurry(resource);
+    if (!isQuiet && family.pairsToVerify > 0 && (isLock || hasLockWord(resource)) && trails.some(isFirstPair)) {
+      family.pairsToVerify -= 1;
+      for (const watch of mirror.watches) watch.hurry(resource);
+    }
+    if (!isQuiet && (now - activity.decodedAt < QUIET_MS || trails.every(isPlain))) return;
+    // A delayed console receives an acquire and its release together, which says nothing about the time between them.
+    const shortestMs = this.#setup.delay.recentMs / 10;
+    const inferred = this.#dropRecorded(resource, activity, this.#decode(activity, now, isQuiet), stall).map(
+      (span) => ({
+        resource,
+        endedAt: span.endedAt,
+        heldMs:
+          isLate(span, stall) || span.endedAt - span.startedAt < shortestMs ? null : span.endedAt - span.startedAt,
+      }),
+    );
+    if (isLock) for (const hold of inferred) holds.noteInferred(hold, now);
+    else if (inferred.length + activity.spans.length > 0) this.families.defer(resource, inferred);
+    if (isQuiet && (now - lastAt > WAIT_MS || trails.every((trail) => !trail?.phase))) this.#active.delete(resource);
+    else activity.family = this.families.open(resource);
+  }
+
+  get #quorum(): number {
+    return quorumOf(this.#setup.mirror.watches.length);
+  }
+
+  #begin(resource: string, now: number): Activity | undefined {
+    if (isBeyondNames(resource)) return undefined;
+    const { holds, mirror } = this.#setup;
+    const isDeclared = mirror.patterns.confirms(resource);
+    const isCycled = holds.cycled.covers(resource) && !mirror.patterns.isMarkedAs("not_locks", resource);
+    const family = this.families.open(resource, isDeclared || isCycled);
+    const { size } = this.#active;
+    const isLock = isDeclared || isCycled || family.isConfirmed;
+    if (!isLock && (now < family.ignoredUntil || (size >= UNCONFIRMED_NAMES_MAX && !hasLockWord(resource))))
+      return undefined;
+    if (size >= NAMES_MAX) {
+      countDrops("short_holds");
+      this.#overflowAt = now;
+      return undefined;
+    }
+    const activity = {
+      family,
+      isDeclared,
+      isCycled,
+      trails: [],
+      spans: [],
+      lastAt: now,
+      decodedAt: now,
+      matchedUntil: now - 1,
+    };
+    this.#active.set(resource, activity);
+    return activity;
+  }
+
+  async #probe(resource: string): Promise<void> {
+    const masters = this.#setup.mirror.columns.filter(
+      ({ isSilent, master }) => !isSilent && master.status().role !== "replica",
+    );
+    const keys = (await Promise.all(masters.map((column) => column.peek(resource)))).filter((key) => key != null);
+    const isAgreed = (key: KeyState): boolean =>
+      keys.some((other) => other !== key && other.fingerprint === key.fingerprint) &&
+      isConfirmedByAgreement(resource, key, key.remainingMs !== null);
+    if (keys.some(({ clientTag }) => clientTag)) void this.#setup.readNewClients();
+    for (const key of keys) {
+      const isLock = confirmKey(resource, key) !== null || isAgreed(key);
+      const family = this.families.open(resource, isLock);
+      family.isConfirmed ||= isLock;
+      family.isOnOneServer =
+        this.#active.get(resource)?.trails.filter(Boolean).length === 1 &&
+        (key.recognition?.locksOn ?? "majority") !== "majority";
+      family.clientId = key.clientTag?.clientId ?? null;
+    }
+  }
+
+  #decode(activity: Activity, now: number, isQuiet: boolean): readonly Span[] {
+    const { family, trails, spans } = activity;
+    const { rhythm } = family;
+    activity.decodedAt = now;
+    const isOneHold = spans.length === 0 && trails.every(isPlain);
+    let isCompared = false;
+    for (const [node, trail] of trails.entries()) {
+      const [startedAt, endedAt] = [trail?.times[0], trail?.times[1]];
+      if (trail === undefined) continue;
+      // Nearly every name has just an acquire and a release.
+      if (isQuiet && isPlain(trail) && startedAt !== undefined && endedAt !== undefined) {
+        if (!isCompared) rhythm.compare(2, false);
+        isCompared = true;
+        spans.push({ node, startedAt, endedAt });
+        trails[node] = undefined;
+        continue;
+      }
+      const stretch = takeStretch(trail, isQuiet || now - (startedAt ?? now) > WAIT_MS);
+      rhythm.learn(stretch);
+      if (isQuiet) rhythm.learnBurst(stretch);
+      const decoded = decode(stretch, rhythm, now);
+      rhythm.noteDecoded(decoded.spans.length, decoded.exceptions);
+      trail.phase = decoded.phase;
+      trail.startedAt = decoded.startedAt;
+      for (const span of decoded.spans) if (span.endedAt - span.startedAt <= WAIT_MS) spans.push({ node, ...span });
+    }
+    family.isShortLived ||= spans.length > 0;
+    const quorum = family.isOnOneServer || (activity.isCycled && !family.isConfirmed) ? 1 : this.#quorum;
+    if (isOneHold && spans.length >= quorum) return [findMedian(spans.splice(0))];
+    const { holds, rest } = agree(spans, quorum);
+    activity.spans = rest.filter(({ endedAt }) => now - endedAt <= WAIT_MS + QUIET_MS);
+    return holds;
+  }
+
+  /** Each hold that the record counts takes the place of one span. */
+  #dropRecorded(
+    resource: string,
+    activity: Activity,
+    spans: readonly Span[],
+    stall: ViewContext["stall"],
+  ): readonly Span[] {
+    const { holds } = this.#setup;
+    const recorded =
+      spans.length === 0 ? [] : holds.listStates(resource).filter(({ record }) => record.kind === "hold");
+    let rest = spans.filter((span) => !isPause(span, recorded));
+    for (const hold of recorded) {
+      const { record } = hold;
+      // The record also counts a hold whose client was identified after its end.
+      const isConfirmed = hold.isConfirmed || Boolean(hold.findHolder?.());
+      if (!isConfirmed || record.firstSeenAt <= activity.matchedUntil) continue;
+      const heldAt = Math.min(record.firstSeenAt, (record.startedAt + record.seenAt) / 2);
+      const index = rest.findIndex(({ endedAt }) => endedAt >= heldAt - 1);
+      const span = rest[index];
+      if (span === undefined || span.startedAt > record.firstSeenAt + SLACK_MS) continue;
+      if (record.seenAt - span.endedAt < QUIET_MS && !isLate(span, stall))
+        holds.noteTiming(hold, span.startedAt, span.endedAt);
+      activity.matchedUntil = record.firstSeenAt;
+      rest = rest.toSpliced(index, 1);
+    }
+    return rest;
+  }
+}
+
+/** Whether it reaches from the end of one recorded hold to the start of the next. An expiry is reported late, when the key is known to be gone. */
+function isPause({ startedAt, endedAt }: Span, recorded: readonly HoldState[]): boolean {
+  const index = recorded.findIndex(({ record }) => record.firstSeenAt >= endedAt);
+  const [before, next] = [recorded[index - 1]?.record, recorded[index]?.record];
+  if (before === undefined || next === undefined || startedAt < before.seenAt - SLACK_MS) return false;
+  const slackMs = before.end === "released" ? 1 : WAIT_MS;
+  return startedAt - before.seenAt <= slackMs && next.startedAt - endedAt <= SLACK_MS;
+}
+
+function isLate({ startedAt, endedAt }: Span, stall: ViewContext["stall"]): boolean {
+  return stall !== undefined && endedAt >= stall.from && startedAt <= stall.until + 10 * SLACK_MS;
+}
+
+/** Two unread messages about a name that was free: an acquire and its release, or `SETNX` and `EXPIRE`. */
+function isFirstPair(trail: Trail | undefined): boolean {
+  return (
+    trail?.phase === 0 &&
+    trail.startedAt === Number.NEGATIVE_INFINITY &&
+    trail.times.length === 2 &&
+    trail.sightings.length === 0
+  );
+}
+
+function isBusy(trail: Trail | undefined): boolean {
+  return trail !== undefined && trail.phase + trail.times.length > BUSY_MESSAGES;
+}
+
+/** At most one hold, which no reading has found. */
+function isPlain(trail: Trail | undefined): boolean {
+  return !trail || (trail.phase === 0 && trail.times.length <= 2 && trail.sightings.every(({ key }) => key === null));
+}

@@ -1,0 +1,180 @@
+import { quorumOf } from "@/lib/engine/core";
+import type { ViewContext } from "../../observe/context";
+import { earliestEnd, isRenewed, type KeyState, type NodeKeyState } from "../../observe/mirror/key-state";
+
+/** What earlier readings prove of the client behind a token. */
+export interface Claim {
+  readonly fingerprint: string;
+  /**
+   * - majority: the token was on a majority of the nodes. Final: a failed renewal still extends the keys it reaches.
+   * - several: it was on more than one node, so its client needs a majority.
+   * - subset: the same, and it was renewed although it cannot be on a majority. Its client may use only some of the nodes.
+   * - undetermined: it was first seen on one node while most nodes could not be read.
+   * - alone: it was renewed on its only node, so its client needs no majority.
+   * - unconfirmed: the same, but the node's clock was wrong, and setting a clock back lengthens every key.
+   */
+  readonly kind: "majority" | "several" | "subset" | "undetermined" | "alone" | "unconfirmed";
+  /** When a single extension proved it, monotonic milliseconds: the clock may be found wrong a moment later. `LONG_AGO` where more than that did. */
+  readonly at: number;
+  /** Its renewals while the token `holder` had a majority, with the monotonic times of the first and the last. */
+  readonly renewedBeside?: {
+    readonly holder: string;
+    readonly count: number;
+    readonly from: number;
+    readonly until: number;
+  };
+}
+
+/** What is known of a resource beyond its present reading. */
+export interface Known {
+  readonly claims: readonly Claim[];
+  /** Fingerprint by which it was shown as held so far. */
+  readonly holder: string | null;
+  /** Others use the servers, too. */
+  readonly isShared: boolean;
+  /** Where this client takes locks with such names as a rule; null when unknown. */
+  ruleOf(layoutId: string): "majority" | "one_server" | null;
+}
+
+const NONE: readonly Claim[] = [];
+const LONG_AGO = Number.NEGATIVE_INFINITY;
+/** A clock that was set is found wrong within so much, milliseconds. */
+const CLOCK_FOUND_MS = 3000;
+
+type Context = Pick<ViewContext, "now" | "notCounted" | "isClockWrong">;
+
+interface Judged {
+  readonly states: readonly NodeKeyState[];
+  readonly claims: readonly Claim[];
+}
+
+/** What is proved of the tokens of one resource after another reading. @param before the reading before, and what was proved then */
+export function claimsAfter(
+  before: Judged | undefined,
+  states: readonly NodeKeyState[],
+  context: Context,
+): readonly Claim[] {
+  const known = before?.claims ?? NONE;
+  const claims: Claim[] = [];
+  for (const fingerprint of tokensOf(states)) {
+    const claim = claimOf(fingerprint, before, states, context);
+    if (claim !== null) claims.push(countRenewal(claim, before, states, context));
+  }
+  const isSame = claims.length === known.length && claims.every((claim, index) => claim === known[index]);
+  return isSame ? known : claims;
+}
+
+/**
+ * Whether a key is enough for its client to hold the lock: it locks on one server, or in doubt may do so.
+ *
+ * On servers without other programs, a token comes from a client of all of them.
+ */
+export function isEnough(
+  { type, fingerprint, recognition }: KeyState,
+  { claims, isShared, ruleOf }: Pick<Known, "claims" | "isShared" | "ruleOf">,
+): boolean {
+  const claim = fingerprint === null ? undefined : claims.find((one) => one.fingerprint === fingerprint)?.kind;
+  if (claim !== undefined && claim !== "unconfirmed") return claim === "alone";
+  const locksOn = recognition?.locksOn ?? "either";
+  if (locksOn !== "either") return locksOn === "one_server";
+  return (isShared || (type !== "string" && fingerprint !== null)) && ruleOf(recognition?.id ?? "") !== "majority";
+}
+
+function claimOf(
+  fingerprint: string,
+  before: Judged | undefined,
+  states: readonly NodeKeyState[],
+  context: Context,
+): Claim | null {
+  const known = before?.claims.find((claim) => claim.fingerprint === fingerprint) ?? null;
+  if (known?.kind === "majority") return known;
+  const claim = (kind: Claim["kind"]): Claim => (known?.kind === kind ? known : { fingerprint, kind, at: LONG_AGO });
+  const quorum = quorumOf(states.length);
+  const there = states.filter((state) => isThere(state, fingerprint, context));
+  const recognition = there[0]?.key?.recognition ?? null;
+  // A constant value on several nodes may belong to a different holder on each.
+  const isOneHolder = recognition?.mayRepeat !== true || recognition.locksOn === "majority";
+  if (there.length >= quorum) return states.length > 1 && isOneHolder ? claim("majority") : known;
+
+  const unread = states.filter(({ silent }) => silent !== null).length;
+  const isRenewedWithoutMajority =
+    there.length + unread < quorum && there.some((state) => isExtended(before?.states[states.indexOf(state)], state));
+  const mayNeedMajority = isOneHolder && recognition !== null && recognition.locksOn !== "one_server";
+  if (needsMajority(known) || (mayNeedMajority && new Set(there.map(ownerOn)).size < there.length)) {
+    return claim(isRenewedWithoutMajority || known?.kind === "subset" ? "subset" : "several");
+  }
+
+  const isClockWrong = (): boolean => there.some(({ node }) => context.isClockWrong?.(node) === true);
+  const wasRenewedAlone = known?.kind === "alone" || known?.kind === "unconfirmed";
+  if (isRenewedWithoutMajority) {
+    if (wasRenewedAlone) return { fingerprint, kind: "alone", at: LONG_AGO };
+    return { fingerprint, kind: isClockWrong() ? "unconfirmed" : "alone", at: context.now };
+  }
+  if (wasRenewedAlone) {
+    const isRecent = known.kind === "alone" && context.now - known.at < CLOCK_FOUND_MS;
+    return isRecent && isClockWrong() ? { ...known, kind: "unconfirmed" } : known;
+  }
+
+  if (states.length - unread >= quorum) return null;
+  const isNew = !tokensOf(before?.states ?? []).includes(fingerprint);
+  return isNew && isOneHolder && recognition?.locksOn !== "one_server" ? claim("undetermined") : known;
+}
+
+/** Counts the renewals of a token that never had a majority, while another has one. */
+function countRenewal(
+  claim: Claim,
+  before: Judged | undefined,
+  states: readonly NodeKeyState[],
+  context: Context,
+): Claim {
+  if (!isRenewedOnMinority(claim)) return claim;
+  const { now } = context;
+  const listNodes = (token: string) => states.filter((state) => isThere(state, token, context));
+  const holder = tokensOf(states).find((token) => listNodes(token).length >= quorumOf(states.length));
+  if (holder === undefined || holder === claim.fingerprint) return claim;
+  const earlier = before?.claims.find(({ fingerprint }) => fingerprint === claim.fingerprint)?.renewedBeside;
+  const known = earlier?.holder === holder ? earlier : undefined;
+  // A renewal reaches one node after another, so only one node counts.
+  const [state] = listNodes(claim.fingerprint);
+  const old = state && before?.states[states.indexOf(state)];
+  // A waiter that retries with one token writes it again when its key has expired.
+  const isRenewal = old?.key != null && earliestEnd(old.key) > now && isExtended(old, state);
+  if (!isRenewal) return claim.renewedBeside === known ? claim : { ...claim, renewedBeside: known };
+  return { ...claim, renewedBeside: { holder, count: (known?.count ?? 0) + 1, from: known?.from ?? now, until: now } };
+}
+
+/** Whether its client is running, and may have a quorum in another list of masters. */
+export function isRenewedOnMinority({ kind }: Claim): boolean {
+  return kind === "subset" || kind === "alone";
+}
+
+/** Whether readings have shown that the token's client locks on several nodes. */
+export function needsMajority(claim: Claim | null | undefined): boolean {
+  return claim?.kind === "majority" || claim?.kind === "several" || claim?.kind === "subset";
+}
+
+/** Tokens on any node, also on those that do not answer now. */
+function tokensOf(states: readonly NodeKeyState[]): readonly string[] {
+  const tokens: string[] = [];
+  for (const { key } of states) {
+    const fingerprint = key?.fingerprint ?? null;
+    if (fingerprint !== null && !tokens.includes(fingerprint)) tokens.push(fingerprint);
+  }
+  return tokens;
+}
+
+function isThere({ node, key, silent }: NodeKeyState, fingerprint: string, { now, notCounted }: Context): boolean {
+  if (key === null || silent !== null || key.fingerprint !== fingerprint) return false;
+  return earliestEnd(key) > now && (notCounted?.(node) ?? null) === null;
+}
+
+/** Whether the expiry of a key was extended. PERSIST is no extension: no client runs it on its own lock. */
+function isExtended(before: NodeKeyState | undefined, after: NodeKeyState | undefined): boolean {
+  const [old, young] = [before?.key ?? null, after?.key ?? null];
+  if (old === null || young === null || old === young || young.remainingMs === null) return false;
+  return ownerOn(before) === ownerOn(after) && isRenewed(old, young);
+}
+
+function ownerOn(state: NodeKeyState | undefined): string | null {
+  return state?.key?.ownFingerprint ?? state?.key?.fingerprint ?? null;
+}

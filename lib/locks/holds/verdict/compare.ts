@@ -1,0 +1,110 @@
+import { quorumOf } from "@/lib/engine/core";
+import type { ViewContext } from "../../observe/context";
+import { earliestEnd, isChanged, isRenewed, JUMP_MS, latestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
+
+/**
+ * Whether the expiry that decides the lock moved forward: the quorum-th latest, or the latest of a token on fewer nodes. A renewal that reaches one
+ * node after another therefore counts once, when it reaches a quorum. PERSIST is no renewal: no client runs it on its own lock.
+ */
+export function isExtended(
+  before: readonly NodeKeyState[],
+  after: readonly NodeKeyState[],
+  fingerprint: string | null,
+): boolean {
+  if (fingerprint === null) return false;
+  const oldEnds: number[] = [];
+  const newEnds: number[] = [];
+  for (const [index, { key: old }] of before.entries()) {
+    // A node that gets the key only now, in the course of one slow acquire, renews nothing.
+    if (old?.fingerprint !== fingerprint) continue;
+    oldEnds.push(latestEnd(old));
+    const key = after[index]?.key;
+    if (key?.fingerprint === fingerprint) newEnds.push(earliestEnd(key));
+  }
+  const quorum = quorumOf(after.length);
+  const rank = newEnds.length >= quorum ? quorum : 1;
+  const [oldEnd, newEnd] = [oldEnds, newEnds].map((ends) => ends.sort((a, b) => b - a)[rank - 1]);
+  return oldEnd !== undefined && newEnd !== undefined && Number.isFinite(newEnd) && newEnd > oldEnd + JUMP_MS;
+}
+
+/** Whether an expiry was moved on any node, to either side: without that nothing is extended. */
+export function hasExpiryMoved(before: readonly NodeKeyState[], after: readonly NodeKeyState[]): boolean {
+  return after.some(({ key }, index) => {
+    const old = before[index]?.key ?? null;
+    if (old === key || old === null || key === null || old.fingerprint !== key.fingerprint) return false;
+    return isRenewed(old, key) || isRenewed(key, old);
+  });
+}
+
+/** Whether a key has moved its expiry, or is dated much more exactly than after a slow reply. */
+export function hasOtherCountdown(before: readonly NodeKeyState[], after: readonly NodeKeyState[]): boolean {
+  return after.some(({ key }, index) => {
+    const old = before[index]?.key ?? null;
+    return old !== key && old !== null && old.fingerprint === key?.fingerprint && isChanged(old, key);
+  });
+}
+
+/** A reading of one resource, and when it was taken, monotonic milliseconds. */
+interface Taken {
+  readonly states: readonly NodeKeyState[];
+  readonly at: number;
+}
+
+/** Whether every node has the same token as before: then only the set of reachable nodes can differ. */
+export function hasSameKeys(before: Taken, after: Taken): boolean {
+  return after.states.every(({ key }, index) => {
+    const old = before.states[index]?.key ?? null;
+    return tokenAt(old, before.at) === tokenAt(key, after.at);
+  });
+}
+
+/** What stands for a key that is there; null for one whose time is over. */
+function tokenAt(key: NodeKeyState["key"], at: number): string | null {
+  return key === null || earliestEnd(key) <= at ? null : (key.fingerprint ?? key.type);
+}
+
+/** How far the expiries of a token lie apart on the nodes that answer, milliseconds. */
+export function spreadOf(states: readonly NodeKeyState[], fingerprint: string | null, now: number): number {
+  let [longest, shortest] = [0, Number.POSITIVE_INFINITY];
+  for (const { key, silent } of states) {
+    if (silent !== null || key === null || key.fingerprint !== fingerprint) continue;
+    const end = earliestEnd(key);
+    if (end <= now || !Number.isFinite(end)) continue;
+    longest = Math.max(longest, end);
+    shortest = Math.min(shortest, end);
+  }
+  return fingerprint === null ? 0 : Math.max(0, Math.round(longest - shortest));
+}
+
+/** Monotonic milliseconds. */
+export interface Period {
+  readonly since: number;
+  readonly until: number;
+}
+
+/**
+ * When the keys of a token were read to end at different times, surely so however late this process read any of them; null when they do not.
+ * It lasts no longer than the readings reach: a busy console may not know yet that the extension has arrived everywhere.
+ *
+ * @param before what this gave of the reading before
+ */
+export function unevenPeriod(
+  resource: string,
+  states: readonly NodeKeyState[],
+  fingerprint: string | null,
+  { now, readUntil }: Pick<ViewContext, "now" | "readUntil">,
+  before: Period | null,
+): Period | null {
+  const ends: number[] = [];
+  const latestEnds: number[] = [];
+  let until: number = now;
+  for (const { node, key, silent } of states) {
+    if (key === null || key.fingerprint !== fingerprint) continue;
+    ends.push(earliestEnd(key));
+    latestEnds.push(latestEnd(key));
+    if (silent === null) until = Math.min(until, Math.max(key.sentAt, readUntil?.(node, resource) ?? 0));
+  }
+  if (Math.max(...ends) - Math.min(...latestEnds) <= JUMP_MS) return null;
+  const since = before?.since ?? now;
+  return { since, until: Math.max(since, until, before?.until ?? 0) };
+}

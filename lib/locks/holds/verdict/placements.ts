@@ -1,0 +1,74 @@
+import type { LockRow } from "../../diagnose/rows/row";
+import { RecentMap } from "../../common/recent-map";
+
+/** What is used of a lock. */
+type Judged = Pick<LockRow, "verdict" | "fingerprint" | "votes" | "recognition" | "claims">;
+
+interface Counts {
+  /** Locks that were on several nodes with the same token. */
+  several: number;
+  one: number;
+  /** Locks on one node that were extended there: some client with such names needs no majority. */
+  extended: number;
+}
+
+const PATTERNS_MAX = 500;
+/** With fewer locks than this there is no rule. */
+const LOCKS_MIN = 5;
+/** From this share of locks on several nodes on, that is the rule. */
+const RULE_SHARE = 0.75;
+/** After this many locks the counts are halved, so that a changed client is noticed. */
+const LOCKS_MAX = 200;
+
+/** On how many nodes each client takes locks with such names. Used where the form of a key does not show whether its client needs a majority. */
+export class Placements {
+  readonly #counts = new RecentMap<Counts>(PATTERNS_MAX);
+
+  /** Counts a lock by the number of its nodes. @param before as it was judged before */
+  observe(family: string, before: Judged | undefined, now: Judged): void {
+    const { fingerprint, recognition, votes, verdict } = now;
+    if (fingerprint === null || recognition?.locksOn !== "either") return;
+    const known = before?.fingerprint === fingerprint ? before : null;
+    const isExtended = isProvedAlone(now) && (known === null || !isProvedAlone(known));
+    const hasSpread = known !== null && known.votes === 1 && votes > 1;
+    if (known !== null && !isExtended && !hasSpread) return;
+    const counts = this.#countsOf(nameOf(family, recognition.id));
+    if (hasSpread) counts.one = Math.max(0, counts.one - 1);
+    if (isExtended) counts.extended += 1;
+    if (votes > 1) counts.several += 1;
+    // A leftover is a result of the rule, so it does not count against it.
+    else if (known === null && verdict !== "leftover") counts.one += 1;
+    if (counts.one + counts.several <= LOCKS_MAX) return;
+    counts.one /= 2;
+    counts.several /= 2;
+  }
+
+  /** Whether a lock on one node was judged before the rule for its name was known. */
+  isOutdated(family: string, { verdict, votes, recognition, claims }: Judged): boolean {
+    if (votes !== 1 || recognition?.locksOn !== "either" || claims.length > 0) return false;
+    const isMajority = this.ruleOf(family, recognition.id) === "majority";
+    return isMajority ? verdict === "held" : verdict === "leftover";
+  }
+
+  /** Where locks with such names are acquired; null when too few were seen, or when they differ. */
+  ruleOf(family: string, layoutId: string): "majority" | "one_server" | null {
+    const { several = 0, one = 0, extended = 0 } = this.#counts.get(nameOf(family, layoutId)) ?? {};
+    if (several + one < LOCKS_MIN) return null;
+    if (several === 0) return "one_server";
+    return extended === 0 && several >= LOCKS_MIN && several >= RULE_SHARE * (several + one) ? "majority" : null;
+  }
+
+  #countsOf(name: string): Counts {
+    const counts = this.#counts.get(name) ?? { several: 0, one: 0, extended: 0 };
+    this.#counts.set(name, counts);
+    return counts;
+  }
+}
+
+function nameOf(family: string, layoutId: string): string {
+  return `${layoutId} ${family}`;
+}
+
+function isProvedAlone({ fingerprint: shown, claims }: Judged): boolean {
+  return claims.some(({ fingerprint, kind }) => fingerprint === shown && kind === "alone");
+}

@@ -1,0 +1,164 @@
+import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
+import type { Clock } from "@/lib/engine/core";
+import type { ViewContext } from "../observe/context";
+import type { Failures } from "../common/failures";
+import type { LockRow } from "../diagnose/rows/row";
+import type { LockStore } from "../diagnose/lock-store";
+import type { KeyChange } from "../observe/mirror/column";
+import type { Mirror } from "../observe/mirror/mirror";
+import { scanSignature } from "../observe/mirror/scan-reasons";
+import { shareRuns } from "../common/shared-work";
+import { sleep } from "../common/timing";
+
+/** An acquire or a release has reached all nodes after this time. */
+const SECOND_READING_MS = 60;
+/** A lock that changes hands all the time is shown as it is after this many readings. */
+const READINGS_MAX = 15;
+const READ_KEYS_MAX = 500;
+
+export type LockDifference = StreamEvents["locks"];
+
+interface PublisherSetup {
+  readonly clock: Clock;
+  readonly mirror: Mirror;
+  readonly store: LockStore;
+  readonly failures: Failures;
+  context(): ViewContext;
+  /** Learns what has happened to the servers, which may explain a reading. */
+  checkServers(): void;
+  scan(): Scan;
+  /** Some node must be read before the resource can be assessed. */
+  postpone(resource: string): void;
+  onChanged(row: LockRow): void;
+}
+
+/** Passes the mirrored keys to the store, and tells the listeners what has changed. Nodes disagree only once two readings say so. */
+export class Publisher {
+  readonly #setup: PublisherSetup;
+  readonly #listeners = new Set<(difference: LockDifference) => void>();
+  /** The findings that wait for a second reading, by resource. */
+  readonly #doubts = new Map<string, { readonly finding: string; readonly readings: number }>();
+  /** The first change on each node that is not judged yet. */
+  readonly #changes = new Map<string, KeyChange[]>();
+  readonly #failed = new Set<string>();
+  #publishedScan = "";
+  #isStopped = false;
+
+  constructor(setup: PublisherSetup) {
+    this.#setup = setup;
+  }
+
+  get hasListeners(): boolean {
+    return this.#listeners.size > 0;
+  }
+
+  /** Whether any lock waits for its second reading. */
+  get hasDoubts(): boolean {
+    return this.#doubts.size > 0;
+  }
+
+  /** @returns unsubscribes */
+  subscribe(listener: (difference: LockDifference) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  noteChange(resource: string, change: KeyChange): void {
+    // A scan finds a hundred thousand keys of which no time is known.
+    if (![change.readAt, change.writtenAt, change.knownUntil].some(Number.isFinite)) return;
+    const changes = this.#changes.get(resource);
+    if (changes === undefined) this.#changes.set(resource, [change]);
+    else if (!changes.some(({ node }) => node === change.node)) changes.push(change);
+  }
+
+  /** The locks whose assessment has thrown since the last call. */
+  takeFailed(): readonly string[] {
+    const failed = [...this.#failed];
+    this.#failed.clear();
+    return failed;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#listeners.clear();
+    this.#doubts.clear();
+  }
+
+  /** @param confirm see `LockStore.judge` */
+  publish(resources: readonly string[], confirm: (resource: string) => string | boolean = () => false): void {
+    if (this.#isStopped) return;
+    const { mirror, store } = this.#setup;
+    this.#setup.checkServers();
+    const context = this.#setup.context();
+    const roundTripsMs = mirror.columns.map(({ master }) => master.status().roundTripMs);
+    const changed: string[] = [];
+    const removed: string[] = [];
+    const publishOne = (resource: string): void => {
+      if (
+        mirror.needsReading(resource) ||
+        (store.rows.all.has(resource) && mirror.mayBeRenewed(resource, context.now))
+      ) {
+        this.#setup.postpone(resource);
+        return;
+      }
+      // The first review applies the limits, and the second drops the keys of a lock that has left the list.
+      mirror.admission.review(resource);
+      const states = mirror.columns.map((column, index) => column.stateOf(resource, roundTripsMs[index] ?? null));
+      const judgement = store.judge(resource, states, context, confirm(resource), this.#changes.get(resource));
+      mirror.admission.review(resource);
+      const row = judgement.kind === "changed" ? store.rows.all.get(resource) : undefined;
+      if (row !== undefined) this.#setup.onChanged(row);
+      if (judgement.kind === "changed") changed.push(resource);
+      else if (judgement.kind === "removed") removed.push(resourceIdOf(resource));
+      if (judgement.kind === "unconfirmed") {
+        this.#doubts.set(resource, { ...judgement, readings: (this.#doubts.get(resource)?.readings ?? 0) + 1 });
+        return;
+      }
+      this.#doubts.delete(resource);
+      this.#changes.delete(resource);
+    };
+    for (const resource of resources) {
+      try {
+        publishOne(resource);
+      } catch (error) {
+        this.#failed.add(resource);
+        this.#setup.failures.note("assessment", error);
+      }
+    }
+    this.#notify(context, changed, removed);
+  }
+
+  /** Reads the locks in doubt a second time, and publishes them. */
+  readonly resolveDoubts = shareRuns(async (): Promise<void> => {
+    const doubts = [...this.#doubts];
+    if (doubts.length > 0) await sleep(this.#setup.clock, SECOND_READING_MS);
+    while (doubts.length > 0 && !this.#isStopped) {
+      const slice = new Map(doubts.splice(0, READ_KEYS_MAX));
+      if (!(await this.#setup.mirror.reread([...slice.keys()]))) continue;
+      this.publish([...slice.keys()], (resource) => {
+        const doubt = slice.get(resource);
+        return doubt !== undefined && (doubt.readings >= READINGS_MAX || doubt.finding);
+      });
+    }
+  });
+
+  #notify(context: ViewContext, changed: readonly string[], removed: string[]): void {
+    const scan = this.#setup.scan();
+    const signature = scanSignature(scan);
+    if (changed.length === 0 && removed.length === 0 && signature === this.#publishedScan) return;
+    this.#publishedScan = signature;
+    const { store } = this.#setup;
+    let locks: LockDifference["changed"] | null = null;
+    const difference: LockDifference = {
+      readAt: context.readAt,
+      // Made only when it is read: a page reads the rows that it shows instead.
+      get changed() {
+        locks ??= changed.map((resource) => store.published(resource, context));
+        return locks;
+      },
+      removed,
+      scan,
+    };
+    for (const listener of this.#listeners) this.#setup.failures.attempt("listeners", () => listener(difference));
+  }
+}

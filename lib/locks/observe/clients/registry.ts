@@ -1,0 +1,569 @@
+import {
+  append,
+  escapeInvisible,
+  type HolderClient,
+  type LockHolding,
+  setBounded,
+  type WaitingClient,
+} from "@/lib/contract";
+import { type Clock, quorumOf } from "@/lib/engine/core";
+import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
+import type { ClientCapability, Master } from "@/lib/masters";
+import type { Failures } from "../../common/failures";
+import type { HoldReport } from "../../holds/observation";
+import { NONE } from "../../holds/state";
+import type { LockRows } from "../../diagnose/rows/lock-rows";
+import { Rotation } from "../../diagnose/rows/rotation";
+import type { LockRow } from "../../diagnose/rows/row";
+import { joinRows } from "../../diagnose/rows/row-groups";
+import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
+import { forEachInSlices, sleep } from "../../common/timing";
+import type { Client, Presence } from "./client";
+import type { ClientDirectory, HolderFacts } from "./directory";
+import { Messenger, type SendResult } from "./messenger";
+import { type ClientNode, ClientRecords } from "./records";
+
+const POLL_EVERY_MS = 1000;
+/** While there is nothing to report, clients are asked at this interval. They keep a late release for three times as long. */
+const QUIET_ROLL_CALL_MS = 30_000;
+/** They are asked with every poll for this time after the last reason, since a holder may release just after its lock has expired. */
+const BUSY_FOR_MS = 10_000;
+const PAUSE_MS_MIN = 200;
+/** Checks whose result rarely changes run in one of this many polls. */
+const SLOW_POLLS = 10;
+/** After this time without a subscription, a client's record is no longer expected to change. */
+const LONG_ABSENT_MS = 3000;
+/** How long a one-shot command waits for a status. */
+const DECIDE_MS_MAX = 4000;
+/** Locks that one poll reads for each purpose. */
+const LOCK_READS_MAX = 200;
+
+/** With more missing replies to a roll call, a client that replied to the one before gets one more poll. */
+const LATE_REPLIES_MAX = 50;
+
+const RUN_IDS_MAX = 1000;
+/** Lists of masters that are kept of one client. */
+const SERVER_LISTS_MAX = 8;
+const LATEST_LOCKS_MAX = 16;
+
+const REFUSALS: readonly (readonly [ClientCapability, effect: string, grant: string])[] = [
+  ["records", "Client records cannot be listed", "+zrange +getrange ~redlock:{guard}:*"],
+  ["subscribers", "Disconnected clients cannot be detected", "+pubsub|numsub"],
+  [
+    "messages",
+    "Clients cannot be asked for their status, labels and waits",
+    "+publish +subscribe &redlock:{guard}:handed:*",
+  ],
+];
+
+interface RegistrySetup {
+  readonly masters: readonly Master[];
+  readonly clock: Clock;
+  readonly failures: Failures;
+  readonly wallClock: () => number;
+  readonly rows: LockRows;
+  /** Whether the key patterns allow showing this name. */
+  isVisible(resource: string): boolean;
+  readLocks(resources: readonly string[]): Promise<ReadonlyMap<string, readonly NodeKeyState[]>>;
+  /** The holder or the waiters of a listed lock have changed. */
+  onChange(resource: string): void;
+  onReport(resource: string, fingerprint: string, report: HoldReport): void;
+  /** Whether a client may still report a hold that has lost its keys. */
+  expectsReports(): boolean;
+}
+
+/** Joins the engine's clients to the listed locks. One poll per second serves every reader. */
+export class ClientRegistry implements ClientDirectory {
+  readonly records: ClientRecords;
+  readonly #setup: RegistrySetup;
+  readonly #nodes: readonly ClientNode[];
+  readonly #messenger: Messenger;
+  #waiters = new Map<string, { readonly client: Client; readonly wait: ReportedWait }[]>();
+  /** Locks that every poll checks: their rows are outdated, or they have changed during their holder's absence. */
+  readonly #suspects = new Set<string>();
+  /** The locks that were taken over, as last found. */
+  #takenOver: readonly string[] = [];
+  readonly #unidentified: Rotation;
+  /** Recent lookups of single locks, shared by all pages that show them. */
+  readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
+  /** Since when the connection to each node is unbroken. */
+  readonly #connectedAt = new Map<string, number>();
+  /** Also by earlier IDs, since a client may report one after its server has restarted or failed over. */
+  readonly #nodesByRunId = new Map<string, string>();
+  #busyAt = Number.NEGATIVE_INFINITY;
+  #contendedAt = Number.NEGATIVE_INFINITY;
+  #rollCalledAt = Number.NEGATIVE_INFINITY;
+  #polls = 0;
+  #nextPrefixPoll = 0;
+  #polling: Promise<void> | null = null;
+  #isStopped = false;
+
+  constructor(setup: RegistrySetup) {
+    this.#setup = setup;
+    this.#unidentified = new Rotation(setup.rows, 1);
+    this.#nodes = setup.masters.filter((master): master is ClientNode => master.clients !== undefined);
+    this.records = new ClientRecords(this.#nodes, setup.wallClock);
+    this.#messenger = new Messenger(this.#nodes, setup.clock, (...report) =>
+      setup.failures.attempt("clients", () => this.#noteReport(...report)),
+    );
+    for (const node of this.#nodes) node.onChange(() => this.#noteConnection(node));
+  }
+
+  #noteConnection(node: ClientNode): void {
+    const { runId } = node.status();
+    if (runId !== null) setBounded(this.#nodesByRunId, runId, node.id, RUN_IDS_MAX);
+    if (node.status().state === "down") this.#connectedAt.delete(node.id);
+    else if (!this.#connectedAt.has(node.id)) this.#connectedAt.set(node.id, this.#setup.clock.now());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#messenger.stopListening();
+  }
+
+  /** Call it when a lock has changed. */
+  noteLock({ resource, fingerprint, states }: LockRow): void {
+    if (this.#find(fingerprint, states)?.baselines.has(resource)) this.#suspects.add(resource);
+  }
+
+  findClient(fingerprint: string | null, states: readonly NodeKeyState[]): HolderClient | null {
+    return this.#find(fingerprint, states)?.view ?? null;
+  }
+
+  findById(clientId: string): HolderClient | null {
+    return this.records.clients.get(clientId)?.view ?? null;
+  }
+
+  findHolder(fingerprint: string | null, states: readonly NodeKeyState[]): HolderFacts | null {
+    const client = this.#find(fingerprint, states);
+    if (client === undefined || fingerprint === null) return null;
+    const hold = client.holds.get(fingerprint);
+    const now = this.#setup.clock.now();
+    const age = (msAgo: number | null = null): number | null =>
+      hold === undefined || msAgo === null ? null : now - hold.reportedAt + msAgo;
+    const toTime = (msAgo: number | null): number | null =>
+      msAgo === null ? null : Math.max(0, Math.round(this.#setup.wallClock() - msAgo));
+    const [heldMs, releaseRequestedMsAgo] = [age(hold?.heldMs), age(hold?.releaseRequestedMsAgo)];
+    const tag = findTag(fingerprint, states);
+    const holding: LockHolding = {
+      label: hold?.label ?? null,
+      acquiredAt: toTime(heldMs),
+      intent: hold?.intent ?? (tag?.clientId === client.info.id ? tag.intent : null),
+      canRequestRelease: hold?.canRequestRelease === true && client.view.status === "responsive",
+      releaseRequestedAt: toTime(releaseRequestedMsAgo),
+    };
+    const statusForMs = now - (client.statusAt ?? now);
+    const validUntil =
+      hold?.validMs && client.view.status === "responsive" ? hold.reportedAt + hold.validMs : undefined;
+    return {
+      client: client.view,
+      holding,
+      statusForMs,
+      heldMs,
+      validUntil,
+      releaseRequestedMsAgo,
+      loss: client.findLoss(now),
+    };
+  }
+
+  listWaiters(resource: string): readonly WaitingClient[] {
+    if (this.#waiters.size === 0) return NONE;
+    const waiters = (this.#waiters.get(resource) ?? []).map(({ client, wait }) => {
+      const { id, name, host, pid, status } = client.view;
+      return { id, name, host, pid, status, label: wait.label, waitingMs: wait.waitingMs };
+    });
+    return waiters.sort((a, b) => b.waitingMs - a.waitingMs);
+  }
+
+  listAwaited(): Iterable<string> {
+    return this.#waiters.keys();
+  }
+
+  summarizeActivity(resource: string, fingerprint: string | null, client: HolderClient | null): number {
+    const hold = client === null ? undefined : this.records.clients.get(client.id)?.holds.get(fingerprint ?? "");
+    const stage = hold === undefined ? 0 : hold.releaseRequestedMsAgo !== null ? 3 : hold.canRequestRelease ? 2 : 1;
+    return 4 * (this.#waiters.get(resource)?.length ?? 0) + stage;
+  }
+
+  /** What the console cannot find out, and how to grant it. */
+  listNotes(): string[] {
+    const notes = REFUSALS.flatMap(([capability, effect, grant]) => {
+      const nodes = this.#nodes
+        .filter((node) => node.clients.isRefused(capability) && node.status().role !== "sentinel")
+        .map(({ id }) => id);
+      if (nodes.length === 0) return [];
+      return `${effect} on ${nodes.join(", ")}: an ACL or proxy refuses it. The console's Redis user needs ${grant}.`;
+    });
+    const down = this.#nodes.filter((node) => node.status().state === "down").map(({ id }) => id);
+    if (down.length > 0) notes.push(`Clients cannot be checked on unreachable nodes: ${down.join(", ")}.`);
+    if (this.records.isTruncated) notes.push("There are more clients than the console tracks, so some may be missing.");
+    return notes;
+  }
+
+  async send(clientId: string, command: ClientCommand): Promise<SendResult> {
+    const result = await this.#messenger.send(clientId, command);
+    const isRequested = command.kind === "release" && result.kind === "sent" && result.outcome === "requested";
+    if (isRequested) await this.#messenger.send(clientId, { kind: "report", resource: command.resource });
+    return result;
+  }
+
+  /** Looks up the holder of one lock, unless the last poll has confirmed it. */
+  async identify(resource: string, fingerprint: string, states: readonly NodeKeyState[]): Promise<void> {
+    const now = this.#setup.clock.now();
+    const known = this.#find(fingerprint, states);
+    const reportedAt = known?.holds.get(fingerprint)?.reportedAt ?? Number.NEGATIVE_INFINITY;
+    if (now - reportedAt < 2 * POLL_EVERY_MS) return;
+    const recent = this.#lookups.get(fingerprint + resource);
+    if (recent !== undefined && now - recent.at < POLL_EVERY_MS) return recent.done;
+    const done = this.records.lookUp(resource, fingerprint, findTag(fingerprint, states)?.clientId).then(async () => {
+      const client = this.#find(fingerprint, states);
+      const mayReply = client !== undefined && (client.isUndecided || client.view.status === "responsive");
+      if (mayReply) await this.#messenger.send(client.info.id, { kind: "report", resource });
+    });
+    setBounded(this.#lookups, fingerprint + resource, { at: now, done }, LOCK_READS_MAX);
+    return done;
+  }
+
+  /** Names the clients that have appeared since the last poll. */
+  async catchUp(): Promise<void> {
+    await this.records.readUnread();
+    await this.#publish();
+  }
+
+  /** Polls until these clients have a status, for a command that cannot look again later. */
+  async decide(isWanted: (client: Client) => boolean): Promise<void> {
+    const { clock } = this.#setup;
+    const deadline = clock.now() + DECIDE_MS_MAX;
+    // A poll under way may have begun before the locks were read.
+    await this.#polling;
+    while (!this.#isStopped && clock.now() < deadline) {
+      await this.poll();
+      if (![...this.records.clients.values()].some((client) => client.isUndecided && isWanted(client))) return;
+      await sleep(clock, PAUSE_MS_MIN);
+    }
+  }
+
+  /** Whether some client had begun a wait shortly before one of the latest reports, as callers of a busy lock do. */
+  get isContended(): boolean {
+    return this.#setup.clock.now() - this.#contendedAt < BUSY_FOR_MS;
+  }
+
+  /** Asks only who waits. */
+  async pollWaiters(): Promise<void> {
+    if (this.#isStopped) return;
+    await this.#messenger.callRoll();
+    this.#indexWaiters();
+  }
+
+  poll(): Promise<void> {
+    if (this.#nodes.length === 0 || this.#isStopped) return Promise.resolve();
+    this.#polling ??= this.#poll().finally(() => {
+      this.#polls += 1;
+      this.#polling = null;
+    });
+    return this.#polling;
+  }
+
+  async #poll(): Promise<void> {
+    const { records } = this;
+    const startedAt = this.#setup.clock.now();
+    const isThorough = this.#polls % SLOW_POLLS === 0;
+    if (isThorough) this.#pruneOwners();
+    for (const node of this.#nodes) this.#noteConnection(node);
+    for (const client of records.clients.values()) client.followWallClock(startedAt);
+    // Through its async context, a lookup's promise keeps the whole HTTP request that started it.
+    for (const [key, { at }] of this.#lookups) if (startedAt - at >= POLL_EVERY_MS) this.#lookups.delete(key);
+    await records.readIndexes(this.#polls === 0 ? this.#nodes : rotate(this.#nodes, this.#polls, 1));
+    await records.readUnread();
+    if (this.#polls >= this.#nextPrefixPoll) await this.#findKeyPrefix();
+    if ((records.clients.size === 0 && !this.#setup.expectsReports()) || this.#isStopped)
+      this.#messenger.stopListening();
+    else if (await this.#isRollCallDue(startedAt)) {
+      const isAfterPause = startedAt - this.#rollCalledAt >= SLOW_POLLS * POLL_EVERY_MS;
+      this.#rollCalledAt = startedAt;
+      await this.#messenger.callRoll();
+      await this.#checkLocks();
+      await this.#checkSilent(startedAt, isThorough || isAfterPause);
+      this.#indexWaiters();
+      await this.#publish();
+    }
+  }
+
+  /** Without a lock, a waiter or a client in doubt, a roll call would only wake idle processes. */
+  async #isRollCallDue(now: number): Promise<boolean> {
+    const clients = [...this.records.clients.values()];
+    const isOfInterest = ({ holds, waits, isUndecided, view, reportedAt }: Client): boolean =>
+      isUndecided ||
+      (view.status === "responsive" && (holds.size + waits.length > 0 || reportedAt < this.#rollCalledAt));
+    // Without a quorum, clients wait for locks that nobody holds.
+    const isTroubled = this.#nodes.filter((node) => node.status().isVoting).length < quorumOf(this.#nodes.length);
+    if (this.#setup.rows.all.size > 0 || isTroubled || clients.some(isOfInterest) || this.#setup.expectsReports())
+      this.#busyAt = now;
+    if (now - this.#busyAt < BUSY_FOR_MS || now - this.#rollCalledAt >= QUIET_ROLL_CALL_MS - POLL_EVERY_MS / 2)
+      return true;
+    // The nodes show who has left or returned, without a message to any client.
+    const ids = clients.map(({ info }) => info.id);
+    const subscribed = await Promise.all(this.#nodes.map((node) => node.clients.findSubscribed(ids)));
+    if (subscribed.every((found) => found === null)) return false;
+    return clients.some(
+      ({ info, absentSince }) => subscribed.some((found) => found?.has(info.id)) !== (absentSince === null),
+    );
+  }
+
+  /** Fingerprints are short, so an entry that outlives its lock could match another one. */
+  #pruneOwners(): void {
+    const { owners } = this.records;
+    const rows = this.#setup.rows.all;
+    // A command that reads a single lock has no rows.
+    if (owners.size === 0 || rows.size === 0) return;
+    const known = new Set(this.#takenOver.map((resource) => rows.get(resource)?.fingerprint));
+    if ([...owners.keys()].every((fingerprint) => known.has(fingerprint))) return;
+    const unused = new Set(owners.keys());
+    this.#takenOver = [...rows.values()]
+      .filter((row) => unused.delete(row.fingerprint ?? ""))
+      .map((row) => row.resource);
+    for (const fingerprint of unused) owners.delete(fingerprint);
+  }
+
+  /** Key patterns can hide a key prefix from the scan. One unidentified lock at a time is tried, as most have random tokens. */
+  async #findKeyPrefix(): Promise<void> {
+    const [row] = this.#unidentified.take(
+      this.#setup.clock.now(),
+      () => this.#setup.rows.groups.select(isUnidentified),
+      ({ fingerprint, states }) => !this.#find(fingerprint, states),
+    );
+    if (row?.fingerprint == null) return;
+    await this.records.lookUp(row.resource, row.fingerprint, findTag(row.fingerprint, row.states)?.clientId);
+    if (!this.#find(row.fingerprint, row.states)) this.#nextPrefixPoll = this.#polls + SLOW_POLLS;
+  }
+
+  /** Finds locks that have another holder than their token names: taken over, or renewed although the client is absent. */
+  async #checkLocks(): Promise<void> {
+    const { rows } = this.#setup;
+    const doubtful: [fingerprint: string, keyPrefix: string][] = [];
+    for (const client of this.records.clients.values()) {
+      if (client.absentSince === null || !client.hasLocks) client.baselines.clear();
+      client.hasLocks = false;
+      client.isRenewedWhileAbsent = false;
+      for (const { fingerprint, resources } of client.holds.values()) {
+        const row = rows.all.get(resources[0] ?? "");
+        const isOthers = row?.fingerprint === fingerprint && this.#find(fingerprint, row.states) !== client;
+        if (isOthers) doubtful.push([fingerprint, client.keyPrefix]);
+      }
+    }
+    const unread = new Map<string, { readonly client: Client; readonly fingerprint: string }>();
+    await this.#forEachRow((row) => {
+      const { resource, fingerprint, states } = row;
+      if (row.hasSameClients(this)) this.#suspects.delete(resource);
+      else this.#suspects.add(resource);
+      const client = this.#find(fingerprint, states);
+      if (client === undefined || fingerprint === null) return;
+      client.hasLocks = true;
+      const isConfirmed = client.view.status === "responsive" && client.holds.has(fingerprint);
+      if (!isConfirmed || client.absentSince !== null) doubtful.push([fingerprint, client.keyPrefix]);
+      if (client.absentSince === null) return;
+      const baseline = client.baselines.get(resource);
+      if (baseline?.fingerprint !== fingerprint) {
+        if (unread.size < LOCK_READS_MAX) unread.set(resource, { client, fingerprint });
+      } else if (isRenewedSince(baseline.states, states, fingerprint)) {
+        client.isRenewedWhileAbsent = true;
+        this.#suspects.add(resource);
+      }
+    });
+    // At the pace at which the locks of a client take turns, some would never be reached.
+    const turn = this.#polls + Math.floor(Math.sqrt(this.#polls));
+    for (const owner of rotate(doubtful, turn, LOCK_READS_MAX)) this.records.wantOwner(...owner);
+    await this.records.readUnread();
+    if (unread.size === 0) return;
+    // Read anew: the mirror may not have seen the client's own last renewal yet.
+    const read = await this.#setup.readLocks([...unread.keys()]);
+    for (const [resource, { client, fingerprint }] of unread)
+      setBounded(client.baselines, resource, { fingerprint, states: read.get(resource) ?? [] }, rows.all.size);
+  }
+
+  /** Decides the status of the clients that have not replied since `since`. */
+  async #checkSilent(since: number, isThorough: boolean): Promise<void> {
+    const { clock } = this.#setup;
+    const isDue = ({ absentSince }: Client): boolean =>
+      isThorough || absentSince === null || since - absentSince < LONG_ABSENT_MS;
+    const unreported = [...this.records.clients.values()].filter(
+      (client) => client.reportedAt < since && (client.hasLocks || isDue(client)),
+    );
+    // So many missing replies are probably still on their way. Asking each client again on every node would delay them further.
+    const silent =
+      unreported.length > LATE_REPLIES_MAX
+        ? unreported.filter(({ reportedAt }) => reportedAt < since - POLL_EVERY_MS)
+        : unreported;
+    if (silent.length === 0) return;
+    const ids = silent.map(({ info }) => info.id);
+    const from = clock.now();
+    const checks = await Promise.all(
+      this.#nodes.map(async (node) => {
+        const subscribed = await node.clients.findSubscribed(ids);
+        const asked = await this.#messenger.ask(node, subscribed === null ? ids : [...subscribed]);
+        return { node: node.id, status: node.status(), subscribed, asked };
+      }),
+    );
+    const until = clock.now();
+    const isAbsent = ({ info }: Client): boolean => !checks.some(({ subscribed }) => subscribed?.has(info.id));
+    await this.records.reread(silent.filter((client) => isDue(client) && isAbsent(client)));
+    for (const client of silent) {
+      if (client.reportedAt >= since) continue;
+      const { id } = client.info;
+      const presence = checks.map(({ node, status, subscribed, asked }): Presence => {
+        const isCounted =
+          subscribed !== null && status.isCluster !== true && !status.shards?.some(({ problem }) => problem !== null);
+        const isSubscribed = subscribed?.has(id) || (isCounted ? false : null);
+        // In a Cluster, the member on which the client subscribed must be among those counted.
+        const runId = status.memberRunIds?.find((one) => one === client.records.get(node)?.runId) ?? status.runId;
+        const upForMs = Math.max(status.uptimeMs ?? 0, until - (this.#connectedAt.get(node) ?? until));
+        return { node, runId, isSubscribed, isDown: status.state === "down", upForMs, wasAsked: asked.has(id) };
+      });
+      client.noteSilence(presence, from, until);
+      if (client.absentSince === null || client.hasLocks) continue;
+      client.holds.clear();
+      if (client.records.size === 0) this.records.clients.delete(id);
+    }
+  }
+
+  #noteReport(report: ClientReport, { database }: ClientNode, isPartial: boolean, askedAt?: number): void {
+    // Channels are shared by all databases of a server.
+    const keyspace = report.keyspaces.find((one) => one.database === database);
+    const client = keyspace
+      ? this.records.add(report.client, keyspace.keyPrefix)
+      : this.records.clients.get(report.client.id);
+    if (!client) return;
+    const reportedAt = this.#setup.clock.now();
+    client.noteReport(reportedAt);
+    const { id, name, host, pid } = client.view;
+    const source = { client: { id, name, host, pid }, receivedAt: reportedAt, isExact: report.hasExactTimes === true };
+    client.serverLists = (report.serverLists ?? [])
+      .filter((list) => list.database === database && list.count >= Math.max(1, list.ids.length))
+      .slice(0, SERVER_LISTS_MAX)
+      .map((list) => ({ ...list, ids: list.ids.map((runId) => this.#nodesByRunId.get(runId) ?? runId).sort() }));
+    for (const { latest } of client.serverLists)
+      if (latest !== undefined) setBounded(client.latestLocks, latest, true, LATEST_LOCKS_MAX);
+    const known = client.holds;
+    if (!isPartial && report.holdCount <= report.holds.length) client.holds = new Map();
+    for (const hold of report.holds) {
+      if (hold.database !== database) continue;
+      const before = known.get(hold.fingerprint);
+      const times = {
+        reportedAt,
+        firstReportedAt: before?.firstReportedAt ?? reportedAt,
+        startedAt: Math.min(before?.startedAt ?? reportedAt, reportedAt - hold.heldMs),
+        askedAt: askedAt ?? before?.askedAt ?? null,
+      };
+      setBounded(client.holds, hold.fingerprint, { ...escapeLabel(hold), ...times }, 2 * ENTRIES_MAX);
+      if (askedAt === undefined) continue;
+      for (const resource of hold.resources)
+        this.#setup.onReport(resource, hold.fingerprint, {
+          kind: "claim",
+          ...source,
+          at: askedAt,
+          latestAt: reportedAt,
+          startedAt: reportedAt - hold.heldMs,
+        });
+    }
+    for (const release of report.lateReleases ?? []) {
+      if (askedAt === undefined || release.database !== database) continue;
+      for (const resource of release.resources)
+        this.#setup.onReport(resource, release.fingerprint, {
+          kind: "late_release",
+          ...source,
+          startedAt: reportedAt - release.releasedMsAgo - (release.heldMs ?? 0),
+          at: askedAt - release.releasedMsAgo,
+          latestAt: reportedAt - release.releasedMsAgo,
+        });
+    }
+    if (isPartial) {
+      // Its last full report may still have it waiting for the lock that it now holds.
+      const held = new Set(report.waits.length === 0 ? report.holds.flatMap(({ resources }) => resources) : []);
+      client.waits = client.waits.filter(({ resources }) => !resources.some((resource) => held.has(resource)));
+      this.#indexWaiters();
+      return;
+    }
+    if (report.waits.some(({ waitingMs }) => waitingMs < POLL_EVERY_MS)) this.#contendedAt = reportedAt;
+    client.omittedWaits = Math.max(0, report.waitCount - report.waits.length);
+    client.waits = report.waits
+      .filter((wait) => wait.database === database)
+      .map((wait) => ({
+        ...escapeLabel(wait),
+        resources: wait.resources.filter((resource) => this.#setup.isVisible(resource)),
+      }));
+  }
+
+  #indexWaiters(): void {
+    this.#waiters = new Map();
+    for (const client of this.records.clients.values()) {
+      for (const wait of client.waits) {
+        for (const resource of wait.resources) append(this.#waiters, resource, { client, wait });
+      }
+    }
+  }
+
+  #publish(): Promise<void> {
+    return this.#forEachRow((row) => {
+      if (row.hasSameClients(this)) return;
+      this.#suspects.add(row.resource);
+      this.#setup.onChange(row.resource);
+    });
+  }
+
+  /** Visits the locks that clients report or whose clients have changed, and some others of each client in turn. */
+  #forEachRow(visit: (row: LockRow) => void): Promise<void> {
+    const { rows, clock } = this.#setup;
+    const { clients, hasNewClient, hasNewOwner } = this.records;
+    this.records.hasNewClient = false;
+    this.records.hasNewOwner = false;
+    const parts = rows.groups.list().map((group) => {
+      const { first } = group;
+      if (hasNewOwner || (hasNewClient && isUnidentified(first)) || first.hasActivity || !first.hasSameClients(this))
+        return group;
+      return { rows: first.client === null ? NONE : rotate(group.rows, this.#polls, LOCK_READS_MAX) };
+    });
+    const held = [...clients.values()].flatMap(({ holds }) =>
+      [...holds.values()].flatMap(({ resources }) => resources),
+    );
+    const names = new Set([...this.#suspects, ...this.#waiters.keys(), ...held]);
+    for (const { resource } of joinRows(parts)) names.add(resource);
+    return forEachInSlices(clock, names, (resource) => {
+      const row = rows.find(resource);
+      if (row === undefined) this.#suspects.delete(resource);
+      else visit(row);
+    });
+  }
+
+  #find(fingerprint: string | null, states: readonly NodeKeyState[]): Client | undefined {
+    const { clients, owners } = this.records;
+    if (fingerprint === null || clients.size === 0) return undefined;
+    return clients.get(owners.get(fingerprint) ?? findTag(fingerprint, states)?.clientId ?? "");
+  }
+}
+
+function isUnidentified({ isTagged, client }: LockRow): boolean {
+  return isTagged && client === null;
+}
+
+function findTag(fingerprint: string | null, states: readonly NodeKeyState[]): ClientTag | null {
+  for (const { key } of states) if (key !== null && key.fingerprint === fingerprint) return key.clientTag ?? null;
+  return null;
+}
+
+function isRenewedSince(before: readonly NodeKeyState[], after: readonly NodeKeyState[], fingerprint: string): boolean {
+  return before.some(({ key, silent }, index) => {
+    const later = after[index]?.key;
+    if (silent !== null || key?.fingerprint !== fingerprint || later?.fingerprint !== fingerprint) return false;
+    return later.sentAt > key.sentAt && isRenewed(key, later);
+  });
+}
+
+/** Up to `size` items, others in each turn. */
+function rotate<Item>(items: readonly Item[], turn: number, size: number): readonly Item[] {
+  const start = (turn % Math.max(1, Math.ceil(items.length / size))) * size;
+  return items.slice(start, start + size);
+}
+
+function escapeLabel<Call extends { readonly label: string | null }>(call: Call): Call {
+  return { ...call, label: call.label && escapeInvisible(call.label) };
+}

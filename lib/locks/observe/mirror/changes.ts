@@ -1,0 +1,215 @@
+import { countDrops } from "@/lib/contract";
+import type { Clock } from "@/lib/engine/core";
+import type { ReadAnswer } from "@/lib/masters";
+import { shareRuns } from "../../common/shared-work";
+
+/** Keys read in one round trip. A failure halves the number. */
+const BATCH_MAX = 500;
+const BATCH_MIN = 10;
+/**
+ * Keys that wait to be read; when there are more, everything is read again. Below that it would not be cheaper: a reading of everything
+ * also reads what has not changed, and meanwhile each changed lock is read once more before it is judged.
+ */
+const WAITING_MAX = 250_000;
+/** The two reports of a short lock, its acquire and its release, arrive within this time. */
+export const MOMENT_MS = 250;
+/** Nobody can follow more short locks a second than this on a page. Reading the few that happen to be held would double the CPU time. */
+const CROWD_PER_SECOND = 120;
+/** Keys that look like short locks are not put off beyond this number, and as many are checked by one command. */
+const PUT_OFF_MAX = 1000;
+/** When someone waits, fewer short locks than this do not pay for the round trip that shows them to be gone. */
+const PAIRED_MIN = 100;
+
+/** The reports about one key since it was last read. Times are monotonic milliseconds. */
+export interface Reports {
+  readonly firstAt: number;
+  lastAt: number;
+  /** There is an even number of them, as for a short lock. */
+  isPaired: boolean;
+  /** It is not put off, even if it looks like a short lock. */
+  isHurried: boolean;
+}
+
+export interface ChangeQueueSetup {
+  readonly clock: Clock;
+  /** Lowers `WAITING_MAX` where memory is short. */
+  readonly waitingMax?: number | undefined;
+  /** Reads keys and stores the result. Never rejects. */
+  read(resources: readonly string[], reports: ReadonlyMap<string, Reports>): Promise<ReadAnswer>;
+  isStored(resource: string): boolean;
+  /** See `Master.areGone`. */
+  areGone(resources: readonly string[]): Promise<boolean>;
+  /** Too many keys waited, and the queue was cleared. */
+  onOverflow(): void;
+}
+
+/** Keys of one node that changed and wait to be read: each once, in batches, one batch at a time. */
+export class ChangeQueue {
+  readonly #setup: ChangeQueueSetup;
+  #waiting = new Map<string, Reports>();
+  /** A key that changed again meanwhile waits as well. */
+  #underWay = new Map<string, Reports>();
+  #wantsAll = false;
+  #wantsPaired = false;
+  #batchMax = BATCH_MAX;
+  readonly #pairRate: AverageRate;
+  #crowdedUntil = Number.NEGATIVE_INFINITY;
+
+  constructor(setup: ChangeQueueSetup) {
+    this.#setup = setup;
+    this.#pairRate = new AverageRate(setup.clock.now());
+  }
+
+  /** There are so many short locks that even an active console should put them off. */
+  get isCrowded(): boolean {
+    return this.#setup.clock.now() < this.#crowdedUntil;
+  }
+
+  add(resources: readonly string[]): void {
+    const now = this.#setup.clock.now();
+    let pairs = 0;
+    for (const resource of resources) {
+      const reports = this.#waiting.get(resource);
+      if (reports === undefined)
+        this.#waiting.set(resource, { firstAt: now, lastAt: now, isPaired: false, isHurried: false });
+      else {
+        reports.lastAt = now;
+        reports.isPaired = !reports.isPaired;
+        if (reports.isPaired) pairs += 1;
+      }
+    }
+    if (this.#pairRate.note(now, pairs) > CROWD_PER_SECOND) this.#crowdedUntil = now + 1.5 * AVERAGE_OVER_MS;
+    if (this.#waiting.size <= (this.#setup.waitingMax ?? WAITING_MAX)) return;
+    countDrops("changed_keys", this.#waiting.size);
+    this.clear();
+    this.#setup.onOverflow();
+  }
+
+  /** Includes a key in the next reading, if it has changed. */
+  hurry(resource: string): void {
+    const reports = this.#waiting.get(resource);
+    if (reports !== undefined) reports.isHurried = true;
+  }
+
+  /** Keys that were asked for and are not read yet. */
+  get overdue(): number {
+    return this.#underWay.size === 0 ? 0 : this.#underWay.size + this.#waiting.size;
+  }
+
+  /** Whether a key changed and is not read yet. */
+  has(resource: string): boolean {
+    return this.#waiting.has(resource) || this.#underWay.has(resource);
+  }
+
+  /** Whether a key changed after its last reading was requested. */
+  isWaiting(resource: string): boolean {
+    return this.#waiting.has(resource);
+  }
+
+  /** When each stored key that is not read yet was last reported. */
+  listUnread(): ReadonlyMap<string, number> {
+    const unread = [...this.#underWay, ...this.#waiting].filter(([resource]) => this.#setup.isStored(resource));
+    return new Map(unread.map(([resource, { lastAt }]) => [resource, lastAt]));
+  }
+
+  /** Reads every key that waits. @returns false after a failure, or if the queue was cleared */
+  readAll(): Promise<boolean> {
+    this.#wantsAll = true;
+    return this.#read();
+  }
+
+  /** Puts off the keys that look like short locks, which are probably gone again. */
+  readLasting(): Promise<boolean> {
+    return this.#read();
+  }
+
+  /** Reads every key that changed more than `MOMENT_MS` ago. The short locks among them cost one command together. */
+  readSettled(): Promise<boolean> {
+    this.#wantsPaired = true;
+    return this.#read();
+  }
+
+  clear(): void {
+    this.#waiting = new Map();
+    this.#underWay = new Map();
+  }
+
+  readonly #read = shareRuns(async (): Promise<boolean> => {
+    const pairedMin = this.#wantsAll ? PAIRED_MIN : 2;
+    const wanted = this.#takeWanted();
+    this.#underWay = wanted;
+    await this.#dropGone(wanted, pairedMin);
+    if (this.#underWay !== wanted) return false;
+    for (const names = [...wanted.keys()]; names.length > 0; ) {
+      const batch = names.splice(0, this.#batchMax);
+      const { kind } = await this.#setup.read(batch, wanted);
+      if (this.#underWay !== wanted) return false;
+      if (kind !== "readings") {
+        this.#batchMax = Math.max(BATCH_MIN, Math.round(this.#batchMax / 2));
+        this.#waiting = new Map([...wanted, ...this.#waiting]);
+        wanted.clear();
+        return false;
+      }
+      this.#batchMax = Math.min(BATCH_MAX, this.#batchMax * 2);
+      for (const resource of batch) wanted.delete(resource);
+    }
+    return true;
+  });
+
+  async #dropGone(wanted: Map<string, Reports>, pairedMin: number): Promise<void> {
+    const paired: string[] = [];
+    for (const [name, { isPaired, isHurried }] of wanted)
+      if (isPaired && !isHurried && !this.#setup.isStored(name)) paired.push(name);
+    while (paired.length >= pairedMin) {
+      const batch = paired.splice(0, PUT_OFF_MAX);
+      if (!(await this.#setup.areGone(batch))) return;
+      for (const resource of batch) if (!this.#setup.isStored(resource)) wanted.delete(resource);
+    }
+  }
+
+  #takeWanted(): Map<string, Reports> {
+    const waiting = this.#waiting;
+    const wantsPaired = this.#wantsPaired || waiting.size > PUT_OFF_MAX;
+    this.#wantsPaired = false;
+    if (this.#wantsAll) {
+      this.#wantsAll = false;
+      this.#waiting = new Map();
+      return waiting;
+    }
+    const reportedBefore = this.#setup.clock.now() - MOMENT_MS;
+    const wanted = new Map<string, Reports>();
+    // `forEach` allocates no pair for each of the thousands of keys that are put off.
+    waiting.forEach((reports, resource) => {
+      const isDue = reports.isPaired ? wantsPaired : reports.lastAt <= reportedBefore;
+      if (!isDue && !reports.isHurried && !this.#setup.isStored(resource)) return;
+      wanted.set(resource, reports);
+      waiting.delete(resource);
+    });
+    return wanted;
+  }
+}
+
+/** An average is taken over so long, milliseconds. */
+const AVERAGE_OVER_MS = 5000;
+
+/** How many changes a second there are on the average of some seconds, whatever the bursts among them. */
+export class AverageRate {
+  #since: number;
+  #changes = 0;
+
+  /** @param now monotonic milliseconds */
+  constructor(now: number) {
+    this.#since = now;
+  }
+
+  /** @param now monotonic milliseconds @returns the average when a period is over, else 0 */
+  note(now: number, changes: number): number {
+    this.#changes += changes;
+    const overMs = now - this.#since;
+    if (overMs < AVERAGE_OVER_MS) return 0;
+    const perSecond = Math.round((this.#changes / overMs) * 1000);
+    this.#since = now;
+    this.#changes = 0;
+    return perSecond;
+  }
+}

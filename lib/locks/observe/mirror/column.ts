@@ -1,0 +1,530 @@
+import type { Scan } from "@/lib/contract";
+import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
+import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } from "@/lib/masters";
+import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
+import type { Stall } from "../own-delay";
+import { forEachInSlices } from "../../common/timing";
+import { UnreadShards } from "./unread-shards";
+import type { Admission } from "./admission";
+import type { Reports } from "./changes";
+import {
+  FORBIDDEN,
+  isChanged,
+  keepFoundFlag,
+  LEFT_OUT,
+  latestEnd,
+  type NodeKeyState,
+  ReplyTimes,
+  StoredKey,
+  storedKeyOf,
+} from "./key-state";
+import type { KeyTable, LeftOut, Row } from "./key-table";
+import type { LockNames } from "./lock-names";
+import type { Patterns } from "./patterns";
+import { type Gap, gapIn, gapOf } from "./scan-reasons";
+
+/**
+ * A node that replied so recently is not reported as unreachable after a timeout: several requests are under way at a time, and one delay
+ * makes them all late. Shorter than the interval between two scans.
+ */
+const REPLIED_RECENTLY_MS = 400;
+/** So close to its expiry, the clocks of two nodes disagree whether a key still exists, milliseconds. */
+const NEAR_END_MS = 1000;
+/** Of an overlong name, so many characters at each end are shown to the layouts. */
+const NAME_END_LENGTH = 256;
+/** A reply that took longer, as after a pause of the node, dates the expiry of its keys too roughly to be kept. Milliseconds. */
+const SLOW_REPLY_MS = 1000;
+const READ_KEYS_MAX = 500;
+/** The age of a new key is unknown if its name was not watched for longer than this, milliseconds. */
+const UNWATCHED_MS = 12_000;
+const NOT_READ = "not read yet";
+
+/** Which keys a scan reads: all, or those that are stored or among the `LockNames`. */
+export type ScanScope = "all" | "locks";
+
+/** How far a node has been read. */
+export type ColumnScan = Pick<Scan["nodes"][number], "state" | "reason" | "problem">;
+
+/** The times of a key's change on one node, monotonic milliseconds. */
+export interface KeyChange {
+  readonly node: string;
+  /** Of the earlier key. */
+  readonly fingerprint: string | null;
+  /** When the earlier key was last read; negative infinity without one. */
+  readonly readAt: number;
+  /** When the node reported that the earlier key had changed, and that the present one was written; infinite without that key or a report. */
+  readonly changedAt: number;
+  readonly writtenAt: number;
+  /** The change came after this time, at which the key was known; negative infinity before the first scan. */
+  readonly knownUntil: number;
+  /** Set if the change may have happened during this stall of the console. */
+  readonly stall?: Stall;
+}
+
+/** Told when what is known of a node changes: see `Monitor`. */
+export interface ColumnListener {
+  /** Work that nobody waits for has thrown. */
+  readonly failed?: (error: unknown) => void;
+  /** A key that is not mirrored was found or has changed. */
+  keySkipped?(key: string): void;
+  /** Tracking reported a change. @returns whether the name is probably a lock's */
+  keyReported?(resource: string, nodeIndex: number, at: number): boolean;
+  /** A key was read by name. */
+  keyRead?(resource: string, nodeIndex: number, key: StoredKey | null, times: ReplyTimes): void;
+  /** The key differs from the last reading by more than the time that passed. */
+  keyChanged(resource: string, change: KeyChange): void;
+  /** The node became unreachable or reachable. */
+  reachabilityChanged(): void;
+}
+
+export interface ColumnSetup {
+  readonly master: Master;
+  readonly clock: Clock;
+  readonly table: KeyTable;
+  /** The node's index in the table. */
+  readonly nodeIndex: number;
+  readonly listener: ColumnListener;
+  readonly layouts: Layouts;
+  readonly patterns: Patterns;
+  readonly admission: Admission;
+  readonly lockNames: LockNames;
+  /** Every change of this name before then has been read, monotonic milliseconds. */
+  followedUntil?(resource: string): number;
+  /** A stored key has changed. Unlike `keyChanged`, it is also called during the first scan and while the node counts as unreachable. */
+  onStored?(resource: string): void;
+}
+
+/** The keys of one node as they were last read, and whether the node can be reached. */
+export class NodeColumn {
+  readonly master: Master;
+  readonly #setup: ColumnSetup;
+  #silent: Gap | null = { reason: NOT_READ };
+  /** Why all keys are being read again although the node answers. */
+  #markStale: string | null = null;
+  #lastReplyAt: number = Number.NEGATIVE_INFINITY;
+  #hasBeenRead = false;
+  #hasScanBegun = false;
+  /** When the first scan began that the node has answered. */
+  #firstScanAt: MonotonicMs | null = null;
+  /** Whether keys are used before the first scan has ended. */
+  #early: "no" | "wanted" | "begun" = "no";
+  readonly #leftOut: LeftOut;
+  readonly #shards: UnreadShards;
+  #asOf: MonotonicMs | null = null;
+  /** The keys that were read by name since the scan step under way was sent; null without such a step. */
+  #overtaken: Set<string> | null = null;
+  #readsUnderWay = 0;
+  /** Settles when the keys that the last scan did not find have been removed. */
+  removal: Promise<void> = Promise.resolve();
+
+  constructor(setup: ColumnSetup) {
+    this.master = setup.master;
+    this.#setup = setup;
+    this.#leftOut = setup.table.leftOut[setup.nodeIndex] as LeftOut;
+    this.#shards = new UnreadShards(setup.master, setup.clock, () => setup.listener.reachabilityChanged());
+  }
+
+  /** One step of a scan. It takes several round trips, so a key that was read by name meanwhile is left out: it may be gone again. */
+  async scanStep(startedAt: MonotonicMs, cursor: string, count: number, scope: ScanScope = "all"): Promise<ScanAnswer> {
+    const overtaken = new Set<string>();
+    this.#overtaken = overtaken;
+    const answer = await this.master.scan({ ...this.#selectKeys(startedAt, scope), cursor, count });
+    this.#overtaken = null;
+    if (answer.kind !== "page" || overtaken.size === 0) return answer;
+    return { ...answer, readings: answer.readings.filter(({ resource }) => !overtaken.has(resource)) };
+  }
+
+  /** The keys that a scan reads. During the first one, most locks were already read because another node's scan found them. */
+  #selectKeys(startedAt: MonotonicMs, scope: ScanScope): Omit<ScanStep, "cursor" | "count"> {
+    const { table, nodeIndex, patterns, admission, clock, lockNames } = this.#setup;
+    const { all } = patterns;
+    const { filter } = admission;
+    const isKnown = (resource: string): boolean => {
+      const row = table.findScanned(resource);
+      if (row === undefined) return scope === "locks" && !lockNames.includes(resource);
+      return !this.#hasBeenRead && (row.seen[nodeIndex]?.sentAt ?? startedAt) > startedAt;
+    };
+    if (scope === "all") this.#firstScanAt ??= startedAt;
+    if (!this.#hasScanBegun) {
+      this.#firstScanAt = scope === "all" ? startedAt : null;
+      table.dropped[nodeIndex]?.expect(this.master.status().keys ?? 0);
+    }
+    const isFirst = !this.#hasBeenRead && startedAt === this.#firstScanAt;
+    const sentAt = clock.now();
+    let receivedAt: MonotonicMs | undefined;
+    const needsContent = ({ resource, remainingMs }: KeyTtl): boolean => {
+      receivedAt ??= clock.now();
+      const hasRow = table.findScanned(resource) !== undefined;
+      if (!hasRow && !patterns.keeps(resource, true)) return false;
+      if (hasRow && isFirst) return true;
+      return (
+        isBeyondNames(resource) || admission.needsContent(resource, { remainingMs, sentAt, receivedAt }, nodeIndex)
+      );
+    };
+    const names = all.length > 1 ? { match: "*", prefixes: prefixesOf(all) } : { match: all[0] ?? "*" };
+    return { ...names, isKnown, needsContent, isFirst, filter, readsAhead: scope === "locks" };
+  }
+
+  /** The node has answered a step of a scan. */
+  get hasScanBegun(): boolean {
+    return this.#hasScanBegun;
+  }
+
+  /** Lets locks be judged during the first scan. After a failure the node is unknown until that scan has ended. */
+  showEarly(): void {
+    if (this.#hasBeenRead) return;
+    this.#early = "wanted";
+    if (this.#hasScanBegun && this.#silent?.problem === undefined) this.#beginEarly();
+  }
+
+  #beginEarly(): void {
+    this.#early = "begun";
+    this.#silent = null;
+    this.#setup.listener.reachabilityChanged();
+  }
+
+  /** Every key is known as it was then or later, monotonic time; null before the first complete scan. */
+  get asOf(): MonotonicMs | null {
+    return this.#asOf;
+  }
+
+  /** Keys kept. */
+  get keys(): number {
+    return this.#setup.table.countOf(this.#setup.nodeIndex);
+  }
+
+  get isSilent(): boolean {
+    return this.#silent !== null;
+  }
+
+  get scan(): ColumnScan {
+    if (this.#silent !== null) return { state: this.#hasBeenRead ? "running" : "unread", ...this.#silent };
+    if (this.#shards.reason !== null) return { state: "running", problem: "unreachable", reason: this.#shards.reason };
+    if (!this.#hasBeenRead) return { state: "running", reason: NOT_READ };
+    if (this.#markStale !== null) return { state: "running", reason: this.#markStale };
+    const gap = gapIn(this.#setup.table, this.#setup.nodeIndex, this.#leftOut);
+    return gap === null ? { state: "complete", reason: null } : { state: "running", ...gap };
+  }
+
+  /** A shard of a Redis Cluster is back, and its keys must be read again. */
+  get hasReturnedShard(): boolean {
+    return this.#shards.hasReturned;
+  }
+
+  get lacksOnlyPossibleLocks(): boolean {
+    return this.scan.problem === "limit" && !this.#leftOut.hasLocks;
+  }
+
+  /** The state of one key on this node. @param roundTripMs of the node now: looked up once for many resources */
+  stateOf(resource: string, roundTripMs: number | null): NodeKeyState {
+    const row = this.#setup.table.find(resource);
+    const key = row?.seen[this.#setup.nodeIndex] ?? null;
+    let silent = this.#silent?.reason ?? this.#shards.findReason(resource) ?? refusalOf(key);
+    if (row === undefined ? this.#leftOut.hasLocks : this.#isUnread(row))
+      silent ??= this.#leftOut.hasLocks ? LEFT_OUT : NOT_READ;
+    return { node: this.master.id, key, silent, roundTripMs };
+  }
+
+  /** Whether another node has this name, and this one must be read before it can be called free. */
+  needsReading(resource: string): boolean {
+    const row = this.#setup.table.find(resource);
+    return (
+      this.#silent === null && row !== undefined && this.#isUnread(row) && this.#shards.findReason(resource) === null
+    );
+  }
+
+  #isUnread({ seen, absentOn }: Row): boolean {
+    const { nodeIndex, admission } = this.#setup;
+    if (seen[nodeIndex] !== null || absentOn?.includes(nodeIndex)) return false;
+    return admission.filter !== undefined || !this.#hasBeenRead || this.#leftOut.isAny;
+  }
+
+  /** Stores what a scan found. @returns the keys whose type or token differs from the stored one */
+  take(readings: readonly KeyReading[], sentAt: MonotonicMs, skipped: readonly KeyTtl[] = []): readonly string[] {
+    this.#lastReplyAt = this.#setup.clock.now();
+    const times = this.#timesSince(sentAt);
+    this.#hasScanBegun = true;
+    if (this.#early === "wanted") this.#beginEarly();
+    else if (!this.#hasBeenRead && this.#early === "no") this.#silent = { reason: NOT_READ };
+    const others: string[] = [];
+    const isLate = sentAt - (this.#asOf ?? sentAt) > UNWATCHED_MS;
+    const { table, layouts, nodeIndex } = this.#setup;
+    for (const reading of readings) {
+      const { resource, type, remainingMs } = reading;
+      const row = table.find(resource);
+      if (!this.#belongs(resource, type, row)) {
+        if (row === undefined && isHelperKey(resource, type)) this.#keepUnchanged(reading, times);
+        continue;
+      }
+      const before = row?.seen[nodeIndex] ?? null;
+      const key = storedKeyOf(
+        reading,
+        isLate && before === null ? times.asFound : times,
+        layouts,
+        row?.content,
+        this.#setup.admission.mayBeConfirmed,
+      );
+      const isNearEnd = remainingMs !== null && remainingMs < NEAR_END_MS;
+      const isOther = before?.type !== key?.type || before?.fingerprint !== key?.fingerprint;
+      const wasUnread = row !== undefined && this.#isUnread(row);
+      const stored = this.#put(reading, row, key);
+      // A key that was skipped before is not a missed change.
+      const wasKnown =
+        row === undefined ? stored !== undefined && stored.rank !== "pending" && !this.#leftOut.isAny : !wasUnread;
+      if (isOther && !isNearEnd && wasKnown) others.push(resource);
+    }
+    for (const key of skipped) this.#keepUnchanged(key, times);
+    if (times.receivedAt - sentAt > SLOW_REPLY_MS) {
+      const stored = [...readings, ...skipped].flatMap(({ resource }) => (table.find(resource) ? resource : []));
+      // The next scan corrects the rest, so a node that is merely overloaded gets little extra work.
+      void this.#readOnce(stored.slice(0, READ_KEYS_MAX)).catch(this.#setup.listener.failed);
+    }
+    return others;
+  }
+
+  /** A key that a scan found and did not read stays what it was: stored or dropped. */
+  #keepUnchanged({ resource, remainingMs }: KeyTtl, times: ReplyTimes): void {
+    const { table, nodeIndex, patterns, admission } = this.#setup;
+    const { sentAt, receivedAt } = times;
+    const row = table.findScanned(resource);
+    const stored = row?.seen[nodeIndex] ?? null;
+    if (row === undefined) {
+      if (patterns.keeps(resource, true))
+        admission.keepDropped(resource, { remainingMs, sentAt, receivedAt }, nodeIndex);
+      else this.noteSkipped(resource);
+    } else if (stored !== null && stored.sentAt < sentAt) {
+      table.put(row, nodeIndex, keepFoundFlag(stored, new StoredKey(stored.content, remainingMs, times)));
+    }
+  }
+
+  /** On a Redis Cluster a scan misses keys that migrate meanwhile, so those that it did not find are read. @returns false after a failure */
+  async readUnseen(startedAt: MonotonicMs): Promise<boolean> {
+    const { table, nodeIndex } = this.#setup;
+    const unseen = this.#shards.isSharded ? table.notShownSince(nodeIndex, startedAt) : [];
+    for (let from = 0; from < unseen.length; from += READ_KEYS_MAX) {
+      const answer = await this.read(unseen.slice(from, from + READ_KEYS_MAX).map((row) => row.resource));
+      if (answer.kind !== "readings") return false;
+    }
+    return true;
+  }
+
+  /**
+   * Ends a complete scan: keys that it did not find are removed.
+   * @returns the keys that were gone before their expiry; null if the node failed meanwhile
+   */
+  async finish(startedAt: MonotonicMs, scope: ScanScope = "all"): Promise<readonly string[] | null> {
+    if (scope === "locks" && !this.#hasBeenRead) return [];
+    const { table, nodeIndex, clock, listener } = this.#setup;
+    const gone: string[] = [];
+    const [now, silent] = [clock.now(), this.#silent];
+    const unseen = this.#shards.isSharded ? [] : table.notShownSince(nodeIndex, startedAt);
+    this.removal = forEachInSlices(clock, unseen, (row) => {
+      const seen = row.seen[nodeIndex] ?? null;
+      if (seen === null || seen.sentAt >= startedAt) return;
+      table.remove(row, nodeIndex);
+      this.#setup.onStored?.(row.resource);
+      if (this.#silent === null) listener.keyChanged(row.resource, this.#dateChange(row.resource, seen, null));
+      if (latestEnd(seen) > now + NEAR_END_MS) gone.push(row.resource);
+    });
+    if (unseen.length > 0) await this.removal;
+    if (this.#silent !== null && this.#silent !== silent) return null;
+    if (scope === "all") {
+      this.#leftOut.finishScan(startedAt);
+      table.dropped[nodeIndex]?.finishScan();
+    }
+    this.#shards.finishScan(startedAt);
+    this.#hasBeenRead = true;
+    this.#markStale = null;
+    this.confirm(startedAt);
+    return gone;
+  }
+
+  /** Every key is known as it was then or later, and the node is reachable. */
+  confirm(asOf: MonotonicMs): void {
+    this.#lastReplyAt = Math.max(this.#lastReplyAt, asOf);
+    if (this.#asOf === null || asOf > this.#asOf) this.#asOf = asOf;
+    this.noteReachable();
+  }
+
+  /** Its known locks have been read. */
+  noteReachable(): void {
+    if (this.#silent === null) return;
+    this.#silent = null;
+    this.#setup.listener.reachabilityChanged();
+  }
+
+  /** Any stored key may be outdated: all of them are going to be read again. */
+  markStale(reason: string): void {
+    this.#markStale = reason;
+  }
+
+  /**
+   * Reads some keys now. Those that the inventory does not keep are returned but not stored.
+   * @returns the state of each key, or why it is unknown
+   */
+  async readNow(resources: readonly string[]): Promise<Map<string, NodeKeyState>> {
+    const sentAt = this.#setup.clock.now();
+    const answer = await this.read(resources);
+    if (answer.kind !== "readings") {
+      const silent = gapOf(answer).reason;
+      return new Map(resources.map((resource) => [resource, { ...this.stateOf(resource, null), silent }]));
+    }
+    const times = this.#timesSince(sentAt);
+    const { roundTripMs } = answer;
+    const states = new Map<string, NodeKeyState>();
+    for (const reading of answer.readings) {
+      const key = storedKeyOf(reading, times, this.#setup.layouts, null, this.#setup.admission.mayBeConfirmed);
+      states.set(reading.resource, { node: this.master.id, key, silent: refusalOf(key), roundTripMs });
+    }
+    for (const resource of resources.filter((each) => !states.has(each))) {
+      const silent = this.#shards.findReason(resource) ?? "its shard could not be read";
+      states.set(resource, { ...this.stateOf(resource, null), silent });
+    }
+    return states;
+  }
+
+  /** Reads some keys and stores them; after a slow reply once more, which nobody waits for. Never rejects. */
+  async read(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
+    const answer = await this.#readOnce(resources, reports);
+    if (answer.kind === "readings" && answer.roundTripMs > SLOW_REPLY_MS)
+      void this.#readOnce(resources).catch(this.#setup.listener.failed);
+    return answer;
+  }
+
+  async #readOnce(resources: readonly string[], reports?: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
+    const { clock, table, layouts, listener, nodeIndex } = this.#setup;
+    const sentAt = clock.now();
+    const overtaken = this.#overtaken;
+    this.#readsUnderWay += 1;
+    const answer = await (this.master.readAvailable?.(resources) ?? this.master.read(resources));
+    this.#readsUnderWay -= 1;
+    if (answer.kind !== "readings") {
+      this.noteFault(answer);
+      return answer;
+    }
+    this.#lastReplyAt = clock.now();
+    const times = this.#timesSince(sentAt);
+    for (const reading of answer.readings) {
+      const { resource, type } = reading;
+      overtaken?.add(resource);
+      const row = table.find(resource);
+      if (type === "none") listener.keyRead?.(resource, nodeIndex, null, times);
+      if (row === undefined && type === "none" && !isBeyondNames(resource)) continue;
+      if (this.#belongs(resource, type, row)) {
+        const isLate =
+          row === undefined && !reports?.has(resource) && sentAt - this.#findKnownUntil(resource) > UNWATCHED_MS;
+        const key = storedKeyOf(
+          reading,
+          isLate ? times.asFound : times,
+          layouts,
+          row?.content,
+          this.#setup.admission.mayBeConfirmed,
+        );
+        if (key !== null) listener.keyRead?.(resource, nodeIndex, key, times);
+        this.#put(reading, row, key, reports?.get(resource));
+      } else if (row !== undefined) this.#put(reading, row, null);
+    }
+    return answer;
+  }
+
+  /** Reads a key without storing it. @returns null if it is missing; undefined after a failure */
+  async peek(resource: string): Promise<StoredKey | null | undefined> {
+    const sentAt = this.#setup.clock.now();
+    const answer = await this.master.read([resource]);
+    const [reading] = answer.kind === "readings" ? answer.readings : [];
+    // A failed reading does not show that the key is gone.
+    if (reading === undefined || isHelperKey(resource, reading.type)) return undefined;
+    return storedKeyOf(reading, this.#timesSince(sentAt), this.#setup.layouts);
+  }
+
+  /** See `Master.areGone`. False while a read or a scan step is under way, which may still store one of them. */
+  async areGone(resources: readonly string[]): Promise<boolean> {
+    return this.#overtaken === null && this.#readsUnderWay === 0 && (await this.master.areGone?.(resources)) === true;
+  }
+
+  /** Marks the node as unreachable without waiting for a request to fail. */
+  noteDown(gap: Gap): void {
+    const wasReachable = this.#silent === null;
+    this.#silent = gap;
+    if (wasReachable) this.#setup.listener.reachabilityChanged();
+  }
+
+  /** A request failed. @returns whether the node counts as unreachable now */
+  noteFault(fault: Fault): boolean {
+    if (fault.kind === "timeout" && this.#setup.clock.now() - this.#lastReplyAt < REPLIED_RECENTLY_MS) return false;
+    this.noteDown(gapOf(fault));
+    return true;
+  }
+
+  /** The times of one reply, shared by all keys in it. Until the first scan has ended, a new key cannot be told from an old one. */
+  #timesSince(sentAt: MonotonicMs): ReplyTimes {
+    const isFound = !this.#hasBeenRead || this.#silent !== null || this.#markStale !== null;
+    const nodeTimeMs = Date.now() + (this.master.status().clockOffsetMs ?? 0);
+    return new ReplyTimes(sentAt, this.#setup.clock.now(), isFound, nodeTimeMs);
+  }
+
+  /** Whether the inventory keeps a key. One that is stored with the same type was checked before. */
+  #belongs(resource: string, type: string, row: Row | undefined): boolean {
+    if (row?.content?.type === type) return true;
+    const isKept = this.#setup.patterns.keeps(resource, type !== "none") && !isHelperKey(resource, type);
+    if (!isKept) this.noteSkipped(resource);
+    return isKept;
+  }
+
+  noteSkipped(key: string): void {
+    this.#setup.listener.keySkipped?.(key);
+  }
+
+  /** @param known what is known of it so far @returns its row, if it has one */
+  #put(reading: KeyReading, known: Row | undefined, key: StoredKey | null, reports?: Reports): Row | undefined {
+    const { table, nodeIndex, listener, admission } = this.#setup;
+    const { resource } = reading;
+    const before = known?.seen[nodeIndex] ?? null;
+    // A later request was answered first.
+    if (before !== null && key !== null && before.sentAt > key.sentAt) return known;
+    if (isBeyondNames(resource)) {
+      this.#noteLongName(reading, key);
+      return undefined;
+    }
+    const row = known ?? (key === null ? undefined : admission.admit(resource, key, nodeIndex));
+    if (row === undefined) return undefined;
+    if (key === null) table.remove(row, nodeIndex);
+    else table.put(row, nodeIndex, keepFoundFlag(before, key));
+    const needsReview = known === undefined && admission.filter !== undefined;
+    if (!needsReview && !isChanged(before, key)) return row;
+    this.#setup.onStored?.(resource);
+    // When an unreachable node comes back, all its locks are judged again.
+    if (needsReview || this.#silent === null)
+      listener.keyChanged(resource, this.#dateChange(resource, before, key, reports));
+    return row;
+  }
+
+  #findKnownUntil(resource: string): number {
+    return this.#setup.followedUntil?.(resource) ?? this.#asOf ?? Number.NEGATIVE_INFINITY;
+  }
+
+  #dateChange(resource: string, before: StoredKey | null, key: StoredKey | null, reports?: Reports): KeyChange {
+    return {
+      node: this.master.id,
+      fingerprint: before?.fingerprint ?? null,
+      readAt: before?.sentAt ?? Number.NEGATIVE_INFINITY,
+      changedAt: before && reports ? reports.firstAt : Number.POSITIVE_INFINITY,
+      writtenAt: key && reports ? reports.lastAt : Number.POSITIVE_INFINITY,
+      knownUntil: key?.isFound ? (this.#asOf ?? Number.NEGATIVE_INFINITY) : this.#findKnownUntil(resource),
+    };
+  }
+
+  /** An overlong name is never stored. It is counted if its key could be listed under a shorter one. */
+  #noteLongName(reading: KeyReading, key: StoredKey | null): void {
+    const { layouts, admission } = this.#setup;
+    const resource = reading.resource.slice(0, NAME_END_LENGTH) + reading.resource.slice(-NAME_END_LENGTH);
+    const shortened = key && storedKeyOf({ ...reading, resource }, key.times, layouts);
+    const mayBeLock = shortened !== null && admission.resemblesLock(resource, shortened);
+    this.#leftOut.noteLongName(reading.resource, mayBeLock ? shortened.sentAt : null);
+  }
+}
+
+/** Why a key is unknown although the node answers. */
+function refusalOf(key: StoredKey | null): string | null {
+  return key?.content.isForbidden === true ? FORBIDDEN : null;
+}

@@ -1,0 +1,188 @@
+import type { Clock } from "@/lib/engine/core";
+import { RecentMap } from "../../common/recent-map";
+import type { Reports } from "./changes";
+import { earliestEnd, type KeyState } from "./key-state";
+
+/** At least half as many are kept of each kind: the locks of the largest bulk action. */
+const KEYS_MAX = 10_000;
+/** For this long after a preview, each change of its key is read at once. */
+const URGENT_MS = 5 * 60_000;
+const NEVER = Number.NEGATIVE_INFINITY;
+
+/**
+ * What became of a key on one node since some time.
+ *
+ * - ended: it was found gone, or with another value
+ * - kept: an unbroken trace shows that its hold never ended
+ * - unchanged: it was tracked throughout, and never written
+ * - renewed: it was tracked throughout, and found with the same value after each write
+ * - rewritten: it was written, and may have been gone in between
+ * - gap: no write was observed, but it was not tracked throughout
+ * - unwatched: this process was not meant to watch it at that time
+ */
+export type KeyFate = "ended" | "kept" | "unchanged" | "renewed" | "rewritten" | "gap" | "unwatched";
+
+/** A key on one node, as a fresh reading found it. */
+export interface KeyQuery {
+  readonly node: string;
+  readonly resource: string;
+  /** Unix time in milliseconds on the node's clock; -1 without a TTL, null if unknown. */
+  readonly expiresAt: number | null;
+}
+
+/** Times are monotonic milliseconds. */
+interface Entry {
+  /** As read after its last reported change; null while it is gone. */
+  key: KeyState | null;
+  /** Every change of its present value since then was reported. */
+  since: number;
+  endedAt: number;
+  rewrittenAt: number;
+  reportedAt: number;
+  reports: number;
+  /** How many of the reports a reading is known to have followed. */
+  verified: number;
+  urgentUntil: number;
+}
+
+/**
+ * Tells a renewal from a release and a new acquire with the same value, on one node. Tracking reports that a key changed, but not how. So a change
+ * counts as a renewal only if the key was read between it and the next one. Redis merges the changes of one event loop cycle into one report.
+ */
+export class Continuity {
+  readonly #clock: Clock;
+  readonly #findKey: (resource: string) => KeyState | null;
+  /** Each kind has its own bound, so that locks that come and go displace neither the lasting nor the previewed ones. */
+  readonly #previewed = new RecentMap<Entry>(KEYS_MAX, undefined, (entry) => this.#forget(entry));
+  readonly #held = new RecentMap<Entry>(KEYS_MAX, undefined, (entry) => this.#forget(entry));
+  readonly #gone = new RecentMap<Entry>(KEYS_MAX);
+  #interruptedAt = NEVER;
+  /** A stored key whose entry a bound has dropped was not written after this time. */
+  #forgottenUntil = NEVER;
+
+  /** @param findKey the key as it was last read */
+  constructor(clock: Clock, findKey: (resource: string) => KeyState | null) {
+    this.#clock = clock;
+    this.#findKey = findKey;
+  }
+
+  /** Changes before now may have gone unreported. */
+  interrupt(): void {
+    this.#interruptedAt = this.#clock.now();
+  }
+
+  /** Reads each change of a previewed key at once. @returns false if it is not mirrored */
+  watch(resource: string): boolean {
+    this.noteReading(resource);
+    const entry = this.#find(resource);
+    if (entry?.key == null) return false;
+    entry.urgentUntil = this.#clock.now() + URGENT_MS;
+    this.#previewed.set(resource, entry);
+    return true;
+  }
+
+  /** Call it when any reading has changed the stored key. */
+  noteReading(resource: string): void {
+    const [entry, key] = [this.#find(resource), this.#findKey(resource)];
+    if (entry === undefined) {
+      if (key !== null) this.#store(resource, createEntry(key, key.receivedAt));
+    } else if (entry.key?.fingerprint !== key?.fingerprint) {
+      const now = this.#clock.now();
+      // Another value was there by the time of its report, which can be well before this reading.
+      if (entry.key !== null) entry.endedAt = key === null ? now : Math.max(entry.key.sentAt, entry.reportedAt);
+      entry.since = key?.receivedAt ?? now;
+      entry.urgentUntil = NEVER;
+      entry.key = key;
+      this.#store(resource, entry);
+    } else if (entry.key !== null && entry.key.sentAt < this.#interruptedAt) entry.key = key;
+  }
+
+  /** @returns whether the key should be read at once */
+  noteReport(resource: string): boolean {
+    const entry = this.#find(resource) ?? this.#restore(resource);
+    if (entry === undefined) return false;
+    const now = this.#clock.now();
+    // An acquire that finds the key expired deletes and writes it in one change.
+    const mayHaveExpired = entry.key !== null && earliestEnd(entry.key) <= now;
+    if (mayHaveExpired || this.#isUnverified(entry)) entry.rewrittenAt = now;
+    entry.reportedAt = now;
+    entry.reports += 1;
+    return now < entry.urgentUntil;
+  }
+
+  /**
+   * Call it when reported keys were read, with those that were not reported again meanwhile.
+   *
+   * @param fence see `ChangeFeed`: the reading may have seen a later change, whose report is still under way
+   */
+  async verify(
+    resources: readonly string[],
+    reports: ReadonlyMap<string, Reports>,
+    fence: () => Promise<boolean>,
+  ): Promise<void> {
+    const read = resources.flatMap((resource) => {
+      const entry = this.#find(resource);
+      if (entry === undefined) return [];
+      this.noteReading(resource);
+      if (entry.key === null) return [];
+      entry.key = this.#findKey(resource);
+      this.#store(resource, entry);
+      return { entry, count: entry.reports, writtenAt: reports.get(resource)?.lastAt ?? entry.since };
+    });
+    if (read.length === 0 || !(await fence())) return;
+    for (const { entry, count, writtenAt } of read) {
+      if (entry.reports !== count) continue;
+      entry.verified = count;
+      entry.since = Math.min(entry.since, writtenAt);
+    }
+  }
+
+  /** @param isCurrent every change until now was reported and read */
+  findFate(resource: string, since: number, isCurrent: boolean): KeyFate {
+    const entry = this.#find(resource) ?? this.#restore(resource);
+    if (entry === undefined) return "gap";
+    if (entry.endedAt > since) return "ended";
+    const isUnbroken = isCurrent && Math.max(entry.since, this.#interruptedAt) <= since;
+    if (entry.reportedAt < since) return isUnbroken ? "unchanged" : "gap";
+    return isUnbroken && entry.rewrittenAt < since && !this.#isUnverified(entry) ? "renewed" : "rewritten";
+  }
+
+  #find(resource: string): Entry | undefined {
+    return this.#held.get(resource) ?? this.#gone.get(resource) ?? this.#previewed.get(resource);
+  }
+
+  #store(resource: string, entry: Entry): void {
+    (entry.key === null ? this.#held : this.#gone).delete(resource);
+    (entry.key === null ? this.#gone : this.#held).set(resource, entry);
+  }
+
+  #forget({ key, since, reportedAt }: Entry): void {
+    if (key !== null) this.#forgottenUntil = Math.max(this.#forgottenUntil, since, reportedAt);
+  }
+
+  /** A new entry for a stored key whose own was dropped. */
+  #restore(resource: string): Entry | undefined {
+    const key = this.#findKey(resource);
+    if (key === null) return undefined;
+    const entry = createEntry(key, this.#forgottenUntil);
+    this.#store(resource, entry);
+    return entry;
+  }
+
+  #isUnverified({ verified, reports, reportedAt }: Entry): boolean {
+    return verified < reports && reportedAt >= this.#interruptedAt;
+  }
+}
+
+function createEntry(key: KeyState, since: number): Entry {
+  return {
+    key,
+    since,
+    endedAt: NEVER,
+    rewrittenAt: NEVER,
+    reportedAt: NEVER,
+    reports: 0,
+    verified: 0,
+    urgentUntil: NEVER,
+  };
+}

@@ -1,0 +1,74 @@
+import type { Clock } from "@/lib/engine/core";
+import { hasLockWord, type Layouts, prefixesOf } from "@/lib/masters/layouts";
+import type { LockRules } from "../../recognize/rules";
+import type { Patterns } from "./patterns";
+
+/** A server compares each write with every tracked prefix. */
+const PREFIXES_MAX = 64;
+const UPDATE_EVERY_MS = 500;
+/** The engine's clients keep their records here. */
+const CLIENTS_PREFIX = "redlock:{guard}:";
+
+export interface KnownFamilies {
+  /** The families in which a lock was confirmed, also before the start. */
+  listLockFamilies(): Iterable<string>;
+  familyOf(name: string): string;
+}
+
+interface LockNamesSetup extends KnownFamilies {
+  readonly clock: Clock;
+  readonly layouts: Layouts;
+  readonly patterns: Patterns;
+  readonly rules?: LockRules;
+}
+
+/** The names that are probably locks, whatever their values: by a word, a layout, a rule or their family. */
+export class LockNames {
+  readonly #setup: LockNamesSetup;
+  #families: ReadonlySet<string> = new Set();
+  #prefixes: readonly string[] = [];
+  #cover: readonly string[] = [];
+  #updatedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(setup: LockNamesSetup) {
+    this.#setup = setup;
+  }
+
+  /** Fast enough for every name of a large server. */
+  includes(name: string): boolean {
+    const { layouts, patterns, familyOf } = this.#setup;
+    if (layouts.mayNameLock(name) || patterns.confirms(name)) return true;
+    return this.#cover.some((prefix) => name.startsWith(prefix)) && this.#families.has(familyOf(name));
+  }
+
+  /** Of the known families, rules and configured patterns. That of a family is empty if its names begin with an ID. */
+  get prefixes(): readonly string[] {
+    this.update();
+    return this.#prefixes;
+  }
+
+  update(): void {
+    const { clock, rules, patterns, listLockFamilies, familyOf } = this.#setup;
+    if (clock.now() - this.#updatedAt < UPDATE_EVERY_MS) return;
+    this.#updatedAt = clock.now();
+    this.#families = new Set(Array.from(listLockFamilies(), (family) => familyOf(family)));
+    const ruled = (rules?.all ?? []).flatMap(({ kind, pattern }) => (kind === "locks" ? pattern : []));
+    const declared = [...ruled, ...patterns.all].map(findPrefix).filter((prefix) => prefix !== "");
+    this.#prefixes = [...new Set([CLIENTS_PREFIX, ...declared, ...Array.from(this.#families, findPrefix)])];
+    this.#cover = coverWithPrefixes(this.#prefixes);
+  }
+}
+
+/** The literal start of a family or pattern. It ends with the first lock word, so that it also covers families to come. */
+export function findPrefix(family: string): string {
+  const segments = family.replace(/(?:[*?[\\]|[^ -~]).*/s, "").split(/(?<=[:/|#.])/);
+  return segments.slice(0, segments.findIndex(hasLockWord) + 1 || undefined).join("");
+}
+
+/** Sorted prefixes of which none begins with another, as tracking requires. If there are too many, the longest are shortened. */
+export function coverWithPrefixes(wanted: readonly string[]): readonly string[] {
+  let prefixes = [...new Set(wanted)];
+  for (let length = PREFIXES_MAX; prefixes.length > PREFIXES_MAX && length > 0; length -= 1)
+    prefixes = [...new Set(prefixes.map((prefix) => prefix.slice(0, length)))];
+  return prefixes.includes("") ? [""] : prefixesOf(prefixes).toSorted();
+}

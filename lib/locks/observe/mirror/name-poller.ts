@@ -1,0 +1,110 @@
+import { RecentMap } from "../../common/recent-map";
+import type { ColumnSetup, NodeColumn } from "./column";
+import type { Follower } from "./follower";
+
+const BATCH = 500;
+/** Names whose locks have ended are still read, since many are taken again. */
+const RECENT_MAX = 400;
+/** Of the keys that may be data, a round asks only whether so many still exist. Reading them would change their idle times. */
+const CHECKED_MAX = 25;
+/** A round is followed by a pause of at least so many times its duration. */
+const PAUSE_FACTOR = 9;
+const NEVER = Number.NEGATIVE_INFINITY;
+
+/** Reads the stored locks of one node by name, as far as tracking does not keep them current. Times are monotonic milliseconds. */
+export class NamePoller {
+  readonly #setup: ColumnSetup;
+  readonly #column: NodeColumn;
+  readonly #follower: Follower;
+  /** Stored names that are not tracked, or were not read since their tracking began; null for all. */
+  #pending: Set<string> | null = null;
+  readonly #recent = new RecentMap<true>(RECENT_MAX);
+  /** The names and the start of the last complete round. */
+  #read: ReadonlySet<string> = new Set();
+  readAt = NEVER;
+  #pausedUntil = NEVER;
+  #checkedUpTo = 0;
+
+  constructor(setup: ColumnSetup, column: NodeColumn, follower: Follower) {
+    this.#setup = setup;
+    this.#column = column;
+    this.#follower = follower;
+    setup.table.onAdd((name) => {
+      if (this.#pending !== null && !follower.isReported(name)) this.#pending.add(name);
+    });
+  }
+
+  get areAllPending(): boolean {
+    return this.#pending === null;
+  }
+
+  isPending(name: string): boolean {
+    return this.#pending?.has(name) ?? true;
+  }
+
+  findReadAt(name: string): number {
+    return this.#read.has(name) ? this.readAt : NEVER;
+  }
+
+  /** Changes may have gone unreported. */
+  reset(): void {
+    this.#pending = null;
+  }
+
+  /** Call it when the tracked prefixes have changed. @param areAllRead a scan has read every stored key since then */
+  update(areAllRead: boolean): void {
+    if (!this.#follower.isFollowing) this.reset();
+    else if (areAllRead) this.#pending = new Set();
+    if (this.#pending === null || this.#follower.narrowedBecause === null) return;
+    for (const name of this.#setup.table.resources()) if (!this.#follower.isReported(name)) this.#pending.add(name);
+  }
+
+  /** @returns whether a round was due and succeeded */
+  async poll(intervalMs: number): Promise<boolean> {
+    const { clock, master } = this.#setup;
+    const startedAt = clock.now();
+    if (startedAt < Math.max(this.#pausedUntil, this.readAt + intervalMs)) return false;
+    this.#pausedUntil = Number.POSITIVE_INFINITY;
+    try {
+      return await this.#readRound(startedAt);
+    } finally {
+      const tookMs = clock.now() - startedAt - 2 * (master.status().roundTripMs ?? 0);
+      // A delay of the console or the network is no load on the server, which takes far less than this for a key.
+      this.#pausedUntil = clock.now() + PAUSE_FACTOR * Math.min(tookMs, this.#read.size / 50);
+    }
+  }
+
+  async #readRound(startedAt: number): Promise<boolean> {
+    const { table } = this.#setup;
+    const follower = this.#follower;
+    if (follower.isFollowing) this.#pending ??= new Set(table.resources());
+    const pending = this.#pending;
+    const [locks, others] = [new Set<string>(), [] as string[]];
+    for (const name of pending ?? table.resources()) {
+      const rank = table.find(name)?.rank;
+      if (rank === undefined) pending?.delete(name);
+      else if (rank === "lock" || (follower.narrowedBecause !== null && follower.isReported(name))) locks.add(name);
+      else others.push(name);
+    }
+    for (const name of locks) this.#recent.set(name, true);
+    for (const [name] of this.#recent.entries()) if (!follower.isReported(name)) locks.add(name);
+    const names = [...locks, ...(await this.#findGone(others))];
+    const tracked = names.filter((name) => follower.isReported(name));
+    for (let from = 0; from < names.length; from += BATCH)
+      if ((await this.#column.read(names.slice(from, from + BATCH))).kind !== "readings") return false;
+    if (follower.trackedSince <= startedAt) for (const name of tracked) pending?.delete(name);
+    // Without a request, nothing shows that the node has returned.
+    if (names.length === 0 && this.#column.isSilent && (await this.#setup.master.probe()).state !== "up") return false;
+    this.#read = locks;
+    this.readAt = startedAt;
+    return true;
+  }
+
+  async #findGone(names: readonly string[]): Promise<string[]> {
+    const from = this.#checkedUpTo < names.length ? this.#checkedUpTo : 0;
+    this.#checkedUpTo = from + CHECKED_MAX;
+    const checked = names.slice(from, this.#checkedUpTo);
+    const answers = await Promise.all(checked.map((name) => this.#setup.master.areGone?.([name])));
+    return checked.filter((_, index) => answers[index]);
+  }
+}

@@ -1,0 +1,54 @@
+import { globMatcher, isHelperKey } from "@/lib/masters/layouts";
+import type { LockRules } from "../../recognize/rules";
+
+/** A pattern that matches every name says nothing about any of them. */
+export function listConfirmingMatchers(patterns: readonly string[]): ((key: string) => boolean)[] {
+  return patterns.filter((pattern) => /[^*?:]/.test(pattern)).map(globMatcher);
+}
+
+/** Which keys the inventory keeps, and which patterns no key has matched yet. */
+export class Patterns {
+  readonly all: readonly string[];
+  readonly #matchers: readonly ((key: string) => boolean)[];
+  readonly #matchesAll: boolean;
+  readonly #confirming: readonly ((key: string) => boolean)[];
+  readonly #unmatched: Map<string, (key: string) => boolean>;
+  readonly #rules: LockRules | undefined;
+
+  constructor(patterns: readonly string[], rules?: LockRules) {
+    this.#rules = rules;
+    this.all = patterns;
+    this.#matchesAll = patterns.includes("*");
+    this.#matchers = patterns.map(globMatcher);
+    this.#confirming = listConfirmingMatchers(patterns);
+    this.#unmatched = new Map(patterns.map((pattern) => [pattern, globMatcher(pattern)]));
+  }
+
+  /** @param isThere some node has the key */
+  keeps(resource: string, isThere: boolean): boolean {
+    if (isHelperKey(resource) || !(this.#matchesAll || this.#matchers.some((matches) => matches(resource))))
+      return false;
+    if (isThere && this.#unmatched.size > 0)
+      for (const [pattern, matches] of this.#unmatched) if (matches(resource)) this.#unmatched.delete(pattern);
+    return !this.isMarkedAs("not_locks", resource);
+  }
+
+  isMarkedAs(kind: "locks" | "not_locks", resource: string): boolean {
+    return this.#rules?.match(resource)?.kind === kind;
+  }
+
+  /** Whether a rule or a configured pattern confirms the name. */
+  confirms(resource: string): boolean {
+    return this.isMarkedAs("locks", resource) || this.#confirming.some((matches) => matches(resource));
+  }
+
+  /** Patterns that no key has matched since the start. */
+  get unmatched(): readonly string[] {
+    return [...this.#unmatched.keys()];
+  }
+
+  /** No key has matched any pattern. */
+  get areAllUnmatched(): boolean {
+    return this.#unmatched.size === this.#matchers.length;
+  }
+}

@@ -1,0 +1,240 @@
+import type { Clock, MonotonicMs } from "@/lib/engine/core";
+import type { ScanAnswer } from "@/lib/masters";
+import { sleep } from "../../common/timing";
+import type { NodeColumn, ScanScope } from "./column";
+
+/** ended: every key was read. failed: the node became unreachable. void: the scan must start again. */
+export type PassEnd = "ended" | "failed" | "void";
+
+/** A long rest is checked at this interval, since a flush must not wait for its end. Milliseconds. */
+const REST_STEP_MS = 100;
+
+/** A scan that has used less than its share may catch up on this much time, so that a small server is read without a rest. */
+const CATCH_UP_MS = 2000;
+/** The time of a step also includes delays of the console and the network. The server's part for one key is taken to lie within these. */
+const KEY_COST_MS = { min: 0.002, max: 0.02 };
+
+interface Plan {
+  /** Of the server's time. Without it, the scan rests only while the server answers more slowly than an idle one. */
+  share?(): number;
+  /** An interrupted pass is not continued if it began earlier, monotonic milliseconds. */
+  readonly notBefore?: number;
+  /** Checked after each step. */
+  isVoid(): boolean;
+  /** Called with keys that differ from the stored ones. */
+  onOthers?(resources: readonly string[]): void;
+}
+
+/** One request of a scan, under way. */
+interface Step {
+  readonly cursor: string;
+  /** Keys to look at. */
+  readonly count: number;
+  readonly sentAt: MonotonicMs;
+  readonly answer: Promise<ScanAnswer>;
+}
+
+/** Reads one node from beginning to end, step by step, with pauses where it has other things to do. */
+export class Scanner {
+  readonly #column: NodeColumn;
+  readonly #clock: Clock;
+  readonly #scope: ScanScope;
+  readonly #stride = new StepSize();
+  #looked = 0;
+  #startedAt = 0;
+  #isRunning = false;
+  #keysPerSecond: number | null = null;
+  /** Where an interrupted pass goes on. A cursor means nothing to another server. */
+  #left: { readonly cursor: string; readonly startedAt: MonotonicMs; readonly runId: string | null } | null = null;
+  #lookedBefore = 0;
+  /** The steps so far have used the share up to this time. */
+  #spentUntil = Number.NEGATIVE_INFINITY;
+  /** When the last complete pass began. */
+  completeFrom: MonotonicMs | null = null;
+
+  constructor(column: NodeColumn, clock: Clock, scope: ScanScope = "all") {
+    this.#column = column;
+    this.#clock = clock;
+    this.#scope = scope;
+  }
+
+  /** The number of keys on the server, or an estimate where it does not tell. */
+  get size(): number {
+    return this.#column.master.status().keys ?? Math.max(this.#looked, this.#lookedBefore);
+  }
+
+  /** How far the reading under way has come, 0 to 1, as far as the number of keys is known; null when none is. */
+  get progress(): number | null {
+    const { keys } = this.#column.master.status();
+    if (!this.#isRunning) return null;
+    return keys === null ? 0 : Math.min(0.99, this.#looked / Math.max(1, keys));
+  }
+
+  /** Keys read per second, pauses included, in the present or last scan. */
+  get keysPerSecond(): number | null {
+    return this.#keysPerSecond;
+  }
+
+  /** Scans the node, or continues an interrupted pass: else a large node would never be read completely. */
+  async pass(plan: Plan): Promise<PassEnd> {
+    const { notBefore = Number.NEGATIVE_INFINITY } = plan;
+    if (
+      this.#left === null ||
+      this.#left.startedAt <= notBefore ||
+      this.#left.runId !== this.#column.master.status().runId
+    ) {
+      this.#left = null;
+      this.#lookedBefore = this.#looked;
+      this.#looked = 0;
+      this.#startedAt = this.#clock.now();
+    }
+    const waitMs = plan.share === undefined ? 0 : this.#spentUntil - this.#clock.now();
+    if (waitMs > 0 && !(await this.#rest(waitMs, plan))) return "void";
+    this.#isRunning = true;
+    try {
+      return await this.#walk(plan);
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  async #walk(plan: Plan): Promise<PassEnd> {
+    const { cursor: from, startedAt } = this.#left ?? { cursor: "0", startedAt: this.#clock.now() };
+    const { runId } = this.#column.master.status();
+    for (let step: Step | null = this.#ask(from, startedAt); step !== null; ) {
+      this.#left = step.cursor === "0" ? null : { cursor: step.cursor, startedAt, runId };
+      const answer: ScanAnswer = await step.answer;
+      if (plan.isVoid()) return "void";
+      if (answer.kind !== "page") {
+        this.#stride.failed();
+        if (this.#column.noteFault(answer)) {
+          // A server that was away may be another one.
+          if (answer.kind !== "timeout") this.#left = null;
+          return "failed";
+        }
+        step = this.#ask(step.cursor, startedAt); // once more, from the same place
+        continue;
+      }
+      const { sentAt } = step;
+      const restMs = this.#account(step, plan);
+      const cursor: string | null = answer.cursor === "0" ? null : answer.cursor;
+      // The node reads the next keys while these are stored.
+      step = cursor === null || restMs > 0 ? null : this.#ask(cursor, startedAt);
+      const others = this.#column.take(answer.readings, sentAt, answer.skipped);
+      plan.onOthers?.(others);
+      if (cursor === null || step !== null) continue;
+      if (!(await this.#rest(restMs, plan))) return "void";
+      step = this.#ask(cursor, startedAt);
+    }
+    this.#left = null;
+    if (!(await this.#column.readUnseen(startedAt))) return "failed";
+    if (plan.isVoid()) return "void";
+    const gone = await this.#column.finish(startedAt, this.#scope);
+    if (gone === null) return "failed";
+    plan.onOthers?.(gone);
+    this.completeFrom = startedAt;
+    return "ended";
+  }
+
+  /** @returns how long to rest after a step that was just answered */
+  #account({ count, sentAt }: Step, { share }: Plan): number {
+    const { keys, roundTripMs } = this.#column.master.status();
+    const now = this.#clock.now();
+    this.#noteLooked(count, keys);
+    // One round trip for the names, one for the keys.
+    const networkMs = 2 * (roundTripMs ?? 0);
+    const restMs = this.#stride.answered(now - sentAt, networkMs);
+    // A step whose names were read ahead seems so quick that every other one would count as slow.
+    if (share === undefined) return this.#scope === "locks" && now - sentAt < SLOW_MS + networkMs ? 0 : restMs;
+    const looked = Math.min(count, keys ?? count);
+    const costMs = Math.min(
+      now - sentAt,
+      looked * KEY_COST_MS.max,
+      Math.max(now - sentAt - networkMs, looked * KEY_COST_MS.min),
+    );
+    this.#spentUntil = Math.max(this.#spentUntil, sentAt - CATCH_UP_MS) + costMs / share();
+    return this.#spentUntil - now;
+  }
+
+  /** @returns false if the pass became void meanwhile */
+  async #rest(restMs: number, { isVoid }: Plan): Promise<boolean> {
+    for (let leftMs = restMs; leftMs > 0 && !isVoid(); leftMs -= REST_STEP_MS)
+      await sleep(this.#clock, Math.min(leftMs, REST_STEP_MS));
+    return !isVoid();
+  }
+
+  #ask(cursor: string, startedAt: MonotonicMs): Step {
+    // Names alone take about half the time of a step that also reads the keys.
+    const count = this.#stride.keys * (this.#scope === "locks" ? 2 : 1);
+    return {
+      cursor,
+      count,
+      sentAt: this.#clock.now(),
+      answer: this.#column.scanStep(startedAt, cursor, count, this.#scope),
+    };
+  }
+
+  #noteLooked(count: number, total: number | null): void {
+    this.#looked += count;
+    const seconds = Math.max(1, this.#clock.now() - this.#startedAt) / 1000;
+    const keys = total ?? this.#looked;
+    this.#keysPerSecond = Math.round(Math.min(this.#looked, Math.max(keys, 1)) / seconds);
+  }
+}
+
+/** `COUNT` of a step: at first; at most, when steps are quick; and at least, after a timeout. */
+const KEYS = 500;
+export const STEP_KEYS_MAX = 1000;
+const KEYS_MIN = 25;
+/** After a faster step the next one is larger. After one that took twice as long, and longer than usual, it is back at `KEYS`. */
+const SLOW_MS = 20;
+/**
+ * A step takes up to so many times as long as the quickest one on a node that has nothing else to do: its keys are longer, or other nodes that
+ * are being read have the processor. But no longer than `SLOW_MS`, besides the way there and back: where every step is slow the quickest one
+ * is too, and the node would never be left alone.
+ */
+const IDLE_SPREAD = 4;
+/** Shorter rests are added up: a timer cannot keep them, milliseconds. */
+const REST_MS_MIN = 2;
+
+/** How long the steps of a reading are, and how long the node is left alone between them: by how quickly it answers. */
+export class StepSize {
+  #keys = KEYS;
+  /** The quickest step of the present length, milliseconds. */
+  #quickestMs = Number.POSITIVE_INFINITY;
+  #owedMs = 0;
+
+  /** Keys to look at in the next step. */
+  get keys(): number {
+    return this.#keys;
+  }
+
+  /**
+   * A step was answered.
+   *
+   * @param roundTripMs what the node takes to answer anything
+   * @returns how long to leave the node alone now, milliseconds; 0 = go on
+   */
+  answered(tookMs: number, roundTripMs = 0): number {
+    this.#quickestMs = Math.min(this.#quickestMs, tookMs);
+    const idleMs = Math.min(IDLE_SPREAD * this.#quickestMs, SLOW_MS + roundTripMs);
+    if (tookMs < SLOW_MS || this.#keys < KEYS) this.#setKeys(Math.min(STEP_KEYS_MAX, this.#keys * 2));
+    else if (tookMs > Math.max(2 * SLOW_MS, idleMs)) this.#setKeys(KEYS);
+    this.#owedMs += Math.max(0, tookMs - idleMs) / 2;
+    if (this.#owedMs < REST_MS_MIN) return 0;
+    const restMs = this.#owedMs;
+    this.#owedMs = 0;
+    return restMs;
+  }
+
+  /** A step brought no answer. */
+  failed(): void {
+    this.#setKeys(Math.max(KEYS_MIN, Math.round(this.#keys / 2)));
+  }
+
+  #setKeys(keys: number): void {
+    if (keys === this.#keys) return;
+    this.#keys = keys;
+    this.#quickestMs = Number.POSITIVE_INFINITY;
+  }
+}

@@ -1,0 +1,407 @@
+import type { Scan } from "@/lib/contract";
+import { EARLY_MS, type Pace } from "../pace";
+import { within } from "../../common/timing";
+import { type ColumnSetup, NodeColumn } from "./column";
+import type { KeyFate } from "./continuity";
+import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
+import { Follower, type Interruption, PROOF_WITHIN_MS } from "./follower";
+import type { KnownFamilies } from "./lock-names";
+import { NamePoller } from "./name-poller";
+import { type PassEnd, Scanner, STEP_KEYS_MAX } from "./scanner";
+
+/** The share of a server's time that its background scans may take. */
+const DISCOVERY_SHARE = 0.02;
+/** They take less where they only verify tracking, and during a trace, which receives each of their commands. */
+const REDUCED_SHARE = 0.003;
+/** From so many keys on, a pass over the names of locks comes first, and is enough to recover from a gap. */
+const LARGE_KEYS = 100_000;
+/** Users are told that locks may be missing when the last complete pass began longer ago. */
+const DISCOVERY_LATE_MS = 30_000;
+/** The first scan for missed changes comes so many times sooner. */
+const FIRST_VERIFY_SOONER = 6;
+/** While the console is idle, such scans are this many of its checks apart. */
+const IDLE_CHECKS_PER_VERIFICATION = 60;
+/** Between two recoveries there is a pause of so many times the duration of the first. */
+const PAUSE_FACTOR = 4;
+/** Requests wait only a moment for a reading, so the oldest of so many has gone on without it. */
+const WAITING_MAX = 1000;
+/** After a failed scan, milliseconds. */
+const RETRY_MS = 250;
+/** The first scan waits so long for the tracking connection, which would make it start again, milliseconds. */
+const FEED_WITHIN_MS = 200;
+
+export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<KnownFamilies, "familyOf"> {
+  /** Other programs use the servers, too. */
+  readonly isShared: boolean;
+  /** Between two scans for missed changes, milliseconds. */
+  readonly verifyEveryMs: number;
+  readonly pace: Pace;
+  isTraced?(node: string): boolean;
+}
+
+/**
+ * Keeps the keys of one node current. Known locks are followed by tracking or by name, and others are discovered by scans. A node that hangs delays
+ * no other.
+ */
+export class NodeWatch {
+  readonly column: NodeColumn;
+  readonly #setup: WatchSetup;
+  readonly #scanner: Scanner;
+  readonly #nameScanner: Scanner;
+  readonly #follower: Follower;
+  readonly #poller: NamePoller;
+  readonly #elsewhere: Elsewhere;
+  /** `now`: the scan under way must start again; `again`: another one must follow it. */
+  #stale: "no" | "again" | "now" = "now";
+  #staleWhy = "";
+  #staleAt = Number.NEGATIVE_INFINITY;
+  /** The first scan, or the one after a gap, is under way. */
+  #isRecovering = false;
+  /** The scan before this one was abandoned. */
+  #wasVoid = false;
+  /** Every key is tracked, and was read since tracking began. */
+  #isRead = false;
+  #verifications = 0;
+  #proofAt = Number.NEGATIVE_INFINITY;
+  #wake: () => void = () => undefined;
+  /** Oldest first. */
+  readonly #waiting: { readonly since: number; readonly resolve: () => void }[] = [];
+  #isStopped = false;
+
+  constructor(setup: WatchSetup) {
+    const { clock } = setup;
+    this.#setup = setup;
+    this.column = new NodeColumn({
+      ...setup,
+      followedUntil: (resource) => this.readUntil(resource),
+      onStored: (resource) => this.#follower.continuity.noteReading(resource),
+    });
+    this.#elsewhere = new Elsewhere(setup);
+    this.#scanner = new Scanner(this.column, clock);
+    this.#nameScanner = new Scanner(this.column, clock, "locks");
+    this.#follower = new Follower({
+      ...setup,
+      column: this.column,
+      waitingMax: setup.table.capacity,
+      isStored: (resource) => setup.table.find(resource) !== undefined,
+      onStale: (why, when) => this.#noteStale(why, when),
+      onChange: () => {
+        if (this.#follower.narrowedBecause !== null) {
+          this.#isRead = false;
+          this.#staleWhy = "not every key was tracked for a while";
+        }
+        this.#poller.update(this.#isRead);
+        this.wake();
+        // Do not wait for the next turn.
+        if (this.isFollowing) void this.#prove().catch(this.#setup.listener.failed);
+      },
+    });
+    this.#poller = new NamePoller(setup, this.column, this.#follower);
+  }
+
+  /** How far the node has been read, and whether it is tracked or polled. */
+  get scan(): Scan["nodes"][number] {
+    const { reason, narrowedBecause } = this.#follower;
+    const { scan } = this.column;
+    const [asOf, now] = [this.followedUntil, this.#setup.clock.now()];
+    const passAgeMs = this.#isWhole ? 0 : Math.round(now - (this.#scanner.completeFrom ?? now));
+    const lateBecause =
+      reason === null ? (narrowedBecause ?? this.#staleWhy) : "tracking is unavailable, as Nodes explains";
+    return {
+      node: this.column.master.id,
+      ...(scan.state === "complete" ? this.#elsewhere.scan : scan),
+      mode: reason === null ? "tracking" : "polling",
+      modeReason: reason,
+      ...(reason === null && narrowedBecause !== null && { narrowedReason: narrowedBecause }),
+      keys: this.column.keys,
+      progress: this.#isRead ? null : (this.#scanner.progress ?? this.#nameScanner.progress),
+      keysPerSecond: this.#scanner.keysPerSecond,
+      ageMs: asOf === null ? null : Math.max(0, Math.round(now - asOf)),
+      ...(passAgeMs > DISCOVERY_LATE_MS && !this.column.isSilent && { discovery: { reason: lateBecause, passAgeMs } }),
+    };
+  }
+
+  get isFollowing(): boolean {
+    return this.#follower.isFollowing;
+  }
+
+  /** Whether tracking reports the changes of a name, or of a family of names. */
+  isReported(name: string): boolean {
+    return this.#follower.isReported(name);
+  }
+
+  /** See `ChangeQueue.hurry`. */
+  hurry(resource: string): void {
+    this.#follower.queue.hurry(resource);
+  }
+
+  /** Whether tracking keeps any locks current. */
+  get isTracked(): boolean {
+    return this.isFollowing && !this.#poller.areAllPending;
+  }
+
+  /** Nothing is left to discover, since every key was read and is tracked. */
+  get #isWhole(): boolean {
+    return this.isFollowing && this.#isRead;
+  }
+
+  /** Whether the stored key of a lock is current but for changes under way. */
+  isCurrent(resource: string): boolean {
+    return this.#isWhole || (!this.#poller.isPending(resource) && this.isReported(resource));
+  }
+
+  /** Every change of a lock before this time has been read; without a name, of every key. Monotonic milliseconds. */
+  readUntil(resource?: string): number {
+    const scannedAt = this.column.asOf ?? Number.NEGATIVE_INFINITY;
+    if (resource === undefined || this.#isWhole) return scannedAt;
+    return Math.max(scannedAt, this.isCurrent(resource) ? this.changesReadUntil : this.#poller.findReadAt(resource));
+  }
+
+  /** As `readUntil`, for all known locks; null before the first complete scan. */
+  get followedUntil(): number | null {
+    const [{ asOf }, { readAt }] = [this.column, this.#poller];
+    return asOf === null ? null : Math.max(asOf, this.isFollowing ? Math.min(readAt, this.changesReadUntil) : readAt);
+  }
+
+  /** Every change before this time has been read, monotonic milliseconds. */
+  get changesReadUntil(): number {
+    return this.#follower.provedAt ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** The latest one. */
+  get interruption(): Interruption | null {
+    return this.#follower.interruption;
+  }
+
+  /** Reads every key again, because the node has other data although tracking went on. */
+  interrupt(): void {
+    this.#follower.noteInterruption("gap");
+    this.#noteStale("the server changed", "now");
+  }
+
+  /** See `ChangeQueue`. */
+  get overdue(): number {
+    return this.column.isSilent ? 0 : this.#follower.queue.overdue;
+  }
+
+  /** See `Follower.lagMs`. */
+  get lagMs(): number {
+    return this.#follower.lagMs;
+  }
+
+  /** Reads and follows until `stop`. */
+  async run(): Promise<void> {
+    this.#follower.open();
+    if (!this.isFollowing) await this.#pause(FEED_WITHIN_MS);
+    while (!this.#isStopped) {
+      const startedAt = this.#setup.clock.now();
+      const isRecovery = this.#stale !== "no";
+      const end = await this.#pass().catch(async (error): Promise<PassEnd> => {
+        this.#setup.listener.failed?.(error);
+        await this.#pause(RETRY_MS);
+        return "failed";
+      });
+      this.#wasVoid = isRecovery && end === "void" && this.#stale === "now";
+      if (end === "void") continue;
+      for (const { resolve } of this.#waiting.splice(0)) resolve();
+      await this.#pause(this.#delayAfter(isRecovery ? this.#setup.clock.now() - startedAt : 0));
+      while (this.#mayPutOffScan(startedAt)) await this.#pause(this.#setup.verifyEveryMs);
+    }
+  }
+
+  #mayPutOffScan(lastScanAt: number): boolean {
+    const { clock, pace } = this.#setup;
+    if (this.#isStopped || !pace.isIdle || !this.#isWhole || this.#stale !== "no") return false;
+    return clock.now() - lastScanAt < IDLE_CHECKS_PER_VERIFICATION * pace.idleCheckMs;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#follower.stop();
+    this.#wake();
+  }
+
+  /** Scans again, because keys that were skipped or missed may be wanted now. */
+  rescan(why: string): void {
+    this.#noteStale(why, "now");
+  }
+
+  /** Reads now instead of after the pause. */
+  wake(): void {
+    this.#wake();
+  }
+
+  /** Reads the reported changes, and from time to time proves that there were no others. */
+  async readChanges(needsProof: boolean): Promise<void> {
+    const { clock, pace } = this.#setup;
+    const now = clock.now();
+    this.#follower.checkForSwap();
+    this.#follower.updatePrefixes();
+    void this.#pollNames().catch(this.#setup.listener.failed);
+    const putsOff = pace.isIdle || this.#follower.queue.isCrowded;
+    if (needsProof || this.lagMs > 0 || now - this.#proofAt >= pace.intervalMs("proof") - EARLY_MS) {
+      this.#proofAt = now;
+      await this.#prove(putsOff);
+    } else await (putsOff ? this.#follower.queue.readLasting() : this.#follower.queue.readAll());
+  }
+
+  /** A scan does the same work if the server is small, or is being recovered and holds mostly locks. */
+  async #pollNames(): Promise<void> {
+    const { pace, table } = this.#setup;
+    const { size } = this.#scanner;
+    const isRecovering = this.#isRecovering || this.#stale !== "no";
+    if (this.#isWhole || size <= STEP_KEYS_MAX || (isRecovering && size < 4 * table.size)) return;
+    if (!(await this.#poller.poll(pace.intervalMs("poll") - EARLY_MS)) || this.column.asOf === null) return;
+    if (!this.#isRecovering && this.#stale === "no") this.column.noteReachable();
+    this.#resolveWaiting(this.#poller.readAt);
+  }
+
+  async #prove(putsOff?: boolean): Promise<void> {
+    await this.#follower.prove(putsOff);
+    this.#confirm();
+  }
+
+  /** Reads every key that changed before the call. @returns false when the node is not tracked or too slow */
+  async #catchUp(): Promise<boolean> {
+    const calledAt = this.#setup.clock.now();
+    // The loop need not repeat this proof.
+    this.#proofAt = calledAt;
+    // The proof under way may have begun before the call; the next one cannot.
+    for (let proofs = 0; proofs < 2 && this.isFollowing; proofs += 1) {
+      if (!(await this.#follower.prove())) return false;
+      if (this.changesReadUntil >= calledAt) return true;
+    }
+    return false;
+  }
+
+  /** See `Continuity.watch`. @returns whether each change of the key will be seen */
+  async watchKey(resource: string): Promise<boolean> {
+    return this.isReported(resource) && this.#follower.continuity.watch(resource) && this.#verifyChanges();
+  }
+
+  /** @param since monotonic milliseconds */
+  async readKeyFate(resource: string, since: number): Promise<KeyFate> {
+    const isCurrent = (await this.#verifyChanges()) && this.isReported(resource);
+    return this.#follower.continuity.findFate(resource, since, isCurrent);
+  }
+
+  async #verifyChanges(): Promise<boolean> {
+    return (
+      (await this.#catchUp()) &&
+      within(
+        this.#setup.clock,
+        PROOF_WITHIN_MS,
+        this.#follower.verifying.then(() => true),
+      )
+    );
+  }
+
+  /** Resolves when the tracked locks are known as they were at the call, or else the polled ones up to `maxAgeMs` before. It starts no scan. */
+  async freshen(maxAgeMs: number): Promise<void> {
+    const calledAt = this.#setup.clock.now();
+    if (this.isTracked && (await this.#catchUp())) {
+      this.#confirm();
+      return;
+    }
+    if (calledAt - (this.followedUntil ?? Number.NEGATIVE_INFINITY) > maxAgeMs) await this.nextReading();
+  }
+
+  /** Resolves at the end of the next scan, or when tracking has shown that none is needed. */
+  nextReading(): Promise<void> {
+    if (this.#waiting.length >= WAITING_MAX) this.#waiting.shift()?.resolve();
+    return new Promise((resolve) => this.#waiting.push({ since: this.#setup.clock.now(), resolve }));
+  }
+
+  async #pass(): Promise<PassEnd> {
+    this.#isRecovering = this.#stale !== "no" || this.column.hasReturnedShard;
+    this.#stale = "no";
+    const checking = this.#elsewhere.look();
+    const end = await (this.#isRecovering ? this.#recover() : this.#discover());
+    if (end === "failed" && this.#isRecovering) this.#stale = "now";
+    this.#isRecovering = false;
+    if (end !== "ended") return end;
+    await checking;
+    const since = Math.max(this.#staleAt, this.#follower.trackedSince);
+    if (this.#stale !== "no") this.column.markStale(`rescanning: ${this.#staleWhy}`);
+    else if (this.isFollowing && this.readUntil() >= since) {
+      this.#poller.update(true);
+      this.#isRead =
+        this.#follower.narrowedBecause === null && (this.#scanner.completeFrom ?? Number.NEGATIVE_INFINITY) >= since;
+    }
+    return end;
+  }
+
+  /** The first scan, and the one after a gap, are not limited by the budget. */
+  async #recover(): Promise<PassEnd> {
+    const { patterns, lockNames } = this.#setup;
+    const isVoid = (): boolean => this.#isStopped || this.#stale === "now";
+    const plan = { isVoid, notBefore: this.#staleAt };
+    if (this.#scanner.size < LARGE_KEYS || !patterns.all.includes("*")) return this.#scanner.pass(plan);
+    lockNames.update();
+    if (this.column.asOf !== null) return this.#nameScanner.pass(plan);
+    const end = this.#nameScanner.completeFrom === null ? await this.#nameScanner.pass(plan) : "ended";
+    return end === "ended" ? this.#scanner.pass(plan) : end;
+  }
+
+  /** Where every key is tracked, this only looks for changes that were not reported. */
+  async #discover(): Promise<PassEnd> {
+    const isVerification = this.#isWhole;
+    this.#follower.forgetMissedChanges();
+    const end = await this.#scanner.pass({
+      share: () => (isVerification || this.#setup.isTraced?.(this.column.master.id) ? REDUCED_SHARE : DISCOVERY_SHARE),
+      isVoid: () =>
+        this.#isStopped || this.#stale !== "no" || this.column.hasReturnedShard || isVerification !== this.#isWhole,
+      onOthers: (others) => isVerification && this.#follower.noteMissedChanges(others),
+    });
+    if (end === "ended" && isVerification) {
+      this.#verifications += 1;
+      await this.#follower.checkMissedChanges();
+    }
+    return end;
+  }
+
+  #delayAfter(tookMs: number): number {
+    const { verifyEveryMs, pace } = this.#setup;
+    if (this.isFollowing && this.#stale === "again") return PAUSE_FACTOR * tookMs;
+    if (this.isFollowing && this.#stale === "now") return this.column.isSilent ? RETRY_MS : 0;
+    if (!this.#isWhole) return pace.intervalMs("poll");
+    return this.#verifications === 0 ? verifyEveryMs / FIRST_VERIFY_SOONER : verifyEveryMs;
+  }
+
+  #noteStale(why: string, when: "now" | "again"): void {
+    this.#follower.continuity.interrupt();
+    // With FLUSHDB on another database every second, no scan would ever end.
+    if (this.#stale !== "now") this.#stale = this.#wasVoid ? "again" : when;
+    this.#staleAt = this.#setup.clock.now();
+    this.#poller.reset();
+    this.#isRead = false;
+    this.#staleWhy = why;
+    this.column.markStale(`rescanning: ${why}`);
+    this.#wake();
+  }
+
+  /** After a proof all stored keys are current, also those of a node that was unreachable meanwhile. */
+  #confirm(): void {
+    const { provedAt } = this.#follower;
+    const { asOf } = this.column;
+    if (!this.isFollowing || !this.#isRead || this.#stale !== "no" || provedAt === null) return;
+    if (asOf === null || provedAt > asOf) this.column.confirm(provedAt);
+    this.#resolveWaiting(provedAt);
+  }
+
+  #resolveWaiting(readAt: number): void {
+    while ((this.#waiting[0]?.since ?? Number.POSITIVE_INFINITY) <= readAt) this.#waiting.shift()?.resolve();
+  }
+
+  #pause(delayMs: number): Promise<void> {
+    if (this.#isStopped) return Promise.resolve();
+    return new Promise((resolve) => {
+      const cancel = this.#setup.clock.schedule(delayMs, () => this.#wake());
+      this.#wake = () => {
+        cancel();
+        this.#wake = () => undefined;
+        resolve();
+      };
+    });
+  }
+}

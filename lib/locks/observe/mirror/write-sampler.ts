@@ -1,0 +1,127 @@
+import { append } from "@/lib/contract";
+import { isNamedLikeData, prefixesOf } from "@/lib/masters/layouts";
+import { RecentMap } from "../../common/recent-map";
+import type { ColumnSetup, NodeColumn } from "./column";
+import { findPrefix, type KnownFamilies } from "./lock-names";
+
+const SAMPLE_MS = 2000;
+/** A sample reads so many keys of one family, of the names that begin alike, and in all. */
+const READS_MAX = { family: 4, alike: 40, all: 200 };
+const ALIKE_LENGTH = 5;
+/** A sample ends early after so many writes. */
+const WRITES_MAX = 20_000;
+/** A family that only may be locks is not tracked if more of the sampled writes than this have its prefix. */
+const CANDIDATE_WRITES_MAX = 400;
+const CANDIDATES_MAX = 16;
+
+export interface SamplerSetup extends ColumnSetup, Pick<KnownFamilies, "familyOf"> {
+  readonly column: NodeColumn;
+}
+
+interface Traffic {
+  readonly writesPerSecond: number;
+  readonly bytesPerSecond: number;
+}
+
+/** Finds new busy families on a server whose tracking is narrowed, by tracking every key for a moment on a second connection. */
+export class WriteSampler {
+  readonly #setup: SamplerSetup;
+  /** The prefixes of the families with a value like a lock's. They are tracked, so that their behavior can confirm them. */
+  readonly #candidates = new RecentMap<string>(2 * CANDIDATES_MAX);
+  prefixes: readonly string[] = [];
+  stop: () => void = () => undefined;
+
+  constructor(setup: SamplerSetup) {
+    this.#setup = setup;
+  }
+
+  isCandidate(name: string): boolean {
+    return (
+      this.prefixes.some((prefix) => name.startsWith(prefix)) &&
+      this.#candidates.get(this.#setup.familyOf(name)) !== undefined
+    );
+  }
+
+  /** @param onEnd gets the writes that are not tracked, unless the sample failed */
+  start(isTracked: (name: string) => boolean, onEnd: (traffic: Traffic) => void): void {
+    const { clock, master, patterns, column, listener, lockNames, nodeIndex, familyOf } = this.#setup;
+    const [writes, reads, found] = [new Map<string, string[]>(), new Map<string, number>(), new Set<string>()];
+    let [count, bytes, armedAt] = [0, 0, Number.NaN];
+    const note = (name: string): void => {
+      const family = familyOf(name);
+      count += 1;
+      bytes += Buffer.byteLength(name);
+      append(writes, family, name);
+      const isNew = (writes.get(family)?.length ?? 0) <= READS_MAX.family;
+      if (!patterns.keeps(name, false)) column.noteSkipped(name);
+      else if (lockNames.includes(name)) {
+        listener.keyReported?.(name, nodeIndex, clock.now());
+        found.add(family);
+        if (isNew && increment(reads, "") <= READS_MAX.all) void column.read([name]).catch(listener.failed);
+      } else if (
+        isNew &&
+        increment(reads, name.slice(0, ALIKE_LENGTH)) <= READS_MAX.alike &&
+        increment(reads, "") <= READS_MAX.all
+      )
+        void this.#resemblesLock(name).then((resembles) => resembles && found.add(family), listener.failed);
+    };
+    const end = (): void => {
+      this.stop();
+      this.#addCandidates(found, writes);
+      const seconds = (clock.now() - armedAt) / 1000;
+      if (seconds > 0) onEnd({ writesPerSecond: count / seconds, bytesPerSecond: bytes / seconds });
+    };
+    const feed = master.follow(prefixesOf(patterns.all), {
+      armed() {
+        armedAt = clock.now();
+      },
+      changed(names) {
+        if (count >= WRITES_MAX) return;
+        for (const name of names ?? []) if (count < WRITES_MAX && !isTracked(name)) note(name);
+        if (count >= WRITES_MAX) end();
+      },
+      lost: () => undefined,
+    });
+    const cancel = clock.schedule(SAMPLE_MS, end);
+    this.stop = () => {
+      this.stop = () => undefined;
+      cancel();
+      void feed.close();
+    };
+  }
+
+  async #resemblesLock(name: string): Promise<boolean> {
+    const key = await this.#setup.column.peek(name);
+    return key != null && this.#setup.admission.resemblesLock(name, key) && !isNamedLikeData(name, key.recognition?.id);
+  }
+
+  #addCandidates(found: ReadonlySet<string>, writes: ReadonlyMap<string, readonly string[]>): void {
+    const all = [...writes.values()].flat();
+    const busy = [...writes]
+      .filter(([family, names]) => found.has(family) && names.length > 1)
+      .slice(0, CANDIDATES_MAX);
+    for (const [family, names] of busy) {
+      const known = this.#candidates.get(family);
+      const prefix = findPrefix(findCommonStart(known === undefined ? names : [known, ...names]));
+      if (prefix !== "" && all.filter((name) => name.startsWith(prefix)).length <= CANDIDATE_WRITES_MAX)
+        this.#candidates.set(family, prefix);
+    }
+    this.prefixes = Array.from(this.#candidates.entries(), ([, prefix]) => prefix);
+  }
+}
+
+/** In whole segments. It is longer than the literal start of their family if an early number is constant, as in Django's `:1:report`. */
+function findCommonStart(names: readonly string[]): string {
+  let start = "";
+  for (const segment of names[0]?.split(/(?<=[^a-z\d])/i) ?? []) {
+    if (!names.every((name) => name.startsWith(start + segment))) break;
+    start += segment;
+  }
+  return start;
+}
+
+function increment(counts: Map<string, number>, key: string): number {
+  const count = (counts.get(key) ?? 0) + 1;
+  counts.set(key, count);
+  return count;
+}

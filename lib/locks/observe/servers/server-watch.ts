@@ -1,0 +1,213 @@
+import type { MasterStatus } from "@/lib/engine/redis";
+import type { Failures } from "../../common/failures";
+import type { Interruption } from "../mirror/follower";
+import type { NodeWatch } from "../mirror/watch";
+import { ClockSteps } from "./clock-steps";
+import { type Checked, findReplacement, hasStartedEmpty } from "./replacement";
+import { ReplicationMarks } from "./replication";
+import type { ServerEvents } from "./server-events";
+import type { Upset } from "./upset";
+
+const UPSETS_MAX = 20;
+/** The status of an active console's node is at most this old. */
+const PROBE_MS = 1500;
+/** Sentinels announce a promotion up to this long after it. */
+const ANNOUNCE_MS = 3000;
+/** The new primary of a shard is probed within this time of the first sign of its failover. */
+const SHARD_FAILOVER_MS = 60_000;
+const ALWAYS = Number.POSITIVE_INFINITY;
+const NEVER = Number.NEGATIVE_INFINITY;
+
+/**
+ * Finds the upsets of one node. Tracking tells when keys may have gone unreported, and the node's status tells why, up to a probe later. Times are
+ * monotonic milliseconds.
+ */
+export class ServerWatch {
+  /** Oldest first. */
+  upsets: readonly Upset[] = [];
+  readonly #watch: NodeWatch;
+  readonly #failures: Failures;
+  readonly #events: ServerEvents;
+  readonly #clockSteps = new ClockSteps();
+  #before: Checked | null = null;
+  readonly #marks = new ReplicationMarks();
+  #interruption: Interruption | null = null;
+  /** The latest interruption while nothing explains it, and until when the node was unreachable after it. */
+  #unexplained: { readonly upset: Upset; until: number } | null = null;
+  /** A restart or failover that may have kept the keys, until the node has been read again. */
+  #unchecked: Upset | null = null;
+  /** The latest Sentinel failover, and the time in which there may have been two masters. */
+  #failover: { readonly event: string; readonly replacedAt: number; readonly from: number; until: number } | null =
+    null;
+  #epochOffsetMs = 0;
+  #revisedFrom = ALWAYS;
+
+  constructor(watch: NodeWatch, events: ServerEvents, failures: Failures) {
+    this.#failures = failures;
+    this.#watch = watch;
+    this.#events = events;
+  }
+
+  /** @param epochOffsetMs see `ViewContext` @returns the earliest time at which a key may have gone for a reason that is only known now */
+  observe(now: number, epochOffsetMs: number): number {
+    const status = this.#watch.column.master.status();
+    this.#epochOffsetMs = epochOffsetMs;
+    this.#noteInterruption(now);
+    const step = this.#clockSteps.observe(status, now, epochOffsetMs);
+    if (step !== null) this.#revise({ ...this.#create("clock", step.from, now), stepMs: step.stepMs });
+    if (status.state !== "down" && status.state !== "loading") this.#compare(status, now);
+    this.#noteTwoMasters(status);
+    void this.#failures.settle("servers", this.#checkRestart());
+    const revisedFrom = this.#revisedFrom;
+    this.#revisedFrom = ALWAYS;
+    return revisedFrom;
+  }
+
+  #noteInterruption(now: number): void {
+    const { interruption, column } = this.#watch;
+    if (this.#unexplained !== null && (column.isSilent || column.scan.problem === "unreachable"))
+      this.#unexplained.until = now;
+    if (interruption === null || interruption === this.#interruption) return;
+    this.#interruption = interruption;
+    const { kind, at, unread, prefixes } = interruption;
+    const upset = { ...this.#create(kind, at, at), unread, prefixes };
+    const counted = this.upsets.find((each) => each.kind === kind && each.unread === null && at - each.to < PROBE_MS);
+    // A reply on another connection can overtake the message.
+    if (counted !== undefined) this.#revise({ ...counted, to: at, unread, prefixes }, counted);
+    else {
+      this.#put(upset);
+      this.#unexplained = { upset, until: now };
+    }
+  }
+
+  #compare(status: MasterStatus, now: number): void {
+    const { completeUntil = NEVER, counters } = status;
+    const before = this.#before;
+    const checkedAt = completeUntil === NEVER ? now - PROBE_MS - (status.lastAnswerMsAgo ?? 0) : completeUntil;
+    // Sentinels name the new primary before it is probed.
+    const { address } = before?.status.runId === status.runId ? before : this.#watch.column.master;
+    this.#before = { status, checkedAt, address };
+    if (before === null) return;
+    const replacement = findReplacement(before, this.#before, now);
+    if (replacement !== null) this.#noteReplacement(replacement, before, status, now);
+    else {
+      const old = before.status;
+      if (hasGrown(old.flushes, status.flushes) || hasGrown(old.counters?.flushes, counters?.flushes))
+        this.#noteFlush(before.checkedAt, now);
+      // Tracking reports such a flush itself.
+      else if (hasGrown(old.possibleFlushes, status.possibleFlushes) && !this.#watch.isFollowing)
+        this.#revise(this.#create("flush", before.checkedAt, now));
+      if (hasGrown(old.counters?.evictedKeys, counters?.evictedKeys)) this.#noteEvictions(before.checkedAt, now);
+    }
+    if (!status.replica) this.#marks.note(status, checkedAt);
+    this.#followShards(status, checkedAt, now);
+  }
+
+  /** A Redis Cluster names a new primary before a probe shows how much that one had received. */
+  #followShards({ shards = [] }: MasterStatus, checkedAt: number, now: number): void {
+    for (const { replication, covers } of shards) {
+      if (replication === undefined) continue;
+      const promotion = this.#marks.takePromotion(replication);
+      this.#marks.note(replication, checkedAt);
+      if (!promotion?.wasBehind) continue;
+      for (const upset of this.upsets.filter(({ kind, to }) => kind === "failover" && now - to <= SHARD_FAILOVER_MS))
+        if (upset.covers === undefined) this.#revise({ ...upset, keptUntil: promotion.replicatedUntil, covers }, upset);
+    }
+  }
+
+  #noteReplacement(kind: "restart" | "failover", before: Checked, status: MasterStatus, now: number): void {
+    const { checkedAt } = before;
+    // The counters of this server say nothing about the one before it.
+    this.#unchecked = null;
+    if (this.#findUnexplained(checkedAt) === null) {
+      this.#watch.interrupt();
+      this.#noteInterruption(now);
+    }
+    const upset = this.#findUnexplained(checkedAt) ?? this.#create(kind, checkedAt, now);
+    if (kind === "failover") {
+      const { replicatedUntil = NEVER, wasBehind } = this.#marks.takePromotion(status) ?? {};
+      const confirmed = this.#confirm(kind, upset, wasBehind ? replicatedUntil : ALWAYS);
+      const { event } = confirmed;
+      if (!wasBehind) this.#unchecked = confirmed;
+      const replacedAt = status.formerMaster?.replacedAt;
+      const from = replicatedUntil === NEVER ? checkedAt - ANNOUNCE_MS : replicatedUntil;
+      if (event !== null && replacedAt !== undefined && replacedAt !== this.#failover?.replacedAt)
+        this.#failover = { event, replacedAt, from, until: NEVER };
+    } else if (hasStartedEmpty(status)) this.#confirm(kind, upset, NEVER);
+    else this.#unchecked = this.#confirm(kind, upset, ALWAYS);
+  }
+
+  #noteTwoMasters({ formerMaster }: MasterStatus): void {
+    const failover = this.#failover;
+    if (failover === null || formerMaster?.replacedAt !== failover.replacedAt) return;
+    const { event, from, until } = failover;
+    if (formerMaster.writableUntil <= until) return;
+    failover.until = formerMaster.writableUntil;
+    const toEpoch = (at: number): number => Math.round(at + this.#epochOffsetMs);
+    this.#events.noteGap(event, { from: toEpoch(from), until: toEpoch(failover.until) });
+  }
+
+  /** A holder may release before the node is read again. If nothing was deleted by then, a missing key was not loaded. */
+  async #checkRestart(): Promise<void> {
+    const restart = this.#unchecked;
+    const { asOf, master } = this.#watch.column;
+    if (restart === null || asOf === null || asOf <= restart.to) return;
+    this.#unchecked = null;
+    const { counters } = await master.probe();
+    if (counters?.deletes === 0) this.#revise({ ...restart, keptUntil: NEVER }, restart);
+  }
+
+  #noteFlush(checkedAt: number, now: number): void {
+    const upset = this.#findUnexplained(checkedAt);
+    // The missing keys show a flush, and so does the next probe.
+    const isCounted = this.upsets.some(({ kind, event, to }) => kind === "flush" && event !== null && to >= checkedAt);
+    if (upset?.kind === "flush") this.#confirm("flush", upset, NEVER);
+    else if (!isCounted) this.#confirm("flush", this.#create("flush", checkedAt, now), NEVER);
+  }
+
+  /** Until the next probe, the evictions are taken to go on. */
+  #noteEvictions(checkedAt: number, now: number): void {
+    const last = this.upsets.findLast(({ kind, to }) => kind === "eviction" && to >= checkedAt);
+    const event = this.#addEvent("eviction", now);
+    if (last === undefined) this.#revise({ ...this.#create("eviction", checkedAt, now + PROBE_MS), event });
+    else this.#put({ ...last, to: now + PROBE_MS }, last);
+  }
+
+  #findUnexplained(checkedAt: number): Upset | null {
+    return this.#unexplained !== null && this.#unexplained.until >= checkedAt - PROBE_MS
+      ? this.#unexplained.upset
+      : null;
+  }
+
+  #confirm(kind: "restart" | "failover" | "flush", upset: Upset, keptUntil: number): Upset {
+    const isTotal = kind !== "failover" && keptUntil === NEVER && this.#before?.status.shards === undefined;
+    const confirmed = { ...upset, kind, keptUntil, isTotal, event: this.#addEvent(kind, upset.to) };
+    this.#unexplained = null;
+    this.#revise(confirmed, upset);
+    return confirmed;
+  }
+
+  #addEvent(kind: Parameters<ServerEvents["add"]>[0], at: number): string {
+    return this.#events.add(kind, this.#watch.column.master.id, Math.round(at + this.#epochOffsetMs));
+  }
+
+  #create(kind: Upset["kind"], from: number, to: number): Upset {
+    return { kind, node: this.#watch.column.master.id, from, to, event: null, keptUntil: ALWAYS, unread: null };
+  }
+
+  #revise(upset: Upset, replaced?: Upset): void {
+    this.#put(upset, replaced);
+    this.#revisedFrom = Math.min(this.#revisedFrom, upset.from - PROBE_MS);
+  }
+
+  /** Each kind has its own bound, so that the flushes of another database do not push out a restart. */
+  #put(upset: Upset, replaced?: Upset): void {
+    const alike = this.upsets.filter(({ kind, event }) => kind === upset.kind && !event === !upset.event);
+    const oldest = alike.length < UPSETS_MAX ? undefined : alike[0];
+    this.upsets = [...this.upsets.filter((each) => each !== replaced && each !== oldest), upset];
+  }
+}
+
+function hasGrown(before: number | null = null, after: number | null = null): boolean {
+  return before !== null && after !== null && after > before;
+}

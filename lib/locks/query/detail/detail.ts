@@ -1,0 +1,98 @@
+import type { HoldRecord, LockDetail, LockState } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import { boundValidityMs } from "../../diagnose/assess/actions";
+import { advise } from "../../diagnose/assess/advice";
+import { assess } from "../../diagnose/assess/assess";
+import { diagnose } from "../../diagnose/assess/diagnose";
+import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
+import { findBaseline, hasBaseline } from "../../diagnose/assess/limits";
+import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context";
+import { dateSharers } from "../../holds/sharers";
+import { isLasting } from "../../holds/state";
+import { describeTimeline } from "../../holds/timeline";
+import type { InventoryOptions } from "../../inventory-options";
+import { type AssessedLock, toLockState } from "../../diagnose/lock-state";
+import { readTopology } from "../../observe/topology";
+import { readFairQueues } from "../../diagnose/waits/fair-queues";
+import { describeSharing, hintsOf } from "./hints";
+import { nextChanceOf, obstaclesOf } from "./obstacles";
+import { describeQueued, waitersOf } from "./waiters";
+
+/** A lock with everything its own page shows. Reads its waiters from the nodes. */
+export async function detailOf(
+  assessed: AssessedLock,
+  holds: readonly HoldRecord[],
+  context: ViewContext,
+  { masters, layouts, ownedByConsole }: Pick<InventoryOptions, "masters" | "layouts" | "ownedByConsole">,
+): Promise<LockDetail> {
+  const { resource, verdict, hold, nodes } = assessed.facts;
+  const { usual, length, lastRenewedAt } = hold;
+  const topology = readTopology(masters);
+  // A node that did not reply would only delay the page.
+  const keyless = masters.filter(({ id }) => nodes().some(({ node, reading }) => node === id && reading === "free"));
+  const queues =
+    verdict.kind === "free" ? await readFairQueues(resource, { masters: keyless, layouts }, context.readAt) : [];
+  const [fairQueue] = queues;
+  const facts = { ...assessed.facts, fairQueue };
+  const assessment = fairQueue === undefined ? assessed.assessment : assess(facts);
+  const lock = toLockState({ ...assessed, facts, assessment }, context);
+  const obstacles = obstaclesOf(lock, (node) => topology.statuses.get(node), queues, facts.isData);
+  const deciding = { ...lock, nodes: [...selectDeciding(lock.nodes, topology)] };
+  const waiters = fairQueue ? describeQueued(fairQueue) : await waitersOf(lock, { masters, layouts });
+  // The queue of a name without a key may have only dead waiters.
+  const queued = waiters.atMost || fairQueue ? 0 : (waiters.count ?? 0);
+  return {
+    ...lock,
+    diagnosis: diagnose(facts, assessment, Math.max(queued, facts.waiting?.count ?? 0)),
+    rule: facts.rule,
+    rulesUnavailable: facts.areRulesLoaded ? undefined : true,
+    holding: facts.holder?.holding ?? null,
+    lastRenewedAt: lastRenewedAt === null ? null : toEpoch(lastRenewedAt, context),
+    mayNotBeLock: lock.certainty === "possible" && lock.nodes.some(({ type }) => type !== null),
+    forceExpireUnfinished: facts.isForceExpireUnfinished || undefined,
+    advice: advise(facts, assessment),
+    stuck: lock.status === "stuck",
+    hasBaseline: hasBaseline(facts.hold) && facts.purpose !== "shared",
+    sharers: listSharers(facts, context),
+    oldHolderMayActForMs: lock.revoked ? boundOldHolderMs(deciding) : undefined,
+    hints: [...hintsOf(deciding, layouts), ...describeSharing(facts)],
+    obstacles,
+    nextChance: nextChanceOf([...selectDeciding(obstacles, topology)], fairQueue),
+    quorum: quorumOf(deciding.nodes.length),
+    n: deciding.nodes.length,
+    timeline: describeTimeline(holds, context.readAt),
+    family: hold.family,
+    usual: {
+      ...(usual.normal?.name === resource
+        ? { resource: usual.normal, pattern: usual.wider ?? null }
+        : { resource: null, pattern: findBaseline(hold) }),
+      expiry: length && { name: length.name, locks: length.locks, ms: Math.round(length.ms) },
+    },
+    waiters,
+    ownedByConsole: ownedByConsole(lock.resource),
+  };
+}
+
+function listSharers(facts: LockFacts, context: ViewContext): LockDetail["sharers"] {
+  if (facts.layout?.sharers === undefined || !isHeld(facts)) return undefined;
+  const known = facts.holds.findLast(isLasting)?.record.sharers ?? [];
+  return dateSharers(facts.layout.sharers, known, facts.now).map(({ at, ...sharer }) => ({
+    ...sharer,
+    firstSeenAt: toEpoch(at, context),
+  }));
+}
+
+/** A revoke keeps each key's TTL. A node without a key may have just lost it, so it counts like the latest one. Null = no end known. */
+function boundOldHolderMs({ nodes }: LockState): number | null {
+  const endless = Number.POSITIVE_INFINITY;
+  const keysMs = nodes.map(({ reading, type, remainingMs }) =>
+    reading === "unknown" ? undefined : type === null ? null : (remainingMs ?? endless),
+  );
+  const latestMs = Math.max(0, ...keysMs.map((ms) => ms ?? 0));
+  const quorum = nodes.some(({ isEnough }) => isEnough) ? 1 : quorumOf(nodes.length);
+  const boundMs = boundValidityMs(
+    keysMs.map((ms) => (ms === undefined ? endless : (ms ?? latestMs))),
+    quorum,
+  );
+  return Number.isFinite(boundMs) ? boundMs : null;
+}

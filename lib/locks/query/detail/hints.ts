@@ -1,0 +1,69 @@
+import { isAssumedHeld, type LockState } from "@/lib/contract";
+import type { Layouts } from "@/lib/masters/layouts";
+import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
+import { isOverYear } from "../../diagnose/assess/limits";
+import { CHECK_UNIT } from "../../diagnose/assess/phrases";
+
+/** What no other field says of a lock: how its client differs from the rest. */
+export function hintsOf(lock: LockState, layouts: Layouts): string[] {
+  const hints: string[] = [];
+  const layoutId = lock.layout?.id ?? "";
+  const holding = lock.nodes.flatMap(({ node, reading }) => (reading === "token" ? [node] : []));
+  const isOneServer = layouts.isOneServer(layoutId);
+  const alone = lock.nodes.flatMap(({ node, reading, isEnough }) =>
+    reading === "token" && (isOneServer || isEnough) ? [node] : [],
+  );
+  if (lock.nodes.length > 1 && alone.length > 0) {
+    const client = lock.layout?.label ?? "Its client";
+    const locks = isOneServer ? "locks on one server" : "may lock on one server";
+    hints.push(
+      `${client} ${locks} (${alone.join(", ")}). The console acquires on a quorum, which may be free, so both could hold the lock.`,
+    );
+  }
+  const mayBeLock = lock.certainty === "possible" && lock.resemblance !== undefined;
+  if (mayBeLock && lock.nodes.some(({ remainingMs }) => isOverYear(remainingMs))) hints.push(CHECK_UNIT);
+  if (isAssumedHeld(lock)) {
+    hints.push(
+      '"Held" is an assumption: only one node has the key. If its client locks on a quorum, the key is a leftover.',
+    );
+  }
+  if (lock.verdict === "free" && lock.nodes.some(({ reading }) => reading === "foreign")) {
+    hints.push(
+      `${lock.layout?.label ?? "Its client"} keeps the key after its holders expire. The last holder has expired, so clients of this library can acquire the lock.`,
+    );
+  }
+  const unread = lock.nodes.flatMap(({ node, reading }) => (reading === "unknown" ? [node] : []));
+  if (lock.verdict === "free" && unread.length > 0) {
+    hints.push(`A key may remain on ${unread.join(", ")}, which could not be read.`);
+  }
+  if (layouts.mayReturn(layoutId) && holding.length > 0) {
+    hints.push(
+      "Some clients of this type recreate a deleted key when they extend, so a force-expired lock can return while its holder is running.",
+    );
+  }
+  return hints;
+}
+
+/** What is left out for a shared lock, and why. */
+export function describeSharing(facts: LockFacts): string[] {
+  if (facts.purpose !== "shared") return [];
+  const hints = ["Hold counts, hold times, saturation and overlaps assume one holder, so a shared lock has none."];
+  if (isHeld(facts) && facts.layout?.sharers?.length === 0)
+    hints.push("The key has too many holders to read, so their ages are unknown and no hold time applies.");
+  return hints;
+}
+
+/** Keys that outlived a force-expire, under a lock that another client holds by now. */
+export function describeForcedLeftovers(
+  { verdict, holder, nodes }: LockState,
+  wasForced: (fingerprint: string) => boolean,
+): string[] {
+  if (verdict !== "held" && verdict !== "at_risk") return [];
+  const others = new Set(
+    nodes.flatMap(({ fingerprint }) => fingerprint ?? []).filter((token) => token !== holder?.fingerprint),
+  );
+  return [...others].filter(wasForced).map((token) => {
+    const places = nodes.flatMap(({ node, fingerprint }) => (fingerprint === token ? node : []));
+    return `The force-expired token ${token} remains on ${places.join(", ")}. To delete it, force-expire that token, not the current holder's.`;
+  });
+}

@@ -1,0 +1,125 @@
+import type { LockDetail, LockState, Reading } from "@/lib/contract";
+import { quorumOf } from "@/lib/engine/core";
+import type { MasterStatus } from "@/lib/engine/redis";
+import { describeFairQueue } from "../../diagnose/assess/phrases";
+import type { FairQueue } from "../../diagnose/waits/fair-queues";
+
+type Obstacle = Omit<LockDetail["obstacles"][number], "node">;
+
+/** What of a node's state decides whether it would grant a lock. */
+export type NodeState = Pick<
+  MasterStatus,
+  | "state"
+  | "condition"
+  | "role"
+  | "quarantinedForMs"
+  | "quarantineReason"
+  | "refusesGrants"
+  | "faults"
+  | "needsGuard"
+  | "refusesWrites"
+>;
+
+const FREE: Obstacle = { canAcquire: true, reason: "No key.", freeInMs: 0 };
+
+/** Per node: could an acquire be granted there now, and if not, why, and from when on. */
+export function obstaclesOf(
+  lock: LockState,
+  stateOf: (node: string) => NodeState | undefined,
+  queues: readonly FairQueue[] = [],
+  isData = false,
+): LockDetail["obstacles"] {
+  return lock.nodes.map((reading) => {
+    const own = ofNode(reading, stateOf(reading.node));
+    const queue = queues.find(({ node }) => node === reading.node);
+    const ofKey = queue === undefined ? ofReading(reading, isData) : ofQueue(queue);
+    return { node: reading.node, ...(own === null ? ofKey : both(own, ofKey)) };
+  });
+}
+
+/** When a majority of nodes could grant the lock, if nothing else happens. */
+export function nextChanceOf(obstacles: LockDetail["obstacles"], queue?: FairQueue): LockDetail["nextChance"] {
+  // Its clients may lock on that one server, so free nodes do not help them.
+  const queued = obstacles.find(({ node }) => node === queue?.node);
+  if (queued !== undefined) return { inMs: queued.freeInMs, text: queued.reason };
+  const n = obstacles.length;
+  const [only] = obstacles;
+  if (n === 1 && only !== undefined) {
+    return { inMs: only.freeInMs, text: only.canAcquire ? "No key with this name on the server." : only.reason };
+  }
+  const quorum = quorumOf(n);
+  const times = obstacles.map(({ freeInMs }) => freeInMs ?? Number.POSITIVE_INFINITY).sort((a, b) => a - b);
+  const inMs = times[quorum - 1] ?? Number.POSITIVE_INFINITY;
+  const now = times.filter((time) => time === 0).length;
+  const text = `Available on ${now > 0 && now < quorum ? "only " : ""}${now} of ${n} nodes, ${quorum} needed.`;
+  if (Number.isFinite(inMs)) return { inMs, text };
+  const stuck = obstacles.filter(({ freeInMs }) => freeInMs === null).map(({ node }) => node);
+  return { inMs: null, text: `${text} Wait time unknown on ${stuck.join(", ")}.` };
+}
+
+/** What bars the node whatever the key is; null when nothing does. */
+function ofNode({ quarantined }: Reading, node: NodeState | undefined): Obstacle | null {
+  const barred = (reason: string, freeInMs: number | null = null): Obstacle => ({
+    canAcquire: false,
+    reason,
+    freeInMs,
+  });
+  if (quarantined) {
+    const forMs = node?.quarantinedForMs ?? 0;
+    const why = node?.quarantineReason ?? "it restarted and may have lost locks";
+    return barred(`Quarantined by the restart guard: ${why}.`, forMs > 0 ? Math.round(forMs) : null);
+  }
+  if (node === undefined || node.state === "down") return null;
+  if (node.state === "loading") return barred("Loading its dataset: cannot grant locks yet.");
+  if (node.condition === "unsafe" || node.condition === "config_mismatch" || node.condition === "clock") {
+    const isReplica = node.role === "slave" || node.role === "replica";
+    return barred(
+      `${isReplica ? "Read-only replica. " : ""}The console cannot acquire on this node: ${node.faults.join(" ")}`,
+    );
+  }
+  if (node.refusesGrants !== null && (!node.needsGuard || node.refusesWrites))
+    return barred(`Would refuse: ${node.refusesGrants}.`);
+  return null;
+}
+
+function ofQueue(queue: FairQueue): Obstacle {
+  return { canAcquire: false, reason: describeFairQueue(queue), freeInMs: queue.clearsInMs };
+}
+
+function ofReading(reading: Reading, isData: boolean): Obstacle {
+  // How long still is in `freeInMs`; a number in a sentence would be wrong a second later.
+  const end = reading.remainingMs === null ? " (no TTL)" : "";
+  switch (reading.reading) {
+    case "free":
+      return FREE;
+    case "unknown":
+      return {
+        canAcquire: null,
+        reason: `Not read (${reading.reason ?? "no response"}).`,
+        freeInMs: null,
+      };
+    case "token":
+      return {
+        canAcquire: false,
+        reason: `${isData ? "Holds data" : `Held by ${reading.fingerprint}`}${end}.`,
+        freeInMs: reading.remainingMs,
+      };
+    case "foreign":
+      return {
+        canAcquire: false,
+        reason: `Holds ${reading.reason ?? "a non-lock key"}${end}.`,
+        freeInMs: reading.remainingMs,
+      };
+    default:
+      return reading.reading satisfies never;
+  }
+}
+
+/** Two obstacles on one node: it grants once both are gone. */
+function both(own: Obstacle, ofKey: Obstacle): Obstacle {
+  if (ofKey.canAcquire === true) return own;
+  const { freeInMs: first } = own;
+  const { freeInMs: second } = ofKey;
+  const freeInMs = first === null || second === null ? null : Math.max(first, second);
+  return { canAcquire: false, reason: `${own.reason} ${ofKey.reason}`, freeInMs };
+}

@@ -1,0 +1,125 @@
+import type { HolderClient, LockDetail, LockState, WaitingClient } from "@/lib/contract";
+import { fingerprintOf } from "@/lib/engine/redis";
+import type { Master, WaiterAnswer } from "@/lib/masters";
+import type { Layouts, WaiterProbe, WaiterSource } from "@/lib/masters/layouts";
+import type { LockRow } from "../../diagnose/rows/row";
+import type { FairQueue } from "../../diagnose/waits/fair-queues";
+import type { QueueReader } from "../../diagnose/waits/queues";
+
+type Waiters = LockDetail["waiters"];
+type Seen = Extract<WaiterAnswer, { readonly kind: "waiters" }>;
+
+const NOT_VISIBLE = "Waiters unknown: this library does not record them.";
+
+const REPORTED = "Reported by clients of this engine. Other clients may be waiting too.";
+const NONE_REPORTED = "No client has reported a wait. Clients that do not identify themselves may be waiting.";
+const NOT_ASKED = "Waiters unknown: some clients may not have been reached.";
+const CLIENTS_MAX = 1000;
+
+const NOBODY = { visible: false, count: null, atMost: false, order: null } as const;
+
+/**
+ * Who waits for a lock, where its client leaves a trace of them.
+ *
+ * A waiter of a lock on N masters waits on each of them, so it is the largest number of any node that counts.
+ */
+export async function waitersOf(
+  { resource, layout, holder }: Pick<LockState, "resource" | "layout" | "holder">,
+  { masters, layouts }: { readonly masters: readonly Master[]; readonly layouts: Layouts },
+): Promise<Waiters> {
+  if (layout === null) return hidden("Waiters unknown: the client library was not recognized.");
+  const probe = layouts.waiters({ layoutId: layout.id, key: resource });
+  if (probe === null) return hidden(NOT_VISIBLE);
+  let hasAnswer = false;
+  let missingGrant: string | undefined;
+  for (const source of probe.sources) {
+    const most = await readSource(masters, source, holder?.fingerprint);
+    if (most === null) continue;
+    hasAnswer = true;
+    missingGrant ??= most.missingGrant;
+    if (most.count > 0) return seen(most, probe, !isOwn(source));
+  }
+  if (missingGrant !== undefined) return hidden(`Waiters unknown: grant the console's Redis user ${missingGrant}.`);
+  if (!hasAnswer) return hidden("Waiters unknown: no node responded, or the console's Redis user lacks permission.");
+  return probe.isComplete ? { ...NOBODY, visible: true, count: 0, note: probe.note } : hidden(NOT_VISIBLE);
+}
+
+/** The waiters for a name without a key. */
+export function describeQueued({ waiters }: FairQueue): Waiters {
+  const note = "From the fair lock queue, where a dead waiter stays until it times out.";
+  return { ...NOBODY, visible: true, count: waiters, note };
+}
+
+/** Adds the waits that clients report. A fair waiter is also in the queue, so the counts are not added up. */
+export function addWaitingClients(
+  queued: Waiters,
+  waiting: readonly WaitingClient[],
+  holder: HolderClient | undefined,
+): Waiters {
+  const clients = waiting.slice(0, CLIENTS_MAX);
+  if (waiting.length > (queued.count ?? 0)) {
+    return { visible: true, count: waiting.length, atMost: false, order: queued.order, note: REPORTED, clients };
+  }
+  if (holder === undefined || queued.note !== NOT_VISIBLE) return { ...queued, clients };
+  return { ...queued, note: holder.status === "unknown" ? NOT_ASKED : NONE_REPORTED, clients };
+}
+
+/** Whether everyone in it waits for this lock, and not possibly for another. */
+function isOwn(source: WaiterSource): boolean {
+  return source.kind === "subscribers" ? source.isShared !== true : source.kind !== "blocked_clients";
+}
+
+export function createQueueReader(masters: readonly Master[], layouts: Layouts): QueueReader {
+  const findQueues = ({ layout, resource }: LockRow): WaiterProbe["sources"] => {
+    const probe = layout === null ? null : layouts.waiters({ layoutId: layout.id, key: resource });
+    return probe?.sources.filter(isOwn) ?? [];
+  };
+  return {
+    hasQueue: (lock) => findQueues(lock).length > 0,
+    async countWaiters(lock) {
+      let count: number | null = null;
+      for (const source of findQueues(lock)) {
+        count = (await readSource(masters, source, lock.holder?.fingerprint))?.count ?? count;
+        if (count !== null && count > 0) break;
+      }
+      return count;
+    },
+  };
+}
+
+async function readSource(
+  masters: readonly Master[],
+  source: WaiterProbe["sources"][number],
+  holder: string | undefined,
+): Promise<Seen | null> {
+  const answers = await Promise.all(masters.map((master) => master.waiters(source)));
+  return longest(answers.filter((answer) => answer.kind === "waiters").map((answer) => without(answer, holder)));
+}
+
+/** Some clients keep the holder in the queue as well. */
+function without({ kind, count, entries, scores, missingGrant }: Seen, holder: string | undefined): Seen {
+  const isOther = (entries ?? []).map((entry) => fingerprintOf(entry) !== holder);
+  const others = entries?.filter((_, index) => isOther[index]) ?? null;
+  return {
+    kind,
+    missingGrant,
+    count: count - ((entries?.length ?? 0) - (others?.length ?? 0)),
+    entries: others,
+    scores: scores?.filter((_, index) => isOther[index]) ?? null,
+  };
+}
+
+function longest(answers: readonly Seen[]): Seen | null {
+  return answers.reduce<Seen | null>((best, one) => (best === null || one.count > best.count ? one : best), null);
+}
+
+function seen({ count, entries, scores }: Seen, probe: WaiterProbe, atMost: boolean): Waiters {
+  const nameOf = (entry: Buffer, index: number): string =>
+    probe.nameOf(entry.toString("latin1"), scores?.[index] ?? null) ?? fingerprintOf(entry);
+  const names = entries?.map(nameOf) ?? null;
+  return { visible: true, count, atMost, order: names, note: probe.note };
+}
+
+function hidden(note: string): Waiters {
+  return { ...NOBODY, note };
+}

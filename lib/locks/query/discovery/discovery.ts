@@ -1,0 +1,120 @@
+import { type DatabaseSample, type DiscoveryAnswer, type FamilyOf, groupedBy } from "@/lib/contract";
+import { globMatcher } from "@/lib/masters/layouts";
+import { notCountedOf } from "../../observe/context";
+import type { InventoryOptions } from "../../inventory-options";
+import { listConfirmingMatchers } from "../../observe/mirror/patterns";
+import { sampleDatabases } from "./database-sample";
+import { groupsOf, patternsLine, type Sample } from "./groups";
+import { type NodeSample, readExisting, sampleNode } from "./node-sample";
+
+/** Groups in one report. */
+const GROUPS_MAX = 200;
+
+export interface DiscoveryOptions
+  extends Pick<InventoryOptions, "masters" | "clock" | "wallClock" | "layouts" | "rules"> {
+  /** As the operator set them; null when not set. */
+  readonly patternsSet: readonly string[] | null;
+  /** The console reads the keys that fit one of these. */
+  readonly patternsRead: readonly string[];
+}
+
+interface Sampled {
+  readonly nodes: readonly NodeSample[];
+  readonly samples: readonly Sample[];
+}
+
+/** Finds locks: samples the keys of every node, groups them by name, and decides which groups look like locks. Only reads. */
+export class Discovery {
+  readonly #options: DiscoveryOptions;
+  #underWay: Promise<Sampled> | null = null;
+
+  constructor(options: DiscoveryOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Samples now, within a few seconds. Calls at the same time share one sample. Never rejects because of a node.
+   *
+   * @param isVisible other keys are in no group, since a group's pattern can spell out a whole name
+   */
+  async run(isVisible: (key: string) => boolean, familyOf?: FamilyOf): Promise<DiscoveryAnswer> {
+    this.#underWay ??= this.#sampleAll().finally(() => {
+      this.#underWay = null;
+    });
+    const { nodes, samples } = await this.#underWay;
+    return this.#report({ nodes, samples: samples.filter(({ sighting }) => isVisible(sighting.key)) }, familyOf);
+  }
+
+  /** As `run`, for the databases that the console does not read. Its rules and key patterns do not apply there. */
+  async sampleOtherDatabases(
+    isVisible: (key: string) => boolean,
+  ): Promise<{ databases: DatabaseSample[]; problems: string[] }> {
+    const { masters, clock, layouts } = this.#options;
+    const servers = await Promise.all(masters.map((master) => sampleDatabases(master, clock)));
+    const copies = notCountedOf(new Map(masters.map((master) => [master.id, master.status()])));
+    const byNumber = groupedBy(
+      servers.flatMap(({ databases }) => databases),
+      ({ database }) => database,
+    );
+    const databases = Array.from(byNumber, ([database, parts]): DatabaseSample => {
+      const samples = parts.flatMap((part) => part.samples);
+      const visible = samples.filter(({ sighting }) => isVisible(sighting.key));
+      const groups = groupsOf(visible, layouts, () => false, { isCopy: (node) => copies.has(node) });
+      return {
+        database,
+        keys: Math.max(...parts.map(({ keys }) => keys)),
+        complete: parts.every(({ complete }) => complete) && visible.length === samples.length,
+        groups: groups.filter(({ certainty }) => certainty !== null).slice(0, GROUPS_MAX),
+      };
+    });
+    return { databases, problems: servers.flatMap(({ problems }) => problems) };
+  }
+
+  async #sampleAll(): Promise<Sampled> {
+    const { masters, clock } = this.#options;
+    const nodes = await Promise.all(masters.map((master) => sampleNode(master, clock)));
+    return { nodes, samples: [...nodes.flatMap((node) => node.samples), ...(await this.#compare(nodes))] };
+  }
+
+  #report({ nodes, samples }: Sampled, familyOf?: FamilyOf): DiscoveryAnswer {
+    const { masters, wallClock, layouts, patternsSet, patternsRead, rules } = this.#options;
+    const matchers = patternsRead.map(globMatcher);
+    const copies = notCountedOf(new Map(masters.map((master) => [master.id, master.status()])));
+    const configured = listConfirmingMatchers(patternsRead);
+    const groups = groupsOf(samples, layouts, (key) => matchers.some((matches) => matches(key)), {
+      rules,
+      familyOf,
+      isCopy: (node) => copies.has(node),
+      isConfigured: (key) => configured.some((matches) => matches(key)),
+    });
+    const shown = groups.slice(0, GROUPS_MAX);
+    return {
+      readAt: Math.round(wallClock()),
+      nodes: nodes.map(({ summary }) => summary),
+      groups: shown,
+      moreGroups: groups.length - shown.length,
+      patterns: patternsLine(shown, patternsSet),
+      current: patternsSet === null ? null : [...patternsSet],
+    };
+  }
+
+  /** Reads keys that are or may be locks on one node from the others that were not read completely. */
+  async #compare(nodes: readonly NodeSample[]): Promise<readonly Sample[]> {
+    const { clock, layouts } = this.#options;
+    const wanted = new Set<string>();
+    for (const { sighting } of nodes.flatMap(({ samples }) => samples)) {
+      const mayAgree = sighting.value !== null && sighting.hasExpiry;
+      if (mayAgree || layouts.identify(sighting) !== null) wanted.add(sighting.key);
+    }
+    const found = await Promise.all(
+      nodes
+        .filter(({ summary }) => !summary.complete && summary.reason === null)
+        .map(({ master, samples }) => {
+          const own = new Set(samples.map(({ sighting }) => sighting.key));
+          const missing = [...wanted].filter((key) => !own.has(key));
+          return readExisting(master, missing, clock);
+        }),
+    );
+    return found.flat();
+  }
+}

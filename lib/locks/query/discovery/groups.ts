@@ -1,0 +1,227 @@
+import {
+  type DiscoveryAnswer,
+  escapeGlob,
+  type FamilyOf,
+  groupedBy,
+  hasWord,
+  maskIds,
+  type Rule,
+} from "@/lib/contract";
+import { bytesOfKey } from "@/lib/engine/core";
+import {
+  classifyValue,
+  confirmKey,
+  isConfirmedByAgreement,
+  type Layouts,
+  looksLikeLock,
+  type Recognition,
+  recogniseByAgreement,
+  type Sighting,
+  TELLING_NAME,
+} from "@/lib/masters/layouts";
+import { Families } from "../../recognize/families";
+import type { LockRules } from "../../recognize/rules";
+
+/** One key on one node. */
+export interface Sample {
+  readonly node: string;
+  readonly sighting: Sighting;
+}
+
+/** Keys of one kind, and whether they look like locks. */
+type Group = DiscoveryAnswer["groups"][number];
+
+/** What decides grouping and certainty besides the keys themselves. */
+interface GroupContext {
+  /** The families that the loop has learned. */
+  readonly familyOf?: FamilyOf | undefined;
+  readonly rules?: LockRules | undefined;
+  /** A replica has its primary's values, which confirms nothing. */
+  readonly isCopy?: (node: string) => boolean;
+  readonly isConfigured?: (key: string) => boolean;
+}
+
+type Judgement = Pick<Group, "looksLikeLock" | "label" | "why">;
+
+/** This part of a group must be recognised as one kind for the whole group to count as that kind. */
+const SHARE_MIN = 0.8;
+const EXAMPLES_MAX = 3;
+/** The pattern for locks whose names have nothing in common. It would also include every other key. */
+const EVERY_KEY = "*";
+const RANK: readonly Group["looksLikeLock"][] = ["certain", "probable", "possible", "no"];
+
+/**
+ * Groups a sample of keys by family and type, and decides which groups look like locks. Those come first, the most certain ones at the top.
+ *
+ * @param samples a limited number of keys from the nodes
+ * @param isCovered whether the console already reads a key
+ */
+export function groupsOf(
+  samples: readonly Sample[],
+  layouts: Layouts,
+  isCovered: (key: string) => boolean,
+  context: GroupContext = {},
+): readonly Group[] {
+  const byKey = groupedBy(samples, ({ sighting }) => sighting.key);
+  const samplesOf = (key: string) => byKey.get(key) ?? [];
+  const groups: Group[] = [];
+  const certainties = new Map(
+    Array.from(byKey, ([key, own]) => [key, assessKey(key, dropCopies(own, context), layouts, context)]),
+  );
+  for (const [pattern, keys] of groupByFamily(certainties, context)) {
+    const byType = groupedBy(keys, (key) => samplesOf(key)[0]?.sighting.type ?? "none");
+    for (const [type, own] of byType) {
+      const recognised = own.map((key) => recognitionOf(dropCopies(samplesOf(key), context), layouts));
+      const [first = null, ...others] = new Set(own.map((key) => context.rules?.match(key) ?? null));
+      const rule = others.length === 0 ? first : null;
+      const certainty = combineCertainty(own.map((key) => certainties.get(key) ?? null));
+      groups.push({
+        pattern,
+        type,
+        keys: own.length,
+        expiring: own.filter((key) => samplesOf(key).every(({ sighting }) => sighting.hasExpiry)).length,
+        covered: own.filter(isCovered).length,
+        nodes: [...new Set(own.flatMap((key) => samplesOf(key).map(({ node }) => node)))].sort(),
+        examples: own.slice(0, EXAMPLES_MAX),
+        certainty,
+        rule,
+        ...applyCertainty(judge(pattern, recognised), certainty, rule),
+      });
+    }
+  }
+  return groups.sort((a, b) => RANK.indexOf(a.looksLikeLock) - RANK.indexOf(b.looksLikeLock) || b.keys - a.keys);
+}
+
+/**
+ * The value of `REDLOCK_KEY_PATTERNS` with which the console also reads the groups that look like locks. Existing patterns stay in it, since a sample
+ * may contain none of their locks.
+ *
+ * @param present the current patterns; null when there are none, and every key is read
+ * @returns null when there is nothing to add
+ */
+export function patternsLine(groups: readonly Group[], present: readonly string[] | null): string | null {
+  const found = groups
+    .filter(({ looksLikeLock, covered, keys }) => looksLikeLock !== "no" && (present === null || covered < keys))
+    // A configured pattern confirms its keys, so a token-shaped value alone is not enough.
+    .filter(({ certainty, pattern }) => certainty === "confirmed" || looksLikeLock(pattern, { recognition: null }))
+    .map(({ pattern }) => pattern)
+    .filter((pattern) => pattern !== EVERY_KEY);
+  if (found.length === 0) return null;
+  const patterns = [...new Set([...(present ?? []), ...found])];
+  return `REDLOCK_KEY_PATTERNS="${patterns.join(" ").replace(/[\\"$`]/g, "\\$&")}"`;
+}
+
+/**
+ * The keys of each pattern. The sample has families of its own, because the loop stores what it learns, and the name of a data key can be a secret.
+ * Each certainty learns apart, so that a cache does not take in the few locks under its prefix.
+ */
+function groupByFamily(
+  certainties: ReadonlyMap<string, Group["certainty"]>,
+  { familyOf = maskIds }: GroupContext,
+): ReadonlyMap<string, readonly string[]> {
+  const families = { confirmed: new Families(), possible: new Families(), data: new Families() };
+  const select = (key: string): Families => families[certainties.get(key) ?? "data"];
+  const keys = [...certainties.keys()];
+  const noted = new Map(keys.map((key) => [key, select(key).note(familyOf(decodeName(key)))]));
+  return groupedBy(keys, (key) => toPattern(select(key).find(noted.get(key) ?? key)));
+}
+
+/** The name of a key that is not UTF-8, with one character per byte. Bytes outside ASCII become a control character. */
+function decodeName(key: string): string {
+  const bytes = bytesOfKey(key);
+  return bytes === null ? key : Array.from(bytes, (byte) => String.fromCharCode(Math.min(byte, 0x7f))).join("");
+}
+
+/** A character that a list of patterns cannot contain becomes `?`. */
+function toPattern(family: string): string {
+  if (!hasWord(family)) return EVERY_KEY;
+  return family
+    .split("*")
+    .map(escapeGlob)
+    .join("*")
+    .replace(/[\s,\p{Cc}]/gu, "?");
+}
+
+function dropCopies(samples: readonly Sample[], { isCopy }: GroupContext): readonly Sample[] {
+  const independent = samples.filter(({ node }) => !isCopy?.(node));
+  return independent.length > 0 ? independent : samples.slice(0, 1);
+}
+
+function assessKey(
+  key: string,
+  samples: readonly Sample[],
+  layouts: Layouts,
+  { rules, isConfigured }: GroupContext,
+): Group["certainty"] {
+  const rule = rules?.match(key);
+  if (rule) return rule.kind === "locks" ? "confirmed" : null;
+  if (isConfigured?.(key)) return "confirmed";
+  let isPossible = false;
+  for (const { sighting } of samples) {
+    const { type, value, hasExpiry } = sighting;
+    const recognition = layouts.identify(sighting)?.recognition ?? null;
+    const shape = { type, recognition, valueKind: classifyValue(value, recognition?.id) };
+    const isShared = samples.filter((other) => other.sighting.value === value).length > 1;
+    if (confirmKey(key, shape) !== null || (isShared && isConfirmedByAgreement(key, shape, hasExpiry)))
+      return "confirmed";
+    isPossible ||= looksLikeLock(key, shape);
+  }
+  return isPossible ? "possible" : null;
+}
+
+function combineCertainty(keys: readonly Group["certainty"][]): Group["certainty"] {
+  if (keys.filter((certainty) => certainty === "confirmed").length >= SHARE_MIN * keys.length) return "confirmed";
+  return keys.some((certainty) => certainty !== null) ? "possible" : null;
+}
+
+function applyCertainty(byFormat: Judgement, certainty: Group["certainty"], rule: Rule | null): Judgement {
+  if (rule?.kind === "locks") return { ...byFormat, looksLikeLock: "certain", why: ["A rule marks them as locks."] };
+  if (rule !== null) return { looksLikeLock: "no", label: null, why: ["A rule marks them as not locks."] };
+  if (certainty === "confirmed" || byFormat.looksLikeLock === "no") return byFormat;
+  return {
+    ...byFormat,
+    looksLikeLock: "possible",
+    why: [...byFormat.why, "Unconfirmed: sessions, tokens and cache entries can look the same."],
+  };
+}
+
+/** By its value on any node, otherwise by how many nodes have the same value. */
+function recognitionOf(samples: readonly Sample[], layouts: Layouts): Recognition | null {
+  let shape: Recognition | null = null;
+  for (const { sighting } of samples) {
+    const recognition = layouts.identify(sighting)?.recognition ?? null;
+    if (recognition !== null && recognition.counts === undefined) return recognition;
+    shape ??= recognition;
+  }
+  const values = samples.flatMap(({ sighting }) => sighting.value ?? []);
+  const most = Math.max(0, ...values.map((value) => values.filter((other) => other === value).length));
+  return recogniseByAgreement({
+    nodesWithSameValue: most,
+    hasExpiry: samples.every(({ sighting }) => sighting.hasExpiry),
+    shape,
+  });
+}
+
+function judge(pattern: string, recognised: readonly (Recognition | null)[]): Judgement {
+  const known = recognised.filter((recognition) => recognition !== null);
+  const ranked = [...groupedBy(known, ({ id }) => id).values()].sort((a, b) => b.length - a.length);
+  const why = ranked.map(
+    ([{ label, confidence }, ...others]) =>
+      `${others.length + 1} of ${recognised.length} match: ${label} (${confidence}).`,
+  );
+  if (known.length > 0 && pattern === EVERY_KEY) {
+    why.push("No pattern separates these names from other keys. Leave REDLOCK_KEY_PATTERNS unset to list them.");
+  }
+  const [most] = ranked[0] ?? [];
+  if (most !== undefined && known.length >= SHARE_MIN * recognised.length) {
+    return { looksLikeLock: most.confidence, label: most.label, why };
+  }
+  if (TELLING_NAME.test(pattern)) {
+    why.push(
+      "The name suggests a lock, but the format is unknown. Add a rule, or describe the format in REDLOCK_LAYOUTS.",
+    );
+    return { looksLikeLock: "possible", label: most?.label ?? null, why };
+  }
+  why.push("Neither the names nor the values look like locks.");
+  return { looksLikeLock: "no", label: null, why };
+}

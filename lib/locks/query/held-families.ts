@@ -1,0 +1,90 @@
+import { FAMILY_LOCKS_MAX, type FamilySummary, groupedBy, LOCK_STATUSES, PURPOSES } from "@/lib/contract";
+import { toEpoch, type ViewContext } from "../observe/context";
+import { rankSeverity } from "../diagnose/rows/lock-rows";
+import type { LockRow } from "../diagnose/rows/row";
+import type { RowGroup } from "../diagnose/rows/row-groups";
+import { compareAges, selectFirst } from "../diagnose/rows/traits";
+import type { LockStore } from "../diagnose/lock-store";
+import { RecentMap } from "../common/recent-map";
+
+const REMEMBERED_MAX = 1000;
+
+type Traits = Pick<FamilySummary, "library" | "purpose">;
+
+/** What the listed locks say about their family. */
+export interface HeldFamily
+  extends Traits,
+    Pick<
+      FamilySummary,
+      "family" | "held" | "problems" | "worst" | "status" | "severity" | "oldestSince" | "isAgeLowerBound"
+    > {
+  /** The median of its normal holds, which stuck ones do not change. */
+  readonly normalMs: number | null;
+  readonly oldestResource: string | undefined;
+  /** Those with the worst issues first, then the oldest. */
+  readonly resources: readonly string[];
+}
+
+/** Groups the confirmed locks by family. */
+export class HeldFamilies {
+  readonly #store: LockStore;
+  /** A family of short locks is free most of the time. */
+  readonly #traits = new RecentMap<Traits>(REMEMBERED_MAX);
+
+  constructor(store: LockStore) {
+    this.#store = store;
+  }
+
+  /** Also the families that were held at an earlier call, with a count of 0. */
+  summarize(nodes: readonly string[], context: ViewContext): HeldFamily[] {
+    const { rows, holds } = this.#store;
+    this.#store.assessFreeLocks(nodes, context);
+    const confirmed = rows.groups.list().filter(({ first }) => first.confirmedBy !== null);
+    const byFamily = new Map<string, RowGroup[]>(
+      groupedBy(confirmed, ({ first }) => holds.families.find(first.family)),
+    );
+    for (const [family] of this.#traits.entries())
+      if (!byFamily.has(family) && holds.families.find(family) === family) byFamily.set(family, []);
+    return Array.from(byFamily, ([family, groups]) => {
+      const count = (test: (row: LockRow) => boolean): number =>
+        groups.reduce((sum, group) => sum + (test(group.first) ? group.rows.length : 0), 0);
+      const sample = groups.flatMap((group) => group.sample);
+      const [oldest] = selectFirst(sample.filter(mayBeHeld), 1, compareAges);
+      const first = selectFirst(sample, FAMILY_LOCKS_MAX, compareUrgency);
+      const [worst] = first;
+      const known = this.#traits.get(family);
+      const traits = {
+        library: (worst && !worst.revoked ? toLibrary(worst) : null) ?? known?.library ?? null,
+        purpose: worst?.purpose ?? known?.purpose ?? "mutex",
+      };
+      if (worst !== undefined) this.#traits.set(family, traits);
+      return {
+        ...traits,
+        family,
+        held: count(mayBeHeld),
+        problems: count(({ severity }) => severity !== null),
+        status: worst?.status ?? "free",
+        worst: count(({ status }) => status === worst?.status),
+        severity: worst?.severity ?? null,
+        oldestSince: oldest?.firstSeenAt == null ? null : toEpoch(oldest.firstSeenAt, context),
+        oldestResource: oldest?.resource,
+        isAgeLowerBound: (oldest && !holds.factsOf(oldest.resource).isStartExact) || undefined,
+        normalMs: holds.expectations.find(family, PURPOSES[traits.purpose].age).normal?.holdMs.p50 ?? null,
+        resources: first.flatMap(({ resource, verdict }) => (verdict === "free" ? [] : resource)),
+      };
+    });
+  }
+}
+
+function toLibrary({ recognition }: LockRow): Traits["library"] {
+  return recognition && { id: recognition.id, label: recognition.label, confidence: recognition.confidence };
+}
+
+function mayBeHeld({ verdict }: LockRow): boolean {
+  return verdict === "held" || verdict === "at_risk" || verdict === "possibly_held";
+}
+
+function compareUrgency(a: LockRow, b: LockRow): number {
+  const byStatus = LOCK_STATUSES.indexOf(a.status) - LOCK_STATUSES.indexOf(b.status);
+  return rankSeverity(a) - rankSeverity(b) || byStatus || compareAges(a, b);
+}

@@ -1,0 +1,124 @@
+import type { KeyReading, Master } from "@/lib/masters";
+import type { InventoryOptions } from "../../inventory-options";
+import { contentOf } from "../../observe/mirror/key-state";
+import { RecentMap } from "../../common/recent-map";
+import { waitAtMost } from "../../common/timing";
+
+/** What lock libraries put before a name by default. `:1:` is that of Django's cache. */
+const PREFIXES = ["redlock:", "lock:", "locks:", "lock.", "mutex:", "medusa_lock:", ":1:"];
+/** Twice the idle time up to which `AccessWatch` suspects a waiter, so that no console takes these reads for one. */
+const CACHE_MS = 10_000;
+/** A page gets later replies with its next request. A command asks only once. */
+const PAGE_WAIT_MS = 250;
+const COMMAND_WAIT_MS = 1500;
+/** Each refusal is an entry in the server's ACL log. */
+const REFUSED_MS = 10 * 60_000;
+const DATABASES_MAX = 16;
+const LOOKUPS_MAX = 500;
+const RUNNING_PER_NODE_MAX = 4;
+
+/** A key with a lock's name in another database, or with another prefix. */
+export interface Namesake {
+  readonly node: string;
+  /** Null for the console's own. */
+  readonly database: number | null;
+  readonly resource: string;
+  readonly content: ReturnType<typeof contentOf>;
+  readonly hasExpiry: boolean;
+}
+
+interface Lookup {
+  readonly at: number;
+  readonly byNode: Map<string, readonly Namesake[]>;
+  readonly ready: Promise<void>;
+}
+
+type Options = Pick<InventoryOptions, "masters" | "layouts" | "clock" | "waitsForStatus">;
+
+/** Reads a lock's namesakes by name, without a scan. What cannot be read in time is left out. */
+export class NamesakeReader {
+  readonly #options: Options;
+  readonly #lookups = new RecentMap<Lookup>(LOOKUPS_MAX);
+  readonly #running = new Map<string, number>();
+  readonly #refusedUntil = new Map<string, number>();
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** @param nodes those that respond */
+  async read(resource: string, nodes: readonly string[]): Promise<readonly Namesake[]> {
+    const { masters, clock, waitsForStatus } = this.#options;
+    let lookup = this.#lookups.get(resource);
+    const ageMs = clock.now() - (lookup?.at ?? 0);
+    if (lookup === undefined || ageMs >= CACHE_MS) {
+      // An open page keeps its hint until a slow node has replied.
+      const byNode: Lookup["byNode"] = new Map(ageMs < 2 * CACHE_MS ? lookup?.byNode : []);
+      const reads = masters.map(async (master) =>
+        byNode.set(master.id, nodes.includes(master.id) ? await this.#readNode(master, resource) : []),
+      );
+      const ready = waitAtMost(clock, waitsForStatus ? COMMAND_WAIT_MS : PAGE_WAIT_MS, Promise.allSettled(reads));
+      lookup = { at: clock.now(), byNode, ready };
+      this.#lookups.set(resource, lookup);
+    }
+    const { ready, byNode } = lookup;
+    await ready;
+    return nodes.flatMap((node) => byNode.get(node) ?? []);
+  }
+
+  async #readNode(master: Master, resource: string): Promise<Namesake[]> {
+    const running = this.#running.get(master.id) ?? 0;
+    if (running >= RUNNING_PER_NODE_MAX) return [];
+    this.#running.set(master.id, running + 1);
+    try {
+      const variants = listVariants(resource);
+      const [own, others] = await Promise.all([
+        master.readGuessed?.(variants),
+        this.#readOtherDatabases(master, [resource, ...variants]),
+      ]);
+      return [...this.#toNamesakes(master, null, own?.kind === "readings" ? own.readings : []), ...others];
+    } finally {
+      this.#running.set(master.id, (this.#running.get(master.id) ?? 1) - 1);
+    }
+  }
+
+  async #readOtherDatabases(master: Master, names: readonly string[]): Promise<Namesake[]> {
+    const now = this.#options.clock.now();
+    if (master.listGaps?.() || now < (this.#refusedUntil.get(master.id) ?? now)) return [];
+    const databases = [...((await master.keyspace())?.keys() ?? [])].filter((each) => each !== master.database);
+    const [scanner] = databases.length === 0 ? [] : ((await master.createKeyScanners?.()) ?? []);
+    if (scanner === undefined) return [];
+    try {
+      if ((await scanner.open()).kind === "failed") return [];
+      const found: Namesake[] = [];
+      for (const database of databases.slice(0, DATABASES_MAX)) {
+        const answer = await scanner.read(database, names);
+        if (answer.kind === "refused" && found.length === 0) this.#refusedUntil.set(master.id, now + REFUSED_MS);
+        if (answer.kind !== "readings") break;
+        found.push(...this.#toNamesakes(master, database, answer.readings));
+      }
+      return found;
+    } finally {
+      await scanner.close();
+    }
+  }
+
+  #toNamesakes({ id }: Master, database: number | null, readings: readonly KeyReading[]): Namesake[] {
+    return readings
+      .filter(({ type }) => type !== "none" && type !== "unknown")
+      .map((reading) => ({
+        node: id,
+        database,
+        resource: reading.resource,
+        content: contentOf(reading, this.#options.layouts, null),
+        hasExpiry: reading.remainingMs !== null,
+      }));
+  }
+}
+
+/** The name without its prefix, with another one, and with one more. */
+function listVariants(resource: string): string[] {
+  const bare = resource.slice(PREFIXES.find((prefix) => resource.startsWith(prefix))?.length ?? 0);
+  const names = new Set([bare, ...PREFIXES.flatMap((prefix) => [prefix + bare, prefix + resource])]);
+  return [...names].filter((name) => name !== resource && name !== "");
+}

@@ -1,0 +1,243 @@
+import { hash } from "node:crypto";
+import {
+  AppError,
+  includesFree,
+  type LockList,
+  type LocksQuery,
+  maySeeLock,
+  type PageNow,
+  resourceIdOf,
+  type Scan,
+  type StreamEvents,
+  splitExclusions,
+} from "@/lib/contract";
+import type { ViewContext } from "../observe/context";
+import type { LockStore } from "../diagnose/lock-store";
+import { IDLE_MS_MAX } from "../diagnose/rows/kept-orders";
+import { encodeListing, firstPlace, isWhole, type Listing, type Order, orderOf } from "../diagnose/rows/lock-rows";
+import type { LockRow } from "../diagnose/rows/row";
+
+/** One page of the locks that fit a query. */
+export type LockPage = Omit<LockList, "readAt" | "scan">;
+
+interface Rows {
+  readonly page: readonly LockRow[];
+  readonly nextCursor: string | null;
+}
+
+/**
+ * The page of the published locks that a query names, as of `context`.
+ *
+ * A lock that is there from the first page to the last is on exactly one of them, whatever becomes of it meanwhile. An offset names a
+ * place, whatever stands there.
+ *
+ * @throws AppError invalid_request for a cursor of another query, or of an order that is no longer kept
+ */
+export function pageOf(store: LockStore, query: LocksQuery & Listing, context: ViewContext): LockPage {
+  const rows = store.rows.list(query, context);
+  const order = orderOf(query.sort);
+  const { page, nextCursor } =
+    isWhole(query) && order.isSteady ? steadyPage(rows, query, order) : keptPage(store, rows, query, context);
+  return {
+    locks: page.map((row) => store.published(row.resource, context, query.reader)),
+    total: rows.length,
+    ...store.rows.countFor(query),
+    ...(query.count === "excluded" && query.cursor === undefined && { excluded: countExcluded(store, query, context) }),
+    nextCursor,
+  };
+}
+
+function countExcluded({ rows }: LockStore, listing: Listing, context: ViewContext): LockPage["excluded"] {
+  const matches = rows.list({ ...listing, exclude: undefined }, context).filter(({ verdict }) => verdict !== "free");
+  return splitExclusions(listing.exclude ?? "").map((term) => {
+    const find = rows.finder({ q: "", exclude: term, sort: listing.sort, reader: listing.reader }, context);
+    return { term, count: matches.filter(({ resource }) => find(resource) === undefined).length };
+  });
+}
+
+/** Where no lock ever changes its place, the last resource of a page says where the next one begins. */
+function steadyPage(rows: readonly LockRow[], { cursor, offset = 0, limit }: LocksQuery, order: Order): Rows {
+  const [sort, key, resource] = cursor === undefined ? [] : listIn(cursor);
+  if (cursor !== undefined && (sort !== order.name || typeof key !== "string" || typeof resource !== "string")) {
+    throw cursorRefused("it belongs to another query");
+  }
+  const start =
+    typeof resource === "string" ? firstPlace(rows, (row) => order.compareTo(row, resource, resource) > 0) : offset;
+  const page = rows.slice(start, start + limit);
+  const last = page.at(-1)?.resource;
+  const hasMore = last !== undefined && start + page.length < rows.length;
+  return { page, nextCursor: hasMore ? cursorOf(order.name, last, last) : null };
+}
+
+/** Everywhere else the order is kept from page to page. */
+function keptPage(store: LockStore, rows: readonly LockRow[], query: LocksQuery, context: ViewContext): Rows {
+  const { cursor, offset = 0, limit } = query;
+  const { keptOrders } = store.rows;
+  // Hashed, since `q` may contain a token.
+  const listing = hash("sha256", encodeListing(query));
+  if (cursor === undefined) {
+    const page = rows.slice(offset, offset + limit);
+    if (offset + page.length >= rows.length) return { page, nextCursor: null };
+    return { page, nextCursor: cursorOf(keptOrders.add(listing, offset, page, context.now), page.length) };
+  }
+  const [id, from] = listIn(cursor);
+  const order = typeof id === "string" ? keptOrders.follow(id, listing, rows, context.now) : undefined;
+  // From a place that is none, such as one far below 0, the search below would not end.
+  if (order === undefined || typeof from !== "number" || !Number.isInteger(from) || from < 0) {
+    const minutes = IDLE_MS_MAX / 60_000;
+    throw cursorRefused(
+      `it belongs to another query, was not used for ${minutes} minutes, or the console was restarted`,
+    );
+  }
+  const find = store.rows.finder(query, context);
+  const page: LockRow[] = [];
+  for (let place = from; ; place += 1) {
+    if (place >= order.resources.length && !keptOrders.complete(order, rows)) return { page, nextCursor: null };
+    const row = find(order.resources[place] ?? "");
+    if (row === undefined) continue;
+    if (page.length === limit) return { page, nextCursor: cursorOf(id, place) };
+    page.push(row);
+  }
+}
+
+function cursorOf(...parts: readonly unknown[]): string {
+  return Buffer.from(JSON.stringify(parts)).toString("base64url");
+}
+
+function cursorRefused(why: string): AppError {
+  return new AppError("invalid_request", `Invalid cursor: ${why}. Retry without a cursor.`, {
+    details: [{ field: "cursor", value: null, rule: "must be the nextCursor of a response to the same query" }],
+  });
+}
+
+function listIn(cursor: string): readonly unknown[] {
+  try {
+    const parsed: unknown = JSON.parse(Buffer.from(cursor, "base64url").toString("utf8"));
+    return Array.isArray(parsed) ? parsed : [];
+  } catch {
+    return []; // not one of ours
+  }
+}
+
+/** Rows that have left the page are followed until so many times as many as it has were shown: a page may keep them in place. */
+const REMEMBERED_PAGES = 2;
+
+/** What a page shows of the list. */
+export interface PageView extends Listing {
+  readonly offset: number;
+  readonly limit: number;
+  /** Resources that are followed whatever the filter. */
+  readonly watch: readonly string[];
+}
+
+type Difference = StreamEvents["locks"];
+
+/**
+ * The rows of one page as they were sent, and so what has changed since.
+ *
+ * There is no queue: a page that reads slowly gets all changes since its last read in one difference. So its cost is bounded by the rows that
+ * it shows.
+ */
+export class PageFeed {
+  readonly #store: LockStore;
+  readonly #view: PageView;
+  readonly #source: { context(): ViewContext; scan(): Scan };
+  /** Version of each lock as it was sent; those that left the page first. */
+  readonly #sent = new Map<string, number>();
+  /** The rows of the last page. */
+  #shown: ReadonlySet<string> = new Set();
+  #sentPage = "";
+  #sentScan = "";
+
+  constructor(store: LockStore, view: PageView, source: { context(): ViewContext; scan(): Scan }) {
+    this.#store = store;
+    this.#view = view;
+    this.#source = source;
+  }
+
+  /** A feed that goes on from what this one has sent. */
+  copy(): PageFeed {
+    const copy = new PageFeed(this.#store, this.#view, this.#source);
+    for (const [resource, version] of this.#sent) copy.#sent.set(resource, version);
+    copy.#shown = this.#shown;
+    copy.#sentPage = this.#sentPage;
+    copy.#sentScan = this.#sentScan;
+    return copy;
+  }
+
+  /** Everything the page shows now. */
+  first(): Omit<StreamEvents["snapshot"], "cluster"> {
+    this.#sent.clear();
+    const { readAt, changed, scan, page } = this.#next();
+    return { readAt, locks: changed, total: allOf(page), scan, page };
+  }
+
+  /** What has changed for the page; null when nothing has. */
+  next(): Difference | null {
+    const [page, scan] = [this.#sentPage, this.#sentScan];
+    const difference = this.#next();
+    const isSame = page === this.#sentPage && scan === this.#sentScan;
+    return isSame && difference.changed.length === 0 && difference.removed.length === 0 ? null : difference;
+  }
+
+  #next(): Difference & { readonly page: PageNow } {
+    const { offset, limit, watch } = this.#view;
+    const context = this.#source.context();
+    const rows = limit === 0 ? [] : this.#store.rows.list(this.#view, context);
+    const total = limit === 0 ? this.#store.rows.count(this.#view, context) : rows.length;
+    const shown = rows.slice(offset, offset + limit);
+    const watched = watch.flatMap((resource) => this.#find(resource) ?? []);
+    const { changed, removed } = this.#changesIn([...shown, ...watched], context);
+    const ids = shown.map(({ resource }) => resourceIdOf(resource));
+    const page = { offset, ids, total, ...this.#store.rows.countFor(this.#view) };
+    const scan = this.#source.scan();
+    this.#sentPage = JSON.stringify(page);
+    this.#sentScan = JSON.stringify(scan);
+    return { readAt: context.readAt, changed, removed, scan, page };
+  }
+
+  #find(resource: string): LockRow | undefined {
+    const { reader } = this.#view;
+    const { rows } = this.#store;
+    const row = includesFree(this.#view) ? rows.find(resource) : rows.all.get(resource);
+    return row === undefined || reader === undefined || maySeeLock(reader, row) ? row : undefined;
+  }
+
+  #changesIn(inSight: readonly LockRow[], context: ViewContext): Pick<Difference, "changed" | "removed"> {
+    const changed: LockRow[] = [];
+    const removed: string[] = [];
+    for (const row of inSight) {
+      // A row that returns is sent again, since a viewer may have joined meanwhile.
+      if (this.#sent.get(row.resource) !== row.version || !this.#shown.has(row.resource)) changed.push(row);
+    }
+    this.#shown = new Set(inSight.map(({ resource }) => resource));
+    for (const resource of this.#shown) this.#sent.delete(resource);
+    for (const [resource, version] of this.#sent) {
+      const row = this.#find(resource);
+      if (row === undefined) {
+        removed.push(resourceIdOf(resource));
+        this.#sent.delete(resource);
+      } else if (row.version !== version) {
+        changed.push(row);
+        this.#sent.set(resource, row.version);
+      }
+    }
+    // Moved to the end: rows on the page are removed last.
+    for (const { resource, version } of inSight) this.#sent.set(resource, version);
+    this.#forget();
+    const locks = [...new Set(changed)].map((row) => this.#store.published(row.resource, context, this.#view.reader));
+    return { changed: locks, removed };
+  }
+
+  #forget(): void {
+    const { limit, watch } = this.#view;
+    for (const resource of this.#sent.keys()) {
+      if (this.#sent.size <= REMEMBERED_PAGES * limit + watch.length) return;
+      this.#sent.delete(resource);
+    }
+  }
+}
+
+function allOf({ counts }: PageNow): number {
+  return Object.values(counts).reduce((sum, count) => sum + count, 0);
+}

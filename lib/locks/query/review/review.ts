@@ -1,0 +1,152 @@
+import {
+  escapeGlob,
+  maySeeLock,
+  REVIEW_SIGNS,
+  type Reader,
+  type Review,
+  type ReviewSign,
+  suggestPattern,
+} from "@/lib/contract";
+import { hasLockWord, isLockLibraryToken, suggestsData } from "@/lib/masters/layouts";
+import { has } from "../../diagnose/assess/facts";
+import type { Holds } from "../../holds/holds";
+import type { LockRows } from "../../diagnose/rows/lock-rows";
+import type { LockRow } from "../../diagnose/rows/row";
+import type { RowGroup } from "../../diagnose/rows/row-groups";
+import { isPublic } from "../../diagnose/rows/traits";
+import { RecentMap } from "../../common/recent-map";
+import type { LockRules } from "../../recognize/rules";
+import { type Candidate, ratePattern } from "./evidence";
+
+const GROUPS_MAX = 100;
+/** Names whose holds are examined, of each pattern. As many more may have a sign. */
+const EXAMINED_MAX = 50;
+/** A name that is free stays in the review for this time. */
+const RECENT_MS = 15 * 60_000;
+const RECENT_PATTERNS_MAX = 1000;
+const RECENT_NAMES_MAX = 20;
+
+type Shape = Pick<Candidate, "resource" | "isToken" | "library" | "hasLibraryToken" | "isData">;
+
+interface Group {
+  keys: number;
+  recent: number;
+  dataNames: number;
+  readonly candidates: Candidate[];
+}
+
+/** Groups the possible locks by name pattern, including those that are between two holds. */
+export class PossibleLocks {
+  readonly #rows: LockRows;
+  readonly #holds: Holds;
+  readonly #rules: LockRules | undefined;
+  /** By pattern, so that a stream of one-time names does not push out a lock that is taken once a minute. */
+  readonly #recent = new RecentMap<Map<string, Shape & { readonly goneAt: number }>>(RECENT_PATTERNS_MAX);
+
+  constructor(rows: LockRows, holds: Holds, rules: LockRules | undefined) {
+    this.#rows = rows;
+    this.#holds = holds;
+    this.#rules = rules;
+  }
+
+  /** A lock has left the list. */
+  noteGone(row: LockRow, now: number): void {
+    const { resource, confirmedBy, verdict } = row;
+    // Keys on a minority are what a failed attempt leaves, also of a lock that its masters confirm.
+    if (confirmedBy !== null || verdict === "leftover" || verdict === "split") return;
+    if (isDataName(row) && !hasLockWord(resource)) return;
+    const pattern = this.#suggest(resource);
+    const names = this.#recent.get(pattern) ?? new Map();
+    names.delete(resource);
+    names.set(resource, { ...describeShape(row), goneAt: now });
+    if (names.size > RECENT_NAMES_MAX) names.delete(names.keys().next().value);
+    this.#recent.set(pattern, names);
+  }
+
+  /** Whether cycles or a trace have confirmed its family. */
+  #isLearned(resource: string): boolean {
+    const { cycled, traced, families } = this.#holds;
+    return cycled.covers(resource) || traced.find(families.find(resource))?.isConfirmed === true;
+  }
+
+  #suggest(resource: string): string {
+    return suggestPattern(resource, this.#holds.families.find(resource));
+  }
+
+  /** The possible locks of a group, in parts that have one pattern, and that the reader may see or not as a whole. */
+  #split(group: RowGroup, reader: Reader): (readonly LockRow[])[] {
+    const { first } = group;
+    if (first.confirmedBy !== null || first.verdict === "free") return [];
+    const hasOnePattern =
+      group.rows.length > EXAMINED_MAX && this.#suggest(first.resource) !== escapeGlob(first.resource);
+    return hasOnePattern && (reader.patterns === null || isPublic(first))
+      ? [group.rows]
+      : group.rows.map((row) => [row]);
+  }
+
+  review(reader: Reader, now: number): Omit<Review, "readAt"> {
+    const groups = new Map<string, Group>();
+    const groupOf = (pattern: string): Group => {
+      const group = groups.get(pattern) ?? { keys: 0, recent: 0, dataNames: 0, candidates: [] };
+      groups.set(pattern, group);
+      return group;
+    };
+    for (const rows of this.#rows.groups.list().flatMap((alike) => this.#split(alike, reader))) {
+      const [first] = rows;
+      // A new rule reaches the rows with their next assessment.
+      if (first === undefined || !maySeeLock(reader, first) || this.#rules?.match(first.resource)) continue;
+      const group = groupOf(this.#suggest(first.resource));
+      const isData = isDataName(first);
+      group.keys += rows.length;
+      if (isData) group.dataNames += rows.length;
+      const signs = isData ? [] : listSigns(first);
+      const room = (signs.length > 0 ? 2 : 1) * EXAMINED_MAX - group.candidates.length;
+      for (const row of rows.slice(0, Math.max(0, room)))
+        group.candidates.push({
+          ...describeShape(row),
+          noExpiry: row.noExpiry,
+          signs,
+          holds: this.#holds.list(row.resource),
+        });
+    }
+    for (const [, names] of this.#recent.entries()) {
+      for (const [resource, { goneAt, ...shape }] of names) {
+        const holds = this.#holds.list(resource);
+        // A later hold may have been confirmed, and have ended too.
+        const wasConfirmed = this.#holds.listStates(resource).at(-1)?.isConfirmed === true;
+        if (now - goneAt > RECENT_MS || wasConfirmed || (shape.isToken && this.#isLearned(resource)))
+          names.delete(resource);
+        const isOpen = names.has(resource) && !this.#rows.all.has(resource) && !this.#rules?.match(resource);
+        if (!isOpen || !maySeeLock(reader, { resource, certainty: "possible" })) continue;
+        const group = groupOf(this.#suggest(resource));
+        group.recent += 1;
+        group.dataNames += Number(shape.isData);
+        group.candidates.push({ ...shape, noExpiry: false, signs: [], holds });
+      }
+    }
+    const rated = Array.from(groups, ([pattern, { keys, recent, dataNames, candidates }]) => ({
+      pattern,
+      keys,
+      recent,
+      ...ratePattern(candidates, dataNames / (keys + recent)),
+    })).sort((a, b) => b.score - a.score || (a.pattern < b.pattern ? -1 : 1));
+    const shown = rated.slice(0, GROUPS_MAX).map(({ score: _, ...group }) => group);
+    return { groups: shown, moreGroups: rated.length - shown.length };
+  }
+}
+
+function isDataName({ resource, layout }: LockRow): boolean {
+  return suggestsData(resource, layout?.id);
+}
+
+function describeShape(row: LockRow): Shape {
+  const { resource, states, recognition } = row;
+  const isToken = states.some(({ key }) => key?.valueKind === "token");
+  const library =
+    recognition === null || recognition.counts !== undefined ? null : recognition.label.replace(/ \(.*/, "");
+  return { resource, isToken, library, hasLibraryToken: isLockLibraryToken(recognition?.id), isData: isDataName(row) };
+}
+
+function listSigns({ assessment: { conditions } }: LockRow): readonly ReviewSign[] {
+  return conditions.length === 0 ? [] : REVIEW_SIGNS.filter((sign) => has(conditions, sign));
+}

@@ -1,0 +1,91 @@
+import { isLockLibraryToken } from "@/lib/masters/layouts";
+import { earliestEnd, type KeyState } from "../../observe/mirror/key-state";
+import type { Sighting } from "../../holds/short-holds/trail";
+
+const CYCLES_MIN = 10;
+const WITHIN_MS = 24 * 3_600_000;
+const TYPICAL_MS_MAX = 60_000;
+/** `SET` and `EXPIRE` look like a handover, so a token of no known library must also be seen to be gone this often. */
+const ABSENCES_MIN = 3;
+/** A server can report a release and the next acquire as one write, so an overwrite cancels only some cycles. */
+const CYCLES_PER_OVERWRITE = 3;
+/** A key that is gone this close to its expiry may have expired. */
+const EXPIRY_ERROR_MS = 50;
+/** The messages about faster writes cannot be matched with the readings. */
+const HANDOVER_MS_MIN = 5;
+
+interface Cycle {
+  readonly fingerprint: string | null;
+  readonly layoutId: string | undefined;
+  readonly endedAt: number;
+  readonly heldMs: number;
+  readonly wasAbsent: boolean;
+}
+
+/** Counts how often one name on one node got a new token that was then deleted. Times are monotonic milliseconds. */
+export class CycleCount {
+  #cycles: readonly Cycle[] = [];
+  #key: KeyState | null = null;
+  #takenAt = 0;
+  #readAt = Number.NEGATIVE_INFINITY;
+  /** Tracking messages that no change of the token accounts for. A reading can overtake one, which makes this -1. */
+  #spareMessages = 0;
+  #wasReplaced = false;
+
+  get count(): number {
+    return this.#cycles.length;
+  }
+
+  /** The lock library whose token format every cycle had. */
+  get libraryId(): string | null {
+    const id = this.#cycles[0]?.layoutId;
+    return id && isLockLibraryToken(id) && this.#cycles.every(({ layoutId }) => layoutId === id) ? id : null;
+  }
+
+  get isLock(): boolean {
+    const cycles = this.#cycles;
+    return (
+      cycles.length >= CYCLES_MIN &&
+      cycles.filter(({ heldMs }) => heldMs <= TYPICAL_MS_MAX).length > CYCLES_MIN / 2 &&
+      (this.libraryId !== null || cycles.filter(({ wasAbsent }) => wasAbsent).length >= ABSENCES_MIN)
+    );
+  }
+
+  noteMessage(): void {
+    this.#spareMessages += 1;
+  }
+
+  /** @param isProbe the key was read as soon as a message arrived */
+  noteReading({ key, sentAt, receivedAt }: Sighting, isProbe: boolean): void {
+    if (sentAt < this.#readAt) return;
+    const before = this.#key;
+    this.#readAt = sentAt;
+    this.#key = key;
+    if (before?.fingerprint === key?.fingerprint) return;
+    const heldMs = receivedAt - this.#takenAt;
+    this.#takenAt = receivedAt;
+    if (before === null || receivedAt >= earliestEnd(before) - EXPIRY_ERROR_MS) {
+      this.#spareMessages = 0;
+      this.#wasReplaced = false;
+      return;
+    }
+    // A handover is a deletion and a write, and so has one more message than an overwrite.
+    const spare = this.#spareMessages - (key === null ? 1 : 2);
+    const isOverwritten = key === null ? this.#wasReplaced && spare < 0 : spare < -1;
+    const isHandover = isProbe && spare <= 1 && heldMs >= HANDOVER_MS_MIN;
+    this.#spareMessages = spare === -1 ? -1 : 0;
+    this.#wasReplaced = key !== null;
+    if (isOverwritten) this.#cycles = this.#cycles.slice(0, -CYCLES_PER_OVERWRITE);
+    else if (key === null || isHandover) {
+      const { fingerprint, recognition } = before;
+      this.#add({ fingerprint, layoutId: recognition?.id, endedAt: receivedAt, heldMs, wasAbsent: key === null });
+    }
+  }
+
+  #add(cycle: Cycle): void {
+    const recent = this.#cycles.filter(({ endedAt }) => cycle.endedAt - endedAt <= WITHIN_MS);
+    // A token that returns is a cached value or the ID of a process.
+    const repeated = recent.findIndex(({ fingerprint }) => fingerprint === cycle.fingerprint);
+    this.#cycles = [...recent.slice(repeated + 1), cycle].slice(-CYCLES_MIN);
+  }
+}

@@ -1,0 +1,169 @@
+import type { Clock } from "@/lib/engine/core";
+import { confirmKey, hasLockWord } from "@/lib/masters/layouts";
+import type { Failures } from "../../common/failures";
+import type { Holds } from "../../holds/holds";
+import type { LockRow } from "../../diagnose/rows/row";
+import type { Mirror } from "../../observe/mirror/mirror";
+import { RecentMap } from "../../common/recent-map";
+import type { Sighting } from "../../holds/short-holds/trail";
+import { CycleCount } from "./cycle-count";
+import { CYCLED_NAME_LENGTH_MAX, mayConfirmName } from "./names";
+import { ProbeBudget } from "./probe-budget";
+
+const NEW_MAX = 10_000;
+const RECURRING_MAX = 2000;
+const IGNORED_MAX = 10_000;
+const IGNORE_MS = 10 * 60_000;
+/** With this message a name may have been taken a second time. Most names are used once, and cost no probe. */
+const FIRST_PROBED_MESSAGE = 3;
+const PROBES_AT_ONCE = 2;
+/** After so many probes without progress, a name is not probed for a time that doubles up to the limit. */
+const FUTILE_PROBES_MAX = 16;
+const PAUSE_MS = 5000;
+const PAUSE_MS_MAX = 6 * 3_600_000;
+
+interface Candidate {
+  /** Replicas repeat each change, so only one node is followed. */
+  readonly node: number;
+  readonly cycles: CycleCount;
+  messages: number;
+  mostCycles: number;
+  probesUnderWay: number;
+  futileProbes: number;
+  pausedUntil: number;
+}
+
+interface CycleWatchSetup {
+  readonly clock: Clock;
+  readonly mirror: Mirror;
+  readonly failures: Failures;
+  readonly holds: Holds;
+  onConfirmed(resource: string): void;
+}
+
+/** Finds the names that are taken and deleted like locks, also if their holds end before the next regular reading. Times are monotonic milliseconds. */
+export class CycleWatch {
+  readonly #setup: CycleWatchSetup;
+  /** These are kept apart, so that a stream of one-time names does not push out a lock that is taken once an hour. */
+  readonly #new = new RecentMap<Candidate>(NEW_MAX);
+  readonly #recurring = new RecentMap<Candidate>(RECURRING_MAX);
+  readonly #ignoredUntil = new RecentMap<number>(IGNORED_MAX);
+  readonly #budget = new ProbeBudget();
+
+  constructor(setup: CycleWatchSetup) {
+    this.#setup = setup;
+  }
+
+  /** @param isKnown the name probably belongs to a confirmed family, and so is not worth a probe */
+  noteMessage(resource: string, node: number, now: number, isKnown: boolean): void {
+    const candidate = isKnown ? this.#find(resource) : this.#open(resource, node, now);
+    if (candidate?.node !== node) return;
+    candidate.cycles.noteMessage();
+    candidate.messages += 1;
+    if (isKnown || candidate.messages < FIRST_PROBED_MESSAGE) return;
+    if (now < candidate.pausedUntil || candidate.probesUnderWay >= PROBES_AT_ONCE) return;
+    const { holds, failures } = this.#setup;
+    // The key is not read yet, and Laravel keeps its locks under the prefix of its cache.
+    if (candidate.messages === FIRST_PROBED_MESSAGE && !this.#isEligible(resource, "laravel"))
+      this.#ignore(resource, now);
+    else if (this.#budget.admit(resource, holds.families.mask(resource), candidate.cycles.count, now))
+      void failures.settle("estimates", this.#probe(resource, candidate, now));
+  }
+
+  noteReading(resource: string, node: number, sighting: Sighting, isProbe: boolean = false): void {
+    const { key, receivedAt } = sighting;
+    const isToken = key?.valueKind === "token" && confirmKey(resource, key) === null;
+    const candidate = isToken ? this.#open(resource, node, receivedAt) : this.#find(resource);
+    if (candidate?.node !== node) return;
+    if (key !== null && !(isToken && this.#isEligible(resource, key.recognition?.id))) {
+      this.#ignore(resource, receivedAt);
+      return;
+    }
+    candidate.cycles.noteReading(sighting, isProbe);
+    this.#noteProgress(resource, candidate);
+  }
+
+  /** A scan is the only reading of a name that is not tracked. */
+  noteChange(resource: string, nodeId: string): void {
+    const { mirror, clock } = this.#setup;
+    const node = mirror.watches.findIndex(({ column }) => column.master.id === nodeId);
+    if (mirror.watches[node]?.isReported(resource) !== false) return;
+    const key = mirror.table.find(resource)?.seen[node] ?? null;
+    const now = clock.now();
+    if (!key?.isFound) this.noteReading(resource, node, { key, sentAt: now, receivedAt: now });
+  }
+
+  /** A lock that something else confirms needs no count. */
+  noteLock({ resource, confirmedBy }: LockRow): void {
+    if (confirmedBy !== null && this.#find(resource) !== undefined) this.#ignore(resource, this.#setup.clock.now());
+  }
+
+  #noteProgress(resource: string, candidate: Candidate): void {
+    const { holds, onConfirmed } = this.#setup;
+    const { cycles } = candidate;
+    if (cycles.isLock) {
+      this.#forget(resource);
+      this.#budget.release(resource, holds.families.mask(resource));
+      holds.cycled.add({ name: resource, libraryId: cycles.libraryId });
+      onConfirmed(resource);
+    } else if (cycles.count > candidate.mostCycles) {
+      candidate.mostCycles = cycles.count;
+      candidate.futileProbes = 0;
+      if (cycles.count === 1 && !holds.expectations.hasFewNames(holds.families.mask(resource))) return;
+      this.#new.delete(resource);
+      this.#recurring.set(resource, candidate);
+    }
+  }
+
+  async #probe(resource: string, candidate: Candidate, sentAt: number): Promise<void> {
+    const { mirror, clock } = this.#setup;
+    candidate.futileProbes += 1;
+    const pauses = candidate.futileProbes / FUTILE_PROBES_MAX;
+    if (Number.isInteger(pauses)) candidate.pausedUntil = sentAt + Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** (pauses - 1));
+    candidate.probesUnderWay += 1;
+    const key = await mirror.columns[candidate.node]?.peek(resource).finally(() => {
+      candidate.probesUnderWay -= 1;
+    });
+    if (key !== undefined) this.noteReading(resource, candidate.node, { key, sentAt, receivedAt: clock.now() }, true);
+  }
+
+  #isEligible(resource: string, layoutId: string | undefined): boolean {
+    const { patterns } = this.#setup.mirror;
+    if (hasLockWord(resource) || patterns.confirms(resource) || patterns.isMarkedAs("not_locks", resource))
+      return false;
+    return mayConfirmName(resource, layoutId);
+  }
+
+  #find(resource: string): Candidate | undefined {
+    return this.#recurring.get(resource) ?? this.#new.get(resource);
+  }
+
+  #open(resource: string, node: number, now: number): Candidate | undefined {
+    const known = this.#find(resource);
+    // The node that was followed may have failed.
+    if (known !== undefined && (known.node === node || !this.#setup.mirror.columns[known.node]?.isSilent)) return known;
+    if (resource.length > CYCLED_NAME_LENGTH_MAX || now < (this.#ignoredUntil.get(resource) ?? now)) return undefined;
+    const candidate: Candidate = {
+      node,
+      cycles: new CycleCount(),
+      messages: 0,
+      mostCycles: 0,
+      probesUnderWay: 0,
+      futileProbes: 0,
+      pausedUntil: now,
+    };
+    this.#recurring.delete(resource);
+    this.#new.set(resource, candidate);
+    return candidate;
+  }
+
+  #ignore(resource: string, now: number): void {
+    this.#forget(resource);
+    this.#ignoredUntil.set(resource, now + IGNORE_MS);
+  }
+
+  #forget(resource: string): void {
+    this.#new.delete(resource);
+    this.#recurring.delete(resource);
+  }
+}

@@ -1,0 +1,36 @@
+import { RecentMap } from "../../common/recent-map";
+
+/** Names without a cycle share the first number of probes, and the others the second. Each group regains one in this time. */
+const PROBES_MAX = { first: 300, further: 900 } as const;
+const REGAIN_MS = 10_000;
+/** Probes that are spread over all names of a large family would confirm none of them. */
+const NAMES_PER_FAMILY = 3;
+const TURN_MS = 10 * 60_000;
+const FAMILIES_MAX = 2000;
+
+/** Limits the readings that only counting cycles needs, so that an idle console stays cheap. Times are monotonic milliseconds. */
+export class ProbeBudget {
+  readonly #turns = new RecentMap<{ readonly since: number; readonly names: Set<string> }>(FAMILIES_MAX);
+  readonly #spentUntil = { first: Number.NEGATIVE_INFINITY, further: Number.NEGATIVE_INFINITY };
+
+  /** @param cycles those that the name has so far */
+  admit(resource: string, family: string, cycles: number, now: number): boolean {
+    const part = cycles === 0 ? "first" : "further";
+    if (this.#spentUntil[part] > now || (cycles < 2 && !this.#takeTurn(resource, family, now))) return false;
+    this.#spentUntil[part] = Math.max(this.#spentUntil[part], now - PROBES_MAX[part] * REGAIN_MS) + REGAIN_MS;
+    return true;
+  }
+
+  /** A confirmed name makes room for the next of its family. */
+  release(resource: string, family: string): void {
+    this.#turns.get(family)?.names.delete(resource);
+  }
+
+  #takeTurn(resource: string, family: string, now: number): boolean {
+    const last = this.#turns.get(family);
+    const turn = last !== undefined && now - last.since < TURN_MS ? last : { since: now, names: new Set<string>() };
+    this.#turns.set(family, turn);
+    if (turn.names.size < NAMES_PER_FAMILY) turn.names.add(resource);
+    return turn.names.has(resource);
+  }
+}

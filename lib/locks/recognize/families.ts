@@ -1,0 +1,144 @@
+import {
+  familyOf,
+  hasClass,
+  hasKind,
+  listJointTemplates,
+  listTemplates,
+  maskIds,
+  OTHER_PATTERNS,
+  PATTERNS_MAX,
+  shortenClass,
+} from "@/lib/contract";
+import { RecentMap } from "../common/recent-map";
+
+/** A segment varies once more values than this were seen there, with the rest of the name equal. */
+const VALUES_MAX = 20;
+/** The segment before an ID mostly says what the ID is of, and a large application locks dozens of kinds of things. */
+const KINDS_MAX = 100;
+const LEARNED_MAX = 2000;
+const CANDIDATES_MAX = 10_000;
+const CACHED_MAX = 4000;
+/** Single names leave room in the statistics for families. One without a hold for an hour makes room for another. */
+const COUNTED_NAMES_MAX = 150;
+const UNUSED_MS = 60 * 60_000;
+
+/** Learns which segments of names vary, as log-template miners do. */
+export class Families {
+  /** Templates: see `familyOf`. */
+  readonly learned = new Set<string>();
+  readonly #stored = new Set<string>();
+  /** The families that each template would merge. */
+  readonly #candidates = new RecentMap<readonly string[]>(CANDIDATES_MAX);
+  /** The values that each joint template would mask. No two entries share one, so every masked segment varies. */
+  readonly #jointCandidates = new RecentMap<readonly (readonly string[])[]>(CANDIDATES_MAX);
+  /** The families of the masked names that were noted since the last merge. */
+  #noted = new RecentMap<string>(CACHED_MAX);
+  /** One assessment asks about its name several times. */
+  #last = { name: "", masked: "*" };
+  /** When each family was last counted, monotonic milliseconds. */
+  readonly #countedAt = new Map<string, number>();
+  #prunedAt = Number.NEGATIVE_INFINITY;
+
+  /** Grows with each merge. */
+  get version(): number {
+    return this.learned.size;
+  }
+
+  /** See `maskIds`. */
+  mask(name: string): string {
+    if (name !== this.#last.name) this.#last = { name, masked: maskIds(name) };
+    return this.#last.masked;
+  }
+
+  find(name: string): string {
+    const masked = this.mask(name);
+    return this.#noted.get(masked) ?? familyOf(masked, this.learned);
+  }
+
+  /** Learns from a name. @returns its family */
+  note(name: string): string {
+    const masked = this.mask(name);
+    const known = this.#noted.get(masked);
+    if (known !== undefined) return known;
+    const family = familyOf(masked, this.learned);
+    const isNew = this.#noted.get(family) === undefined && this.learned.size < LEARNED_MAX;
+    const template = isNew && (this.#countSegments(family, family !== masked) ?? this.#countJointSegments(family));
+    if (template) {
+      this.#learn([template]);
+      return this.note(name);
+    }
+    this.#noted.set(family, family);
+    this.#noted.set(masked, family);
+    return family;
+  }
+
+  /** Counts a new family towards its templates, and returns the first that has enough members. */
+  #countSegments(family: string, isLearned: boolean): string | undefined {
+    for (const template of listTemplates(family)) {
+      let members = this.#candidates.get(template) ?? [];
+      const masksClass = hasClass(family) && !hasClass(template);
+      const member = masksClass ? shortenClass(family) : family;
+      if (members.includes(member)) continue;
+      const limit =
+        members.length >= VALUES_MAX && (masksClass || masksKind(template, isLearned)) ? KINDS_MAX : VALUES_MAX;
+      // Members that have merged since count once.
+      if (members.length >= limit)
+        members = [...new Set(members.map((each) => this.find(each)))].filter((each) => each !== family);
+      if (members.length >= limit) return template;
+      this.#candidates.set(template, [...members, member]);
+    }
+    return undefined;
+  }
+
+  /** As `#countSegments`, for names that differ in several segments. Named jobs of different kinds do so too, hence the higher limit. */
+  #countJointSegments(family: string): string | undefined {
+    for (const { template, values } of listJointTemplates(family)) {
+      const members = this.#jointCandidates.get(template) ?? [];
+      if (members.some((member) => member.some((value, index) => value === values[index]))) continue;
+      if (members.length >= KINDS_MAX) return template;
+      this.#jointCandidates.set(template, [...members, values]);
+    }
+    return undefined;
+  }
+
+  /** Adds the templates that were stored. */
+  add(templates: readonly string[]): void {
+    this.#learn(templates);
+    for (const template of templates) if (this.learned.has(template)) this.#stored.add(template);
+  }
+
+  #learn(templates: readonly string[]): void {
+    const { version } = this;
+    for (const template of templates) if (this.learned.size < LEARNED_MAX) this.learned.add(template);
+    if (this.version === version) return;
+    this.#noted = new RecentMap(CACHED_MAX);
+    for (const [family, at] of [...this.#countedAt]) {
+      this.#countedAt.delete(family);
+      this.#countedAt.set(this.find(family), at);
+    }
+  }
+
+  /** The templates of families that are being counted. The name of a possible lock can be a secret. */
+  listConfirmed(): string[] {
+    for (const template of this.learned) if (this.#countedAt.has(this.find(template))) this.#stored.add(template);
+    return [...this.#stored];
+  }
+
+  /** The row of the statistics that counts a name: its family, unless there are too many. */
+  assign(name: string, now: number): string {
+    if (now - this.#prunedAt > UNUSED_MS / 10) {
+      this.#prunedAt = now;
+      for (const [family, at] of this.#countedAt) if (now - at > UNUSED_MS) this.#countedAt.delete(family);
+    }
+    const family = this.note(name);
+    if (!this.#countedAt.has(family) && this.#countedAt.size >= (family === name ? COUNTED_NAMES_MAX : PATTERNS_MAX))
+      return OTHER_PATTERNS;
+    this.#countedAt.set(family, now);
+    return family;
+  }
+}
+
+/** Whether a template masks the segment beside an ID. In the learned `lock:repo:OWNER:*`, the kind is `repo`. */
+function masksKind(template: string, isLearned: boolean): boolean {
+  return maskIds(template) !== template && !(isLearned && hasKind(template));
+}

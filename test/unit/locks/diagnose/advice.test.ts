@@ -1,0 +1,202 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import type { Advice, ClientStatus, LockHolding, LockStatusKind, Rule } from "@/lib/contract";
+import { listActions } from "@/lib/locks/diagnose/assess/actions";
+import { advise } from "@/lib/locks/diagnose/assess/advice";
+import { assess, describeEvidence } from "@/lib/locks/diagnose/assess/assess";
+import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
+import { runs } from "../../../support/soak";
+import { type FactChanges, factsOf, OVERDUE } from "./facts-rig";
+import { onAll } from "./lock-store-rig";
+
+/** A and B are tokens with a minute left; other words as `statesAt` takes them. */
+const expand = (text: string): string => text.replace(/[AB]/g, "$&@60000");
+
+function adviceFor(text: string, changes: FactChanges = {}): Advice {
+  const facts = factsOf(expand(text), changes);
+  return advise(facts, assess(facts));
+}
+
+function holderWith(status: ClientStatus, holding: Partial<LockHolding> = {}, more = {}): HolderFacts {
+  return {
+    client: { id: "c1", name: "worker", host: "web-1", pid: 7, status, statusSince: 0 },
+    holding: {
+      label: null,
+      acquiredAt: null,
+      intent: null,
+      canRequestRelease: true,
+      releaseRequestedAt: null,
+      ...holding,
+    },
+    statusForMs: 60_000,
+    heldMs: null,
+    releaseRequestedMsAgo: null,
+    loss: null,
+    ...more,
+  };
+}
+
+const HELD = onAll("A");
+const ENDING = onAll("a@3000");
+const WAITING = { waiting: { count: 2, longestMs: 30_000 } };
+const HUNG = { ...OVERDUE, ...WAITING };
+const STOPPED = {
+  hold: { renewals: 3, unrenewed: { name: null, everyMs: 1000, limitMs: 2000, forMs: 5000, shownAt: 0 } },
+};
+const LONG_TTL = { fullMs: 3_600_000, length: { name: "r*", ms: 10_000, baselineMs: 10_000, locks: 20 } };
+const NOT_LOCKS: Rule = {
+  id: "1",
+  pattern: "*",
+  kind: "not_locks",
+  expectedHoldMs: null,
+  runbookUrl: null,
+  author: "ann",
+  time: 0,
+};
+
+test.each<[string, Advice["action"], LockStatusKind, string, FactChanges]>([
+  ["an ordinary lock", "none", "held", HELD, {}],
+  [
+    "a long job with a long TTL",
+    "investigate",
+    "suspect",
+    HELD,
+    { ...OVERDUE, hold: { ...OVERDUE.hold, ...LONG_TTL, renewals: 0 } },
+  ],
+  ["a key without a TTL", "investigate", "no_expiry", onAll("a"), HUNG],
+  ["a holder that stopped renewing", "investigate", "stuck", HELD, STOPPED],
+  ["a lock about to expire", "wait", "stuck", ENDING, STOPPED],
+  ["a long hold without waiters", "investigate", "stuck", HELD, OVERDUE],
+  ["a stalled queue without a baseline", "investigate", "blocking", HELD, { ...WAITING, hold: { renewals: 3 } }],
+  ["a long renewed hold with waiters", "revoke", "stuck", ENDING, HUNG],
+  ["a key that may not be a lock", "investigate", "possible", HELD, { ...HUNG, certainty: "possible" }],
+  ["a long hold before rules are loaded", "investigate", "stuck", HELD, { ...HUNG, areRulesLoaded: false }],
+  ["a split lock before rules are loaded", "investigate", "split", "A A B B -", { areRulesLoaded: false }],
+  ["a revoked lock", "wait", "revoked", HELD, { isRevoked: true }],
+  ["a revoked lock without a TTL", "force_expire", "no_expiry", onAll("a"), { isRevoked: true }],
+  [
+    "a holder that cannot be checked on one node",
+    "investigate",
+    "held",
+    "A A A A ?",
+    { holder: holderWith("unknown") },
+  ],
+  [
+    "a dead leader with standbys",
+    "force_expire",
+    "stuck",
+    HELD,
+    { ...WAITING, holder: holderWith("disconnected", { intent: "leader" }) },
+  ],
+  ["a lock in an outage", "wait", "possibly_held", "A A ? ? ?", HUNG],
+  ["a split lock", "force_expire", "split", "A A B B -", {}],
+  ["a split lock with a silent node", "investigate", "split", "A B c@60000 d@60000 ?", {}],
+])("%s: advice %s, status %s", (_name, action, status, text, changes) => {
+  expect(adviceFor(text, changes).action).toBe(action);
+  expect(assess(factsOf(expand(text), changes)).status).toBe(status);
+});
+
+test("a split lock beside other data is not force-expired", () => {
+  const nodes = factsOf(expand("A A B B -")).nodes();
+  const withData = nodes.map((node, index) =>
+    index === 4 ? { ...node, reading: "foreign" as const, type: "list" } : node,
+  );
+  expect(adviceFor("A A B B -", { nodes: () => withData }).action).toBe("investigate");
+});
+
+test("advice is safe whatever the facts", () => {
+  const word = fc.constantFrom("A", "A", "A", "B", "a", "a@3000", "-", "?");
+  const text = fc.oneof(
+    word.map(onAll),
+    fc.array(word, { minLength: 5, maxLength: 5 }).map((words) => words.join(" ")),
+  );
+  const holder = fc
+    .tuple(
+      fc.constantFrom("responsive", "unresponsive", "disconnected", "unknown"),
+      fc.record({ intent: fc.constantFrom(null, "leader", "expire"), canRequestRelease: fc.boolean() }),
+      fc.record({
+        statusForMs: fc.constantFrom(0, 5000, 60_000),
+        releaseRequestedMsAgo: fc.constantFrom(null, 0, 60_000),
+      }),
+    )
+    .map((parts) => holderWith(...parts));
+  const changes = fc.record<FactChanges>({
+    certainty: fc.constantFrom("confirmed", "possible"),
+    areRulesLoaded: fc.constantFrom(true, true, false),
+    isRevoked: fc.constantFrom(false, false, true),
+    rule: fc.constantFrom(null, null, NOT_LOCKS),
+    holder: fc.option(holder),
+    heldMs: fc.constantFrom(0, 60_000, 7_200_000),
+    hold: fc.constantFrom({}, { renewals: 3 }, OVERDUE.hold, STOPPED.hold, LONG_TTL),
+    waiting: fc.constantFrom(null, WAITING.waiting, { count: 1, longestMs: 600_000 }),
+    deadlock: fc.constantFrom(null, null, { key: "c1,c2", clients: 2, limitMs: 5000 }),
+  });
+  fc.assert(
+    fc.property(text, changes, fc.boolean(), (words, changed, isUnfinished) => {
+      const facts = factsOf(expand(words), changed);
+      const hasToken = facts.verdict.fingerprint !== null && facts.nodes().some(({ reading }) => reading === "token");
+      const all = { ...facts, isForceExpireUnfinished: isUnfinished && hasToken && facts.rule === null };
+      const assessment = assess(all);
+      const { action, check } = advise(all, assessment);
+      if (facts.certainty === "possible") expect(assessment.issue).toBeNull();
+      const isDestructive = action === "revoke" || action === "force_expire";
+      expect(check).toEqual(isDestructive ? expect.stringContaining("?") : null);
+      if (!isDestructive) return;
+      expect(facts).toMatchObject({ certainty: "confirmed", areRulesLoaded: true, rule: null });
+      expect(listActions(all)[action].allowed).toBe(true);
+      // A revoke keeps the TTL, so without one it would block clients forever.
+      if (action === "revoke") expect(facts.verdict.noExpiry).toBe(false);
+    }),
+    { numRuns: runs(3000, 100_000) },
+  );
+});
+
+test("nodes that did not respond are told apart from nodes that disagree", () => {
+  expect(adviceFor("A A A ? ?").reason).toBe("Some nodes did not respond or could not be read. Restore them first.");
+  expect(adviceFor("A A A B ?").reason).toMatch(/did not respond.*other nodes do not all report the same key/);
+  expect(adviceFor("A A A - -").reason).toMatch(/^The nodes do not all report the same key/);
+});
+
+test("nodes that agree are not said to disagree when some of their votes do not count", () => {
+  const nodes = factsOf(expand(HELD))
+    .nodes()
+    .map((node, index) => ({ ...node, quarantined: index < 2 }));
+  expect(adviceFor("A A A - -", { nodes: () => nodes }).reason).toMatch(
+    /^The nodes agree, but not all of their votes count/,
+  );
+});
+
+const USUAL = {
+  name: "orders:*",
+  holds: 40,
+  longestMs: 4500,
+  holdMs: { p50: 900, p99: 4100 },
+  renewals: { p50: 0, p99: 1 },
+};
+
+test.each<[string, string, FactChanges, string]>([
+  [
+    "held_long",
+    HELD,
+    {
+      heldMs: 31_000,
+      hold: {
+        usual: { normal: USUAL, longestMs: 0, isTentative: false },
+        limits: { unusualMs: 30_000, stuckMs: 300_000 },
+      },
+    },
+    "Held longer than every normal hold of orders:*. The longest took 4.5s.",
+  ],
+  ["no_expiry", "a@9000 a a@9000 a@9000 a@9000", {}, "No TTL on b: the key never expires."],
+  ["minority", "A A - - -", {}, "Token on 2 of 5 nodes, 3 needed: not held, can be acquired."],
+  ["minority", "A A B B -", {}, "No token on more than 2 of 5 nodes, 3 needed: not held, but blocks other clients."],
+  [
+    "uneven_expiry",
+    "a@30000 a@30000 a@4000 a@4010 a@4020",
+    { unevenForMs: 1000 },
+    "TTLs differ by 26s. Longest on a, b (2 of 5 nodes).",
+  ],
+])("the evidence %s gives its numbers", (kind, text, changes, sentence) => {
+  const facts = factsOf(expand(text), changes);
+  expect(describeEvidence(facts, assess(facts))).toMatchObject([{ kind, text: sentence }]);
+});
