@@ -46,7 +46,7 @@ export async function runEndpoint<C extends Context>(
   context: C,
 ): Promise<unknown> {
   checkPermission(endpoint, context);
-  context.cluster?.inventory.noteRequest();
+  context.cluster?.inventory.freshness.noteRequest();
   const input: Input = {
     params: parseInput(endpoint.params ?? ANY_PARAMS, raw.params, raw.source ?? "path"),
     query: parseInput(endpoint.query ?? NO_QUERY, raw.query, raw.source ?? "query"),

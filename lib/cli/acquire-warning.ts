@@ -29,6 +29,6 @@ async function findWarning({ store, inventory }: Session, resource: string, wait
   const holds = await readHoldsOf(store, resource, { from: 0, to: now, limit: LATEST_HOLDS });
   // Spares most acquires a reading of the nodes.
   if (holds.every((hold) => findValidUntil(hold) <= now)) return null;
-  const risk = noteAcquireRisk(await inventory.detail(resource, undefined, Promise.resolve(holds)), waitMs);
+  const risk = noteAcquireRisk(await inventory.lookup.detail(resource, undefined, Promise.resolve(holds)), waitMs);
   return risk && `Warning: ${formatName(resource)}: ${formatValidityNote(risk)}. Both of you could work at once.`;
 }

@@ -36,7 +36,7 @@ export async function readPast(resource: string, range: Range, maySearch: boolea
   const own = await readLock(resource, range, session);
   if (own.holds.length > 0 || !maySearch) return { locks: [own], otherNames: [], notes: [] };
   const { findHoldsNamed } = await import("@/lib/history");
-  const maySee = session.inventory.createKeyFilter(session.context.caller.person);
+  const maySee = session.inventory.names.createKeyFilter(session.context.caller.person);
   const part = resource.toLowerCase();
   const fits = (name: string): boolean => name.toLowerCase().includes(part) && maySee(name);
   const { holds, gaps } = await findHoldsNamed(session.store, resource, fits, range);
@@ -87,7 +87,7 @@ export function printRuleOffer(
   { inventory }: Session,
   { values, output }: Pick<Arguments, "values" | "output">,
 ): void {
-  const isCycled = confirmedBy === "cycles" || (confirmedBy === null && inventory.isConfirmedByCycles(resource));
+  const isCycled = confirmedBy === "cycles" || (confirmedBy === null && inventory.names.isConfirmedByCycles(resource));
   const isRecorded = confirmedBy !== null || locks.some(({ holds }) => holds.length > 0);
   if (rule != null || (isRecorded && !isCycled)) return;
   const pattern = suggestPattern(resource, inventory.familyOf(resource));

@@ -20,7 +20,9 @@ type LabeledKey = FoundKey & { readonly label: (typeof KEY_LABELS)[number] };
 
 /** Reads the keys in the console's database, and sorts locks first. */
 export async function labelFoundKeys(keys: readonly FoundKey[], session: Session): Promise<LabeledKey[]> {
-  const locks = await session.inventory.readLocks(keys.flatMap((key) => (key.howToOpen === null ? key.resource : [])));
+  const locks = await session.inventory.lookup.readLocks(
+    keys.flatMap((key) => (key.howToOpen === null ? key.resource : [])),
+  );
   const classify = ({ resource, howToOpen }: FoundKey): LabeledKey["label"] => {
     const lock = howToOpen === null ? locks.get(resource) : undefined;
     if (lock === undefined) return "not read";

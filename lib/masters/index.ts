@@ -27,6 +27,7 @@ export { type Call, unescapeBytes } from "./trace/calls";
 export type { ClientList, ListedClient } from "./trace/client-list";
 export { affectsAllKeys } from "./trace/commands";
 export { KeyModel, type Step as KeyStep, type Tenure } from "./trace/key-model";
+export { KeyRoles, listCompared, SECOND_COMMAND_MS } from "./trace/key-roles";
 export { copyUse, hasEffect, isOwnAction, type KeyUse, listKeyUses, mayBeToken } from "./trace/key-uses";
 export type { Mistake } from "./trace/mistakes";
 export type { CallListener } from "./trace/read-calls";

@@ -68,7 +68,7 @@ export function alertsOf(config: ClusterConfig, parts: AlertingParts): Alerts {
       const names = new Set(
         ending.flatMap(({ cause, locks }) => (cause === "two_holders" ? [] : locks.map(({ resource }) => resource))),
       );
-      const reread = await parts.inventory.readLocks([...names]);
+      const reread = await parts.inventory.lookup.readLocks([...names]);
       // The list may have changed during the read, and the causes must agree with it.
       return {
         ...(names.size === 0 ? facts : await factsOf(parts)),
@@ -99,10 +99,10 @@ async function factsOf({ cluster, inventory, rules, wallClock }: AlertingParts):
   const issues = (await inventory.causes(clusterNow, false)).all();
   return {
     ...{ now, cluster: clusterNow, issues },
-    areCausesWhole: inventory.scan().unjudged === undefined,
-    lacksOnlyPossibleLocks: (node) => inventory.lacksOnlyPossibleLocks(node),
+    areCausesWhole: inventory.progress.scan().unjudged === undefined,
+    lacksOnlyPossibleLocks: (node) => inventory.progress.lacksOnlyPossibleLocks(node),
     lockOf: (resource) => inventory.findListed([resource])[0],
-    findConnection: (resource) => inventory.findConnection(resource),
+    findConnection: (resource) => inventory.lookup.findConnection(resource),
     familyOf: inventory.familyOf,
     isRuledOut: (resource) => rules.match(resource)?.kind === "not_locks",
     findRunbook: (locks) => rules.findRunbook(locks),

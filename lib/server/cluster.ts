@@ -90,7 +90,7 @@ export function openCluster(
     identifiesHolders: () => config.identifyHolders || demonstration?.isRunning === true,
     isRetired,
   });
-  const recorder = new HoldRecorder(store, wallClock, inventory);
+  const recorder = new HoldRecorder(store, wallClock, inventory.record);
   const { correct } = new OwnStalls(() => inventory.ownDelay.recentMs);
   const cluster = (): Cluster => ({
     ...clusterOf(
@@ -101,9 +101,9 @@ export function openCluster(
         embedded,
         demonstration,
         correct,
-        describeIdentification: (node) => inventory.describeIdentification(node),
-        scan: inventory.scan(),
-        behindMs: inventory.behindMs,
+        describeIdentification: (node) => inventory.holders.describe(node),
+        scan: inventory.progress.scan(),
+        behindMs: inventory.progress.behindMs,
       },
       wallClock(),
     ),
@@ -174,7 +174,7 @@ export function openCluster(
     discovery: new Discovery({ masters, ...clocks, layouts, rules, ...patterns }),
     isGuarded: guard.mode !== "off",
     onAction: (entry) => {
-      for (const each of [inventory, events]) each.noteAction(entry);
+      for (const each of [inventory.record, events]) each.noteAction(entry);
       for (const each of entriesByLock(entry)) tally.noteAction(each);
     },
     onAuditFailure: (error) => log("error", "An outcome could not be written to the audit log.", {}, error),

@@ -49,8 +49,10 @@ export interface Measuring {
 export function startMeasuring(parts: MeasuringParts): Measuring {
   const { clock, wallClock } = parts;
   const measurements = new Measurements(parts.store);
-  const learned = new LearnedSync(parts.store, parts.inventory, clock.now());
-  const possibleHolders = new PossibleHolderWriter(parts.store, (max) => parts.inventory.listPossibleHolders(max));
+  const learned = new LearnedSync(parts.store, parts.inventory.record, clock.now());
+  const possibleHolders = new PossibleHolderWriter(parts.store, (max) =>
+    parts.inventory.record.listPossibleHolders(max),
+  );
   const spool = new HistorySpool(parts.store, parts.config.recordId ?? parts.config.id, {
     dataDir: parts.config.dataDir,
     place: storePlaceOf(parts.config),
@@ -146,14 +148,16 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
   ];
   let [collections, collectedAt] = [0, clock.now()];
   const collectHolds = (isLast = false): void => {
-    const changes = parts.inventory.takeHolds(isLast);
+    const changes = parts.inventory.record.takeHolds(isLast);
     for (const { hold, isNotable } of changes.stored) if (isNotable) measurements.addHold(hold);
     const gap = parts.inventory.ownDelay.gap;
     const unobservedMs = gap === undefined ? 0 : Math.max(0, gap.until - Math.max(gap.from, collectedAt));
     const observedMs = Math.round(Math.min(BUCKET_MS, clock.now() - collectedAt - unobservedMs));
     if (gap?.from !== gapNotedFrom) measure();
     collectedAt = clock.now();
-    const isPolled = parts.inventory.scan().nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
+    const isPolled = parts.inventory.progress
+      .scan()
+      .nodes.some(({ mode, state }) => mode === "polling" && state === "complete");
     parts.recorder.add(changes, wallClock(), { observedMs, polledMs: isPolled ? observedMs : 0 });
     limitHeapGrowth();
     collections += 1;
@@ -189,12 +193,12 @@ export function startMeasuring(parts: MeasuringParts): Measuring {
 function measurementOf({ inventory, cluster, incidents, wallClock }: MeasuringParts) {
   const status = cluster();
   const { available: voting, n } = assessAvailability(status);
-  const { resources, counters } = inventory.listProblems(PROBLEM_LOCKS_MAX);
+  const { resources, counters } = inventory.record.listProblems(PROBLEM_LOCKS_MAX);
   return {
     at: wallClock(),
     nodes: status.nodes.map(({ id, condition }) => ({ node: id, state: condition })),
     ...{ voting, n, counts: counters.confirmedCounts, problems: counters.problems },
-    periods: inventory.takeIssuePeriods(resources),
+    periods: inventory.record.takeIssuePeriods(resources),
     doubleHolders: incidents.list(),
   };
 }

@@ -139,7 +139,7 @@ export function followOthers(
     if (noted.has(entry.id)) return;
     setBounded(noted, entry.id, true, NOTED_ACTIONS_MAX);
     const runtime = runtimes.find(({ store }) => store.owner.cluster === cluster);
-    runtime?.inventory.noteAction(entry);
+    runtime?.inventory.record.noteAction(entry);
     runtime?.events.noteAction(entry);
   };
   followActions(record.store, clock, note, ended);

@@ -18,10 +18,10 @@ export async function loadStoredPast(
   const load = async (): Promise<void> => {
     if (!store.isAvailable) return;
     try {
-      inventory.restoreHolds(await readRecentHolds(store), await readLearned(store));
+      inventory.record.restoreHolds(await readRecentHolds(store), await readLearned(store));
       for (const action of ["lock.force_expired", "lock.revoked", "lock.traced"]) {
         const entries = await audit.list({ action, from: wallClock() - PERIOD_MS, limit: ENTRIES_MAX });
-        for (const entry of entries.toReversed()) inventory.noteAction(entry, true);
+        for (const entry of entries.toReversed()) inventory.record.noteAction(entry, true);
       }
       unsubscribe();
     } catch (error) {

@@ -54,7 +54,7 @@ export async function run(words: readonly string[]): Promise<readonly BenchRow[]
   const runtime = await getCluster();
   const busy = Array.from({ length: availableParallelism() }, () => spawn(process.execPath, ["-e", "for(;;);"]));
   try {
-    await until(() => runtime.inventory.scan().complete === servers.length, "everything to be read", 60_000);
+    await until(() => runtime.inventory.progress.scan().complete === servers.length, "everything to be read", 60_000);
     const pages = await Promise.all(Array.from({ length: PAGES }, open));
     const stopChanging = startChanger(
       servers.map(({ port }) => port),

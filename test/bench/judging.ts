@@ -2,8 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
-import type { ViewContext } from "@/lib/locks/observe/context";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import type { ViewContext } from "@/lib/locks/observe/context";
 import { type NodeKeyState, ReplyTimes, storedKeyOf } from "@/lib/locks/observe/mirror/key-state";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { type BenchRow, rounded } from "./support/bench";

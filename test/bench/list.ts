@@ -2,10 +2,10 @@
 
 import { locksQuerySchema } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
-import type { ViewContext } from "@/lib/locks/observe/context";
-import { PageFeed, pageOf } from "@/lib/locks/query/page";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
+import { PageFeed, pageOf } from "@/lib/locks/query/page";
 
 const NODES = ["a", "b", "c", "d", "e"].map((name) => nodeId(name));
 const ROUNDS = 50;

@@ -78,7 +78,7 @@ test("a name held in two databases gets a cached hint, for those who may search 
   expect(await why("lock:both")).toContain("Hint: Also held in database 1");
 
   const { inventory, rules } = await getCluster();
-  const lock = await inventory.detail("lock:both");
+  const lock = await inventory.lookup.detail("lock:both");
   for (const limit of [{ clusters: ["a"] }, { patterns: ["x"] }, { role: "viewer" as const }]) {
     const person = { role: "admin" as const, patterns: null, clusters: null, ...limit };
     expect(await addAlsoHeld(lock, person, { namesakes: inventory.namesakes, rules })).toBe(lock);

@@ -60,8 +60,8 @@ function untilStatus(inventory: Inventory, resource: string, status: string): Pr
 test("escapes the invisible characters in a client's name and labels", async () => {
   const inventory = await openConsole();
   await openClient("bill\u202eing").acquire(["invoice"], TTL_MS, { label: "job\u200b1" });
-  await until(async () => Boolean((await inventory.detail("invoice")).holding?.label), "the label");
-  expect(await inventory.detail("invoice")).toMatchObject({
+  await until(async () => Boolean((await inventory.lookup.detail("invoice")).holding?.label), "the label");
+  expect(await inventory.lookup.detail("invoice")).toMatchObject({
     holder: { client: { name: "bill\\u202eing" } },
     holding: { label: "job\\u200b1" },
   });
@@ -76,7 +76,7 @@ test("names holder and waiter, and delivers a release request", async () => {
   const next = openClient("mailer").acquire(["invoice"], TTL_MS, { retryCount: -1 });
   await until(() => inventory.clients.listWaiters("invoice").length > 0, "the waiter");
 
-  const detail = lockDetailSchema.parse(await inventory.detail("invoice"));
+  const detail = lockDetailSchema.parse(await inventory.lookup.detail("invoice"));
   expect(detail).toMatchObject({
     holder: { client: { name: "billing", pid: process.pid, status: "responsive" } },
     holding: { label: "job 1", canRequestRelease: true },
@@ -125,7 +125,7 @@ test("streams a holder's status from unresponsive to disconnected, and to unknow
   await until(() => status === "disconnected", "disconnected");
   await server.client.pexpire("job", 2 * TTL_MS);
   await until(() => status === "unknown", "unknown");
-  expect((await inventory.detail("job")).identityNote).toContain("renewed");
+  expect((await inventory.lookup.detail("job")).identityNote).toContain("renewed");
 
   await server.client.del("job");
   await until(() => inventory.clients.records.clients.size === 0, "the client to be forgotten");
@@ -140,7 +140,7 @@ test.each(["*", "app_job*"])("finds a crashed client under a key prefix with the
 
 test("a one-shot read has the status of a crashed holder", async () => {
   await leaveLock("job", "app:");
-  const { holder } = await (await openConsole({ waitsForStatus: true })).detail("app:job");
+  const { holder } = await (await openConsole({ waitsForStatus: true })).lookup.detail("app:job");
   expect(holder?.client).toMatchObject({ name: "crashed", status: "disconnected" });
 });
 
@@ -154,7 +154,10 @@ test("a one-shot list has the status of a crashed holder", async () => {
 test("a malformed record identifies nobody", async () => {
   await leaveLock("job");
   await server.client.set(recordKey(ID), "x".repeat(100_000));
-  expect(await (await openConsole()).detail("job")).toMatchObject({ holder: { client: null }, mayNotBeLock: true });
+  expect(await (await openConsole()).lookup.detail("job")).toMatchObject({
+    holder: { client: null },
+    mayNotBeLock: true,
+  });
 });
 
 test("the Reader ACL shows names and crashes, and what to grant for the rest", async () => {
@@ -164,7 +167,7 @@ test("the Reader ACL shows names and crashes, and what to grant for the rest", a
   await openClient("running").acquire(["invoice"], TTL_MS);
   const inventory = await openConsole({}, server.url.replace("//", "//reader:PASSWORD@"));
   await untilStatus(inventory, "job", "disconnected");
-  expect(await inventory.detail("invoice")).toMatchObject({
+  expect(await inventory.lookup.detail("invoice")).toMatchObject({
     holder: { client: { name: "running", status: "unknown" } },
     identityNote: expect.stringContaining("+publish"),
   });

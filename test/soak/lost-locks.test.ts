@@ -38,8 +38,8 @@ async function watch(urls: readonly string[], notifiesHolders = true) {
   });
   await expect.poll(() => masters.every((master) => master.status().runId), PATIENT).toBe(true);
   await inventory.start();
-  const holds = async () => (await inventory.listHolds(LOCK)).holds.filter(({ kind }) => kind === "hold");
-  return { inventory, incidents, holds, detail: () => inventory.detail(LOCK) };
+  const holds = async () => (await inventory.lookup.listHolds(LOCK)).holds.filter(({ kind }) => kind === "hold");
+  return { inventory, incidents, holds, detail: () => inventory.lookup.detail(LOCK) };
 }
 
 async function fillMemory({ client }: TestServer) {
@@ -128,7 +128,7 @@ describe.each(["engine", "node-redlock"])("%s", { timeout: 60_000 }, (library) =
     const [server] = await startServers(1);
     const held = await hold([server]);
     await server.client.multi().select(1).flushdb().select(0).exec();
-    await expect.poll(async () => (await held.holds()) && held.inventory.scan().complete, PATIENT).toBe(1);
+    await expect.poll(async () => (await held.holds()) && held.inventory.progress.scan().complete, PATIENT).toBe(1);
     expect(await held.holds()).toMatchObject([{ end: null }]);
     await server.client.flushdb();
     await expectLoss(held, "flush", "flushed", /another database/);

@@ -48,7 +48,7 @@ test("relative imports stay inside their module", () => {
 });
 
 test("pure modules read no clock and no random numbers", () => {
-  const pure = ["lib/engine/core/", "lib/masters/layouts/", "lib/contract/", "lib/locks/incidents/"];
+  const pure = ["lib/engine/core/", "lib/masters/layouts/", "lib/contract/", "lib/locks/diagnose/incidents/"];
   expect(search(pure, /Date\.now|new Date\(\)|Math\.random|AbortSignal\.timeout/g)).toEqual([]);
 });
 

@@ -41,7 +41,7 @@ async function tryClients({ servers, console }: Stage): Promise<void> {
     return new Redlock(clusters, { nodeTimeoutMs: NODE_TIMEOUT_MS, retryCount: -1 });
   };
   const [holder, waiter] = [connect(), connect()];
-  const detail = () => console.cluster.inventory.detail(RESOURCE);
+  const detail = () => console.cluster.inventory.lookup.detail(RESOURCE);
   try {
     const lock = await holder.acquire([RESOURCE], 60_000, { label: "invoice" });
     void once(lock.signal, "abort").then(() => lock.release());

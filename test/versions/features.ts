@@ -67,7 +67,7 @@ export const FEATURES_OF_LOCKS: Readonly<Record<string, Step>> = {
       const fair = { fair: true, fencing: true, waitMs: 10_000 };
       const lock = await holder.acquire(["orders:fair"], LOCK_MS, fair);
       const next = waiter.acquire(["orders:fair"], LOCK_MS, fair);
-      const waiters = async () => (await stage.console.cluster.inventory.detail("orders:fair")).waiters.count;
+      const waiters = async () => (await stage.console.cluster.inventory.lookup.detail("orders:fair")).waiters.count;
       await until(async () => (await waiters()) === 1, "the waiter to be shown");
       await lock.release();
       await (await next).release();
@@ -88,7 +88,7 @@ export const EVERY_FEATURE: Readonly<Record<string, Step>> = {
   "locks of other clients": async (stage) => {
     await writeForeignKeys(stage.servers);
     for (const resource of Object.keys(FOREIGN)) {
-      const { waiters } = await stage.console.cluster.inventory.detail(resource);
+      const { waiters } = await stage.console.cluster.inventory.lookup.detail(resource);
       if (resource.includes("redisson")) same(waiters.visible, true, `whether waiters for ${resource} can be seen`);
       await forced(stage, resource);
     }
@@ -102,7 +102,7 @@ export const FEATURES_OF_READERS: Readonly<Record<string, Step>> = {
   "locks of other clients": async (stage) => {
     await writeForeignKeys(stage.servers);
     for (const resource of Object.keys(FOREIGN)) {
-      const { verdict, layout, waiters } = await stage.console.cluster.inventory.detail(resource);
+      const { verdict, layout, waiters } = await stage.console.cluster.inventory.lookup.detail(resource);
       same(
         [verdict, layout?.confidence !== "possible"],
         ["held", true],

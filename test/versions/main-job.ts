@@ -28,7 +28,7 @@ export const MAIN_JOB = {
     const listed = () => listedLock(console, "orders:listed");
     await everywhere(servers, (client) => client.set("orders:listed", TOKEN, "PX", LONGER_MS));
     await until(async () => (await listed())?.verdict === "held", "the lock to be listed as held");
-    const modes = console.cluster.inventory.scan().nodes.map(({ mode, modeReason }) => modeReason ?? mode);
+    const modes = console.cluster.inventory.progress.scan().nodes.map(({ mode, modeReason }) => modeReason ?? mode);
     same(modes, ["tracking", "tracking", "tracking"], "how changes are learnt");
     await everywhere(servers, (client) => client.del("orders:listed"));
     await until(async () => (await listed()) === undefined, "the released lock to leave the list");
@@ -108,7 +108,7 @@ export async function acquired(
 
 /** Force-expires the lock that stands there. */
 export async function forced({ console }: Stage, resource: string): Promise<void> {
-  const { holder } = await console.cluster.inventory.detail(resource);
+  const { holder } = await console.cluster.inventory.lookup.detail(resource);
   const body = { fingerprint: holder?.fingerprint ?? "", reason: "a test", dryRun: false };
   const { outcome } = await forceExpire.run(inputOf({ resource }, body), console);
   same(outcome, "expired", `the outcome for ${resource}`);

@@ -155,7 +155,8 @@ async function actOnEach<Answer extends Changed>(
 function checkSize(items: BulkBody["items"], { cluster: { inventory } }: ActionContext): void {
   if (items.length <= BULK_ITEMS_MAX) return;
   const isOneValue = items.every(({ fingerprint }) => fingerprint === items[0]?.fingerprint);
-  if (isOneValue && items.some(({ resource, fingerprint }) => inventory.hasNamedHolder(resource, fingerprint))) return;
+  if (isOneValue && items.some(({ resource, fingerprint }) => inventory.names.hasNamedHolder(resource, fingerprint)))
+    return;
   const rule = `at most ${BULK_ITEMS_MAX} locks, unless all have the same value and it names their holder`;
   throw refusedField("body", "items", items.length, rule);
 }

@@ -48,7 +48,7 @@ function addAddress(cause: Cause, { cluster: { inventory }, caller }: ActionCont
     ({ resource, fingerprint }) =>
       maySeeKey(caller.person, resource) && inventory.findListed([resource])[0]?.holder?.fingerprint === fingerprint,
   );
-  const current = item && inventory.findConnection(item.resource);
+  const current = item && inventory.lookup.findConnection(item.resource);
   if (current?.status !== cause.connection.status) return cause;
   const { address, name, library } = current;
   return { ...cause, connection: { ...cause.connection, address, name, library } };

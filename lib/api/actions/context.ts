@@ -43,7 +43,7 @@ export interface ActionContext extends ConsoleContext {
 
 /** Which locks the caller may see, live or recorded. */
 export function keyFilterOf({ cluster, caller }: ActionContext): KeyFilter {
-  return cluster.inventory.createKeyFilter(caller.person);
+  return cluster.inventory.names.createKeyFilter(caller.person);
 }
 
 /** Runs a reading once for all callers with the same permissions who wait for it: see `SharedWork`. @param request its name and its input */

@@ -36,7 +36,7 @@ export async function readFamilies(
   const listed = new Map((await inventory.listFamilies(isFresh)).map((each) => [each.family, each]));
   const readAt = Math.round(wallClock());
   // What a viewer may not see is no confirmed lock, so it is left out for everybody.
-  const isLock = inventory.createKeyFilter({ role: "viewer", patterns: null });
+  const isLock = inventory.names.createKeyFilter({ role: "viewer", patterns: null });
   const all = [...new Set([...listed.keys(), ...byFamily.keys()])].flatMap((family): FamilySummary[] => {
     const { resources, normalMs, oldestResource: _, ...now } = listed.get(family) ?? { ...FREE, family };
     const isListed = resources.length + now.problems > 0;

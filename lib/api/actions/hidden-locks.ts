@@ -34,7 +34,7 @@ export function undoesCycles(
   resource: string,
   { cluster: { inventory } }: ActionContext,
 ): boolean {
-  if (kind !== "not_locks" || !inventory.isConfirmedByCycles(resource)) return false;
+  if (kind !== "not_locks" || !inventory.names.isConfirmedByCycles(resource)) return false;
   return [
     escapeGlob(resource),
     suggestPattern(resource),
@@ -57,7 +57,7 @@ export async function previewHiddenLocks(
   });
   const listed = new Set([...confirmed, ...possible]);
   const free = new Set<string>();
-  for (const { resource, observedBy } of [...inventory.listRecentNames(), ...stored]) {
+  for (const { resource, observedBy } of [...inventory.names.listRecentNames(), ...stored]) {
     if (listed.has(resource) || !applies(resource)) continue;
     const rule = rules.match(resource);
     if (rule === null && undoesCycles(draft, resource, context)) continue;

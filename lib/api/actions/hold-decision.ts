@@ -1,20 +1,10 @@
 // Decides whether a lock is still in the hold that an operator chose. Pages, the API and the CLI all get this answer.
 
-import type { KeyFate } from "@/lib/locks";
+import { judgeSameHold, type KeyFate, type ValueScope } from "@/lib/locks";
 import { EXPIRY_TOLERANCE_MS } from "@/lib/masters";
 
 /** The expiry time of a key without a TTL. */
 export const NO_TTL = -1;
-
-/**
- * What a lock's value says about its hold.
- *
- * - engine: a token of a known client of this engine, which makes a new one for each acquire
- * - unique: it has the format of a random token, but so can a worker's fixed ID
- * - reusable: it names a process, a thread or a lock object, which may acquire again
- * - constant: it names nothing, as `1` does
- */
-export type ValueScope = "engine" | "unique" | "reusable" | "constant";
 
 /** A node that has the chosen value now. Expiry times are Unix milliseconds on the node's clock, or `NO_TTL`. */
 export interface NodeEvidence {
@@ -54,7 +44,7 @@ export function decideHold({ scope, nodes, quorum, seenExpiry, wasWatched }: Hol
   const hasTtl = !current?.includes(NO_TTL) && !seenExpiry?.includes(NO_TTL);
   const hasMoved = ({ expiresAt: time }: NodeEvidence): boolean =>
     time !== null && seenExpiry?.every((seen) => Math.abs(time - seen) > EXPIRY_TOLERANCE_MS) === true;
-  const findings = nodes.map((node) => judgeNode(node.fate, hasMoved(node), hasTtl && scope !== "constant"));
+  const findings = nodes.map((node) => judgeNode(node.fate, hasMoved(node), scope, hasTtl));
 
   // A later hold needs a quorum of free nodes, so it cannot have begun while a quorum kept the key.
   if (findings.filter((finding) => finding === "same").length >= Math.min(quorum, nodes.length))
@@ -68,29 +58,17 @@ export function decideHold({ scope, nodes, quorum, seenExpiry, wasWatched }: Hol
   return nodes.some(hasMoved) ? { kind: "unclear" } : { kind: "unverified", expiresAt };
 }
 
-/**
- * Whether one node shows the same hold. Tracking can report a release and an acquire as one write, and behind a proxy it can miss a write.
- *
- * @param hasMoved the key's expiry is not one that the operator saw
- * @param trustsRenewals a single write is most likely a renewal
- */
-function judgeNode(fate: KeyFate, hasMoved: boolean, trustsRenewals: boolean): "same" | "doubtful" | "unknown" {
-  switch (fate) {
-    case "kept":
-      return "same";
-    case "unchanged":
-      return hasMoved ? "doubtful" : "same";
-    case "renewed":
-      return trustsRenewals ? "same" : "doubtful";
-    case "rewritten":
-    case "ended":
-      return "doubtful";
-    case "gap":
-    case "unwatched":
-      return "unknown";
-    default:
-      return fate satisfies never;
-  }
+/** Whether one node shows the same hold. @param hasMoved the key's expiry is not one that the operator saw */
+function judgeNode(
+  fate: KeyFate,
+  hasMoved: boolean,
+  scope: ValueScope,
+  hasTtl: boolean,
+): "same" | "doubtful" | "unknown" {
+  if (fate === "gap" || fate === "unwatched") return "unknown";
+  // Behind a proxy, tracking can miss a write.
+  if (fate === "unchanged" && hasMoved) return "doubtful";
+  return judgeSameHold(fate, scope, hasTtl) === "yes" ? "same" : "doubtful";
 }
 
 /** @returns undefined if no node told its expiry time */

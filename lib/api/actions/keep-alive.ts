@@ -96,7 +96,7 @@ async function recordLoss(context: ActionContext, clock: Clock, lock: Lock, vote
   const [target = ""] = lock.resources;
   const state = await within(
     clock,
-    cluster.inventory.detail(target).catch(() => null),
+    cluster.inventory.lookup.detail(target).catch(() => null),
   );
   const reason = removal?.why ?? [explainLoss(votes), explainKeyLoss(state, fingerprint)].filter(Boolean).join(" ");
   await recorded(

@@ -96,7 +96,7 @@ async function readDetail(resource: string, { cluster, caller }: ActionContext):
   const { inventory, rules, store, wallClock } = cluster;
   const stored = readHoldsOf(store, resource, { from: 0, to: Math.round(wallClock()), limit: TIMELINE_HOLDS_MAX });
   const inTime = Promise.race([stored.catch(() => []), sleep(STORED_WAIT_MS, [], { ref: false })]);
-  const lock = await inventory.detail(resource, caller.person, inTime);
+  const lock = await inventory.lookup.detail(resource, caller.person, inTime);
   return addAlsoHeld(lock, caller.person, { namesakes: inventory.namesakes, rules });
 }
 
@@ -107,7 +107,7 @@ export const listHolds = endpoint("GET /locks/{id}/holds", {
   answer: holdListSchema,
   async run({ params: { resource }, query }, context: ActionContext) {
     const { inventory, incidents, recorder, rules, store, wallClock } = context.cluster;
-    const recent = await inventory.listHolds(resource);
+    const recent = await inventory.lookup.listHolds(resource);
     if (!keyFilterOf(context)(resource)) {
       const notes = ["You do not have permission to see the holds of this key."];
       return {
@@ -224,7 +224,7 @@ export const discover = endpoint("GET /discovery", {
   summary: "Sample each node's keys and report which look like locks; one sample at a time",
   answer: discoverySchema,
   run: async (_, { cluster: { discovery, inventory }, caller }: ActionContext) =>
-    discovery.run(inventory.createKeyFilter(caller.person, "data"), inventory.familyOf),
+    discovery.run(inventory.names.createKeyFilter(caller.person, "data"), inventory.familyOf),
 });
 
 export const reviewPossibleLocks = endpoint("GET /review", {

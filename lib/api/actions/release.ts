@@ -61,7 +61,7 @@ export const release = endpoint("POST /locks/{id}/release", {
 /** Behind a load balancer, the lock may belong to another console. Only that one has the token. */
 async function explainNotKeptAlive({ cluster }: ActionContext, resource: string): Promise<string> {
   const refusal = "This console is not auto-extending a lock with this name.";
-  const { holder } = await cluster.inventory.detail(resource);
+  const { holder } = await cluster.inventory.lookup.detail(resource);
   if (!holder) return refusal;
   const withToken = "send its token, which works on every console.";
   if (!holder.client || cluster.holdings.isOwn(holder.fingerprint)) return `${refusal} To release it, ${withToken}`;

@@ -77,7 +77,7 @@ export const requestRelease = endpoint("POST /locks/{id}/request-release", {
     const { reason, ...details } = body;
     const { inventory } = context.cluster;
     return recorded(context, { action: "lock.release_requested", target: resource, reason, details }, async () => {
-      const holder = await inventory.findHolder(resource, body.fingerprint);
+      const holder = await inventory.lookup.findHolder(resource, body.fingerprint);
       const nodes = await readNodes(context, resource);
       const expiresAt = findExpiry(nodes, body.fingerprint);
       if (expiresAt === null) throw notHeld(resource, nodes);

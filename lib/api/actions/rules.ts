@@ -100,7 +100,7 @@ async function buildPreview(query: Pick<Rule, "pattern" | "kind">, context: Acti
   const { scan } = await cluster.inventory.list({ q: "", sort: "verdict", limit: 1 });
   const maySee = keyFilterOf(context);
   const applies = (name: string): boolean => matches(name) && rules.match(name) === draft && maySee(name);
-  for (const { resource, confirmedBy } of cluster.inventory.listNames()) {
+  for (const { resource, confirmedBy } of cluster.inventory.names.listNames()) {
     if (applies(resource))
       (confirmedBy === null || undoesCycles(draft, resource, context) ? possible : confirmed).push(resource);
   }

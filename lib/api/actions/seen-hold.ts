@@ -2,17 +2,11 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, type LockStatusKind } from "@/lib/contract";
+import type { ValueScope } from "@/lib/locks";
 import type { Master } from "@/lib/masters";
 import type { ActionContext } from "./context";
 import { findEarlierRemovals } from "./earlier-removals";
-import {
-  decideHold,
-  type HoldDecision,
-  type HoldEvidence,
-  listExpiries,
-  type NodeEvidence,
-  type ValueScope,
-} from "./hold-decision";
+import { decideHold, type HoldDecision, type HoldEvidence, listExpiries, type NodeEvidence } from "./hold-decision";
 import { formatHoldId, nameClock, type PreviewedHold, parseExpiry, parseHoldId } from "./hold-id";
 
 /** A request counts as a repeat for this long. After that, a scheduled job may use the same reason again. */
@@ -115,7 +109,7 @@ async function startWatch(
 ): Promise<Pick<PreviewedHold, "clock" | "at" | "isWatched">> {
   const [first] = masters;
   if (first === undefined) throw new RangeError("A hold needs a node that has its key.");
-  const watched = await context.cluster.inventory.watchKey(resource, masters);
+  const watched = await context.cluster.inventory.keys.watchKey(resource, masters);
   // Otherwise the acquire of a very young hold would count as a change since the preview.
   if (watched > 0) await sleep(2 * CLOCK_ERROR_MS);
   const isWatched = watched >= Math.min(quorum, masters.length);
@@ -139,7 +133,7 @@ async function collectEvidence(context: ActionContext, check: Check): Promise<Ho
     keys.map(async ({ master, expiresAt }): Promise<NodeEvidence> => {
       if (periodMs === null) return { fate: "unwatched", expiresAt };
       const query = { node: master.id, resource: chosen.resource, expiresAt };
-      return { fate: await context.cluster.inventory.readKeyFate(query, periodMs + CLOCK_ERROR_MS), expiresAt };
+      return { fate: await context.cluster.inventory.keys.readKeyFate(query, periodMs + CLOCK_ERROR_MS), expiresAt };
     }),
   );
   return { scope, nodes, quorum, seenExpiry, wasWatched: previewed?.isWatched === true };

@@ -14,20 +14,26 @@ import {
 } from "@/lib/contract";
 import { type Fault, type NodeReading, quorumOf, verdictOf } from "@/lib/engine/core";
 import { fingerprintOfBytes, parseToken } from "@/lib/engine/redis";
-import { boundValidityMs, processExited, readTopology, workStopped } from "@/lib/locks";
+import {
+  boundValidityMs,
+  type LockValue,
+  processExited,
+  readTopology,
+  type ValueScope,
+  workStopped,
+} from "@/lib/locks";
 import { asSighting, type ChangeAnswer, type KeyReading, type Master } from "@/lib/masters";
 import {
+  classifyValue,
   compareAndDelete,
   type Identity,
   isDocument,
   isHelperKey,
-  isUniqueToken,
-  mayReuseValue,
   NUMBER_LAYOUT_ID,
   type ReleaseRecipe,
 } from "@/lib/masters/layouts";
 import type { ActionContext } from "./context";
-import { NO_TTL, type ValueScope } from "./hold-decision";
+import { NO_TTL } from "./hold-decision";
 import { formatExpiry } from "./hold-id";
 import { ATTEMPTS_MAX, type ChosenLock, verifyHold } from "./seen-hold";
 
@@ -236,12 +242,12 @@ export async function readSeenLock(
   const { resource, fingerprint } = chosen;
   const [first, detail] = await Promise.all([
     readNodes(context, resource).then((nodes) => ({ nodes, at: performance.now() })),
-    context.cluster.inventory.detail(resource, undefined, undefined, context.caller.person),
+    context.cluster.inventory.lookup.detail(resource, undefined, undefined, context.caller.person),
   ]);
   // Asking clients for their status can take seconds, and a renewal in that time would extend the holder's validity.
   const read = performance.now() - first.at > READING_AGE_MS_MAX ? await readNodes(context, resource) : first.nodes;
   // The operator may have seen the fingerprint of a node that does not reply now. The others may have another one for the same lock.
-  const group = context.cluster.inventory.lastKnownGroup(resource, fingerprint);
+  const group = context.cluster.inventory.keys.lastKnownGroup(resource, fingerprint);
   const match =
     read.find(({ reading }) => reading.kind === "token" && reading.fingerprint === fingerprint) ??
     (group === null ? undefined : read.find(({ identity }) => identity?.recognition.group === group));
@@ -266,8 +272,8 @@ export async function readSeenLock(
   const holder =
     detail.holder?.fingerprint === fingerprint
       ? detail.holder
-      : await context.cluster.inventory.findHolder(resource, fingerprint);
-  const scope = findValueScope(key, identity, holder?.client);
+      : await context.cluster.inventory.lookup.findHolder(resource, fingerprint);
+  const scope = context.cluster.inventory.values.find(toLockValue(key, identity, fingerprint), holder?.client != null);
   const masters = nodes.filter(({ isSeen }) => isSeen).map(({ master }) => master);
   const value = { scope, masters, quorum: quorumOf(nodes.length) };
   const { expiresAt, holdId, isWatched } = await verifyHold(context, chosen, value);
@@ -306,7 +312,7 @@ export async function readSeenLock(
       check: detail.advice.check ?? chooseCheck(holder?.client, connection),
       expiry: scope === "constant" ? formatExpiry(expiresAt) : undefined,
       holdId,
-      mayRepeat: scope === "reusable" || scope === "constant" || undefined,
+      mayRepeat: (scope !== "engine" && scope !== "unique") || undefined,
       family: chosen.dryRun ? detail.family : undefined,
       connection,
       mayBeConnected: mayBeConnected(context, { client: holder?.client, connection }, detail) || undefined,
@@ -350,11 +356,15 @@ function checkStatus(
   throw new AppError("status_changed", message);
 }
 
-/** A fixed ID can have the format of this engine's tokens, so those also need a known client. */
-function findValueScope({ value }: KeyReading, identity: Identity | null, client?: HolderClient | null): ValueScope {
-  if (!isUniqueToken(identity?.owner ?? value ?? "", identity?.recognition.id)) return "constant";
-  if (parseToken(value ?? "") !== null) return client ? "engine" : "unique";
-  return mayReuseValue(identity?.recognition ?? null) ? "reusable" : "unique";
+function toLockValue({ value }: KeyReading, identity: Identity | null, fingerprint: string): LockValue {
+  const recognition = identity?.recognition ?? null;
+  return {
+    fingerprint,
+    recognition,
+    valueKind: classifyValue(value, recognition?.id),
+    clientTag: parseToken(value ?? ""),
+    owner: identity?.owner ?? value ?? "",
+  };
 }
 
 export function readNodes(context: ActionContext, resource: string): Promise<NodeRead[]> {
@@ -431,13 +441,13 @@ export function notHeld(resource: string, nodes: readonly NodeRead[]): AppError 
 export function oldHolderMayActForMs({ cluster: { inventory } }: ActionContext, lock: SeenLock): number | null {
   const seen = lock.counted.filter(({ isSeen }) => isSeen);
   const quorum = lock.isOneServer ? 1 : quorumOf(lock.counted.length);
-  const promisedMs = seen.length < quorum ? inventory.promisedForMs(lock.resource, lock.fingerprint) : 0;
+  const promisedMs = seen.length < quorum ? inventory.keys.promisedForMs(lock.resource, lock.fingerprint) : 0;
   // If the lock's past is not known, a node without it may have just been flushed, and may have had it for as long as the others.
   const elsewhereMs = promisedMs === null ? Math.max(...seen.map(remainingOf)) : 0;
   const times = (lock.isOneServer ? seen : lock.counted).map((node) => {
     if (node.isSeen) return remainingOf(node);
     if (node.reading.kind !== "unknown") return elsewhereMs;
-    return inventory.lastKnownRemaining(node.master.id, lock.resource) ?? Number.POSITIVE_INFINITY;
+    return inventory.keys.lastKnownRemaining(node.master.id, lock.resource) ?? Number.POSITIVE_INFINITY;
   });
   const mayActMs = Math.max(boundValidityMs(times, quorum), promisedMs ?? 0);
   return Number.isFinite(mayActMs) ? Math.round(mayActMs) : null;
@@ -499,7 +509,7 @@ export async function changeNodes(
       // A revoke keeps the TTL.
       if (result.result === "revoked") return { ...result, remainingMs: expected.remainingMs };
       if (result.result !== "unreachable") return result;
-      const remainingMs = inventory.lastKnownRemaining(node.master.id, resource);
+      const remainingMs = inventory.keys.lastKnownRemaining(node.master.id, resource);
       return { ...result, remainingMs: remainingMs === null ? null : Math.round(remainingMs) };
     }),
   );

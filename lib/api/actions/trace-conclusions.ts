@@ -1,9 +1,9 @@
 // Words the mistakes that a trace found. Viewers read these texts, so they have no address.
 
 import { countOf, formatDuration, type StoredConclusion } from "@/lib/contract";
+import { WRITTEN_ONCE } from "@/lib/locks";
 import { asSighting, type Mistake, type TracedKey } from "@/lib/masters";
 import { confirmKey, type Layouts } from "@/lib/masters/layouts";
-import { WRITTEN_ONCE } from "./trace-findings";
 
 const DELETERS = {
   expired: "a client whose own TTL had run out",

@@ -61,8 +61,8 @@ export const trace = endpoint("POST /locks/{id}/trace", {
   answer: traceSchema,
   async run({ params: { resource }, body, signal }, context: ActionContext): Promise<Trace> {
     const { inventory, masters } = context.cluster;
-    const durationMs = body.durationMs ?? (body.untilHolder ? TRACE_MS_MAX : inventory.suggestTraceMs(resource));
-    const isDone = (): boolean => body.untilHolder === true && inventory.findConnection(resource) !== null;
+    const durationMs = body.durationMs ?? (body.untilHolder ? TRACE_MS_MAX : inventory.lookup.suggestTraceMs(resource));
+    const isDone = (): boolean => body.untilHolder === true && inventory.lookup.findConnection(resource) !== null;
     const traced = await runTrace(context, { resource, durationMs, signal, isDone }, () =>
       selectNodes(masters, resource),
     );
@@ -98,7 +98,7 @@ export const traceRefused = endpoint("POST /trace", {
     const request = { resource: null, durationMs: body.durationMs, signal };
     const traced = await runTrace(context, request, async () => targets);
     const { keys, node, durationMs, endedBy, notes } = traced;
-    const locks = await inventory.readLocks(keys.map(({ resource }) => resource));
+    const locks = await inventory.lookup.readLocks(keys.map(({ resource }) => resource));
     const refused = keys.map((key) => ({
       ...{ id: resourceIdOf(key.resource), resource: key.resource, field: key.field, attempts: key.refused.count },
       fieldAdvice: key.field === null ? undefined : adviseOnField(key.resource, key.field),
@@ -165,9 +165,9 @@ async function runTrace(
     const isComplete = resource === null && endedBy === "duration";
     const earlier = isComplete ? inventory.traces.listBlocking(node, all.durationMs) : [];
     const givenUp = earlier.filter((finding) => !all.keys.some((key) => key.resource === finding.resource));
-    const locks = await inventory.readLocks([...keys, ...givenUp].map((each) => each.resource));
+    const locks = await inventory.lookup.readLocks([...keys, ...givenUp].map((each) => each.resource));
     const findings = [
-      ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs) ?? []),
+      ...keys.flatMap((key) => toFinding(key, locks.get(key.resource), all.durationMs, context.cluster) ?? []),
       ...givenUp.map((finding) => ({ ...finding, waiters: 0, waitedMs: 0, isBlocking: false })),
     ].filter((finding) => locks.get(finding.resource)?.holder?.fingerprint === finding.fingerprint);
     const conclusions = keys.flatMap((key) => [
@@ -195,7 +195,7 @@ async function runTrace(
     inventory.conclusions.runs.set(key.resource, { ...run, steps: toSteps(key, traced.startedAt) });
   for (const finding of findings) {
     const key = traced.keys.find((each) => each.resource === finding.resource);
-    inventory.noteTrace({
+    inventory.record.noteTrace({
       ...finding,
       node: traced.node,
       durationMs: traced.durationMs,
@@ -215,7 +215,7 @@ async function traceFirst(targets: readonly Target[], limits: Limits, inventory:
       ...limits,
       reading,
       maxBytes: TRACE_BYTES_MAX,
-      listen: (server) => inventory.listenToTrace(master.id, server),
+      listen: (server) => inventory.holders.listen(master.id, server),
     });
     if (result?.kind === "traced") {
       const { endedBy, risks } = result;

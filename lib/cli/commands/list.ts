@@ -80,7 +80,7 @@ export async function readingDone(session: Session, output: Output, signal: Abor
     session.cluster().nodes.some(({ id, faults }) => id === node && faults.length > 0);
   const until = performance.now() + READ_MS_MAX;
   while (performance.now() < until && !signal.aborted) {
-    const { nodes, unjudged = 0, failure } = session.inventory.scan();
+    const { nodes, unjudged = 0, failure } = session.inventory.progress.scan();
     const running = nodes
       // With any other problem the scan has ended or cannot begin, and waiting would not find the missing keys.
       .filter(({ state, problem }) =>

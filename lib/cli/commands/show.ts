@@ -126,7 +126,7 @@ async function readLock(
   const range = { from: 0, to: Date.now(), limit: TIMELINE_HOLDS_MAX };
   const holds = session.store.isAvailable ? readHoldsOf(session.store, resource, range).catch(() => []) : undefined;
   const read = (): Promise<LockDetail> =>
-    session.inventory.detail(resource, undefined, holds, session.context.caller.person);
+    session.inventory.lookup.detail(resource, undefined, holds, session.context.caller.person);
   let lock = await read();
   if (isHolderWaiting(lock, session)) {
     await session.inventory.start();

@@ -145,7 +145,7 @@ export async function holderOf(
 ): Promise<string> {
   if (typeof holder === "string") return holder;
   if (yes === true) throw new UsageError("--yes requires --holder ID (printed by show).");
-  const lock = await session.inventory.detail(resource, undefined, undefined, session.context.caller.person);
+  const lock = await session.inventory.lookup.detail(resource, undefined, undefined, session.context.caller.person);
   const found = lock.holder?.fingerprint ?? lock.nodes.find(({ reading }) => reading === "token")?.fingerprint;
   if (found == null) throw new UsageError(`${formatName(resource)} has no holder on any node that responded.`);
   output.note(

@@ -38,7 +38,7 @@ export const trace: Command = {
     if (resource !== null && values.node !== undefined) throw new UsageError("--node applies only without NAME.");
     const untilHolder = values["until-holder"] === true;
     if (untilHolder && resource === null) throw new UsageError("--until-holder needs a NAME.");
-    const suggestedMs = resource === null ? TRACE_MS_DEFAULT : session.inventory.suggestTraceMs(resource);
+    const suggestedMs = resource === null ? TRACE_MS_DEFAULT : session.inventory.lookup.suggestTraceMs(resource);
     const durationMs = durationOf("duration", values.duration, untilHolder ? TRACE_MS_MAX : suggestedMs);
     if (resource === null) session.check("POST /trace", []);
     else session.check("POST /locks/{id}/trace", [resource]);
@@ -66,7 +66,7 @@ export const trace: Command = {
         }));
     const lock =
       untilHolder && resource !== null
-        ? await session.inventory.detail(resource, undefined, undefined, session.context.caller.person)
+        ? await session.inventory.lookup.detail(resource, undefined, undefined, session.context.caller.person)
         : null;
     const connection = lock === null ? undefined : (lock.holder?.connection ?? null);
     output.answer({ ...answer, connection }, () => {

@@ -12,7 +12,7 @@ const PARTS = {
   timers: { task: "running a timer", isVital: false },
 } as const;
 
-type Part = keyof typeof PARTS;
+export type FailureArea = keyof typeof PARTS;
 
 /** Failed work is tried again well within this time, so a failure that has not recurred by then is over. */
 const LASTS_MS = 10_000;
@@ -22,14 +22,14 @@ const LOG_EVERY_MS = 60_000;
 export class Failures {
   readonly #clock: Clock;
   readonly #log: (message: string, error: unknown) => void;
-  readonly #latest = new Map<Part, { readonly at: number; readonly loggedAt: number }>();
+  readonly #latest = new Map<FailureArea, { readonly at: number; readonly loggedAt: number }>();
 
   constructor(clock: Clock, log: (message: string, error: unknown) => void) {
     this.#clock = clock;
     this.#log = log;
   }
 
-  note(part: Part, error: unknown): void {
+  note(part: FailureArea, error: unknown): void {
     const at = this.#clock.now();
     const { loggedAt = Number.NEGATIVE_INFINITY } = this.#latest.get(part) ?? {};
     const isDue = at - loggedAt >= LOG_EVERY_MS;
@@ -38,7 +38,7 @@ export class Failures {
   }
 
   /** @returns undefined if the work failed */
-  attempt<Result>(part: Part, work: () => Result): Result | undefined {
+  attempt<Result>(part: FailureArea, work: () => Result): Result | undefined {
     try {
       return work();
     } catch (error) {
@@ -48,7 +48,7 @@ export class Failures {
   }
 
   /** Never rejects. */
-  async settle(part: Part, work: Promise<unknown>): Promise<void> {
+  async settle(part: FailureArea, work: Promise<unknown>): Promise<void> {
     await work.catch((error) => this.note(part, error));
   }
 
@@ -64,7 +64,7 @@ export class Failures {
     return `Internal error while ${tasks.join(", ")}. Data may be missing or out of date. The console keeps trying; its log has the details.`;
   }
 
-  #listCurrent(): Part[] {
+  #listCurrent(): FailureArea[] {
     return [...this.#latest].flatMap(([part, { at }]) => (this.#clock.now() - at < LASTS_MS ? part : []));
   }
 }

@@ -8,16 +8,16 @@ import {
   type Waiting,
 } from "@/lib/contract";
 import { findResemblance } from "@/lib/masters/layouts";
+import { listFormerHolders, measureHolderValidityMs, measureValidityMs } from "../holds/validity";
+import type { Known } from "../holds/verdict/claims";
+import { layoutOf, rounded } from "../holds/verdict/view";
+import { epochOffsetOf, toEpoch, type ViewContext } from "../observe/context";
+import { findHolderName, type NodeKeyState } from "../observe/mirror/key-state";
 import { listActions } from "./assess/actions";
 import { advise } from "./assess/advice";
 import { describeEvidence } from "./assess/assess";
 import type { Assessment, LockFacts } from "./assess/facts";
 import { findBaseline } from "./assess/limits";
-import { epochOffsetOf, toEpoch, type ViewContext } from "../observe/context";
-import { listFormerHolders, measureHolderValidityMs, measureValidityMs } from "../holds/validity";
-import { findHolderName, type NodeKeyState } from "../observe/mirror/key-state";
-import type { Known } from "../holds/verdict/claims";
-import { layoutOf, rounded } from "../holds/verdict/view";
 
 /** One reading of a lock, with what follows from it. */
 export interface AssessedLock {

@@ -1,6 +1,7 @@
 import {
   CONSOLE_CLIENT_NAME,
   type HoldRecord,
+  type IsRetired,
   type LockState,
   PURPOSES,
   type Reader,
@@ -11,19 +12,9 @@ import {
   type Waiting,
 } from "@/lib/contract";
 import { nodeId, quorumOf, type Verdict } from "@/lib/engine/core";
-import { isNamedLikeData, REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
-import { assess, findRow, listEvidenceKinds } from "./assess/assess";
-import { type Assessment, has, type LockFacts } from "./assess/facts";
-import { hashLimits, isUneven } from "./assess/limits";
-import type { Client } from "../observe/clients/client";
-import { ListConflicts } from "../holds/list-conflicts";
-import { Confirmations, type Proof } from "../recognize/confirmations";
-import { epochOffsetOf, type ViewContext } from "../observe/context";
-import { Neighbors } from "./neighbors";
+import { REVOKED_LAYOUT_ID } from "@/lib/masters/layouts";
 import type { Failures } from "../common/failures";
-import { BaselineCheck } from "./rows/baseline-check";
-import { looksUnique } from "../holds/holders/attribution";
-import { findLearningName } from "../holds/holders/learning";
+import type { ResourceFacts } from "../holds/baselines/baselines";
 import {
   findForcedClaims,
   findMarkerProof,
@@ -31,18 +22,11 @@ import {
   isForceExpireUnfinished,
   listForced,
 } from "../holds/forced-tokens";
-import type { ResourceFacts } from "../holds/holds";
 import { Holds } from "../holds/holds";
+import { ListConflicts } from "../holds/list-conflicts";
 import { type Assessed, toReading, toSight } from "../holds/observation";
 import { findRenewedOverlap, type Overlap, recallRenewedOverlap } from "../holds/overlaps";
-import { findLostHold, measurePromiseMs } from "../holds/validity";
-import type { LockStoreOptions } from "../inventory-options";
-import { LockRows } from "./rows/lock-rows";
-import { LockRow } from "./rows/row";
-import { type AssessedLock, nameHolder, toLockState } from "./lock-state";
-import type { KeyChange } from "../observe/mirror/column";
-import { earliestEnd, type NodeKeyState } from "../observe/mirror/key-state";
-import { PossibleLocks } from "../query/review/review";
+import { findLostHold } from "../holds/validity";
 import { type Claim, claimsAfter, isRenewedOnMinority, type Known } from "../holds/verdict/claims";
 import { hasExpiryMoved, hasOtherCountdown, type Period, spreadOf, unevenPeriod } from "../holds/verdict/compare";
 import { Placements } from "../holds/verdict/placements";
@@ -56,6 +40,20 @@ import {
   unifyFingerprints,
   unreadFor,
 } from "../holds/verdict/view";
+import type { Client } from "../observe/clients/client";
+import { epochOffsetOf, type ViewContext } from "../observe/context";
+import type { KeyChange } from "../observe/mirror/column";
+import { earliestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import { Confirmations, type Declarations, type Proof } from "../recognize/confirmations";
+import { isConfirmedByCycles } from "../recognize/proofs";
+import { assess, findRow, listEvidenceKinds } from "./assess/assess";
+import { type Assessment, has, type LockFacts } from "./assess/facts";
+import { hashLimits, isUneven } from "./assess/limits";
+import { type AssessedLock, nameHolder, toLockState } from "./lock-state";
+import { Neighbors } from "./neighbors";
+import { BaselineCheck } from "./rows/baseline-check";
+import { LockRows } from "./rows/lock-rows";
+import { LockRow } from "./rows/row";
 import { AccessWatch } from "./waits/accesses";
 import { Conclusions } from "./waits/conclusions";
 import { QueueWatch } from "./waits/queues";
@@ -69,6 +67,15 @@ const LOST_ASSESSED_MAX = 12;
 const LOST_AT_ONCE = 1000;
 /** A sample of the waiters stands for the time since the last one, up to this. */
 const SAMPLE_MS_MAX = 2000;
+
+/** What the locks are judged by. */
+export interface LockStoreOptions extends Declarations {
+  /** Other programs use the servers too. */
+  readonly isShared?: boolean;
+  /** The operator's limit, milliseconds; null without one. */
+  readonly maxTtlMs: number | null;
+  readonly isRetired?: IsRetired;
+}
 
 /** What a reading changed. */
 export type Judgement =
@@ -91,7 +98,6 @@ const NO_HOLD_FACTS: ResourceFacts = new Holds().factsOf("");
 /** The listed locks. Turns each reading into the current hold and its assessment, without I/O. */
 export class LockStore {
   readonly holds: Holds;
-  readonly possible: PossibleLocks;
   readonly lists: ListConflicts;
   readonly neighbors = new Neighbors();
   readonly traces = new Traces();
@@ -100,6 +106,8 @@ export class LockStore {
   readonly accesses: AccessWatch;
   readonly queues: QueueWatch;
   readonly waits: WaitGraph;
+  /** Called when the keys of a listed lock have gone. */
+  onGone: (row: LockRow, now: number) => void = () => undefined;
   readonly #options: LockStoreOptions;
   readonly #failures: Failures | undefined;
   readonly #confirmations: Confirmations;
@@ -119,15 +127,14 @@ export class LockStore {
   constructor(options: LockStoreOptions, failures?: Failures) {
     this.#failures = failures;
     this.#options = options;
-    this.#confirmations = new Confirmations(options);
     this.holds = new Holds(options.rules, options.isRetired);
+    this.#confirmations = new Confirmations(options, this.holds.familyRecords);
     this.rows = new LockRows(this.holds.families);
     this.#baselines = new BaselineCheck(this.rows);
     this.accesses = new AccessWatch(this.rows);
     this.queues = new QueueWatch(this.rows, (...asked) => this.holds.findWaitingSince(...asked));
     this.waits = new WaitGraph(this.rows.all, (...asked) => this.holds.findWaitingSince(...asked));
     this.lists = new ListConflicts(this.holds);
-    this.possible = new PossibleLocks(this.rows, this.holds, options.rules);
   }
 
   /**
@@ -162,7 +169,7 @@ export class LockStore {
     }
 
     const isExpiryMoved = before !== undefined && hasExpiryMoved(before.states, states);
-    this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes));
+    this.holds.observe(resource, toReading(counted, context, isExpiryMoved, changes, this.holds.values));
     context.holders?.attribute(resource);
     // Each extension gets time to reach all nodes, so an uneven period that is not yet a condition begins again with it.
     const isNewPeriod = isExpiryMoved && !has(before.assessment.conditions, "uneven_expiry");
@@ -225,7 +232,8 @@ export class LockStore {
     return (
       row.expectation !== hashLimits(hold) ||
       (this.#options.isShared === true && this.#placements.isOutdated(hold.family, row)) ||
-      (row.confirmedBy === null && this.#isCycled(resource, row.states))
+      (row.confirmedBy === null &&
+        row.states.some(({ key }) => isConfirmedByCycles(this.holds.familyRecords, resource, key)))
     );
   }
 
@@ -258,7 +266,7 @@ export class LockStore {
   assessFreeLocks(nodes: readonly string[], context: ViewContext): void {
     const { series, vacancies } = this.holds;
     const taken: string[] = [];
-    for (const resource of this.holds.listTaken()) if (taken.push(resource) === LOST_ASSESSED_MAX) break;
+    for (const resource of this.holds.table.listTaken()) if (taken.push(resource) === LOST_ASSESSED_MAX) break;
     const names = [...taken, ...this.lists.listResources(), ...series.listFlagged(), ...vacancies.list(context.now)];
     for (const resource of new Set([...this.#requested, ...names]))
       if (!this.rows.all.has(resource)) this.#assessFree(resource, nodes, context);
@@ -330,12 +338,6 @@ export class LockStore {
     return this.rows.all.get(resource)?.states ?? [];
   }
 
-  /** See `measurePromiseMs`. @param fingerprint also that of one node, where each has another owner for the lock */
-  promisedForMs(resource: string, fingerprint: string, now: number): number | null {
-    const shown = this.statesOf(resource).find(({ key }) => key?.ownFingerprint === fingerprint)?.key?.fingerprint;
-    return measurePromiseMs(this.holds.listStates(resource), shown ?? fingerprint, now);
-  }
-
   /** A lock that cannot be assessed has the status "unknown", so that it can still be listed and acted on. */
   #assess(facts: LockFacts): Assessment {
     const assessment = facts.hold === NO_HOLD_FACTS ? undefined : this.#attempt(() => assess(facts));
@@ -369,16 +371,14 @@ export class LockStore {
       vacancy !== null ||
       (verdict.kind === "free" && (this.holds.series.find(resource) ?? findLostHold(holds, context.now)) !== null);
     const wasCycled = holds.findLast(({ record }) => record.kind === "hold")?.record.observedBy === "cycles";
-    const actsAsLock = hasWaiters || this.lists.has(resource) || (hasPast && !wasCycled);
-    const byCycles = (hasPast && wasCycled) || this.#isCycled(resource, states) ? "cycles" : null;
-    const { fingerprint } = verdict;
-    const byOperator =
-      this.traces.confirms(resource, fingerprint) || this.#isOfTracedFamily(resource, states)
-        ? "trace"
-        : findMarkerProof(forced, fingerprint);
-    const recorded =
-      audited.length > 0 ? "masters" : actsAsLock ? "behavior" : (byOperator ?? this.holds.findProof(resource, states));
-    const proof = this.#confirmations.prove(resource, states, before, context, recorded ?? byCycles);
+    const proof = this.#confirmations.prove(resource, states, before, context, {
+      wasOnMasters: audited.length > 0,
+      isContended: hasWaiters || this.lists.has(resource),
+      pastProof: hasPast ? (wasCycled ? "cycles" : "behavior") : null,
+      hasRetries: this.traces.confirms(resource, verdict.fingerprint),
+      revokedProof: findMarkerProof(forced, verdict.fingerprint),
+      storedProof: this.holds.findStoredProof(resource, states),
+    });
     return { resource, states, before, known, verdict, recognition, proof, vacancy };
   }
 
@@ -435,7 +435,7 @@ export class LockStore {
         (verdict.kind === "at_risk" && context.votingNodes < quorumOf(states.length)),
       hold,
       holds,
-      mayLackHolder: this.holds.mayLackHolder(resource, now),
+      mayLackHolder: this.holds.table.mayLackHolder(resource, now),
       lost: lost && { client: context.clients?.findById(lost.record.client?.id ?? "") ?? null, ...lost },
       heldMs: mayBeHeld(verdict) && !isRevoked && firstSeenAt !== null ? now - firstSeenAt : null,
       readAt: context.readAt,
@@ -494,19 +494,8 @@ export class LockStore {
   #findConnection(hold: HoldRecord, now: number): RecordedConnection | undefined {
     const connection = selectConnection(hold.connections);
     if (connection?.cause !== "unexpected") return connection;
-    const isUsual = this.holds.traced.keepsConnections(findLearningName(this.holds, hold), now) === "no";
+    const isUsual = this.holds.familyRecords.findHabits(hold)?.keepsConnections(now) === "no";
     return isUsual ? { ...connection, cause: "usual" } : connection;
-  }
-
-  #isCycled(resource: string, states: readonly NodeKeyState[]): boolean {
-    return states.some(({ key }) => this.holds.cycled.confirms(resource, key));
-  }
-
-  #isOfTracedFamily(resource: string, states: readonly NodeKeyState[]): boolean {
-    if (this.holds.traced.find(this.holds.families.find(resource))?.isConfirmed !== true) return false;
-    return states.some(
-      ({ key }) => key !== null && looksUnique(key) && !isNamedLikeData(resource, key.recognition?.id),
-    );
   }
 
   #remove(
@@ -541,7 +530,7 @@ export class LockStore {
     const fullMs = this.holds.findCurrentState(resource)?.fullMs ?? null;
     const end = this.holds.remove(resource, toSight(resource, states, context, changes), isRuledOut);
     this.#confirmations.noteEnd(before, remains ? "unknown" : end, fullMs);
-    if (!remains) this.possible.noteGone(before, context.now);
+    if (!remains) this.onGone(before, context.now);
   }
 
   #known(resource: string, before: LockRow | undefined, claims: readonly Claim[]): Known {

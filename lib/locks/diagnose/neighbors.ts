@@ -2,8 +2,8 @@ import { escapeInvisible } from "@/lib/contract";
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import type { Master } from "@/lib/masters";
 import { bytesOf, findNeighbor, isEpochMs, type Neighbor } from "@/lib/masters/layouts";
-import type { LockRow } from "./rows/row";
 import { RecentMap } from "../common/recent-map";
+import type { LockRow } from "./rows/row";
 
 const PENDING_MAX = 1000;
 const KEPT_MAX = 4000;

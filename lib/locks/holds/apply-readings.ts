@@ -2,17 +2,18 @@
 
 import { createHold } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { isTtlJump } from "../diagnose/assess/limits";
 import { isRenewed } from "../observe/mirror/key-state";
 import type { Upset } from "../observe/servers/upset";
 import { endCondition } from "./apply-reports";
 import { applyRenewal } from "./apply-traces";
+import { isTtlJump } from "./baselines/usual-ttls";
 import { hasToken, trackDepartures } from "./departures";
 import { decideEnd } from "./ending";
 import { findEarliestEnd, findFate } from "./fates";
 import { isHeld, type Observation, type Reading, type Sight } from "./observation";
 import { proveActivity, proveByReading, proveByRelease } from "./proven-span";
 import { advanceRenewals, resumeRenewals } from "./renewal-times";
+import { isProbablySameHold } from "./same-hold";
 import { dateSharers, hasSharerOf } from "./sharers";
 import { append, createState, type Draft, type Ending, type HoldState, isDispossessed, isLasting, NONE } from "./state";
 import { MERGE_EVENTS_MS } from "./timeline";
@@ -59,13 +60,14 @@ export function continues(hold: HoldState, seen: Reading, upsets: readonly Upset
     const stalledMs = from >= record.seenAt ? until - from : 0;
     const isRenewing = record.renewals > 0 && seen.at - record.seenAt - stalledMs <= FRESH_MS;
     const isUnmoved = Math.abs(measureMove(hold, seen)) < MERGE_EVENTS_MS;
-    const isSameKey = seen.isUnique || (seen.isFound && (isUnmoved || isRenewing));
+    const isSameKey = isProbablySameHold("gap", seen.scope) || (seen.isFound && (isUnmoved || isRenewing));
     return record.kind !== "unseen" && record.fingerprint === seen.fingerprint && isSameKey;
   }
   if (seen.fingerprint !== null && record.fingerprint !== null && seen.fingerprint !== record.fingerprint) return false;
   if (!isHeld(seen.verdict)) return true;
-  if (record.end !== null || (seen.isTakenAgain && seen.isRenewed)) return false;
-  if (seen.isUnique || !seen.isRenewed) return true;
+  if (record.end !== null || (seen.isRenewed && !isProbablySameHold(seen.fate, seen.scope))) return false;
+  // The keys may have expired or been lost before the write, which tracking does not report in time.
+  if (!seen.isRenewed || isProbablySameHold("gap", seen.scope)) return true;
   const gone = trackDepartures(hold, record.fingerprint, seen.sight, true).filter((key) => {
     const { kind, upset } = findFate(key, record, upsets);
     if (kind === "expired") return key.isReported && key.at > key.endAt;

@@ -1,8 +1,8 @@
 // The part of `step` that adds what clients report and what the assessment finds. Times are monotonic milliseconds.
 
 import { driftMs } from "@/lib/engine/core";
-import type { HolderFacts } from "../observe/clients/directory";
-import type { Assessed, HoldReport, Waiter } from "./observation";
+import type { HolderFacts, HoldReport } from "../observe/clients/directory";
+import type { Assessed, Waiter } from "./observation";
 import { append, type Draft, ENTRIES_MAX, isLasting } from "./state";
 import { WAIT_GAP_MS } from "./watched";
 

@@ -1,6 +1,6 @@
 // The part of `step` that adds what traces and client lists show. Times are monotonic milliseconds.
 
-import { type RecordedConnection, selectConnection } from "@/lib/contract";
+import { type HoldRecord, type RecordedConnection, selectConnection } from "@/lib/contract";
 import type { Observation } from "./observation";
 import type { Draft } from "./state";
 
@@ -29,4 +29,10 @@ export function applyRefusals(
   const firstAfterCloseAt =
     [record.refusals?.firstAfterCloseAt, lastAt].find((at) => at != null && at >= closedAt) ?? null;
   record.refusals = { count: (record.refusals?.count ?? 0) + count, lastAt, firstAfterCloseAt, waiting, hosts };
+}
+
+/** Whether the hold's connection has closed for a reason that could be taken for a crash the next time. */
+export function isOutlasted({ connections }: HoldRecord): boolean {
+  const { status, cause } = selectConnection(connections) ?? {};
+  return status === "closed" && cause !== "server" && cause !== "console" && cause !== "timeout";
 }

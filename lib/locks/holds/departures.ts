@@ -1,7 +1,14 @@
 // When the keys of a hold go, node by node. Times are monotonic milliseconds.
 
 import { driftMs } from "@/lib/engine/core";
-import { earliestEnd, isRenewed, JUMP_MS, type KeyState, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import {
+  earliestEnd,
+  isRenewed,
+  JUMP_MS,
+  type KeyState,
+  latestEnd,
+  type NodeKeyState,
+} from "../observe/mirror/key-state";
 import { isGap } from "../observe/own-delay";
 import type { Sight } from "./observation";
 

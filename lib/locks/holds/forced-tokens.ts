@@ -1,13 +1,12 @@
 // Unique tokens that operators have force-expired or revoked. Their keys can return with a node, or by their holder.
 
-import type { Confirmation } from "@/lib/contract";
-import { quorumOf } from "@/lib/engine/core";
-import type { LockFacts } from "../diagnose/assess/facts";
+import type { Confirmation, Reading } from "@/lib/contract";
+import { quorumOf, type Verdict } from "@/lib/engine/core";
 import type { ViewContext } from "../observe/context";
 import { earliestEnd, type NodeKeyState } from "../observe/mirror/key-state";
-import type { Claim } from "./verdict/claims";
 import { isRemoved, type TakeAway } from "./operator-actions";
 import { type HoldState, NONE } from "./state";
+import type { Claim } from "./verdict/claims";
 
 /** Covers round trips and clock differences between two readings of one expiry. */
 const EXPIRY_TOLERANCE_MS = 1000;
@@ -65,11 +64,15 @@ export function findForcedClaims(
   });
 }
 
+interface CurrentLock {
+  readonly verdict: Verdict;
+  nodes(): readonly Reading[];
+  readonly now: number;
+  readonly hold: { readonly lastRenewedAt: number | null };
+}
+
 /** Whether every key of the lock is one that a force-expire was meant to delete, and was not renewed or written again since. */
-export function isForceExpireUnfinished(
-  forced: Forced,
-  { verdict, nodes, now, hold }: Pick<LockFacts, "verdict" | "nodes" | "now" | "hold">,
-): boolean {
+export function isForceExpireUnfinished(forced: Forced, { verdict, nodes, now, hold }: CurrentLock): boolean {
   const token = findForceExpire(forced, verdict.fingerprint);
   if (token === undefined || (hold.lastRenewedAt ?? token.at) > token.at) return false;
   const expiresAt = token.tokenExpiresAt ?? Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { findValidUntil } from "@/lib/contract";
+import { findValidUntil, type HoldRecord } from "@/lib/contract";
 import { RecentMap } from "../common/recent-map";
 import { type HoldState, isDispossessed, NONE } from "./state";
 
@@ -36,8 +36,7 @@ export class HoldTable {
     ({ length }) => length + 1,
     (slots) => this.#forget(slots),
   );
-  /** The latest of those names whose holders are known clients. */
-  readonly takenFromClients = new RecentMap<true>(TAKEN_FROM_CLIENTS_MAX);
+  readonly #takenFromClients = new RecentMap<true>(TAKEN_FROM_CLIENTS_MAX);
   readonly #onForget: (resource: string) => void;
   /** By a hash of the name: until when the holder of a dropped hold may rely on it. A collision only makes another lock's validity unknown. */
   readonly #forgottenUntil = new Map<number, number>();
@@ -78,10 +77,20 @@ export class HoldTable {
     for (const [resource] of this.#taken.entries()) yield resource;
   }
 
+  /** The latest of those names whose holders are known clients. */
+  *listTakenFromClients(): Iterable<string> {
+    for (const [resource] of this.#takenFromClients.entries()) yield resource;
+  }
+
   *listAll(): Iterable<Slot> {
     yield* this.current.values();
     for (const tier of [this.#taken, this.#troubled, this.#released])
       for (const [, slots] of tier.entries()) yield* slots;
+  }
+
+  /** The holds of confirmed locks that are in memory. */
+  *listConfirmed(): Iterable<HoldRecord> {
+    for (const { hold } of this.listAll()) if (hold.isConfirmed) yield hold.record;
   }
 
   /** Makes a hold the current one of its lock. */
@@ -112,7 +121,7 @@ export class HoldTable {
     for (const tier of [this.#taken, this.#troubled, this.#released]) if (tier !== own) tier.delete(resource);
     own.set(resource, past);
     if (hasTaken && this.list(resource).some(({ hold }) => hold.record.client))
-      this.takenFromClients.set(resource, true);
+      this.#takenFromClients.set(resource, true);
   }
 }
 

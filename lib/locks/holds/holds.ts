@@ -12,26 +12,21 @@ import {
   TIMING_ERROR_MS,
 } from "@/lib/contract";
 import type { Recognition } from "@/lib/masters/layouts";
-import { ABSENT_MS, type HolderFacts } from "../observe/clients/directory";
-import { CycledLocks } from "../recognize/cycles/cycled-locks";
-import { Expectations } from "./baselines/expectations";
-import { Families } from "../recognize/families";
-import type { Expectation, HoldLimits } from "./baselines/hold-limits";
-import { type UsualTtl, UsualTtls } from "./baselines/usual-ttls";
-import { findLearningName } from "./holders/learning";
-import { TracedFamilies } from "../recognize/traced-families";
-import type { NodeKeyState } from "../observe/mirror/key-state";
 import { RecentMap } from "../common/recent-map";
-import type { LockRules } from "../recognize/rules";
+import type { HoldReport } from "../observe/clients/directory";
+import { ABSENT_MS, type HolderFacts } from "../observe/clients/directory";
+import type { NodeKeyState } from "../observe/mirror/key-state";
 import type { Upset } from "../observe/servers/upset";
-import { findAgeLimits } from "./age-limits";
+import { FamilyRecords } from "../recognize/family-records";
+import type { LockRules } from "../recognize/rules";
+import { ValueScopes } from "../recognize/value-scope";
 import { begin, continues } from "./apply-readings";
+import { Baselines, type ResourceFacts } from "./baselines/baselines";
 import { HoldTable, type Slot } from "./hold-table";
 import { HoldLedger } from "./ledger";
-import type { Assessed, HoldReport, Observation, Reading, Sight, Waiter } from "./observation";
+import type { Assessed, Observation, Reading, Sight, Waiter } from "./observation";
 import { readAction } from "./operator-actions";
 import { listOverlaps, mayOverlap } from "./overlaps";
-import { type Unrenewed, UsualIntervals } from "./renewal-times";
 import { Series } from "./series";
 import { hasSharerOf } from "./sharers";
 import { createEstimatedState, createState, type HoldState, isLasting, restoreState, toRecord } from "./state";
@@ -50,33 +45,6 @@ const SETTLED_AT_ONCE = 250;
 /** Waiters that are found within this time after a hold was resumed are taken to be those that were recorded. */
 const WAITERS_FOUND_MS = 15_000;
 
-/** What an assessment needs of the current hold. Times are monotonic milliseconds. */
-export interface ResourceFacts {
-  readonly family: string;
-  readonly usual: Expectation;
-  /** What its purpose and the normal holds allow. */
-  readonly limits: HoldLimits;
-  readonly length: UsualTtl | null;
-  /** Why a TTL is expected: this hold had one, or all of its family had. */
-  readonly hadTtl: "hold" | "family" | null;
-  readonly isStartExact: boolean;
-  /** The hold time that a rule expects. It replaces what is usual as the test of a long hold. */
-  readonly expected?: { readonly holdMs: number; readonly pattern: string } | undefined;
-  /** When the present token, or the oldest holder of a shared lock, was seen first. */
-  readonly firstSeenAt: number | null;
-  readonly renewals: number;
-  /** When the present token was last seen renewed on a quorum; null if it never was. */
-  readonly lastRenewedAt: number | null;
-  /** Set if one of the latest renewals raised the TTL far above the one before. */
-  readonly ttlJump?: { readonly fromMs: number; readonly toMs: number } | undefined;
-  /** Largest remaining time seen of the present token, milliseconds. */
-  readonly fullMs: number | null;
-  /** Null when it is not known how often the lock is renewed. */
-  readonly unrenewed: Unrenewed | null;
-  /** It was stuck and critical before it was resumed. */
-  readonly wasCritical: boolean;
-}
-
 /** What the rest of the console must act on. */
 export interface HoldNews {
   /** Locks with a hold whose holder may have outlasted its keys, and of which some hold has changed. */
@@ -90,26 +58,22 @@ export interface HoldNews {
   readonly claimed: HoldRecord[];
 }
 
-/** Passes each observation to the holds that it concerns, and their events to what learns from them. Times are monotonic milliseconds. */
+/** Passes each observation to `step` for the holds that it concerns, and their events to what learns from them. Times are monotonic milliseconds. */
 export class Holds {
+  readonly familyRecords = new FamilyRecords();
+  readonly families = this.familyRecords.families;
+  readonly values = new ValueScopes();
+  readonly baselines: Baselines;
   readonly series: Series;
   readonly ledger = new HoldLedger();
   readonly vacancies = new Vacancies();
-  readonly families = new Families();
-  readonly traced = new TracedFamilies();
-  readonly cycled = new CycledLocks(this.families);
-  readonly expectations = new Expectations(this.families);
+  readonly table = new HoldTable((resource) => this.#news.forgotten.push(resource));
   /** When a short hold last followed another one of its lock so closely that its client may have waited. */
   retakenAt = Number.NEGATIVE_INFINITY;
   readonly #inferredEnds = new RecentMap<number>(2000);
-  /** The purposes that layouts gave, by masked name, for the holds whose keys were never read. */
-  readonly #layoutPurposes = new RecentMap<Purpose>(2000);
-  readonly #table = new HoldTable((resource) => this.#news.forgotten.push(resource));
   readonly #actedOn = new RecentMap<true>(20_000);
   readonly #rules: LockRules | undefined;
   readonly #isRetired: IsRetired;
-  readonly #ttls = new UsualTtls();
-  readonly #intervals = new UsualIntervals();
   readonly #settling: { readonly slot: Slot; readonly at: number }[] = [];
   #upsets: readonly Upset[] = [];
   /** Holds whose end the latest upsets may explain. */
@@ -118,57 +82,22 @@ export class Holds {
   #news = createNews();
 
   constructor(rules?: LockRules, isRetired: IsRetired = () => false) {
+    this.baselines = new Baselines(this.families, rules);
     this.series = new Series(isRetired);
     this.#isRetired = isRetired;
     this.#rules = rules;
   }
 
   factsOf(resource: string, purpose: Purpose = "mutex", layout: Recognition | null = null): ResourceFacts {
-    const { record, fullMs = null, renewalTimes = null, watched } = this.#table.current.get(resource)?.hold ?? {};
-    const { renewals = 0 } = record ?? {};
-    const firstSeenAt = record?.sharers[0]?.at ?? record?.firstSeenAt ?? null;
-    const lastRenewedAt = record?.renewedAt.findLast(({ ttlMs }) => ttlMs !== null)?.at ?? null;
-    const family = this.families.find(resource);
-    // Every holder of a shared lock extends its key, so the intervals are not regular.
-    const unrenewed = renewals === 0 || purpose === "shared" ? null : this.#intervals.unrenewed(family, renewalTimes);
-    const wasCritical = watched?.wasCritical === true;
-    const { expectedHoldMs = null, pattern = "" } = this.#rules?.match(resource) ?? {};
-    const { age } = PURPOSES[purpose];
-    const usual = this.expectations.find(resource, age);
-    // The jobs of a learned family may each have their own TTL.
-    const ttlFamily =
-      this.#ttls.find(resource) || age?.byFamily !== "critical" ? resource : this.families.mask(resource);
-    const isTtlUsual = fullMs === null && !layout?.usage?.setsNoTtl && this.#ttls.isTtlUsual(ttlFamily);
-    return {
-      firstSeenAt,
-      renewals,
-      lastRenewedAt,
-      ttlJump: record && findTtlJump(record),
-      fullMs,
-      unrenewed,
-      wasCritical,
-      family,
-      usual,
-      limits: findAgeLimits(record, usual, age, layout),
-      // A key that is first read with its last TTL would make the full TTL of the others look unusual.
-      length: expectedHoldMs || layout?.usage?.lastTtlMs ? null : this.#ttls.find(ttlFamily),
-      hadTtl: record?.renewedAt.length ? "hold" : isTtlUsual ? "family" : null,
-      isStartExact: record?.isStartExact === true,
-      // With too many holders to read, the age of the key is not that of any of them.
-      expected: expectedHoldMs && layout?.sharers?.length !== 0 ? { holdMs: expectedHoldMs, pattern } : undefined,
-    };
-  }
-
-  mayLackHolder(resource: string, now: number): boolean {
-    return this.#table.mayLackHolder(resource, now);
+    return this.baselines.compare(resource, this.findCurrentState(resource), purpose, layout);
   }
 
   findCurrent(resource: string): HoldRecord | undefined {
-    return this.#table.current.get(resource)?.hold.record;
+    return this.table.current.get(resource)?.hold.record;
   }
 
   findCurrentState(resource: string): HoldState | undefined {
-    return this.#table.current.get(resource)?.hold;
+    return this.table.current.get(resource)?.hold;
   }
 
   noteTraced(
@@ -176,13 +105,13 @@ export class Holds {
     observation: Extract<Observation, { kind: "connections" | "refusals" }>,
     now: number,
   ): void {
-    const slot = this.#table.current.get(resource);
+    const slot = this.table.current.get(resource);
     if (slot !== undefined) this.#step(slot, observation, now);
   }
 
   /** A client whose connection had closed may have kept its release in a queue, so that proves nothing about its work. */
   noteTracedRelease(resource: string, fingerprint: string | null, at: number, now: number): void {
-    const slot = this.#table
+    const slot = this.table
       .list(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
     if (slot === undefined) return;
@@ -198,20 +127,20 @@ export class Holds {
 
   /** A holder's absence has lasted since it was recorded, if it is the same now. */
   continueAbsence(resource: string, holder: HolderFacts | null, now: number): HolderFacts | null {
-    const absence = holder && this.#table.current.get(resource)?.hold.watched?.absence;
+    const absence = holder && this.table.current.get(resource)?.hold.watched?.absence;
     if (absence?.status !== holder?.client.status || !absence || holder === null) return holder;
     return { ...holder, statusForMs: Math.max(holder.statusForMs, now - absence.since + ABSENT_MS) };
   }
 
   /** Since when waiters that are found now have waited, as far as the record knows. */
   findWaitingSince(resource: string, now: number): number {
-    const watched = this.#table.current.get(resource)?.hold.watched;
+    const watched = this.table.current.get(resource)?.hold.watched;
     return watched && now - watched.resumedAt <= WAITERS_FOUND_MS ? (watched.waitingSince ?? now) : now;
   }
 
   /** What had confirmed the lock, if one of its keys has the token of a hold that may be resumed. */
-  findProof(resource: string, states: readonly NodeKeyState[]): HoldRecord["observedBy"] {
-    const hold = this.#table.listPast(resource).at(-1)?.hold;
+  findStoredProof(resource: string, states: readonly NodeKeyState[]): HoldRecord["observedBy"] {
+    const hold = this.table.listPast(resource).at(-1)?.hold;
     const isThere =
       hold?.isObserved === false && states.some(({ key }) => key?.fingerprint === hold.record.fingerprint);
     return isThere ? hold.record.observedBy : null;
@@ -219,7 +148,7 @@ export class Holds {
 
   /** Oldest first. */
   listStates(resource: string): readonly HoldState[] {
-    return this.#table.list(resource).map(({ hold }) => hold);
+    return this.table.list(resource).map(({ hold }) => hold);
   }
 
   /** Oldest first, without the lost holds of retired clients, on which nobody can rely. */
@@ -235,20 +164,6 @@ export class Holds {
           (hold.isConfirmed || !isConfirmed) && (hold.record.kind !== "unseen" || hold.record.actions.length > 0),
       )
       .map(toRecord);
-  }
-
-  /** The holds of confirmed locks that are in memory. */
-  *listConfirmed(): Iterable<HoldRecord> {
-    for (const { hold } of this.#table.listAll()) if (hold.isConfirmed) yield hold.record;
-  }
-
-  /** See `HoldTable.listTaken`. */
-  listTaken(): Iterable<string> {
-    return this.#table.listTaken();
-  }
-
-  *listTakenFromClients(): Iterable<string> {
-    for (const [resource] of this.#table.takenFromClients.entries()) yield resource;
   }
 
   /** Sets whether the next news asks for an assessment of the lock. */
@@ -273,24 +188,24 @@ export class Holds {
   observe(resource: string, seen: Reading): void {
     const absence = { kind: "absence", sight: seen.sight, next: seen } as const;
     this.#stepPast(resource, absence, seen.at);
-    let slot = this.#table.current.get(resource);
+    let slot = this.table.current.get(resource);
     if (slot === undefined || !continues(slot.hold, seen, this.#upsets)) {
-      const before = (slot ?? this.#table.listPast(resource).at(-1))?.hold;
+      const before = (slot ?? this.table.listPast(resource).at(-1))?.hold;
       if (slot !== undefined) this.#close(slot, absence, seen.at);
       slot = this.#findResumable(resource, seen) ?? this.#begin(resource, seen, before);
-      this.#table.open(slot);
+      this.table.open(slot);
     }
     const { renewalTimes, record } = slot.hold;
     this.#step(slot, seen, seen.at);
     // Commands learn of a jump of the TTL only from the stored hold.
     const { renewedAt } = slot.hold.record;
     if (renewedAt !== record.renewedAt && renewedAt.at(-1)?.fromMs !== undefined) this.#offer(slot, seen.at);
-    this.#intervals.noteRenewals(this.families.find(resource), renewalTimes, slot.hold.renewalTimes);
+    this.baselines.intervals.noteRenewals(this.families.find(resource), renewalTimes, slot.hold.renewalTimes);
   }
 
   /** The lock has left the list. @returns how its hold ended */
   remove(resource: string, sight: Sight, isHidden: boolean): HoldRecord["end"] {
-    const slot = this.#table.current.get(resource);
+    const slot = this.table.current.get(resource);
     if (slot === undefined) return null;
     this.#stepPast(resource, { kind: "absence", sight }, sight.at);
     this.#close(slot, { kind: "absence", sight, isHidden }, sight.at);
@@ -299,23 +214,21 @@ export class Holds {
 
   /** Call it after `observe`. */
   noteAssessment(resource: string, assessed: Assessed): void {
-    const slot = this.#table.current.get(resource);
+    const slot = this.table.current.get(resource);
     if (slot !== undefined) this.#step(slot, assessed, assessed.at);
     if (slot?.hold.record.kind === "hold" && slot.hold.record.rerunAfterMs === null && assessed.purpose === "job") {
       const first = this.#findFirstRun(resource, slot.hold.record.startedAt, slot);
       if (first !== undefined) this.#noteRerun(first, slot, assessed.at);
     }
-    this.expectations.noteOverdue(resource, assessed.isOverdue);
+    this.baselines.expectations.noteOverdue(resource, assessed.isOverdue);
     if (assessed.isConfirmed && assessed.layoutPurpose !== "mutex")
-      this.#layoutPurposes.set(this.families.mask(resource), assessed.layoutPurpose);
+      this.familyRecords.noteLayoutPurpose(resource, assessed.layoutPurpose);
   }
 
   /** Adds a hold of a confirmed family that no reading has shown. It never enters an overlap or the longest normal hold. */
   noteInferred(hold: InferredHold, now: number): void {
     const purpose =
-      this.#rules?.match(hold.resource)?.intent ??
-      this.#layoutPurposes.get(this.families.mask(hold.resource)) ??
-      "mutex";
+      this.#rules?.match(hold.resource)?.intent ?? this.familyRecords.findLayoutPurpose(hold.resource) ?? "mutex";
     const { age } = PURPOSES[purpose];
     if (!isCountable(purpose, hold.heldMs)) return;
     const pattern = this.families.assign(hold.resource, now);
@@ -324,10 +237,10 @@ export class Holds {
     if (first === undefined) this.ledger.offerInferred(hold, pattern, purpose, now);
     else {
       const slot = { hold: createEstimatedState(hold, pattern, purpose) };
-      this.#table.close(slot);
+      this.table.close(slot);
       this.#noteRerun(first, slot, now);
     }
-    if (hold.heldMs !== null && age !== null) this.expectations.count(hold.resource, hold.heldMs, age);
+    if (hold.heldMs !== null && age !== null) this.baselines.expectations.count(hold.resource, hold.heldMs, age);
     const freeMs =
       hold.endedAt - (hold.heldMs ?? 0) - (this.#inferredEnds.get(hold.resource) ?? Number.NEGATIVE_INFINITY);
     if (freeMs < RETRY_MS) this.retakenAt = now;
@@ -338,7 +251,7 @@ export class Holds {
   noteTiming(hold: HoldState, startedAt: number, endedAt: number): void {
     const { resource, end, renewals, isStartExact } = hold.record;
     if (end !== "released" || renewals > 0 || !isStartExact || hold.isCounted) return;
-    const slots = this.#table.list(resource);
+    const slots = this.table.list(resource);
     const slot = slots.find((each) => each.hold === hold);
     if (slot !== undefined && !slots.some((each) => mayOverlap(each.hold, startedAt)))
       this.#step(slot, { kind: "timing", startedAt, endedAt }, endedAt);
@@ -348,7 +261,7 @@ export class Holds {
   noteWaiting(resource: string, waiters: readonly Waiter[], now: number, forMs: number): void {
     const count = waiters.reduce((sum, waiter) => sum + waiter.count, 0);
     this.ledger.noteWaiting(this.families.assign(resource, now), count * forMs);
-    const slot = this.#table.current.get(resource);
+    const slot = this.table.current.get(resource);
     if (slot !== undefined) this.#step(slot, { kind: "waiters", at: now, waiters }, now);
   }
 
@@ -360,7 +273,7 @@ export class Holds {
    */
   noteAction(entry: AuditEntry, epochOffsetMs: number, isStored = false): void {
     const done = readAction(entry, epochOffsetMs);
-    const slots = this.#table.list(entry.target);
+    const slots = this.table.list(entry.target);
     if (done === null) return;
     const { fingerprint, action, takeAway } = done;
     const own = slots.filter(({ hold }) => hold.record.fingerprint === fingerprint);
@@ -370,16 +283,16 @@ export class Holds {
     if (slot === undefined) {
       const record: HoldRecord = { ...createHold(entry.target, fingerprint, action.at), kind: "unseen" };
       slot = { hold: { ...createState(record), isObserved: false } };
-      this.#table.close(slot);
+      this.table.close(slot);
     }
     this.#step(slot, { kind: "action", action: isStored ? null : action, takeAway }, action.at);
-    this.#table.refile(entry.target);
+    this.table.refile(entry.target);
     this.#actedOn.set(entry.target, true);
   }
 
   /** Adds what a client reports of a hold. Most reports repeat what is known. */
   noteReport(resource: string, fingerprint: string, report: HoldReport, now: number): void {
-    const slot = this.#table
+    const slot = this.table
       .list(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" && record.fingerprint === fingerprint);
     if (slot === undefined) return;
@@ -389,7 +302,7 @@ export class Holds {
         ? report.kind === "claim" &&
           isLasting(slot.hold) &&
           record.provenFrom !== null &&
-          this.#table.listPast(resource).length === 0
+          this.table.listPast(resource).length === 0
         : report.kind === "claim" || report.at < (finishedAt ?? record.releasedAt) + TIMING_ERROR_MS;
     if (!isRepeated) this.#step(slot, report, now);
   }
@@ -404,7 +317,7 @@ export class Holds {
     if (others.length === 0 || others.some((each) => each.fingerprint === fingerprint)) return;
     const slot = { hold: createUnseenLoss(resource, fingerprint, report, event) };
     const { record } = slot.hold;
-    this.#table.close(slot);
+    this.table.close(slot);
     this.#offer(slot, now);
     this.#news.lost.push(record);
     this.#news.revised.add(resource);
@@ -415,7 +328,7 @@ export class Holds {
   noteUpsets(upsets: readonly Upset[], revisedFrom: number, now: number): void {
     this.#upsets = upsets;
     if (revisedFrom > now) return;
-    for (const slot of this.#table.listAll()) {
+    for (const slot of this.table.listAll()) {
       const { ending, departures } = slot.hold;
       if (ending ? ending.noticedAt >= revisedFrom : departures.length > 0) this.#unexplained.add(slot);
     }
@@ -439,7 +352,7 @@ export class Holds {
     for (const stored of holds.toSorted((a, b) => Number(a.end === null) - Number(b.end === null))) {
       const { resource } = stored;
       if (stored.isEstimated && stored.rerunAfterMs === null) continue;
-      const current = this.#table.current.get(resource);
+      const current = this.table.current.get(resource);
       // Found before the database was available: the next reading resumes the stored hold instead.
       if (
         stored.end === null &&
@@ -448,22 +361,22 @@ export class Holds {
         !current.hold.record.isStartExact
       ) {
         current.hold = { ...current.hold, isObserved: false, isCounted: true };
-        this.#table.current.delete(resource);
+        this.table.current.delete(resource);
         due.push(resource);
       } else if (this.list(resource).some((hold) => isSameHold(hold, stored))) continue;
       const slot = { hold: restoreState(stored) };
-      this.#table.close(slot);
+      this.table.close(slot);
       this.ledger.noteStored(slot);
       if (stored.end === "lost" && findLostHold([slot.hold], now)) due.push(resource);
       if (stored.isCrash) this.series.noteCrash(stored, now);
       if (stored.rerunAfterMs !== null) this.series.noteRerun(stored, stored.ttlMs, now);
       if (stored.isEstimated) continue;
-      this.#intervals.learn(this.families.note(resource), stored);
+      this.baselines.intervals.learn(this.families.note(resource), stored);
       this.vacancies.noteEnd(slot, this.#rules?.match(resource) ?? null);
       if (stored.end === null || stored.purpose === "shared") continue;
-      this.#noteStart(resource, stored.ttlMs, !stored.isStartExact);
-      this.#noteTtlAtEnd(stored);
-      if (stored.seenAt > learnedAt - SETTLE_MS) this.expectations.learn(stored, true);
+      this.baselines.noteStart(resource, stored.ttlMs, !stored.isStartExact);
+      this.baselines.noteTtlAtEnd(stored);
+      if (stored.seenAt > learnedAt - SETTLE_MS) this.baselines.expectations.learn(stored, true);
       this.series.noteEnd(stored, this.list(resource), now, true);
     }
     for (const { resource, releasedAt } of holds) if (releasedAt !== null) this.#noteOutlasted(resource, now);
@@ -501,7 +414,7 @@ export class Holds {
   }
 
   #noteOverlapping({ resource, startedAt }: HoldRecord): void {
-    if (this.#table.listPast(resource).some((each) => mayOverlap(each.hold, startedAt)))
+    if (this.table.listPast(resource).some((each) => mayOverlap(each.hold, startedAt)))
       this.#news.overlapping.add(resource);
   }
 
@@ -515,7 +428,7 @@ export class Holds {
         if (event.kind === "confirmed" && record.kind === "hold" && record.isStartExact && record.purpose !== "shared")
           this.ledger.countStart(this.families.find(resource), record.startedAt);
         if (event.kind === "left") {
-          this.expectations.noteOverdue(resource, false);
+          this.baselines.expectations.noteOverdue(resource, false);
           this.vacancies.noteEnd(slot, this.#rules?.match(resource) ?? null);
         }
         pushBounded(this.#settling, { slot, at: now + SETTLE_MS }, SETTLING_MAX, "settling_holds");
@@ -531,22 +444,22 @@ export class Holds {
         this.#noteOutlasted(resource, now);
         break;
       case "start_proven":
-        if (this.#table.listPast(resource).some(({ hold }) => mayOverlap(hold, record.startedAt)))
+        if (this.table.listPast(resource).some(({ hold }) => mayOverlap(hold, record.startedAt)))
           this.#noteOutlasted(resource, now);
         break;
       case "revised":
         this.#revise(slot, now);
         break;
       case "outlasted_connection":
-        this.traced.noteOutlasted(findLearningName(this, record), now);
+        this.familyRecords.openHabits(record).noteOutlasted(now);
         break;
       case "crash":
         this.series.noteCrash(this.#assignPattern(slot, now), now);
         break;
       case "counted":
         if (!isCountable(record.purpose, record.end === "released" ? record.seenAt - record.startedAt : null)) break;
-        this.#noteTtlAtEnd(record);
-        this.expectations.learn(record, isConfirmed);
+        this.baselines.noteTtlAtEnd(record);
+        this.baselines.expectations.learn(record, isConfirmed);
         if (!isConfirmed) break;
         this.#addToSeries(slot, now);
         this.ledger.count(slot);
@@ -561,36 +474,24 @@ export class Holds {
 
   /** A holder that has lost its quorum may still renew or release its other keys. */
   #stepPast(resource: string, observation: Observation, now: number): void {
-    for (const slot of this.#table.listPast(resource))
+    for (const slot of this.table.listPast(resource))
       if (mayOverlap(slot.hold, now)) this.#step(slot, observation, now);
   }
 
   #close(slot: Slot, observation: Observation, now: number): void {
     this.#step(slot, observation, now);
-    this.#table.close(slot);
+    this.table.close(slot);
   }
 
   #begin(resource: string, seen: Reading, before: HoldState | undefined): Slot {
     this.families.note(resource);
-    this.#noteStart(resource, seen.remainingMs, seen.isFound);
+    this.baselines.noteStart(resource, seen.remainingMs, seen.isFound);
     return { hold: begin(resource, seen, before) };
-  }
-
-  #noteStart(resource: string, ttlMs: number | null, isFound: boolean): void {
-    const masked = this.families.mask(resource);
-    this.expectations.noteName(resource);
-    this.#ttls.note(masked, ttlMs, isFound);
-    if (masked !== resource && this.expectations.hasFewNames(masked)) this.#ttls.note(resource, ttlMs, isFound);
-  }
-
-  #noteTtlAtEnd({ resource, end, expiresAt }: HoldRecord): void {
-    if (end !== "released" || expiresAt !== null) return;
-    for (const name of [resource, this.families.mask(resource)]) this.#ttls.noteReleasedWithoutTtl(name);
   }
 
   /** The hold from before an outage or a restart of the console, if the lock still has its token. */
   #findResumable(resource: string, seen: Reading): Slot | undefined {
-    const slot = this.#table
+    const slot = this.table
       .listPast(resource)
       .findLast(({ hold: { record } }) => record.kind === "hold" || record.fingerprint === seen.fingerprint);
     return slot?.hold.isObserved === false && continues(slot.hold, seen, this.#upsets) ? slot : undefined;
@@ -600,7 +501,7 @@ export class Holds {
     const { resource, end } = slot.hold.record;
     this.#offer(slot, now);
     if (end === null) return;
-    this.#table.refile(resource);
+    this.table.refile(resource);
     this.#news.revised.add(resource);
   }
 
@@ -612,7 +513,7 @@ export class Holds {
 
   /** The latest hold of a job, if a hold that starts at this time runs that job again. @param second that hold, if it is recorded */
   #findFirstRun(resource: string, startedAt: number, second?: Slot): Slot | undefined {
-    const last = this.#table.list(resource).findLast((slot) => slot !== second && slot.hold.record.kind === "hold");
+    const last = this.table.list(resource).findLast((slot) => slot !== second && slot.hold.record.kind === "hold");
     return last?.hold.isConfirmed && isRerun(last.hold.record, startedAt) ? last : undefined;
   }
 
@@ -652,11 +553,6 @@ export class Holds {
 /** A probe is no run, and a change among the holders of a shared lock is no hold. */
 function isCountable(purpose: Purpose, heldMs: number | null): boolean {
   return purpose !== "shared" && (heldMs === null || Math.max(0, heldMs) >= (PURPOSES[purpose].age?.probeMs ?? 0));
-}
-
-function findTtlJump({ renewedAt }: HoldRecord): ResourceFacts["ttlJump"] {
-  const jump = renewedAt.findLast(({ fromMs }) => fromMs !== undefined);
-  return jump?.fromMs && jump.ttlMs ? { fromMs: jump.fromMs, toMs: jump.ttlMs } : undefined;
 }
 
 function createNews(): HoldNews {

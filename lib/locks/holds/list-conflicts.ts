@@ -1,11 +1,11 @@
 // Clients whose lists of masters let both hold one lock. Times are monotonic milliseconds.
 
 import { append, type ClientIdentity, createHold, groupedBy, type HoldRecord } from "@/lib/contract";
+import type { Client, Hold } from "../observe/clients/client";
+import { allowsTwoQuorums, countSharedAtMost } from "../observe/clients/server-lists";
 import type { Holds } from "./holds";
 import { findReportedOverlap, type Overlap } from "./overlaps";
 import { isDispossessed } from "./state";
-import type { Client, Hold } from "../observe/clients/client";
-import { allowsTwoQuorums, countSharedAtMost } from "../observe/clients/server-lists";
 
 /** Clients report once a second. */
 const FRESH_REPORT_MS = 3000;
@@ -82,7 +82,7 @@ export class ListConflicts {
     for (const { info, holds, waits } of clients.toSorted((a, b) => countServers(a) - countServers(b)))
       for (const { resources } of [...holds.values(), ...waits]) for (const name of resources) noteUse(name, info.id);
     for (const { info, latestLocks } of clients) for (const name of latestLocks.keys()) noteUse(name, info.id);
-    for (const { resource, client } of this.#holds.listConfirmed()) noteUse(resource, client?.id);
+    for (const { resource, client } of this.#holds.table.listConfirmed()) noteUse(resource, client?.id);
     for (const { resource, users } of families.values()) {
       // Which of a process's several lists a family uses is not known.
       const [one, other] = listPairs([...users.values()]).find((pair) => compareLists(...pair).every(Boolean)) ?? [];

@@ -2,16 +2,18 @@
 
 import { type ClientIdentity, type Hold, type HoldRecord, type Refusals, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumOf, type VerdictKind } from "@/lib/engine/core";
-import { mayReuseValue, REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
-import type { HolderFacts } from "../observe/clients/directory";
+import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
+import type { HolderFacts, HoldReport } from "../observe/clients/directory";
 import { selectDeciding, type ViewContext } from "../observe/context";
 import type { KeyChange } from "../observe/mirror/column";
+import type { KeyFate } from "../observe/mirror/continuity";
 import { earliestEnd, type KeyState, type NodeKeyState } from "../observe/mirror/key-state";
 import { isGap } from "../observe/own-delay";
-import { hasSameKeys, isExtended } from "./verdict/compare";
-import { type Judged, longestRemaining } from "./verdict/view";
+import type { ValueScope, ValueScopes } from "../recognize/value-scope";
 import type { Action, TakeAway } from "./operator-actions";
 import { type ExpiryRead, expiryOf } from "./renewal-times";
+import { hasSameKeys, isExtended } from "./verdict/compare";
+import { type Judged, longestRemaining } from "./verdict/view";
 
 const TWO_WRITES_MS = 300;
 
@@ -41,20 +43,6 @@ export type Observation =
       readonly kind: "family";
       readonly fields: Partial<Pick<HoldRecord, "pattern" | "isInExpiringPattern" | "rerunAfterMs">>;
     };
-
-/** At this time or later, its client listed it as held, or released it without the nodes showing that. Each is reported several times. */
-export interface HoldReport {
-  readonly kind: "claim" | "late_release";
-  readonly client: ClientIdentity;
-  readonly at: number;
-  /** The same time, at the latest. */
-  readonly latestAt: number;
-  readonly receivedAt: number;
-  /** The start that it reports, at the latest. */
-  readonly startedAt: number;
-  /** See `ClientReport.hasExactTimes`. */
-  readonly isExact: boolean;
-}
 
 /** The keys of a resource on the nodes that decide. */
 export interface Sight extends Pick<ViewContext, "readUntil" | "stall"> {
@@ -94,10 +82,9 @@ export interface Reading {
   readonly isRevoked: boolean;
   /** No other holder can have this value. */
   readonly namesHolder: boolean;
-  /** No other hold can have this value. */
-  readonly isUnique: boolean;
-  /** Its value may be used again, and it was written twice within a moment, as by a release and an acquire. */
-  readonly isTakenAgain?: boolean;
+  readonly scope: ValueScope;
+  /** What tracking reported since the reading before. */
+  readonly fate: Extract<KeyFate, "unchanged" | "renewed" | "rewritten">;
   /** See `Recognition`. */
   readonly releasesByTtl?: boolean;
   readonly sharers?: Recognition["sharers"];
@@ -157,6 +144,7 @@ export function toReading(
   context: ViewContext,
   isExpiryMoved: boolean,
   changes: readonly KeyChange[],
+  values: ValueScopes,
 ): Reading {
   const { now } = context;
   const { fingerprint } = verdict;
@@ -165,7 +153,8 @@ export function toReading(
   const ends = keys.map(earliestEnd).sort((a, b) => b - a);
   const endAt = ends[quorumOf(states.length) - 1] ?? ends[0] ?? now;
   const readAt = keys.length === 0 ? now : Math.max(...keys.map(({ receivedAt }) => receivedAt));
-  const namesHolder = keys[0]?.valueKind === "token";
+  const { valueKind, clientTag } = keys[0] ?? {};
+  const hasKnownClient = Boolean(clientTag && context.clients?.findById(clientTag.clientId));
   return {
     kind: "reading",
     sight,
@@ -187,9 +176,9 @@ export function toReading(
       changes.some(({ stall }) => stall !== undefined && isGap(stall)) ||
       states.every(({ key }) => key?.isFound !== false || (fingerprint !== null && key.fingerprint !== fingerprint)),
     isRevoked: recognition?.id === REVOKED_LAYOUT_ID,
-    namesHolder,
-    isUnique: namesHolder && recognition?.mayRepeat !== true,
-    isTakenAgain: isExpiryMoved && changes.some(isTwoWrites) && !keys[0]?.clientTag && mayReuseValue(recognition),
+    namesHolder: valueKind === "token",
+    scope: values.find({ valueKind, clientTag, recognition, fingerprint }, hasKnownClient),
+    fate: isExpiryMoved ? (changes.some(isTwoWrites) ? "rewritten" : "renewed") : "unchanged",
     releasesByTtl: recognition?.releasesByTtl === true,
     sharers: recognition?.sharers,
     findHolder: states.some(({ key }) => key?.clientTag) ? bindHolder(context, fingerprint, states) : null,

@@ -8,11 +8,11 @@ import {
   TIMING_ERROR_MS,
   TRACED_ERROR_MS,
 } from "@/lib/contract";
-import type { Claim } from "./verdict/claims";
 import { type Action, listTakeAways } from "./operator-actions";
 import { type HoldState, isDispossessed, toRecord } from "./state";
 import { isUnseenLoss } from "./unseen-loss";
 import { findReturn } from "./validity";
+import type { Claim } from "./verdict/claims";
 
 /** A holder that stops within this time of an operator's action did what its notice asked. */
 const NOTICE_MS = 2000;

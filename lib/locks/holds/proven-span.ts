@@ -2,7 +2,8 @@
 
 import { type HoldRecord, TIMING_ERROR_MS } from "@/lib/contract";
 import { quorumWaitMs } from "@/lib/engine/core";
-import type { HoldReport, Reading } from "./observation";
+import type { HoldReport } from "../observe/clients/directory";
+import type { Reading } from "./observation";
 import type { Draft } from "./state";
 
 const ALWAYS = Number.POSITIVE_INFINITY;

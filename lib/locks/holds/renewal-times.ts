@@ -1,8 +1,8 @@
 import type { HoldRecord } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { type Quantiles, Sample } from "./baselines/sample";
-import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
 import { RecentMap } from "../common/recent-map";
+import { earliestEnd, JUMP_MS, latestEnd, type NodeKeyState } from "../observe/mirror/key-state";
+import { type Quantiles, Sample } from "./baselines/sample";
 
 /** Intervals between renewals that are kept per lock, and how many are needed to expect the next one. */
 const INTERVALS_MAX = 8;

@@ -1,11 +1,10 @@
 // The record of holds is this one function. A hold ends once: later observations may explain its end, but never reopen it.
 
 import type { Hold, HoldRecord } from "@/lib/contract";
-import { isOutlasted } from "./holders/learning";
 import type { Upset } from "../observe/servers/upset";
 import { applyAbsence, applyReading, applyUpsets, explainEnd } from "./apply-readings";
 import { applyAssessment, applyClaim, applyLateRelease, applySettling, applyWaiters } from "./apply-reports";
-import { applyConnections, applyRefusals } from "./apply-traces";
+import { applyConnections, applyRefusals, isOutlasted } from "./apply-traces";
 import { copyState } from "./copy";
 import type { Observation } from "./observation";
 import { proveActivity, proveByReport } from "./proven-span";

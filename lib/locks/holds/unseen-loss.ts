@@ -1,7 +1,7 @@
 // A hold on the former master of a planned failover, which only its client's report shows. Times are monotonic milliseconds.
 
 import { createHold, type HoldRecord } from "@/lib/contract";
-import type { HoldReport } from "./observation";
+import type { HoldReport } from "../observe/clients/directory";
 import { createState, type HoldState } from "./state";
 
 /** @param report of its release @param event the ID of the failover */

@@ -1,14 +1,14 @@
 import { resourceIdOf, type Scan, type StreamEvents } from "@/lib/contract";
 import type { Clock } from "@/lib/engine/core";
-import type { ViewContext } from "../observe/context";
 import type { Failures } from "../common/failures";
-import type { LockRow } from "../diagnose/rows/row";
+import { shareRuns } from "../common/shared-work";
+import { sleep } from "../common/timing";
 import type { LockStore } from "../diagnose/lock-store";
+import type { LockRow } from "../diagnose/rows/row";
+import type { ViewContext } from "../observe/context";
 import type { KeyChange } from "../observe/mirror/column";
 import type { Mirror } from "../observe/mirror/mirror";
 import { scanSignature } from "../observe/mirror/scan-reasons";
-import { shareRuns } from "../common/shared-work";
-import { sleep } from "../common/timing";
 
 /** An acquire or a release has reached all nodes after this time. */
 const SECOND_READING_MS = 60;

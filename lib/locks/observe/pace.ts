@@ -1,5 +1,7 @@
 import type { Clock } from "@/lib/engine/core";
 
+/** The time from the start of one turn of the loop to the next. */
+export const TURN_MS = 250;
 /** The default time between two checks of an idle console. With the time limits of a check, a hung node is noticed within 15s. */
 export const IDLE_CHECK_MS = 10_000;
 /** Work that is due within this time is done in the current turn of the loop. */

@@ -1,11 +1,11 @@
 import { FAMILY_LOCKS_MAX, type FamilySummary, groupedBy, LOCK_STATUSES, PURPOSES } from "@/lib/contract";
-import { toEpoch, type ViewContext } from "../observe/context";
+import { RecentMap } from "../common/recent-map";
+import type { LockStore } from "../diagnose/lock-store";
 import { rankSeverity } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
 import type { RowGroup } from "../diagnose/rows/row-groups";
 import { compareAges, selectFirst } from "../diagnose/rows/traits";
-import type { LockStore } from "../diagnose/lock-store";
-import { RecentMap } from "../common/recent-map";
+import { toEpoch, type ViewContext } from "../observe/context";
 
 const REMEMBERED_MAX = 1000;
 
@@ -69,7 +69,7 @@ export class HeldFamilies {
         oldestSince: oldest?.firstSeenAt == null ? null : toEpoch(oldest.firstSeenAt, context),
         oldestResource: oldest?.resource,
         isAgeLowerBound: (oldest && !holds.factsOf(oldest.resource).isStartExact) || undefined,
-        normalMs: holds.expectations.find(family, PURPOSES[traits.purpose].age).normal?.holdMs.p50 ?? null,
+        normalMs: holds.baselines.expectations.find(family, PURPOSES[traits.purpose].age).normal?.holdMs.p50 ?? null,
         resources: first.flatMap(({ resource, verdict }) => (verdict === "free" ? [] : resource)),
       };
     });

@@ -11,11 +11,11 @@ import {
   type StreamEvents,
   splitExclusions,
 } from "@/lib/contract";
-import type { ViewContext } from "../observe/context";
 import type { LockStore } from "../diagnose/lock-store";
 import { IDLE_MS_MAX } from "../diagnose/rows/kept-orders";
 import { encodeListing, firstPlace, isWhole, type Listing, type Order, orderOf } from "../diagnose/rows/lock-rows";
 import type { LockRow } from "../diagnose/rows/row";
+import type { ViewContext } from "../observe/context";
 
 /** One page of the locks that fit a query. */
 export type LockPage = Omit<LockList, "readAt" | "scan">;

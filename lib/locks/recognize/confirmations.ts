@@ -1,22 +1,15 @@
 import type { Confirmation, HoldRecord } from "@/lib/contract";
-import {
-  confirmKey,
-  hasDataWord,
-  isConfirmedByAgreement,
-  looksLikeLock,
-  REVOKED_LAYOUT_ID,
-} from "@/lib/masters/layouts";
-import type { ViewContext } from "../observe/context";
-import type { LockStoreOptions } from "../inventory-options";
-import type { LockRow } from "../diagnose/rows/row";
-import type { KeyState, NodeKeyState } from "../observe/mirror/key-state";
-import { listConfirmingMatchers } from "../observe/mirror/patterns";
+import { looksLikeLock } from "@/lib/masters/layouts";
 import { RecentMap } from "../common/recent-map";
+import type { ViewContext } from "../observe/context";
+import type { NodeKeyState } from "../observe/mirror/key-state";
+import { listConfirmingMatchers } from "../observe/mirror/patterns";
+import type { FamilyRecords } from "./family-records";
+import { findProof, isRevoked, mayProve, PROOFS, type RecordedFacts } from "./proofs";
+import type { LockRules } from "./rules";
 
-/** Names whose evidence is kept while they have no row. */
+/** Names whose evidence is kept while they are not listed. */
 const REMEMBERED_MAX = 10_000;
-/** Locks that are renewed have short TTLs. Sliding sessions have minutes or hours. */
-const RENEWED_TTL_MS_MAX = 60_000;
 
 /** What is known about whether a key is a lock. */
 export interface Proof {
@@ -26,88 +19,102 @@ export interface Proof {
   readonly observedBy: Confirmation | null;
 }
 
-type Earlier = Pick<LockRow, "states" | "observedBy">;
+/** What people have declared about the keys. */
+export interface Declarations {
+  /** The configured key patterns, which confirm the locks that they match. */
+  readonly patterns?: readonly string[];
+  /** Keys that no layout recognizes are listed too. */
+  readonly listsEverything: boolean;
+  readonly rules?: LockRules;
+}
 
-/** Decides which keys are listed, and which of them are confirmed locks. */
+/** The last reading of a listed lock. */
+interface Earlier extends Pick<Proof, "observedBy"> {
+  readonly states: readonly NodeKeyState[];
+}
+
+interface EndedLock extends Earlier, Pick<HoldRecord, "resource" | "fingerprint" | "renewals"> {}
+
+/** Applies the table in `proofs.ts` and the rules to each reading, and decides which keys are listed. */
 export class Confirmations {
-  readonly #options: LockStoreOptions;
+  readonly #declarations: Declarations;
+  readonly #records: FamilyRecords;
   readonly #configured: readonly ((resource: string) => boolean)[];
-  /** The last token that was acquired, renewed and released under each name, and whether another was before it. */
-  readonly #cycles = new RecentMap<{ readonly fingerprint: string; readonly isRepeated: boolean }>(REMEMBERED_MAX);
+  /** By name: the last token that was acquired, renewed and released, and how many different ones were. */
+  readonly #renewed = new RecentMap<{ readonly fingerprint: string; readonly tokens: number }>(REMEMBERED_MAX);
   /** Confirmed locks that left the list during an outage or under a rule, and may return. */
   readonly #unreachable = new RecentMap<Earlier>(REMEMBERED_MAX);
 
-  constructor(options: LockStoreOptions) {
-    this.#options = options;
-    this.#configured = listConfirmingMatchers(options.patterns ?? []);
+  constructor(declarations: Declarations, records: FamilyRecords) {
+    this.#declarations = declarations;
+    this.#records = records;
+    this.#configured = listConfirmingMatchers(declarations.patterns ?? []);
   }
 
-  /** @param recorded what the audit log, the waiters or the holds prove */
   prove(
     resource: string,
     states: readonly NodeKeyState[],
     before: Earlier | undefined,
     context: ViewContext,
-    recorded: Confirmation | null,
+    { wasOnMasters, isContended, pastProof, hasRetries, revokedProof, storedProof }: RecordedFacts,
   ): Proof {
     const earlier = before ?? this.#unreachable.get(resource);
-    const inherited = inheritProof(earlier, states);
-    // Cycles are the weakest proof, so any other replaces them. A revoke adds no proof.
-    const isFinal = inherited !== "cycles" || states.some(({ key }) => isRevoked(key));
-    const observedBy =
-      findHolderProof(states, context) ??
-      (isFinal ? inherited : null) ??
-      // The value that a revoke writes is a token on every master, whatever the key was before.
-      findKeyProof(resource, earlier === undefined ? states : states.filter(({ key }) => !isRevoked(key)), context) ??
-      (recorded === "cycles" ? null : recorded) ??
-      (this.#cycles.get(resource)?.isRepeated === true && hasToken(states) ? "behavior" : (inherited ?? recorded));
-    const rule = this.#options.rules?.match(resource) ?? null;
+    // The fields are written out because a spread is several times slower, and this runs for every reading.
+    const observedBy = findProof({
+      resource,
+      states,
+      context,
+      records: this.#records,
+      isKnown: earlier !== undefined,
+      inherited: inheritProof(earlier, states),
+      hasRenewedHolds: (this.#renewed.get(resource)?.tokens ?? 0) >= PROOFS.renewals.behavior.timesMin,
+      wasOnMasters,
+      isContended,
+      pastProof,
+      hasRetries,
+      revokedProof,
+      storedProof,
+    });
+    const rule = this.#declarations.rules?.match(resource) ?? null;
     if (rule !== null) return { observedBy, confirmedBy: rule.kind === "locks" ? "rule" : null };
     const isConfigured = this.#configured.some((matches) => matches(resource));
     return { observedBy, confirmedBy: isConfigured ? "configuration" : observedBy };
   }
 
+  /** Whether a key is listed, as a confirmed lock or as a possible one. */
   isListed(resource: string, states: readonly NodeKeyState[], { confirmedBy }: Proof, isRecognized: boolean): boolean {
     if (confirmedBy !== null) return true;
-    if (this.#options.rules?.match(resource)?.kind === "not_locks") return false;
-    if (isRecognized || this.#options.listsEverything) return true;
+    if (this.#declarations.rules?.match(resource)?.kind === "not_locks") return false;
+    if (isRecognized || this.#declarations.listsEverything) return true;
     return states.some(({ key }) => key !== null && looksLikeLock(resource, key));
   }
 
   /**
-   * Learns from the end of a hold. Only the whole cycle counts, because each part has a look-alike: sessions are renewed, and one-time tokens
-   * and cache entries are deleted and written again.
+   * Observes the `renewals` behavior at the end of a hold. Only all three steps count: sessions are renewed too, and one-time tokens and cache
+   * entries are deleted and written again.
    */
-  noteEnd(row: LockRow, end: HoldRecord["end"], fullMs: number | null): void {
-    const { resource, states, observedBy, fingerprint, renewals } = row;
+  noteEnd(lock: EndedLock, end: HoldRecord["end"], ttlMs: number | null): void {
+    const { resource, states, observedBy, fingerprint, renewals } = lock;
     if (observedBy !== null) {
       if (end === "unknown") this.#unreachable.set(resource, { states, observedBy });
       if (observedBy !== "behavior" && observedBy !== "cycles") return;
     }
-    if (end !== "released" || renewals === 0 || fullMs === null || fullMs > RENEWED_TTL_MS_MAX) return;
-    if (fingerprint === null || !hasToken(states) || hasDataWord(resource)) return;
-    const last = this.#cycles.get(resource);
-    const isRepeated = last !== undefined && (last.isRepeated || last.fingerprint !== fingerprint);
-    this.#cycles.set(resource, { fingerprint, isRepeated });
+    if (end !== "released" || renewals === 0 || ttlMs === null || fingerprint === null) return;
+    if (!states.some(({ key }) => mayProve("renewals", resource, key, ttlMs))) return;
+    const last = this.#renewed.get(resource);
+    this.#renewed.set(resource, {
+      fingerprint,
+      tokens: (last?.tokens ?? 0) + Number(last?.fingerprint !== fingerprint),
+    });
   }
 }
 
-function findHolderProof(states: readonly NodeKeyState[], { ownerOf, clients }: ViewContext): Confirmation | null {
-  let checked: string | null = null;
-  for (const { key } of states) {
-    if (key === null || key.fingerprint === null || key.fingerprint === checked) continue;
-    checked = key.fingerprint;
-    if (ownerOf?.(checked)) return "console";
-    if (clients?.findClient(checked, states)) return "client";
-  }
-  return null;
-}
-
-/** Evidence lasts as long as the token does, and through a revoke. */
+/** A proof lasts as long as the token does, and through a revoke. */
 function inheritProof(earlier: Earlier | undefined, states: readonly NodeKeyState[]): Confirmation | null {
   if (earlier === undefined || earlier.observedBy === null) return null;
-  const isSameLock = ({ key }: NodeKeyState): boolean => {
-    if (isRevoked(key)) return true;
+  const isSameLock = (state: NodeKeyState): boolean => {
+    const { key } = state;
+    if (isRevoked(state)) return true;
     // Another node may have unrelated data under the same name.
     if (key === null || (key.valueKind === "other" && earlier.states.some(namesHolder))) return false;
     return earlier.states.some((old) => old.key?.fingerprint === key.fingerprint);
@@ -115,29 +122,6 @@ function inheritProof(earlier: Earlier | undefined, states: readonly NodeKeyStat
   return states.some(isSameLock) ? earlier.observedBy : null;
 }
 
-function findKeyProof(resource: string, states: readonly NodeKeyState[], context: ViewContext): Confirmation | null {
-  const onMasters: string[] = [];
-  for (const { node, key, silent } of states) {
-    if (key === null) continue;
-    const proof = confirmKey(resource, key);
-    if (proof !== null) return proof;
-    // An unreachable node may be a replica.
-    if (key.fingerprint === null || silent !== null || context.notCounted?.(node)) continue;
-    if (onMasters.includes(key.fingerprint) && isConfirmedByAgreement(resource, key, key.remainingMs !== null))
-      return "masters";
-    onMasters.push(key.fingerprint);
-  }
-  return null;
-}
-
 function namesHolder({ key }: NodeKeyState): boolean {
   return key !== null && key.valueKind !== "other";
-}
-
-function hasToken(states: readonly NodeKeyState[]): boolean {
-  return states.some(({ key }) => key?.valueKind === "token");
-}
-
-function isRevoked(key: KeyState | null): boolean {
-  return key?.recognition?.id === REVOKED_LAYOUT_ID;
 }

@@ -3,6 +3,7 @@
 import type { KeyReading } from "../master";
 import { escapeBytes } from "./calls";
 import { findOutcomes, KeyModel, type Snapshot, type Step } from "./key-model";
+import type { Role } from "./key-roles";
 import { estimateBytes, hasEffect, isWrite, type KeyUse, mayBeToken, shorten } from "./key-uses";
 import { findMistakes, type Mistake } from "./mistakes";
 import { type Span, StepTotals } from "./step-totals";
@@ -10,7 +11,7 @@ import { type Span, StepTotals } from "./step-totals";
 export interface KeyUser {
   readonly address: string;
   /** At the end of the trace. */
-  readonly role: "holder" | "waiter" | "other";
+  readonly role: Role;
   readonly commands: number;
   readonly refused: Span;
 }
@@ -120,9 +121,8 @@ export class KeyTrace {
     const value = after?.type === "string" ? last?.values[0] : undefined;
     const isReplaced =
       value !== undefined && current !== undefined && current.values.size > 0 && !current.values.has(value);
-    const clients = Array.from(totals.users, ([address, { commands, refused, isWaiting }]): KeyUser => {
-      const isHolder = !isReplaced && current?.addresses.has(address);
-      return { address, role: isHolder ? "holder" : isWaiting ? "waiter" : "other", commands, refused };
+    const clients = Array.from(totals.users, ([address, { commands, refused }]): KeyUser => {
+      return { address, role: totals.roles.findRole(address, isReplaced ? undefined : current), commands, refused };
     }).sort((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) || b.commands - a.commands);
     // A hold that is still there has not expired, even if its last renewal was not received.
     const { expired, displaced } = model.sumHolds(current && after && !isReplaced ? current.from : durationMs);

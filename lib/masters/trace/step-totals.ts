@@ -1,6 +1,7 @@
 // Sums up the steps of one key in bounded memory. Times are milliseconds since the start of the trace.
 
 import type { Step, Tenure } from "./key-model";
+import { KeyRoles } from "./key-roles";
 import { hasEffect, type KeyUse, mayBeToken } from "./key-uses";
 import { UncheckedDeleteFinder } from "./unchecked-deletes";
 
@@ -14,12 +15,12 @@ export interface Span {
 interface UserTotals {
   commands: number;
   refused: Span;
-  isWaiting: boolean;
   hasContended: boolean;
 }
 
 const STEPS_MAX = 1000;
 const USERS_MAX = 1000;
+const ROLE_RANKS = { holder: 2, waiter: 1, other: 0 };
 const NEVER: Span = { count: 0, from: Number.POSITIVE_INFINITY, until: Number.NEGATIVE_INFINITY };
 
 export class StepTotals {
@@ -38,6 +39,7 @@ export class StepTotals {
   hasPlainDelete = false;
   isLock = false;
   isReleased = false;
+  readonly roles = new KeyRoles();
   readonly deletes = new UncheckedDeleteFinder();
   readonly #late = new WeakSet<Tenure>();
 
@@ -54,8 +56,7 @@ export class StepTotals {
     this.deletes.add(steps);
     this.latest = this.latest.slice(-STEPS_MAX);
     if (this.users.size <= USERS_MAX) return;
-    const rank = ([address, { isWaiting }]: [string, UserTotals]): number =>
-      current?.addresses.has(address) ? 2 : Number(isWaiting);
+    const rank = ([address]: [string, UserTotals]): number => ROLE_RANKS[this.roles.findRole(address, current)];
     this.users = new Map(
       [...this.users].sort((a, b) => rank(b) - rank(a) || b[1].commands - a[1].commands).slice(0, USERS_MAX),
     );
@@ -78,7 +79,7 @@ export class StepTotals {
     this.hasChangedHands ||= kind === "acquired" || kind === "deleted";
     this.hasPlainDelete ||= kind === "deleted" && !isChecked;
     this.isLock ||= kind === "acquired" || (kind === "renewed" && hasEffect(use, "compare"));
-    if (kind !== "renewed" || isHolder) user.isWaiting = kind === "refused";
+    this.roles.add(step, use.at);
     if (kind !== "refused") return;
     user.refused = extendSpan(user.refused, use.at);
     this.refused = extendSpan(this.refused, use.at);
@@ -87,7 +88,7 @@ export class StepTotals {
   }
 
   #getUser(address: string): UserTotals {
-    const user = this.users.get(address) ?? { commands: 0, refused: NEVER, isWaiting: false, hasContended: false };
+    const user = this.users.get(address) ?? { commands: 0, refused: NEVER, hasContended: false };
     this.users.set(address, user);
     return user;
   }

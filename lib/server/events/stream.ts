@@ -44,7 +44,7 @@ const events = endpoint("GET /events", {
       const limit = query.limit ?? (isFiltered(query) ? FILTERED_MAX : undefined);
       const reader = context.caller.person;
       const viewer = { clock, inventory, reader, writer };
-      const filter = createReaderFilter(reader, inventory.createKeyFilter(reader));
+      const filter = createReaderFilter(reader, inventory.names.createKeyFilter(reader));
       const send = (event: StreamEvent): void => {
         const visible = event.name === "action" ? { ...event, data: auditEntryFor(reader, event.data) } : filter(event);
         if (visible !== null) writer.send(visible);

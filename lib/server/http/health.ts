@@ -26,7 +26,9 @@ export function readiness(request: Request): Promise<Response> {
   return whenStarted(request, async (clusters, requestId) => {
     // Refused while the console stops, as every request.
     (await getConsole()).requests.begin()();
-    const unread = clusters.map((cluster) => (everRead.has(cluster) ? [] : firstReadings(cluster.inventory.scan())));
+    const unread = clusters.map((cluster) =>
+      everRead.has(cluster) ? [] : firstReadings(cluster.inventory.progress.scan()),
+    );
     for (const [index, cluster] of clusters.entries()) if (unread[index]?.length === 0) everRead.add(cluster);
     // One cluster with very many keys must not keep the others from being used.
     if (unread.every((nodes) => nodes.length > 0)) {

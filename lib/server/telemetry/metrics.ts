@@ -58,7 +58,7 @@ function familiesOf({ status, inventory, tally, config, alerts, recorder }: Metr
     ...lockFamilies(inventory),
     ...alertFamilies(alerts.counts()),
     ...countedFamilies(tally),
-    ...holdFamilies(selectVisibleFigures(recorder.totals.byLabel, inventory.createKeyFilter(reader))),
+    ...holdFamilies(selectVisibleFigures(recorder.totals.byLabel, inventory.names.createKeyFilter(reader))),
   ];
   if (config.clusters === null && config.id === ONLY_CLUSTER) return families;
   const named = (series: Series): Series => ({ ...series, labels: { cluster: config.id, ...series.labels } });

@@ -28,7 +28,8 @@ export async function measureHealthy(bench: Bench, minutes: number): Promise<Ben
   await watch(bench, minutes);
   const { patterns } = await call("GET /stats", { query: { from: String(observer.startedAt) } });
   const families = new Map<string, string>();
-  for (const key of observer.listed.keys()) families.set(key, (await runtime.cluster.inventory.listHolds(key)).pattern);
+  for (const key of observer.listed.keys())
+    families.set(key, (await runtime.cluster.inventory.lookup.listHolds(key)).pattern);
   const listFamilies = (isOwn: KeyTest): string[] => [...families].flatMap(([key, name]) => (isOwn(key) ? name : []));
   const summarize = ({ label, isOwn, locksEachJob }: Pick<Trial, "label" | "isOwn" | "locksEachJob">): BenchRow => {
     const found = [...observer.listed].filter(([key]) => isOwn(key));
@@ -128,7 +129,7 @@ async function repair(
   if (application.faultAt === null) return { action: null };
   if (application.hasContinued()) return { action: "not needed" };
   const reported = observer.listIssues(isOwn, application.faultAt).at(-1)?.issues[0]?.items ?? [];
-  const key = [...reported, ...runtime.cluster.inventory.listNames()].map(({ resource }) => resource).find(isOwn);
+  const key = [...reported, ...runtime.cluster.inventory.names.listNames()].map(({ resource }) => resource).find(isOwn);
   if (key === undefined) return { action: null };
   const params = { id: resourceIdOf(key) };
   const lock = await call("GET /locks/{id}", { params });

@@ -43,7 +43,7 @@ export class Observer {
   async sample({ cluster }: Runtime): Promise<void> {
     const issues = (await cluster.inventory.causes(cluster.status(), false)).list().causes;
     this.#samples.push({ at: Date.now(), issues });
-    for (const { resource, certainty } of cluster.inventory.listNames()) this.listed.set(resource, certainty);
+    for (const { resource, certainty } of cluster.inventory.names.listNames()) this.listed.set(resource, certainty);
   }
 
   /** The share of the samples so far that had such an issue. */

@@ -43,7 +43,8 @@ async function watchOver(masters: readonly MasterNode[]): Promise<Watched> {
     toldAt = performance.now();
   });
   void inventory.start();
-  const isDone = () => inventory.scan().nodes.every(({ mode, state }) => mode === "tracking" && state === "complete");
+  const isDone = () =>
+    inventory.progress.scan().nodes.every(({ mode, state }) => mode === "tracking" && state === "complete");
   await until(isDone, "everything to be read", 300_000);
   return {
     inventory,

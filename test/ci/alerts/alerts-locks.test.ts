@@ -67,7 +67,7 @@ test("a lock alert resolves when its key is read as free, whatever the list lack
       REDLOCK_KEY_PATTERNS: patterns,
     });
     stop = started.stop;
-    await expect.poll(() => started.cluster.inventory.scan().nodes[0]?.problem, EVENTUALLY).toBe(problem);
+    await expect.poll(() => started.cluster.inventory.progress.scan().nodes[0]?.problem, EVENTUALLY).toBe(problem);
     return started.call;
   }
 
@@ -99,8 +99,8 @@ test("a command that reads one lock finds its leader missing, from the stored ho
   const inventory = inventoryOver(masters);
   const endedAt = Date.now() - 120_000;
   const hold = createHold("rq:scheduler-lock:default", "0123abcd", endedAt - 61_000);
-  inventory.restoreHolds([{ ...hold, layoutPurpose: "leader", end: "expired", endedAt, seenAt: endedAt }]);
-  expect(await inventory.detail(hold.resource)).toMatchObject({
+  inventory.record.restoreHolds([{ ...hold, layoutPurpose: "leader", end: "expired", endedAt, seenAt: endedAt }]);
+  expect(await inventory.lookup.detail(hold.resource)).toMatchObject({
     status: "no_leader",
     advice: { action: "investigate" },
   });

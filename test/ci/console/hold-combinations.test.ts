@@ -122,7 +122,7 @@ describe.each([
     const areAll = (isSo: (inventory: typeof second, node: string) => boolean) =>
       consoles.every((inventory) => cluster.masters.every(({ id }) => isSo(inventory, id)));
     await settle();
-    if (isTraced) await until(() => areAll((each, id) => each.describeIdentification(id)?.state === "on"), "traces");
+    if (isTraced) await until(() => areAll((each, id) => each.holders.describe(id)?.state === "on"), "traces");
     const inventories = { "same console": cluster.inventory, "second console": second, command };
     const contextOf = (caller: Case["caller"]): ActionContext => ({
       ...contextOver(fakeMasters(1)),
@@ -143,14 +143,20 @@ describe.each([
       if (each.value !== "engine") await everywhere((client) => send(client, [acquire]));
       else {
         await redlock.acquire([name], 600_000);
-        await until(async () => (await cluster.inventory.detail(name)).holder?.client != null, "the engine's client");
+        await until(
+          async () => (await cluster.inventory.lookup.detail(name)).holder?.client != null,
+          "the engine's client",
+        );
       }
     }
     await settle();
     const previewed = [];
     const unwarned = [];
     for (const { each, name } of locks) {
-      const body = { fingerprint: (await cluster.inventory.detail(name)).holder?.fingerprint ?? "", reason: "stuck" };
+      const body = {
+        fingerprint: (await cluster.inventory.lookup.detail(name)).holder?.fingerprint ?? "",
+        reason: "stuck",
+      };
       const input = inputOf({ resource: name }, { ...body, dryRun: true });
       const { holdId, warnings = [] } = await forceExpire.run(input, contextOf("same console"));
       const isWarned = warnings.some(({ kind }) => /^(not_watched|constant_value|holders_indist)/.test(kind));
@@ -163,7 +169,10 @@ describe.each([
     if (watch.endsWith("lost")) await forbidTracking();
     if (watch.endsWith("lost") || watch === "reconnected") await everywhere(killTracking);
     if (watch.endsWith("lost"))
-      await until(() => consoles.every((each) => each.scan().nodes.every(({ mode }) => mode === "polling")), "polling");
+      await until(
+        () => consoles.every((each) => each.progress.scan().nodes.every(({ mode }) => mode === "polling")),
+        "polling",
+      );
     for (const { each, events } of locks)
       await everywhere((client) => send(client, events[each.event], each.event === "taken again in one step"));
     if (watch === "reconnected") await settle();

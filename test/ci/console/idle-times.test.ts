@@ -104,10 +104,10 @@ test("keys that were left out keep the list incomplete, and are listed once ther
   for (let index = 0; index < 4; index += 1) await everywhere("SET", `api:${index}`, randomUUID(), "EX", 600);
   await watch([], { rowsMax: 20 });
   await rescan(3);
-  expect(inventory.scan().nodes[0]?.problem).toBe("limit");
+  expect(inventory.progress.scan().nodes[0]?.problem).toBe("limit");
   const first = (await list()).map(({ resource }) => resource);
   await everywhere("DEL", ...first);
-  await until(async () => (await list()).length === 2 && inventory.scan().complete === 1, "the other two");
+  await until(async () => (await list()).length === 2 && inventory.progress.scan().complete === 1, "the other two");
 });
 
 test("keys that a rule hid are listed when it is removed", async () => {

@@ -83,7 +83,7 @@ async function change(round: number, { isDown = false }: Pick<Fault, "isDown"> =
 test.each(FAULTS)("a node $name", async (fault) => {
   await start();
   const starting = world.inventory.start();
-  await until(() => (world.inventory.scan().nodes[0]?.keys ?? 0) > 0, "the first reading to be under way");
+  await until(() => (world.inventory.progress.scan().nodes[0]?.keys ?? 0) > 0, "the first reading to be under way");
   await fault.begin();
   await change(1, fault);
   await starting;
@@ -93,7 +93,7 @@ test.each(FAULTS)("a node $name", async (fault) => {
   await settled(world);
   await fault.begin();
   await change(2, fault);
-  if (fault.isDown) await until(() => world.inventory.scan().complete < 3, "the node not to be believed");
+  if (fault.isDown) await until(() => world.inventory.progress.scan().complete < 3, "the node not to be believed");
   await fault.heal?.();
   await world.untilEqual("the mirror to equal the nodes after a later fault");
 

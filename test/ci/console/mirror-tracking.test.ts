@@ -110,7 +110,7 @@ test("what a node is asked does not grow with the number of locks", { timeout: 6
   world.listen();
   const few = await asked();
   await world.fill(1000);
-  await until(() => world.inventory.scan().nodes.every(({ keys }) => keys === 1001), "all to be read", 25_000);
+  await until(() => world.inventory.progress.scan().nodes.every(({ keys }) => keys === 1001), "all to be read", 25_000);
   const many = await asked();
   // Were each lock read again, it would be hundreds of times as much.
   expect(many).toBeLessThan(few * 5);

@@ -47,7 +47,7 @@ async function list(): Promise<readonly LockState[]> {
 const poll = <Value>(read: () => Value) => expect.poll(read, { timeout: 15_000 });
 const listVotes = async (): Promise<object> =>
   Object.fromEntries((await list()).map((lock) => [lock.resource, lock.votes]));
-const countStored = (): number[] | undefined => inventory?.scan().nodes.map(({ keys }) => keys);
+const countStored = (): number[] | undefined => inventory?.progress.scan().nodes.map(({ keys }) => keys);
 
 function createRule(pattern: string, kind: Rule["kind"]): Rule {
   return { id: pattern, pattern, kind, expectedHoldMs: null, runbookUrl: null, author: "admin", time: 0 };
@@ -64,8 +64,10 @@ test("other keys are not stored, whether found or written later, and can still b
   await writeOthers("new");
   await set(ALL, "lock:a", TOKEN);
   await poll(listVotes).toEqual({ "lock:a": 3 });
-  await poll(() => inventory?.scan().complete).toBe(3);
-  expect((await inventory?.detail("old:setting:1"))?.nodes.map(({ type }) => type)).toEqual(Array(3).fill("string"));
+  await poll(() => inventory?.progress.scan().complete).toBe(3);
+  expect((await inventory?.lookup.detail("old:setting:1"))?.nodes.map(({ type }) => type)).toEqual(
+    Array(3).fill("string"),
+  );
   await poll(countStored).toEqual([1, 1, 1]);
 });
 
@@ -115,14 +117,14 @@ test.each([1, 3])("on %i nodes, sessions are limited and reported, and crowd out
   await repeat(300, (index) => set([0], `session:${index}`, randomUUID()));
   const rules = new LockRules();
   await start({ rowsMax: 100, rules }, masters.slice(0, count));
-  await poll(() => inventory?.scan().nodes[0]?.reason).toMatch(/^more than 10 keys are possible locks/);
+  await poll(() => inventory?.progress.scan().nodes[0]?.reason).toMatch(/^more than 10 keys are possible locks/);
   const name = count === 1 ? "orders:lock" : "orders";
   await set(ALL, name, randomUUID());
   await set([0], "gc:lock", "1", false);
   await poll(listVotes).toMatchObject({ [name]: count, "gc:lock": 1 });
   await poll(() => countStored()?.[0]).toBe(12);
   rules.replace([createRule("session:*", "not_locks")]);
-  await poll(() => [inventory?.scan().complete, countStored()?.[0]]).toEqual([count, 2]);
+  await poll(() => [inventory?.progress.scan().complete, countStored()?.[0]]).toEqual([count, 2]);
 });
 
 /** Has the form of the engine's tokens, and names no known client. */
@@ -158,7 +160,7 @@ test("locks are listed with all their votes before the first scan ends", async (
   await poll(async () => new Set((await list()).map(({ verdict, votes }) => `${verdict} ${votes}`))).toEqual(
     new Set(["held 3"]),
   );
-  expect(inventory?.scan().complete).toBe(0);
+  expect(inventory?.progress.scan().complete).toBe(0);
 });
 
 test("a slow node's first scan skips the locks that were read for other nodes, and keeps their votes", async () => {
@@ -176,7 +178,7 @@ test("a slow node's first scan skips the locks that were read for other nodes, a
     return page;
   });
   await start();
-  await poll(() => inventory?.scan().complete).toBe(3);
+  await poll(() => inventory?.progress.scan().complete).toBe(3);
   expect([...scanned]).toEqual(["lock:only-here"]);
   expect(await countHeld()).toBe(40);
 });
@@ -188,12 +190,12 @@ test("a lock with an overlong name is counted in an incomplete list, and other s
   await set([0], "d".repeat(20_000), "<p>cached</p>");
   await start();
   await poll(listVotes).toEqual({ [long]: 3 });
-  await poll(() => inventory?.scan().nodes[0]).toMatchObject({
+  await poll(() => inventory?.progress.scan().nodes[0]).toMatchObject({
     state: "running",
     reason: expect.stringMatching(/^2 possible locks have names of more than 8192 characters/),
   });
   for (const { client } of servers) await client.del(hash, longer);
-  await poll(() => inventory?.scan().complete).toBe(3);
+  await poll(() => inventory?.progress.scan().complete).toBe(3);
 });
 
 test("the server skips short values, but not short tokens", async () => {

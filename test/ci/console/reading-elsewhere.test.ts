@@ -77,7 +77,7 @@ test("without the command that lists keys nothing passes for read, and the comma
     expect(bare.reading.complete).toBe(false);
     expect(bare.reading.problems.map(({ kind }) => kind)).toEqual(Array(3).fill("disabled_command"));
     expect(bare.reading.problems[0]?.message).toMatch(/unknown command 'SCAN'; enable the command/i);
-    expect(await bare.console.inventory.detail("orders:1")).toMatchObject({ verdict: "held", votes: 3 });
+    expect(await bare.console.inventory.lookup.detail("orders:1")).toMatchObject({ verdict: "held", votes: 3 });
   } finally {
     await bare.stop();
   }

@@ -71,7 +71,7 @@ describe("a user who may only read", () => {
     await world.open({ REDLOCK_READ_ONLY: "1" }, { rights: ["%R~*", "+@read", ...more] });
     await world.untilListed("orders:1");
     const [listed] = (await world.list()).locks;
-    const detail = await world.console.inventory.detail("orders:1");
+    const detail = await world.console.inventory.lookup.detail("orders:1");
     for (const lock of [listed, detail]) {
       expect(lock).toMatchObject({ verdict: "held", votes: 3 });
       expect(JSON.stringify(lock)).not.toContain("NOPERM");

@@ -14,12 +14,12 @@ test("on a large, busy server, a known family is followed without any scan", asy
   await client.set("shop:lock:export:7", randomUUID(), "PX", 600_000);
   await masters[0]?.probe();
   await inventory.start();
-  await until(() => inventory.scan().complete === 1, "the first scan", 60_000);
+  await until(() => inventory.progress.scan().complete === 1, "the first scan", 60_000);
   const writes = Array.from({ length: 2000 }, (_, index) => [`cache:${index}`, "{}"]).flat();
   await until(
     async () => {
       await client.mset(...writes);
-      return inventory.isPartial("other:*") && !inventory.isPartial("shop:lock:export:*");
+      return inventory.record.isPartial("other:*") && !inventory.record.isPartial("shop:lock:export:*");
     },
     "tracking to be narrowed",
     60_000,
@@ -29,6 +29,6 @@ test("on a large, busy server, a known family is followed without any scan", asy
   await client.del("shop:lock:export:7");
   await client.set("shop:lock:export:8", randomUUID(), "PX", 600_000);
   await expect.poll(async () => (await world.locks()).map(({ resource }) => resource)).toEqual(["shop:lock:export:8"]);
-  expect((await inventory.listHolds("shop:lock:export:7")).holds).toMatchObject([{ end: "released" }]);
+  expect((await inventory.lookup.listHolds("shop:lock:export:7")).holds).toMatchObject([{ end: "released" }]);
   expect(world.modes()).toEqual(["tracking"]);
 });

@@ -39,7 +39,7 @@ async function startLate(rights = "~* +@all"): Promise<Inventory> {
     await Promise.all(masters.map((master) => master.close()));
   });
   await inventory.start();
-  await until(() => [...inventory.listNames()].length > 0, "the scan");
+  await until(() => [...inventory.names.listNames()].length > 0, "the scan");
   return inventory;
 }
 
@@ -55,7 +55,7 @@ const EXPECTED: Record<LayoutId, object> = {
 
 test.each(Object.keys(EXPECTED) as LayoutId[])("a console that starts later recognizes %s", async (id) => {
   const key = await start(id);
-  const lock = await (await startLate()).detail(key, OPERATOR);
+  const lock = await (await startLate()).lookup.detail(key, OPERATOR);
   expect(lock).toMatchObject({ layout: { id }, certainty: "confirmed", severity: null, ...EXPECTED[id] });
 });
 
@@ -63,7 +63,7 @@ test("a BullMQ throttle and the key of a finished arq cron job outlast their wor
   await Promise.all([start("bullmq"), start("arq")]);
   // The shared console has seen earlier tests use and flush these names.
   const inventory = await startLate();
-  expect(await inventory.detail("bull:mail:de:digest")).toMatchObject({
+  expect(await inventory.lookup.detail("bull:mail:de:digest")).toMatchObject({
     purpose: "expire",
     evidence: [],
     severity: null,
@@ -71,7 +71,7 @@ test("a BullMQ throttle and the key of a finished arq cron job outlast their wor
   await expect
     .poll(() => server("a").client.ttl("arq:in-progress:tick"), EVENTUALLY)
     .toSatisfy((ttl) => ttl > 0 && ttl <= 60);
-  expect(await inventory.detail("arq:in-progress:tick")).toMatchObject({
+  expect(await inventory.lookup.detail("arq:in-progress:tick")).toMatchObject({
     purpose: "job",
     evidence: [],
     severity: null,
@@ -119,7 +119,7 @@ test.each([
   ["~*:lock ~redlock:* +@all", false],
 ])("with the rights %s, a BullMQ worker has its name: %s", async (rights, isNamed) => {
   const key = await start("bullmq");
-  const lock = await (await startLate(rights)).detail(key, OPERATOR);
+  const lock = await (await startLate(rights)).lookup.detail(key, OPERATOR);
   expect(lock.holder?.label).toMatch(isNamed ? "worker pod-a" : /^worker [0-9a-f]{8}$/);
   expect(JSON.stringify(lock)).not.toContain(JOB_SECRET);
 });
@@ -128,11 +128,11 @@ test("a job's start raises no issue, and only operators see its name", async () 
   const key = await start("bullmq");
   await server("a").client.hincrby("bull:mail:1", "processedOn", -3 * 86_400_000);
   const inventory = await startLate();
-  expect(await inventory.detail(key, OPERATOR)).toMatchObject({
+  expect(await inventory.lookup.detail(key, OPERATOR)).toMatchObject({
     severity: null,
     diagnosis: { facts: ['The job "send-invoice" started about 3d ago on worker pod-a, according to its queue.'] },
   });
-  expect(JSON.stringify(await inventory.detail(key, VIEWER))).not.toContain("send-invoice");
+  expect(JSON.stringify(await inventory.lookup.detail(key, VIEWER))).not.toContain("send-invoice");
 });
 
 test("an RQ scheduler's host and PID are read once its lock has an issue, and not kept for its successor", async () => {

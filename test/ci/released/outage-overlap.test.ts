@@ -42,7 +42,7 @@ test.for(["current", "e468cdce"] as const)(
     });
     await expect.poll(() => masters[0]?.status().runId, PATIENT).toBeTruthy();
     await inventory.start();
-    const listHolds = async () => (await inventory.listHolds(LOCK)).holds.filter(({ kind }) => kind === "hold");
+    const listHolds = async () => (await inventory.lookup.listHolds(LOCK)).holds.filter(({ kind }) => kind === "hold");
 
     const lock = await first.acquire([LOCK], TTL_MS);
     await expect.poll(listHolds, PATIENT).toMatchObject([{ client: { name: `first-${version}` } }]);

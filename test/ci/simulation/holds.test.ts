@@ -10,7 +10,7 @@ async function start(settings: Partial<ConstructorParameters<typeof Simulation>[
   const inventory = await simulation.startConsole();
   onTestFinished(() => inventory.stop());
   await simulation.advanceTo(0);
-  const listHolds = async () => (await simulation.clock.until(inventory.listHolds(LOCK))).holds;
+  const listHolds = async () => (await simulation.clock.until(inventory.lookup.listHolds(LOCK))).holds;
   return { simulation, inventory, listHolds };
 }
 
@@ -75,7 +75,7 @@ test("a revoked lock stays confirmed for a process that did not see its holder",
   simulation.stopConsole();
   const next = await simulation.startConsole();
   onTestFinished(() => next.stop());
-  expect(await simulation.clock.until(next.detail("payout"))).toMatchObject({ status: "revoked" });
+  expect(await simulation.clock.until(next.lookup.detail("payout"))).toMatchObject({ status: "revoked" });
 });
 
 test("a holder that is paused and later killed has each state with its time and its process", async () => {
@@ -85,7 +85,7 @@ test("a holder that is paused and later killed has each state with its time and 
   simulation.at(430, () => holder.kill());
   await simulation.advanceTo(450);
   const startedAt = (await listHolds())[0]?.startedAt ?? 0;
-  const periods = inventory.takeIssuePeriods([LOCK]).filter(({ evidence }) => evidence.length > 0);
+  const periods = inventory.record.takeIssuePeriods([LOCK]).filter(({ evidence }) => evidence.length > 0);
   expect(periods).toMatchObject([
     { evidence: ["holder_unresponsive"], client: { pid: 77 } },
     { evidence: ["holder_disconnected"], client: { pid: 77 }, until: null },
@@ -100,7 +100,7 @@ test("waiting is sampled for each waiter, and unknown where nobody reports it", 
   simulation.worker("other", { library: "unidentified" }).acquire("lock:report", { ttl: 60, releaseAfter: 2 });
   simulation.at(10, () => simulation.worker("mail").wait(LOCK));
   await simulation.advanceTo(30);
-  const { ended, waitedMs } = inventory.takeHolds();
+  const { ended, waitedMs } = inventory.record.takeHolds();
   expect([...waitedMs.keys()]).toEqual(["lock:orders:*"]);
   expect(Math.abs((waitedMs.get("lock:orders:*") ?? 0) - 10_000)).toBeLessThanOrEqual(1000);
   expect(ended.map(({ hold, areWaitersKnown }) => [hold.pattern, areWaitersKnown])).toEqual([
@@ -121,7 +121,7 @@ test("a hold keeps its start through a restart of the console, and is counted on
   const next = await simulation.startConsole();
   await simulation.advanceTo(50);
   next.stop();
-  const { ended } = next.takeHolds();
+  const { ended } = next.record.takeHolds();
   expect(ended).toMatchObject([{ hold: { startedAt, isStartExact: true, end: "released" } }]);
   expect((ended[0]?.hold.endedAt ?? 0) - startedAt).toBeCloseTo(42_000, -2);
 });

@@ -10,9 +10,9 @@ test("after a flush of more locks than the console keeps, each has its validity 
   onTestFinished(() => inventory.stop());
   simulation.at(2, () => simulation.masters[0]?.flush("all"));
   await simulation.advanceTo(6);
-  const locks = [...(await inventory.readLocks(names)).values()];
+  const locks = [...(await inventory.lookup.readLocks(names)).values()];
   expect(locks.filter(({ holderValidityMs }) => holderValidityMs === 0)).toHaveLength(0);
   const unknown = locks.find(({ holderValidityMs }) => holderValidityMs === null);
-  const { advice } = await simulation.clock.until(inventory.detail(unknown?.resource ?? ""));
+  const { advice } = await simulation.clock.until(inventory.lookup.detail(unknown?.resource ?? ""));
   expect(advice.reason).toContain("may still rely");
 });

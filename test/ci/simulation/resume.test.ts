@@ -21,7 +21,7 @@ const killedWithWaiter: Story = (simulation) => {
 };
 
 async function judge(simulation: Simulation, inventory: Inventory) {
-  const { status, severity, advice, evidence } = await simulation.clock.until(inventory.detail(LOCK));
+  const { status, severity, advice, evidence } = await simulation.clock.until(inventory.lookup.detail(LOCK));
   return { status, severity, advice, evidence: evidence.map(({ kind }) => kind) };
 }
 

@@ -2,9 +2,9 @@
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { sightOf } from "@/lib/alerts/problems";
+import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { LockRows } from "@/lib/locks/diagnose/rows/lock-rows";
 import type { LockRow } from "@/lib/locks/diagnose/rows/row";
-import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { readCluster } from "@/test/support/scorecard/observe";
 import { Simulation } from "@/test/support/scorecard/simulation";
 
@@ -53,7 +53,7 @@ async function countVisits(locks: number, isIdentified: boolean) {
     await simulation.clock.until(inventory.listFamilies(false));
     await simulation.clock.until(inventory.review({ role: "viewer", patterns: null }, false));
     inventory.follow({ q: "", sort: "verdict", offset: 0, limit: 0, watch: [] }).first();
-    inventory.takeHolds();
+    inventory.record.takeHolds();
   };
   await read();
   const rows = counters.mock.contexts.at(-1) as LockRows;

@@ -31,12 +31,12 @@ describe("a user without permission for CLIENT TRACKING", () => {
     await world.lock("orders:1");
     await world.inventory.start();
     world.inventory.subscribe(() => undefined);
-    await until(() => world.inventory.scan().complete === 2, "the nodes to be read");
+    await until(() => world.inventory.progress.scan().complete === 2, "the nodes to be read");
     await until(
-      () => world.inventory.scan().nodes.every(({ modeReason }) => modeReason !== "connecting"),
+      () => world.inventory.progress.scan().nodes.every(({ modeReason }) => modeReason !== "connecting"),
       "the refusals",
     );
-    const { nodes } = world.inventory.scan();
+    const { nodes } = world.inventory.progress.scan();
     expect(nodes.map(({ mode }) => mode)).toEqual(["polling", "polling"]);
     expect(nodes[0]?.modeReason).toMatch(/^CLIENT TRACKING is refused: NOPERM .*Grant \+hello/);
     await world.lock("orders:2");
@@ -91,6 +91,6 @@ test("a change that was not told of is found by the slow reading, and the node i
   proxies[0]?.replace(/>2\r\n\$10\r\ninvalidate\r\n\*1\r\n\$\d+\r\n[^\r]*\r\n/g, "");
   await world.lock("orders:2");
   await until(() => world.modes()[0] === "polling", "the mirror to notice");
-  expect(world.inventory.scan().nodes[0]?.modeReason).toMatch(/^1 changes? w.* not reported/);
+  expect(world.inventory.progress.scan().nodes[0]?.modeReason).toMatch(/^1 changes? w.* not reported/);
   await world.untilEqual("the change to be told");
 });

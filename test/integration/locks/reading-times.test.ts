@@ -14,7 +14,7 @@ test("a permit whose time is over by the node's clock is held by nobody", async 
   await server?.client.zadd("lock:taken", Date.now() + 3_600_000, String(alive));
   for (const key of ["lock:ended", "lock:taken"]) await server?.client.pexpire(key, 90_000);
   await world.open();
-  const verdictOf = async (name: string) => (await world.console.inventory.detail(name)).verdict;
+  const verdictOf = async (name: string) => (await world.console.inventory.lookup.detail(name)).verdict;
   expect(await verdictOf("lock:taken")).toBe("held");
   expect(await verdictOf("lock:ended")).not.toBe("held");
 });

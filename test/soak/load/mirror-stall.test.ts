@@ -29,7 +29,7 @@ test("locks renewed while the console was kept from listening have not ended", a
   await world.untilEqual("the renewals to be known");
   const kinds = new Set<string>();
   for (let index = 0; index < 500; index += 25) {
-    for (const { kind } of (await world.inventory.detail(`jobs:${index}`)).timeline) kinds.add(kind);
+    for (const { kind } of (await world.inventory.lookup.detail(`jobs:${index}`)).timeline) kinds.add(kind);
   }
   expect([...kinds]).not.toContain("expired");
 });

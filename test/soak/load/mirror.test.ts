@@ -13,7 +13,7 @@ test("a burst of more keys than can wait ends in one reading of everything", asy
   await world.inventory.start();
   await settled(world);
   await world.fill(21_000);
-  await until(() => world.told === 21_000 && world.inventory.scan().complete === 1, "all to be told", 100_000);
+  await until(() => world.told === 21_000 && world.inventory.progress.scan().complete === 1, "all to be told", 100_000);
   await world.untilEqual("21,000 new locks to be told");
 });
 

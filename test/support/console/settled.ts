@@ -16,11 +16,11 @@ export async function settled(observer?: Observer): Promise<void> {
   const since = systemClock.now();
   const { inventory, measuring } = observer ?? (await getCluster());
   const isTracking = (): boolean =>
-    inventory
+    inventory.progress
       .scan()
       .nodes.every(({ mode, state, progress }) => mode === "tracking" && state === "complete" && progress === null);
   await until(
-    async () => isTracking() && (await inventory.catchUpTo(since)) && isTracking(),
+    async () => isTracking() && (await inventory.freshness.catchUpTo(since)) && isTracking(),
     "every node to be tracked, and its changes assessed",
   );
   await measuring?.()?.flush();

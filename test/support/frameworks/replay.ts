@@ -37,15 +37,15 @@ export async function replay(
     while (simulation.now < end) {
       await simulation.advanceTo(simulation.now + SAMPLE_EVERY);
       // As the console's recorder does.
-      inventory.takeHolds(false);
+      inventory.record.takeHolds(false);
       const issues = (await readIssues(simulation, inventory)).filter((issue) => !isAboutNodes(issue));
       samples.push({ sinceFault: simulation.now - faultAt, issues });
     }
   };
   try {
     await playUntil(faultAt + 2 * SAMPLE_EVERY);
-    const names = [...inventory.listNames()].map(({ resource }) => resource);
-    const locks = await simulation.clock.until(Promise.all(names.map((name) => inventory.detail(name))));
+    const names = [...inventory.names.listNames()].map(({ resource }) => resource);
+    const locks = await simulation.clock.until(Promise.all(names.map((name) => inventory.lookup.detail(name))));
     await playUntil(faultAt + seconds);
     return { samples, purposes: new Map(locks.map(({ resource, purpose }) => [resource, purpose])) };
   } finally {

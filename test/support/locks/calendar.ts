@@ -4,8 +4,8 @@ import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { decodeHold, encodeHold } from "@/lib/history/holds/hold-rows";
 import { LockRules } from "@/lib/locks";
 import { advise } from "@/lib/locks/diagnose/assess/advice";
-import type { ViewContext } from "@/lib/locks/observe/context";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
 import type { Recognition } from "@/lib/masters/layouts";
 
@@ -97,13 +97,13 @@ export class Calendar {
       this.#stored.set(`${hold.startedAt} ${hold.resource}`, decodeHold(encodeHold(hold)));
     const text = JSON.stringify({
       at: now,
-      expectations: holds.expectations.take(0),
+      expectations: holds.baselines.expectations.take(0),
       families: holds.families.listConfirmed(),
     });
     const learned = learnedSchema.parse(JSON.parse(text));
     this.#store = this.#createStore();
     this.#store.holds.families.add(learned.families);
-    this.#store.holds.expectations.restore(learned.expectations, 0);
+    this.#store.holds.baselines.expectations.restore(learned.expectations, 0);
     this.#store.holds.restore(
       [...this.#stored.values()].sort((a, b) => a.startedAt - b.startedAt),
       now,

@@ -116,7 +116,7 @@ export class MirrorWorld {
 
   /** In which way every node is followed. */
   modes(): readonly string[] {
-    return this.inventory.scan().nodes.map(({ mode }) => mode);
+    return this.inventory.progress.scan().nodes.map(({ mode }) => mode);
   }
 
   /** Differences between a direct reading of the nodes and the reported locks, in words. */
@@ -139,9 +139,10 @@ export class MirrorWorld {
     const startedAt = performance.now();
     for (let lookedAt = startedAt; ; lookedAt = performance.now()) {
       const last = await this.differences();
-      if (last.length === 0 && this.inventory.scan().complete === this.servers.length) return lookedAt - startedAt;
+      if (last.length === 0 && this.inventory.progress.scan().complete === this.servers.length)
+        return lookedAt - startedAt;
       if (lookedAt - startedAt > withinMs) {
-        const scan = JSON.stringify(this.inventory.scan());
+        const scan = JSON.stringify(this.inventory.progress.scan());
         throw new Error(`waited ${withinMs} ms in vain for ${what}\n${last.slice(0, 5).join("\n")}\n${scan}`);
       }
       // The plain readings are heavy work in the same process: not the mirror's whole time.

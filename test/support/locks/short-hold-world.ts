@@ -80,7 +80,7 @@ export class ShortHoldWorld {
 
   /** The recorded and inferred holds since the last call. */
   takeCounted(): { pattern: string; heldMs: number | null }[] {
-    const { ended, inferred } = this.inventory.takeHolds();
+    const { ended, inferred } = this.inventory.record.takeHolds();
     return [...ended.map(({ hold }) => ({ pattern: hold.pattern, heldMs: hold.seenAt - hold.startedAt })), ...inferred];
   }
 }

@@ -61,7 +61,7 @@ export async function readHolderAlerts(simulation: Simulation, inventory: Invent
 
 /** Oldest first. */
 export async function readHolds({ clock }: Simulation, inventory: Inventory, resource: string): Promise<HoldRecord[]> {
-  return (await clock.until(inventory.listHolds(resource))).holds.filter(({ kind }) => kind === "hold");
+  return (await clock.until(inventory.lookup.listHolds(resource))).holds.filter(({ kind }) => kind === "hold");
 }
 
 /** As in `held`, `expired`, `lost by flush` and `released or eviction`. */
@@ -89,7 +89,7 @@ export function readPages(simulation: Simulation, inventory: Inventory, names: r
     ]);
     const issues = causes.list().causes;
     const resources = new Set([...names, ...locks.map(({ resource }) => resource)]);
-    const details = await Promise.all([...resources].map((resource) => inventory.detail(resource)));
+    const details = await Promise.all([...resources].map((resource) => inventory.lookup.detail(resource)));
     return { locks, details, issues, stuck, problems };
   };
   return simulation.clock.until(read());
@@ -99,5 +99,8 @@ export function readCluster({ masters }: Simulation, inventory: Inventory) {
   type Parts = Parameters<typeof clusterOf>[0];
   const config = { readOnly: false, environment: null } as Parts["config"];
   const guard = { mode: "off", quarantineMs: 0 } as Parts["guard"];
-  return clusterOf({ config, guard, masters, embedded: null, demonstration: null, scan: inventory.scan() }, Date.now());
+  return clusterOf(
+    { config, guard, masters, embedded: null, demonstration: null, scan: inventory.progress.scan() },
+    Date.now(),
+  );
 }

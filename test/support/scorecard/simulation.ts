@@ -108,8 +108,8 @@ export class Simulation {
       ownedByConsole: () => null,
     });
     this.#inventory = inventory;
-    inventory.restoreHolds([...this.#storedHolds.values()].sort((a, b) => a.startedAt - b.startedAt));
-    for (const entry of this.#actions) inventory.noteAction(entry, true);
+    inventory.record.restoreHolds([...this.#storedHolds.values()].sort((a, b) => a.startedAt - b.startedAt));
+    for (const entry of this.#actions) inventory.record.noteAction(entry, true);
     await this.clock.until(inventory.start());
     return inventory;
   }
@@ -117,7 +117,7 @@ export class Simulation {
   /** The next console starts from what this one has stored. */
   stopConsole(): void {
     this.#inventory?.stop();
-    for (const { hold } of this.#inventory?.takeHolds(true).stored ?? [])
+    for (const { hold } of this.#inventory?.record.takeHolds(true).stored ?? [])
       this.#storedHolds.set(`${hold.startedAt} ${hold.resource}`, decodeHold(encodeHold(hold)));
   }
 
@@ -318,7 +318,7 @@ export class Simulation {
     const entry = { ...author, at: this.wallClock(), action, target, outcome, details };
     this.#actions.push(entry);
     const inventory = this.#inventory;
-    void inventory?.refresh([target]).then(() => inventory.noteAction(entry));
+    void inventory?.refresh([target]).then(() => inventory.record.noteAction(entry));
   }
 }
 

@@ -120,7 +120,7 @@ export async function playSimulatedWorkload(workload: Workload, setup: Simulated
     for (let time = SAMPLE_EVERY; time <= 3600 * setup.hours; time += SAMPLE_EVERY) {
       await simulation.advanceTo(time);
       // As the console's recorder does.
-      inventory.takeHolds(false);
+      inventory.record.takeHolds(false);
       const issues = await readIssues(simulation, inventory);
       shares.add(issues);
       for (const { id, severity, names, evidence } of issues)

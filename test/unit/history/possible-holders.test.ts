@@ -23,13 +23,13 @@ test("a command names the connection that the console's trace saw take a possibl
   simulation.at(5, () => client.acquire(KEY, "8f3a91c21b77d0ab8f3a91c25b77d0a1", 600_000));
   await simulation.advanceTo(20);
   const operator = { role: "operator", patterns: null } as const;
-  const api = await simulation.clock.until(running.detail(KEY, operator));
+  const api = await simulation.clock.until(running.lookup.detail(KEY, operator));
   expect(api).toMatchObject({ certainty: "possible", holder: { connection: { address: expect.any(String) } } });
-  await new PossibleHolderWriter(store, (max) => running.listPossibleHolders(max)).write(api.readAt);
+  await new PossibleHolderWriter(store, (max) => running.record.listPossibleHolders(max)).write(api.readAt);
   expect(JSON.stringify(await store.database.selectFrom("store_values").selectAll().execute())).not.toContain(KEY);
 
   simulation.stopConsole();
-  const lock = await simulation.clock.until((await simulation.startConsole()).detail(KEY, operator));
+  const lock = await simulation.clock.until((await simulation.startConsole()).lookup.detail(KEY, operator));
   expect(lock.holder?.connection).toBeNull();
   const findConnection = async (change: Partial<typeof lock>, maySee = true) =>
     (await addPossibleHolders(store, [{ ...lock, ...change }], () => maySee))[0]?.holder?.connection;

@@ -18,7 +18,7 @@ test("a node whose first scan ended while its tracking connection was silent is 
   const inventory = await simulation.startConsole();
   inventory.subscribe(() => {});
   await simulation.advanceTo(15);
-  const [first] = inventory.scan().nodes;
+  const [first] = inventory.progress.scan().nodes;
   inventory.stop();
   expect(first).toMatchObject({ mode: "tracking", state: "complete" });
   expect(first?.ageMs).toBeLessThan(1000);

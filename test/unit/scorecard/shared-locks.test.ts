@@ -39,12 +39,12 @@ test("a semaphore shows its holders' ages, without tokens, figures or an all-cle
   const { simulation, inventory, hold } = await startSemaphore({});
   hold(10, 100);
   await simulation.advanceTo(70.5);
-  const lock = await simulation.clock.until(inventory.detail(KEY));
+  const lock = await simulation.clock.until(inventory.lookup.detail(KEY));
   const ages = lock.sharers?.map(({ firstSeenAt }) => (lock.readAt - firstSeenAt) / 1000);
   expect(ages).toEqual([60, 1, 0].map((age) => expect.closeTo(age, -0.5)));
   expect(JSON.stringify(lock)).not.toContain(TOKEN_END);
   expect([lock.severity, labelAdvice(lock.advice, lock)]).toEqual([null, "Unknown"]);
-  const changes = inventory.takeHolds();
+  const changes = inventory.record.takeHolds();
   expect(changes).toMatchObject({ ended: [], inferred: [] });
   expect(new BusyMeter().add(changes, simulation.wallClock(), 70_000)).toEqual([]);
 });
@@ -72,7 +72,7 @@ test.each([1, 3])(
           issue?.since,
           alert?.id,
           alert?.text.replace(/^Held (at least )?\w+/, ""),
-          inventory.takeIssuePeriods([KEY]),
+          inventory.record.takeIssuePeriods([KEY]),
         ]),
       );
     }

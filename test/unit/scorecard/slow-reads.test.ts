@@ -23,7 +23,7 @@ test("a renewed lock does not expire while its renewals wait to be read", async 
   await simulation.advanceTo(15);
   resume();
   await simulation.advanceTo(20);
-  const { timeline } = await simulation.clock.until(inventory.detail(LOCK));
+  const { timeline } = await simulation.clock.until(inventory.lookup.detail(LOCK));
   inventory.stop();
   expect([...new Set(timeline.map(({ kind }) => kind))]).toEqual(["seen", "renewed"]);
 });
@@ -65,13 +65,13 @@ test("a console that cannot keep up says so, and corrects a verdict whose change
   }
   for (const master of masters.slice(1)) master.set(LOCK, token, 600_000);
   await simulation.advanceTo(6);
-  expect(inventory.scan()).toMatchObject({
+  expect(inventory.progress.scan()).toMatchObject({
     complete: 0,
     nodes: Array(3).fill({ reason: expect.stringContaining("behind") }),
   });
-  expect(inventory.behindMs).toBeGreaterThan(3000);
+  expect(inventory.progress.behindMs).toBeGreaterThan(3000);
   expect(inventory.findListed([LOCK])[0]?.verdict).toBe("held");
   await simulation.advanceTo(15);
-  expect([inventory.scan().complete, inventory.behindMs]).toEqual([3, 0]);
+  expect([inventory.progress.scan().complete, inventory.progress.behindMs]).toEqual([3, 0]);
   inventory.stop();
 });

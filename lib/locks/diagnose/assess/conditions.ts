@@ -12,12 +12,12 @@ import {
   STALLED_JOB_CURE,
 } from "@/lib/contract";
 import { quorumOf } from "@/lib/engine/core";
-import { ABSENT_MS } from "../../observe/clients/directory";
+import { ANNOUNCED_MS_MAX } from "../../holds/age-limits";
 import { hasBlocked } from "../../holds/baselines/expectations";
 import { BLOCKING_STUCK_MS } from "../../holds/baselines/hold-limits";
-import { ANNOUNCED_MS_MAX } from "../../holds/age-limits";
 import { describeLoss, LOSS_WORDS, nameFormerHolder } from "../../holds/loss-words";
 import { measureHolderValidityMs } from "../../holds/validity";
+import { ABSENT_MS } from "../../observe/clients/directory";
 import { describeRivals, ONE_LIST } from "../incidents/report";
 import {
   type Condition,

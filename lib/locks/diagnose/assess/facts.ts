@@ -15,15 +15,15 @@ import type {
 } from "@/lib/contract";
 import type { Verdict } from "@/lib/engine/core";
 import type { Recognition } from "@/lib/masters/layouts";
-import type { HolderFacts } from "../../observe/clients/directory";
+import type { ResourceFacts } from "../../holds/baselines/baselines";
 import type { ListConflict } from "../../holds/list-conflicts";
-import type { NeighborFacts } from "../neighbors";
-import type { ResourceFacts } from "../../holds/holds";
 import type { Overlap } from "../../holds/overlaps";
 import type { Occurrence, SeriesFacts } from "../../holds/series";
 import type { HoldState } from "../../holds/state";
 import type { Vacancy } from "../../holds/vacancies";
 import type { LostHold } from "../../holds/validity";
+import type { HolderFacts } from "../../observe/clients/directory";
+import type { NeighborFacts } from "../neighbors";
 import type { FairQueue } from "../waits/fair-queues";
 import type { Traced } from "../waits/traces";
 import type { Deadlock } from "../waits/wait-graph";

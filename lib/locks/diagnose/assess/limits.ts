@@ -1,11 +1,9 @@
 // When a hold departs from what is usual for its name.
 
+import type { ResourceFacts } from "../../holds/baselines/baselines";
 import type { Normal } from "../../holds/baselines/normal-holds";
-import type { ResourceFacts } from "../../holds/holds";
+import { LONG_TTL_FACTOR, LONG_TTL_MARGIN_MS } from "../../holds/baselines/usual-ttls";
 
-/** A TTL is long from this multiple of the usual one on, and at least this much above it. */
-const LONG_TTL_FACTOR = 10;
-const LONG_TTL_MARGIN_MS = 60_000;
 const YEAR_MS = 366 * 24 * 60 * 60_000;
 /** A slow acquire spreads the expiries of one token by less than these. An extension that misses a node spreads them by a third of the TTL. */
 export const UNEVEN_MS = 250;
@@ -33,11 +31,6 @@ export function findStuckLimitMs({ expected, limits }: ResourceFacts): number | 
 export function hasLongTtl({ renewals, fullMs, length }: ResourceFacts): boolean {
   if (renewals > 0 || fullMs === null || length === null) return false;
   return fullMs >= LONG_TTL_FACTOR * length.baselineMs && fullMs - length.baselineMs >= LONG_TTL_MARGIN_MS;
-}
-
-/** @param isExact false if `fromMs` is only what remained of a TTL when the console started */
-export function isTtlJump(fromMs: number, toMs: number, isExact: boolean): boolean {
-  return toMs >= LONG_TTL_FACTOR ** (isExact ? 1 : 2) * fromMs && toMs - fromMs >= LONG_TTL_MARGIN_MS;
 }
 
 /** As when a timestamp is passed as the TTL. */

@@ -1,8 +1,8 @@
 import { countDrops, type DoubleHolder, type HoldRecord, isExpectedOverlap, isPossibleOverlap } from "@/lib/contract";
 import type { Clocks } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
-import type { Overlap } from "../../holds/overlaps";
 import { RecentMap } from "../../common/recent-map";
+import type { Overlap } from "../../holds/overlaps";
 import { describeOverlap } from "./report";
 
 /** Incidents that stay listed. Those of a burst stay beyond that number, until the alerts and the history have read them. */

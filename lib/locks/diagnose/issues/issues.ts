@@ -1,12 +1,12 @@
 import { BULK_ITEMS_MAX, type Cause, type CauseList, type Cluster } from "@/lib/contract";
+import { toEpoch, type ViewContext } from "../../observe/context";
 import { advise } from "../assess/advice";
 import { diagnose } from "../assess/diagnose";
 import type { Assessment, LockFacts } from "../assess/facts";
-import { toEpoch, type ViewContext } from "../../observe/context";
-import type { LockRow } from "../rows/row";
-import { NAMED_MAX } from "../rows/traits";
 import { countWaiting } from "../lock-state";
 import type { LockStore } from "../lock-store";
+import type { LockRow } from "../rows/row";
+import { NAMED_MAX } from "../rows/traits";
 import { listActionOutcomes, summarizeActions } from "./action-outcomes";
 import { type Issue, listIssues } from "./group";
 import { IssueAges } from "./issue-ages";

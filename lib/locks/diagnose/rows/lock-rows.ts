@@ -15,11 +15,11 @@ import {
   setBounded,
   VERDICTS,
 } from "@/lib/contract";
-import type { ViewContext } from "../../observe/context";
 import { DueHeap } from "../../common/due-heap";
+import type { ViewContext } from "../../observe/context";
+import { deriveHolderMarks } from "../../holds/holders/holder-marks";
 import type { Families } from "../../recognize/families";
 import { compareNames } from "./compare-names";
-import { deriveHolderMarks } from "../../query/holder-marks";
 import { KeptOrders } from "./kept-orders";
 import type { LockRow, Moment } from "./row";
 import { joinRows, RowGroups } from "./row-groups";

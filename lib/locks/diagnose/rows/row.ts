@@ -12,19 +12,19 @@ import {
   type Waiting,
 } from "@/lib/contract";
 import { REVOKED_LAYOUT_ID, type Recognition } from "@/lib/masters/layouts";
-import { listEvidenceKinds } from "../assess/assess";
-import type { Assessment, LockFacts } from "../assess/facts";
-import { hashLimits } from "../assess/limits";
-import type { ClientDirectory } from "../../observe/clients/directory";
-import type { Proof } from "../../recognize/confirmations";
-import { membershipOf, type ViewContext } from "../../observe/context";
 import { listFormerHolders } from "../../holds/validity";
-import { findLostVotes, type LostVotes } from "../issues/lost-votes";
-import { countWaiting } from "../lock-state";
-import { earliestEnd, findHolderName, type NodeKeyState } from "../../observe/mirror/key-state";
 import type { Claim } from "../../holds/verdict/claims";
 import type { Period } from "../../holds/verdict/compare";
 import { nextHoldersEnd, readingAt } from "../../holds/verdict/view";
+import type { ClientDirectory } from "../../observe/clients/directory";
+import { membershipOf, type ViewContext } from "../../observe/context";
+import { earliestEnd, findHolderName, type NodeKeyState } from "../../observe/mirror/key-state";
+import type { Proof } from "../../recognize/confirmations";
+import { listEvidenceKinds } from "../assess/assess";
+import type { Assessment, LockFacts } from "../assess/facts";
+import { hashLimits } from "../assess/limits";
+import { findLostVotes, type LostVotes } from "../issues/lost-votes";
+import { countWaiting } from "../lock-state";
 
 /** The time of a list, monotonic milliseconds. */
 export type Moment = Pick<ViewContext, "now">;

@@ -9,6 +9,10 @@ const USUAL_SHARE = 0.8;
 /** Of a lock from before the console's start only the remaining time is known. Its full time is taken to be this many times as long. */
 const FOUND_FACTOR = 10;
 
+/** A TTL is long from this multiple of the usual one on, and at least this much above it. */
+export const LONG_TTL_FACTOR = 10;
+export const LONG_TTL_MARGIN_MS = 60_000;
+
 export interface UsualTtl {
   readonly name: string;
   readonly locks: number;
@@ -69,4 +73,9 @@ export class UsualTtls {
       baselineMs: baseline.quantile(USUAL_SHARE),
     };
   }
+}
+
+/** @param isExact false if `fromMs` is only what remained of a TTL when the console started */
+export function isTtlJump(fromMs: number, toMs: number, isExact: boolean): boolean {
+  return toMs >= LONG_TTL_FACTOR ** (isExact ? 1 : 2) * fromMs && toMs - fromMs >= LONG_TTL_MARGIN_MS;
 }

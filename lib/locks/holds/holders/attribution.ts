@@ -3,9 +3,9 @@
 import { fingerprintOfBytes } from "@/lib/engine/redis";
 import { unescapeBytes } from "@/lib/masters";
 import type { Layouts } from "@/lib/masters/layouts";
-import type { HoldState } from "../state";
 import { contentOf, earliestEnd, type KeyContent, type KeyState, latestEnd } from "../../observe/mirror/key-state";
 import type { TracedKey, Writer } from "../../observe/traces/traced-key";
+import type { HoldState } from "../state";
 
 /** The error of a traced time on the console's clock. */
 export const TIME_ERROR_MS = 100;
@@ -24,10 +24,6 @@ export function describeValue(
     layouts,
     null,
   );
-}
-
-export function looksUnique({ valueKind, recognition }: Pick<KeyState, "valueKind" | "recognition">): boolean {
-  return valueKind === "token" && recognition?.mayRepeat !== true;
 }
 
 export function hasSameExpiry({ expiresAt }: TracedKey, key: KeyState): boolean {

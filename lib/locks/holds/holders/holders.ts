@@ -5,22 +5,25 @@ import { parseToken } from "@/lib/engine/redis";
 import { type CallListener, hasEffect, type KeyUse, mayBeToken, VALUE_BYTES_MAX } from "@/lib/masters";
 import { hasLockWord, isBeyondNames, looksLikeLock } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
-import type { Holds } from "../holds";
-import { type HoldState, isLasting } from "../state";
-import type { InventoryOptions } from "../../inventory-options";
+import { forEachInSlices, sleep } from "../../common/timing";
 import type { KeyFate, KeyQuery } from "../../observe/mirror/continuity";
 import { earliestEnd, type KeyState } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
-import { forEachInSlices, sleep } from "../../common/timing";
-import { describeValue, findWriter, hasSameExpiry, TIME_ERROR_MS } from "./attribution";
+import type { Sources } from "../../observe/sources";
 import { findClient, followConnection } from "../../observe/traces/connection-status";
-import { LateReleases } from "./late-releases";
-import { findLearningName, isOutlasted, learnFromRelease } from "./learning";
-import { takeRefusals } from "./refusals";
-import { RepeatedTokens } from "../../recognize/repeated-tokens";
 import type { ServerTrace } from "../../observe/traces/server-trace";
 import { ServerTraces } from "../../observe/traces/server-traces";
 import type { KeyEvent, TracedKey } from "../../observe/traces/traced-key";
+import type { LockRules } from "../../recognize/rules";
+import { isProbablyUnique, type LockValue } from "../../recognize/value-scope";
+import { isOutlasted } from "../apply-traces";
+import type { Holds } from "../holds";
+import { isProbablySameHold } from "../same-hold";
+import { type HoldState, isLasting } from "../state";
+import { describeValue, findWriter, hasSameExpiry, TIME_ERROR_MS } from "./attribution";
+import { LateReleases } from "./late-releases";
+import { learnFromRelease } from "./learning";
+import { takeRefusals } from "./refusals";
 
 /** Connections and waiters are sampled at this interval. A new connection is looked up sooner. */
 const SAMPLE_MS = 900;
@@ -31,11 +34,13 @@ const SETTLE_MS = 750;
 const CATCH_UP_MS_MAX = 500;
 const CATCH_UP_STEP_MS = 5;
 
-interface HoldersSetup
-  extends Pick<InventoryOptions, "masters" | "clock" | "layouts" | "rules" | "identifiesHolders" | "waitsForStatus"> {
+interface HoldersSetup extends Pick<Sources, "masters" | "clock" | "layouts" | "identifiesHolders" | "waitsForStatus"> {
+  readonly rules?: LockRules;
   readonly holds: Holds;
   readonly mirror: Mirror;
   readonly failures: Failures;
+  /** The wall clock minus the monotonic one. */
+  epochOffsetMs(): number;
   isClient(clientId: string): boolean;
   reassess(resource: string): void;
   /** A trace has confirmed the family of this name. */
@@ -45,7 +50,6 @@ interface HoldersSetup
 export class Holders {
   readonly #setup: HoldersSetup;
   readonly #traces: ServerTraces;
-  readonly #tokens = new RepeatedTokens();
   /** The locks whose holds have a connection, those with refused clients, and those to compare with the trace again. */
   readonly #connected = new Set<string>();
   readonly #refusing = new Set<string>();
@@ -87,12 +91,12 @@ export class Holders {
     return this.#traces.all.some((trace) => trace.node === node && trace.keys !== null);
   }
 
-  /** Undefined for a command, which cannot know what the console's trace does. */
-  describe(node: string, epochOffsetMs: number): Identification | undefined {
+  /** The state of *Identify holders* on a node; undefined for a command, which cannot know what the console's trace does. */
+  describe(node: string): Identification | undefined {
     if (!this.#setup.identifiesHolders?.()) return { state: "off", since: null, reason: null };
     if (!this.#isContinuous) return undefined;
     if (this.#traces.all.length === 0) this.#traces.update();
-    return this.#traces.describe(node, epochOffsetMs);
+    return this.#traces.describe(node, this.#setup.epochOffsetMs());
   }
 
   /** For a timed trace, whose results then stay with the holds. */
@@ -241,7 +245,7 @@ export class Holders {
       key,
       hold,
       layouts,
-      isUnique: this.#tokens.isUnique(key),
+      isUnique: this.#isUnique(key),
     });
     if (writer === null) {
       // The trace or the mirror may only be ahead of the other. The record then keeps who held the lock.
@@ -255,7 +259,7 @@ export class Holders {
         return known;
       }
       if (!isAgreed && !isTraceAhead) traced.reset(earliestEnd(key));
-      return this.#tokens.isUnique(key) || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
+      return this.#isUnique(key) || (isAgreed && traced.writtenAt < (known?.usedAt ?? 0))
         ? known && this.#keepUntraced(hold, key, known)
         : undefined;
     }
@@ -263,7 +267,7 @@ export class Holders {
     // A port that is used after its close belongs to a new connection.
     const isKnown = known?.address === address && known.server === trace.server.id && at <= (known.closedAt ?? at);
     if (isKnown || (kind === "ttl_change" && known !== undefined)) return known;
-    if (kind !== "acquire" && isOutlasted(record)) holds.traced.noteOutlasted(findLearningName(holds, record), at);
+    if (kind !== "acquire" && isOutlasted(record)) holds.familyRecords.openHabits(record).noteOutlasted(at);
     // Clients on a Unix socket share one address.
     if (!/:[1-9]\d*$/.test(address) || address.startsWith("unix:")) return undefined;
     this.#hasNewConnection = true;
@@ -280,33 +284,38 @@ export class Holders {
     };
   }
 
-  /** A value that can repeat may have been taken again where no trace saw it. Only an unchanged expiry rules that out. */
-  #keepUntraced(
-    { record, watched }: HoldState,
-    key: KeyState,
-    known: RecordedConnection,
-  ): RecordedConnection | undefined {
-    if (this.#tokens.isUnique(key)) return known;
+  #isUnique(value: LockValue): boolean {
+    return isProbablyUnique(this.#setup.holds.values.find(value));
+  }
+
+  /** A hold keeps its connection through a time without a trace only if it is probably still the same hold. */
+  #keepUntraced(hold: HoldState, key: KeyState, known: RecordedConnection): RecordedConnection | undefined {
+    const fate = this.#findFateSinceUse(hold, key, known);
+    return isProbablySameHold(fate, this.#setup.holds.values.find(key)) ? known : undefined;
+  }
+
+  /** What is known to have become of a key since its connection last used it. */
+  #findFateSinceUse({ record, watched }: HoldState, key: KeyState, known: RecordedConnection): KeyFate {
     // A command continues from a running console, whose trace has stored every change of holder but that of the last seconds.
     const isDistinct =
       key.type !== "string" || key.valueKind === "token" || (key.remainingMs !== null && record.renewals === 0);
-    if (this.#setup.waitsForStatus && watched !== null && isDistinct) return known;
+    if (this.#setup.waitsForStatus && watched !== null && isDistinct) return "kept";
     const { keys, tracedUntil = Number.NEGATIVE_INFINITY } = this.#traces.find(known.node, known.server) ?? {};
-    if (keys && keys.completeFrom <= known.usedAt) return known;
+    if (keys && keys.completeFrom <= known.usedAt) return "kept";
     const changedAt = Math.max(known.usedAt, record.renewedAt.at(-1)?.at ?? known.usedAt);
-    return key.remainingMs !== null && changedAt <= tracedUntil ? known : undefined;
+    return key.remainingMs !== null && changedAt <= tracedUntil ? "unchanged" : "gap";
   }
 
   #follow(hold: HoldState): readonly RecordedConnection[] {
     const { clock, holds } = this.#setup;
     const { record, isConfirmed, departures } = hold;
-    const name = findLearningName(holds, record);
+    const learned = holds.familyRecords.findHabits(record);
     const isLeft =
       PURPOSES[record.purpose].ignores.includes("connection_closed") ||
       departures.some(({ shortenedTo }) => shortenedTo !== null);
     const habits = {
-      keepsConnections: isLeft ? "no" : holds.traced.keepsConnections(name, clock.now()),
-      survivedIdleMs: holds.traced.find(name)?.survivedIdleMs ?? 0,
+      keepsConnections: isLeft ? "no" : (learned?.keepsConnections(clock.now()) ?? "unknown"),
+      survivedIdleMs: learned?.survivedIdleMs ?? 0,
     } as const;
     return record.connections.map((connection): RecordedConnection => {
       if (connection.closedAt !== null) return connection;
@@ -315,10 +324,9 @@ export class Holders {
         return { ...connection, status: "closed", closedAt: clock.now(), cause: "server" };
       if (!snapshot) return connection.status === "unknown" ? connection : { ...connection, status: "unknown" };
       if (isConfirmed)
-        holds.traced.noteOpen(
-          name,
-          (snapshot.sentAt > connection.usedAt && findClient(connection, snapshot)?.idleMs) || 0,
-        );
+        holds.familyRecords
+          .openHabits(record)
+          .noteOpen((snapshot.sentAt > connection.usedAt && findClient(connection, snapshot)?.idleMs) || 0);
       return followConnection(connection, snapshot, habits);
     });
   }
@@ -351,7 +359,8 @@ export class Holders {
     { address }: KeyUse,
   ): void {
     const isListed = this.#setup.holds.findCurrent(resource) !== undefined;
-    if (event.kind === "written" && acquirer?.at === at) this.#tokens.noteAcquire(node, acquirer);
+    if (event.kind === "written" && acquirer?.at === at)
+      this.#setup.holds.values.noteAcquire(node, acquirer.address, acquirer.values);
     if (event.kind === "written" && isListed) this.#unsettled.add(resource);
     else if (event.kind === "refused" && isListed) this.#refusing.add(resource);
     else if (event.kind === "released_late") this.#lateReleases.add({ ...event, resource, at });
@@ -377,7 +386,7 @@ export class Holders {
     const { holds, layouts } = this.#setup;
     for (const { resource, token, at } of this.#lateReleases.takeFirst(now - SETTLE_MS, this.#traces.all)) {
       const content = describeValue(resource, token, layouts);
-      if (this.#tokens.isUnique(content)) holds.noteTracedRelease(resource, content.fingerprint, at, now);
+      if (this.#isUnique(content)) holds.noteTracedRelease(resource, content.fingerprint, at, now);
     }
   }
 }

@@ -1,11 +1,13 @@
 // What the releases in a trace show about their families. Times are monotonic milliseconds.
 
-import { type HoldRecord, PURPOSES, type Purpose, selectConnection } from "@/lib/contract";
-import { isNamedLikeData, type Layouts } from "@/lib/masters/layouts";
-import type { Holds } from "../holds";
-import type { LockRules } from "../../recognize/rules";
-import { describeValue, looksUnique } from "./attribution";
+import { PURPOSES, type Purpose } from "@/lib/contract";
+import type { Layouts } from "@/lib/masters/layouts";
 import type { KeyEvent } from "../../observe/traces/traced-key";
+import { mayProve, PROOFS } from "../../recognize/proofs";
+import type { LockRules } from "../../recognize/rules";
+import { isOutlasted } from "../apply-traces";
+import type { Holds } from "../holds";
+import { describeValue } from "./attribution";
 
 interface Release extends Extract<KeyEvent, { kind: "released" }> {
   readonly resource: string;
@@ -20,46 +22,32 @@ interface Learner {
   readonly rules?: LockRules | undefined;
 }
 
-/** Some scheduled tasks of one family run in the background and others do not, so each name is learned by itself. */
-export function findLearningName(
-  holds: Holds,
-  { resource, purpose }: Pick<HoldRecord, "resource" | "purpose">,
-): string {
-  return purpose === "schedule" ? resource : holds.families.find(resource);
-}
-
 /** @returns whether the release has just confirmed its family */
 export function learnFromRelease(release: Release, { holds, layouts, rules }: Learner): boolean {
   const { resource, node, address, at, acquirer, comparesToken } = release;
-  const { traced } = holds;
-  const learned = traced.find(holds.families.find(resource));
-  const isLearned = learned?.isConfirmed && learned.keepsConnections && learned.comparesToken;
+  const records = holds.familyRecords;
+  const wholeFamily = { resource, purpose: "mutex" } as const;
   // Recognizing a value is the costliest step of a trace, and such a release shows nothing new.
-  if (isLearned && comparesToken && acquirer?.address === address) return false;
+  if (records.findHabits(wholeFamily)?.isSettled && comparesToken && acquirer?.address === address) return false;
   const [value] = acquirer?.values ?? [];
   const content = value === undefined ? null : describeValue(resource, value, layouts);
   const hold = holds.listStates(resource).at(-1)?.record;
   const purpose: Purpose =
     rules?.match(resource)?.intent ?? content?.recognition?.usage?.purpose ?? hold?.purpose ?? "mutex";
-  const name = findLearningName(holds, { resource, purpose });
+  const lock = { resource, purpose };
   if (acquirer?.address === address) {
-    if (at - acquirer.at >= (PURPOSES[purpose].age?.probeMs ?? 0)) traced.noteOwnRelease(name, node, comparesToken);
-  } else if (purpose === "schedule") traced.forgetOwnReleases(name);
+    if (at - acquirer.at >= (PURPOSES[purpose].age?.probeMs ?? 0))
+      records.openHabits(lock).noteOwnRelease(node, comparesToken);
+  } else if (purpose === "schedule") records.openHabits(lock).forgetOwnReleases();
   else if (hold !== undefined && (acquirer === null || acquirer.at <= hold.firstSeenAt)) {
     const own = hold.connections.find((each) => each.node === node);
     // Where holders compare their token, a plain delete comes from someone who cleans up after them.
-    const isByHolder = comparesToken || traced.find(name)?.comparesToken !== true;
-    if (isByHolder && own?.address !== address && isOutlasted(hold)) traced.noteOutlasted(name, at);
+    const isByHolder = comparesToken || records.findHabits(lock)?.comparesToken !== true;
+    if (isByHolder && own?.address !== address && isOutlasted(hold)) records.openHabits(lock).noteOutlasted(at);
   }
-  if (!comparesToken || !acquirer?.wasOnlyIfAbsent || !content?.fingerprint || !looksUnique(content)) return false;
+  if (!comparesToken || !acquirer?.wasOnlyIfAbsent || !content?.fingerprint) return false;
   return (
-    !isNamedLikeData(resource, content.recognition?.id) &&
-    traced.noteLockCycle(holds.families.find(resource), content.fingerprint)
+    mayProve("releases", resource, content) &&
+    records.openHabits(wholeFamily).noteComparedRelease(content.fingerprint, PROOFS.releases.behavior.timesMin)
   );
-}
-
-/** Whether the hold's connection has closed for a reason that could be taken for a crash the next time. */
-export function isOutlasted({ connections }: HoldRecord): boolean {
-  const { status, cause } = selectConnection(connections) ?? {};
-  return status === "closed" && cause !== "server" && cause !== "console" && cause !== "timeout";
 }

@@ -1,6 +1,6 @@
 import { type HoldRecord, hostOf } from "@/lib/contract";
-import type { Observation } from "../observation";
 import type { TracedKey } from "../../observe/traces/traced-key";
+import type { Observation } from "../observation";
 
 const HOSTS_MAX = 5;
 
@@ -14,17 +14,18 @@ export function takeRefusals(
   isWaiter: (token: string | null) => boolean,
   now: number,
 ): Extract<Observation, { kind: "refusals" }> | null {
-  const [waits = []] = keys
+  const roles = keys.map((key) => key.roles);
+  const [waits = []] = roles
     .map(({ retries }) => retries?.listWaiting(now).filter(({ token }) => isWaiter(token)) ?? [])
     .sort((a, b) => b.length - a.length);
-  const count = Math.max(0, ...keys.map(({ newRefusals }) => newRefusals));
+  const count = Math.max(0, ...roles.map(({ newRefusals }) => newRefusals));
   if (count + waits.length === 0 && !hold.refusals?.waiting) return null;
-  for (const key of keys) key.newRefusals = 0;
+  for (const each of roles) each.newRefusals = 0;
   const since = Math.max(hold.startedAt, Math.min(now, ...waits.map((each) => each.since)));
   return {
     kind: "refusals",
     count,
-    lastAt: Math.max(hold.refusals?.lastAt ?? hold.startedAt, ...keys.map(({ refusedAt }) => refusedAt)),
+    lastAt: Math.max(hold.refusals?.lastAt ?? hold.startedAt, ...roles.map(({ refusedAt }) => refusedAt)),
     waiting: waits.length === 0 ? null : { count: waits.length, longestMs: Math.max(0, Math.round(now - since)) },
     hosts: [...new Set(waits.map(({ address }) => hostOf(address)))].sort().slice(0, HOSTS_MAX),
   };

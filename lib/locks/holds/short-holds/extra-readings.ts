@@ -1,4 +1,4 @@
-import type { Family } from "../../recognize/lock-families";
+import type { Estimates } from "./family-estimates";
 
 /** All families share so many probes, and regain one in this time. */
 const PROBES_MAX = 100;
@@ -16,7 +16,7 @@ export class ExtraReadings {
   #spentUntil = Number.NEGATIVE_INFINITY;
 
   /** A probe reads a key as soon as it is written, to see whether it is a lock. */
-  admitProbe(family: Family, now: number): boolean {
+  admitProbe(family: Estimates, now: number): boolean {
     const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** Math.max(0, family.probes - FIRST_PROBES));
     if (now - family.probedAt < pauseMs || this.#spentUntil > now) return false;
     this.#spentUntil = Math.max(this.#spentUntil, now - PROBES_MAX * REGAIN_MS) + REGAIN_MS;
@@ -26,7 +26,7 @@ export class ExtraReadings {
   }
 
   /** An anchor reads a busy lock in the next turn, to tell its acquires from its releases. */
-  admitAnchor(family: Family, now: number): boolean {
+  admitAnchor(family: Estimates, now: number): boolean {
     family.anchors += 1;
     return family.anchors <= FIRST_ANCHORS || now - family.rhythm.surprisedAt < SURPRISE_MS;
   }

@@ -1,20 +1,22 @@
 import { countDrops, pushBounded } from "@/lib/contract";
 import { type Clock, quorumOf } from "@/lib/engine/core";
 import { confirmKey, hasLockWord, isBeyondNames, isConfirmedByAgreement, looksLikeLock } from "@/lib/masters/layouts";
-import type { ViewContext } from "../../observe/context";
 import type { Failures } from "../../common/failures";
-import type { Holds } from "../holds";
-import type { HoldState } from "../state";
-import type { LockRow } from "../../diagnose/rows/row";
-import type { KeyState } from "../../observe/mirror/key-state";
+import { forEachInSlices } from "../../common/timing";
+import type { ViewContext } from "../../observe/context";
+import type { KeyState, NodeKeyState, Sighting } from "../../observe/mirror/key-state";
 import type { Mirror } from "../../observe/mirror/mirror";
 import { isGap, type OwnDelay } from "../../observe/own-delay";
-import { forEachInSlices } from "../../common/timing";
+import type { Proof } from "../../recognize/confirmations";
+import type { FamilyRecord, FamilyRecords } from "../../recognize/family-records";
+import { isCoveredByCycles } from "../../recognize/proofs";
+import type { Holds } from "../holds";
+import type { HoldState } from "../state";
 import { agree, findMedian, type NodeSpan } from "./agree";
 import { decode, type Span } from "./decode";
 import { ExtraReadings } from "./extra-readings";
-import { type Family, LockFamilies } from "../../recognize/lock-families";
-import { createTrail, type Sighting, type Trail, takeStretch } from "./trail";
+import { type Estimates, FamilyEstimates } from "./family-estimates";
+import { createTrail, type Trail, takeStretch } from "./trail";
 
 /** Names that are followed at a time, those among them that are not known to be locks, and the messages of one on one node. */
 const NAMES_MAX = 30_000;
@@ -34,7 +36,8 @@ const PENDING_MS = 10 * 60_000;
 const SLACK_MS = 10;
 
 interface Activity {
-  family: Family;
+  family: FamilyRecord;
+  estimates: Estimates;
   readonly isDeclared: boolean;
   /** Cycles confirm this name, but not every name of its family. */
   isCycled: boolean;
@@ -45,6 +48,11 @@ interface Activity {
   decodedAt: number;
   /** The recorded holds that were first seen by then are matched with their messages. */
   matchedUntil: number;
+}
+
+interface AssessedKeys extends Proof {
+  readonly resource: string;
+  readonly states: readonly NodeKeyState[];
 }
 
 interface ShortHoldsSetup {
@@ -60,7 +68,8 @@ interface ShortHoldsSetup {
 
 /** Counts and times the holds that end before they are read, from the arrival of tracking messages. Times are monotonic milliseconds. */
 export class ShortHolds {
-  readonly families: LockFamilies;
+  readonly #records: FamilyRecords;
+  readonly #estimates: FamilyEstimates;
   readonly #setup: ShortHoldsSetup;
   readonly #active = new Map<string, Activity>();
   readonly #extra = new ExtraReadings();
@@ -68,7 +77,8 @@ export class ShortHolds {
 
   constructor(setup: ShortHoldsSetup) {
     this.#setup = setup;
-    this.families = new LockFamilies(setup.holds.families);
+    this.#records = setup.holds.familyRecords;
+    this.#estimates = new FamilyEstimates(this.#records);
   }
 
   /** @returns whether the name is probably a lock's */
@@ -82,15 +92,15 @@ export class ShortHolds {
     // A burst of locks must not pass for other traffic, which would end the tracking.
     if (activity === undefined) return this.#overflowAt === now;
     const { mirror } = this.#setup;
-    const { family, trails } = activity;
+    const { family, estimates, trails } = activity;
     trails[node] ??= createTrail(mirror.table.find(resource)?.seen[node] ?? null);
     const { times, phase } = trails[node];
     pushBounded(times, now, MESSAGES_MAX, "short_holds");
     activity.lastAt = now;
     if (family.isConfirmed || activity.isDeclared || activity.isCycled) return true;
     const isNamedLock = hasLockWord(resource);
-    const mayBeAcquire = (phase + times.length) % 2 === 1 && (family.isShortLived || isNamedLock);
-    if (mayBeAcquire && this.#extra.admitProbe(family, now))
+    const mayBeAcquire = (phase + times.length) % 2 === 1 && (estimates.isShortLived || isNamedLock);
+    if (mayBeAcquire && this.#extra.admitProbe(estimates, now))
       void this.#setup.failures.settle("estimates", this.#probe(resource));
     return isNamedLock;
   }
@@ -107,19 +117,19 @@ export class ShortHolds {
     const activity = this.#active.get(resource);
     if (activity === undefined) return;
     const { key, receivedAt } = sighting;
-    if (key !== null && isFirstPair(activity.trails[node])) activity.family.pairsToVerify = PAIRS_AFTER_TWO_WRITES;
+    if (key !== null && isFirstPair(activity.trails[node])) activity.estimates.pairsToVerify = PAIRS_AFTER_TWO_WRITES;
     if (key === null || activity.isDeclared || key.valueKind !== "other" || looksLikeLock(resource, key))
       activity.trails[node]?.sightings.push(sighting);
     else {
-      activity.family.ignoredUntil = receivedAt + IGNORE_MS;
+      activity.estimates.ignoredUntil = receivedAt + IGNORE_MS;
       this.#active.delete(resource);
     }
   }
 
   /** A lock was assessed. */
-  noteLock({ resource, confirmedBy, observedBy, states }: LockRow): void {
+  noteLock({ resource, confirmedBy, observedBy, states }: AssessedKeys): void {
     if (confirmedBy === null) return;
-    const family = this.families.open(resource, true);
+    const family = this.#records.open(resource, true);
     family.isConfirmed ||= observedBy !== null && observedBy !== "cycles";
     const hold = this.#setup.holds.listStates(resource).at(-1);
     if (states.length > 1 && hold?.record.kind === "hold") family.isOnOneServer = hold.quorum === 1;
@@ -130,13 +140,13 @@ export class ShortHolds {
     const { clock, holds } = this.#setup;
     const activity = this.#active.get(resource);
     if (activity !== undefined) activity.isCycled = true;
-    for (const hold of this.families.takeDeferred(resource)) holds.noteInferred(hold, clock.now());
+    for (const hold of this.#estimates.takeDeferred(resource)) holds.noteInferred(hold, clock.now());
   }
 
   /** Whether the short holds of a family cannot be counted now. */
   isPartial(pattern: string, now: number): boolean {
     const answering = this.#setup.mirror.watches.filter(({ column }) => !column.isSilent);
-    const needed = this.families.find(pattern)?.isOnOneServer ? Math.max(1, answering.length) : this.#quorum;
+    const needed = this.#records.find(pattern)?.isOnOneServer ? Math.max(1, answering.length) : this.#quorum;
     return answering.filter((watch) => watch.isReported(pattern)).length < needed || now - this.#overflowAt < WAIT_MS;
   }
 
@@ -157,7 +167,7 @@ export class ShortHolds {
   #countConfirmed(): void {
     const { clock, holds, isClient } = this.#setup;
     const now = clock.now();
-    for (const hold of this.families.takeConfirmed(now - PENDING_MS, isClient)) holds.noteInferred(hold, now);
+    for (const hold of this.#estimates.takeConfirmed(now - PENDING_MS, isClient)) holds.noteInferred(hold, now);
   }
 
   #settleName(resource: string, stall: ViewContext["stall"], isLast: boolean): void {
@@ -173,13 +183,13 @@ export class ShortHolds {
 
   #settleLock(resource: string, activity: Activity, now: number, stall: ViewContext["stall"], isLast: boolean): void {
     const { holds, mirror } = this.#setup;
-    const { family, trails, lastAt } = activity;
+    const { family, estimates, trails, lastAt } = activity;
     const isQuiet = isLast || now - lastAt >= QUIET_MS;
     const isLock = family.isConfirmed || activity.isDeclared || activity.isCycled;
-    if (isLock && !isQuiet && trails.some(isBusy) && this.#extra.admitAnchor(family, now))
+    if (isLock && !isQuiet && trails.some(isBusy) && this.#extra.admitAnchor(estimates, now))
       for (const watch of mirror.watches) watch.hurry(resource);
-    if (!isQuiet && family.pairsToVerify > 0 && (isLock || hasLockWord(resource)) && trails.some(isFirstPair)) {
-      family.pairsToVerify -= 1;
+    if (!isQuiet && estimates.pairsToVerify > 0 && (isLock || hasLockWord(resource)) && trails.some(isFirstPair)) {
+      estimates.pairsToVerify -= 1;
       for (const watch of mirror.watches) watch.hurry(resource);
     }
     if (!isQuiet && (now - activity.decodedAt < QUIET_MS || trails.every(isPlain))) return;
@@ -194,9 +204,13 @@ export class ShortHolds {
       }),
     );
     if (isLock) for (const hold of inferred) holds.noteInferred(hold, now);
-    else if (inferred.length + activity.spans.length > 0) this.families.defer(resource, inferred);
+    else if (inferred.length + activity.spans.length > 0) this.#estimates.defer(resource, inferred);
     if (isQuiet && (now - lastAt > WAIT_MS || trails.every((trail) => !trail?.phase))) this.#active.delete(resource);
-    else activity.family = this.families.open(resource);
+    else {
+      // The family may have merged into a wider one.
+      activity.family = this.#records.open(resource);
+      activity.estimates = this.#estimates.of(activity.family);
+    }
   }
 
   get #quorum(): number {
@@ -205,13 +219,14 @@ export class ShortHolds {
 
   #begin(resource: string, now: number): Activity | undefined {
     if (isBeyondNames(resource)) return undefined;
-    const { holds, mirror } = this.#setup;
+    const { mirror } = this.#setup;
     const isDeclared = mirror.patterns.confirms(resource);
-    const isCycled = holds.cycled.covers(resource) && !mirror.patterns.isMarkedAs("not_locks", resource);
-    const family = this.families.open(resource, isDeclared || isCycled);
+    const isCycled = isCoveredByCycles(this.#records, resource) && !mirror.patterns.isMarkedAs("not_locks", resource);
+    const family = this.#records.open(resource, isDeclared || isCycled);
+    const estimates = this.#estimates.of(family);
     const { size } = this.#active;
     const isLock = isDeclared || isCycled || family.isConfirmed;
-    if (!isLock && (now < family.ignoredUntil || (size >= UNCONFIRMED_NAMES_MAX && !hasLockWord(resource))))
+    if (!isLock && (now < estimates.ignoredUntil || (size >= UNCONFIRMED_NAMES_MAX && !hasLockWord(resource))))
       return undefined;
     if (size >= NAMES_MAX) {
       countDrops("short_holds");
@@ -220,6 +235,7 @@ export class ShortHolds {
     }
     const activity = {
       family,
+      estimates,
       isDeclared,
       isCycled,
       trails: [],
@@ -243,7 +259,7 @@ export class ShortHolds {
     if (keys.some(({ clientTag }) => clientTag)) void this.#setup.readNewClients();
     for (const key of keys) {
       const isLock = confirmKey(resource, key) !== null || isAgreed(key);
-      const family = this.families.open(resource, isLock);
+      const family = this.#records.open(resource, isLock);
       family.isConfirmed ||= isLock;
       family.isOnOneServer =
         this.#active.get(resource)?.trails.filter(Boolean).length === 1 &&
@@ -253,8 +269,8 @@ export class ShortHolds {
   }
 
   #decode(activity: Activity, now: number, isQuiet: boolean): readonly Span[] {
-    const { family, trails, spans } = activity;
-    const { rhythm } = family;
+    const { family, estimates, trails, spans } = activity;
+    const { rhythm } = estimates;
     activity.decodedAt = now;
     const isOneHold = spans.length === 0 && trails.every(isPlain);
     let isCompared = false;
@@ -278,7 +294,7 @@ export class ShortHolds {
       trail.startedAt = decoded.startedAt;
       for (const span of decoded.spans) if (span.endedAt - span.startedAt <= WAIT_MS) spans.push({ node, ...span });
     }
-    family.isShortLived ||= spans.length > 0;
+    estimates.isShortLived ||= spans.length > 0;
     const quorum = family.isOnOneServer || (activity.isCycled && !family.isConfirmed) ? 1 : this.#quorum;
     if (isOneHold && spans.length >= quorum) return [findMedian(spans.splice(0))];
     const { holds, rest } = agree(spans, quorum);

@@ -1,16 +1,11 @@
 // What one node has shown of one key. Times are monotonic milliseconds.
 
-import { mayReuseValue } from "@/lib/masters/layouts";
-import type { KeyState } from "../../observe/mirror/key-state";
+import type { KeyState, Sighting } from "../../observe/mirror/key-state";
+import { findValueScope } from "../../recognize/value-scope";
+import { isProbablySameHold } from "../same-hold";
 
 /** Messages and replies use two connections, so a message that arrives this soon after a reply may be of an earlier change. */
 const RACE_MS = 3;
-
-export interface Sighting {
-  readonly sentAt: number;
-  readonly receivedAt: number;
-  readonly key: KeyState | null;
-}
 
 export interface Trail {
   /** When each message arrived that is not decoded yet. */
@@ -56,5 +51,5 @@ export function takeStretch(trail: Trail, takesRest: boolean): Stretch {
 
 function isSameHold(before: KeyState | null, key: KeyState | null, messages: number): boolean {
   if (before === null || key === null || before.fingerprint !== key.fingerprint) return false;
-  return messages === 1 || Boolean(key.clientTag) || !mayReuseValue(key.recognition);
+  return isProbablySameHold(messages === 1 ? "renewed" : "rewritten", findValueScope(key));
 }

@@ -1,6 +1,13 @@
 import { quorumOf } from "@/lib/engine/core";
 import type { ViewContext } from "../../observe/context";
-import { earliestEnd, isChanged, isRenewed, JUMP_MS, latestEnd, type NodeKeyState } from "../../observe/mirror/key-state";
+import {
+  earliestEnd,
+  isChanged,
+  isRenewed,
+  JUMP_MS,
+  latestEnd,
+  type NodeKeyState,
+} from "../../observe/mirror/key-state";
 
 /**
  * Whether the expiry that decides the lock moved forward: the quorum-th latest, or the latest of a token on fewer nodes. A renewal that reaches one

@@ -1,8 +1,16 @@
-import type { LockRow } from "../../diagnose/rows/row";
+import type { VerdictKind } from "@/lib/engine/core";
+import type { Recognition } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
+import type { Claim } from "./claims";
 
 /** What is used of a lock. */
-type Judged = Pick<LockRow, "verdict" | "fingerprint" | "votes" | "recognition" | "claims">;
+interface Judged {
+  readonly verdict: VerdictKind;
+  readonly fingerprint: string | null;
+  readonly votes: number;
+  readonly recognition: Recognition | null;
+  readonly claims: readonly Claim[];
+}
 
 interface Counts {
   /** Locks that were on several nodes with the same token. */

@@ -1,8 +1,10 @@
-import type { HolderClient, LockHolding, WaitingClient } from "@/lib/contract";
+import type { ClientIdentity, HolderClient, LockHolding, WaitingClient } from "@/lib/contract";
 import type { NodeKeyState } from "../mirror/key-state";
 
 /** A reconnect or a short pause must not raise an issue, so an absence is recorded only after this time. */
 export const ABSENT_MS = 3000;
+/** How long a request waits for the clients, so that a slow node does not delay it. */
+export const CLIENTS_MS_MAX = 300;
 
 /** The client that holds one lock. */
 export interface HolderFacts {
@@ -16,6 +18,20 @@ export interface HolderFacts {
   readonly validUntil?: number | undefined;
   /** Set if it is disconnected without having closed its connections: since when, and how long its process had run by then. */
   readonly loss: { readonly at: number; readonly processAgeMs: number } | null;
+}
+
+/** What a client reports of one hold. At this time or later, its client listed it as held, or released it without the nodes showing that. Each is reported several times. */
+export interface HoldReport {
+  readonly kind: "claim" | "late_release";
+  readonly client: ClientIdentity;
+  readonly at: number;
+  /** The same time, at the latest. */
+  readonly latestAt: number;
+  readonly receivedAt: number;
+  /** The start that it reports, at the latest. */
+  readonly startedAt: number;
+  /** See `ClientReport.hasExactTimes`. */
+  readonly isExact: boolean;
 }
 
 /** What is known about clients. Every method answers from memory. */

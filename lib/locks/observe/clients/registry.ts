@@ -10,16 +10,12 @@ import { type Clock, quorumOf } from "@/lib/engine/core";
 import { type ClientCommand, type ClientReport, ENTRIES_MAX, type ReportedWait } from "@/lib/engine/redis";
 import type { ClientCapability, Master } from "@/lib/masters";
 import type { Failures } from "../../common/failures";
-import type { HoldReport } from "../../holds/observation";
-import { NONE } from "../../holds/state";
-import type { LockRows } from "../../diagnose/rows/lock-rows";
-import { Rotation } from "../../diagnose/rows/rotation";
-import type { LockRow } from "../../diagnose/rows/row";
-import { joinRows } from "../../diagnose/rows/row-groups";
-import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
+import { rotate } from "../../common/rotate";
 import { forEachInSlices, sleep } from "../../common/timing";
+import { type ClientTag, isRenewed, type NodeKeyState } from "../mirror/key-state";
 import type { Client, Presence } from "./client";
-import type { ClientDirectory, HolderFacts } from "./directory";
+import type { ClientDirectory, HolderFacts, HoldReport } from "./directory";
+import type { ListedLock, ListedLocks } from "./listed-locks";
 import { Messenger, type SendResult } from "./messenger";
 import { type ClientNode, ClientRecords } from "./records";
 
@@ -46,6 +42,8 @@ const RUN_IDS_MAX = 1000;
 const SERVER_LISTS_MAX = 8;
 const LATEST_LOCKS_MAX = 16;
 
+const NO_WAITERS: readonly WaitingClient[] = [];
+
 const REFUSALS: readonly (readonly [ClientCapability, effect: string, grant: string])[] = [
   ["records", "Client records cannot be listed", "+zrange +getrange ~redlock:{guard}:*"],
   ["subscribers", "Disconnected clients cannot be detected", "+pubsub|numsub"],
@@ -61,7 +59,7 @@ interface RegistrySetup {
   readonly clock: Clock;
   readonly failures: Failures;
   readonly wallClock: () => number;
-  readonly rows: LockRows;
+  readonly locks: ListedLocks;
   /** Whether the key patterns allow showing this name. */
   isVisible(resource: string): boolean;
   readLocks(resources: readonly string[]): Promise<ReadonlyMap<string, readonly NodeKeyState[]>>;
@@ -83,7 +81,6 @@ export class ClientRegistry implements ClientDirectory {
   readonly #suspects = new Set<string>();
   /** The locks that were taken over, as last found. */
   #takenOver: readonly string[] = [];
-  readonly #unidentified: Rotation;
   /** Recent lookups of single locks, shared by all pages that show them. */
   readonly #lookups = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
   /** Since when the connection to each node is unbroken. */
@@ -100,7 +97,6 @@ export class ClientRegistry implements ClientDirectory {
 
   constructor(setup: RegistrySetup) {
     this.#setup = setup;
-    this.#unidentified = new Rotation(setup.rows, 1);
     this.#nodes = setup.masters.filter((master): master is ClientNode => master.clients !== undefined);
     this.records = new ClientRecords(this.#nodes, setup.wallClock);
     this.#messenger = new Messenger(this.#nodes, setup.clock, (...report) =>
@@ -122,7 +118,7 @@ export class ClientRegistry implements ClientDirectory {
   }
 
   /** Call it when a lock has changed. */
-  noteLock({ resource, fingerprint, states }: LockRow): void {
+  noteLock({ resource, fingerprint, states }: ListedLock): void {
     if (this.#find(fingerprint, states)?.baselines.has(resource)) this.#suspects.add(resource);
   }
 
@@ -167,7 +163,7 @@ export class ClientRegistry implements ClientDirectory {
   }
 
   listWaiters(resource: string): readonly WaitingClient[] {
-    if (this.#waiters.size === 0) return NONE;
+    if (this.#waiters.size === 0) return NO_WAITERS;
     const waiters = (this.#waiters.get(resource) ?? []).map(({ client, wait }) => {
       const { id, name, host, pid, status } = client.view;
       return { id, name, host, pid, status, label: wait.label, waitingMs: wait.waitingMs };
@@ -297,7 +293,7 @@ export class ClientRegistry implements ClientDirectory {
       (view.status === "responsive" && (holds.size + waits.length > 0 || reportedAt < this.#rollCalledAt));
     // Without a quorum, clients wait for locks that nobody holds.
     const isTroubled = this.#nodes.filter((node) => node.status().isVoting).length < quorumOf(this.#nodes.length);
-    if (this.#setup.rows.all.size > 0 || isTroubled || clients.some(isOfInterest) || this.#setup.expectsReports())
+    if (this.#setup.locks.all.size > 0 || isTroubled || clients.some(isOfInterest) || this.#setup.expectsReports())
       this.#busyAt = now;
     if (now - this.#busyAt < BUSY_FOR_MS || now - this.#rollCalledAt >= QUIET_ROLL_CALL_MS - POLL_EVERY_MS / 2)
       return true;
@@ -313,7 +309,7 @@ export class ClientRegistry implements ClientDirectory {
   /** Fingerprints are short, so an entry that outlives its lock could match another one. */
   #pruneOwners(): void {
     const { owners } = this.records;
-    const rows = this.#setup.rows.all;
+    const rows = this.#setup.locks.all;
     // A command that reads a single lock has no rows.
     if (owners.size === 0 || rows.size === 0) return;
     const known = new Set(this.#takenOver.map((resource) => rows.get(resource)?.fingerprint));
@@ -327,11 +323,8 @@ export class ClientRegistry implements ClientDirectory {
 
   /** Key patterns can hide a key prefix from the scan. One unidentified lock at a time is tried, as most have random tokens. */
   async #findKeyPrefix(): Promise<void> {
-    const [row] = this.#unidentified.take(
-      this.#setup.clock.now(),
-      () => this.#setup.rows.groups.select(isUnidentified),
-      ({ fingerprint, states }) => !this.#find(fingerprint, states),
-    );
+    const { locks, clock } = this.#setup;
+    const row = locks.takeUnidentified(clock.now(), ({ fingerprint, states }) => !this.#find(fingerprint, states));
     if (row?.fingerprint == null) return;
     await this.records.lookUp(row.resource, row.fingerprint, findTag(row.fingerprint, row.states)?.clientId);
     if (!this.#find(row.fingerprint, row.states)) this.#nextPrefixPoll = this.#polls + SLOW_POLLS;
@@ -339,14 +332,14 @@ export class ClientRegistry implements ClientDirectory {
 
   /** Finds locks that have another holder than their token names: taken over, or renewed although the client is absent. */
   async #checkLocks(): Promise<void> {
-    const { rows } = this.#setup;
+    const { locks } = this.#setup;
     const doubtful: [fingerprint: string, keyPrefix: string][] = [];
     for (const client of this.records.clients.values()) {
       if (client.absentSince === null || !client.hasLocks) client.baselines.clear();
       client.hasLocks = false;
       client.isRenewedWhileAbsent = false;
       for (const { fingerprint, resources } of client.holds.values()) {
-        const row = rows.all.get(resources[0] ?? "");
+        const row = locks.all.get(resources[0] ?? "");
         const isOthers = row?.fingerprint === fingerprint && this.#find(fingerprint, row.states) !== client;
         if (isOthers) doubtful.push([fingerprint, client.keyPrefix]);
       }
@@ -378,7 +371,7 @@ export class ClientRegistry implements ClientDirectory {
     // Read anew: the mirror may not have seen the client's own last renewal yet.
     const read = await this.#setup.readLocks([...unread.keys()]);
     for (const [resource, { client, fingerprint }] of unread)
-      setBounded(client.baselines, resource, { fingerprint, states: read.get(resource) ?? [] }, rows.all.size);
+      setBounded(client.baselines, resource, { fingerprint, states: read.get(resource) ?? [] }, locks.all.size);
   }
 
   /** Decides the status of the clients that have not replied since `since`. */
@@ -511,24 +504,19 @@ export class ClientRegistry implements ClientDirectory {
   }
 
   /** Visits the locks that clients report or whose clients have changed, and some others of each client in turn. */
-  #forEachRow(visit: (row: LockRow) => void): Promise<void> {
-    const { rows, clock } = this.#setup;
+  #forEachRow(visit: (row: ListedLock) => void): Promise<void> {
+    const { locks, clock } = this.#setup;
     const { clients, hasNewClient, hasNewOwner } = this.records;
     this.records.hasNewClient = false;
     this.records.hasNewOwner = false;
-    const parts = rows.groups.list().map((group) => {
-      const { first } = group;
-      if (hasNewOwner || (hasNewClient && isUnidentified(first)) || first.hasActivity || !first.hasSameClients(this))
-        return group;
-      return { rows: first.client === null ? NONE : rotate(group.rows, this.#polls, LOCK_READS_MAX) };
-    });
+    const selected = locks.selectToCompare(this, { hasNewClient, hasNewOwner }, this.#polls);
     const held = [...clients.values()].flatMap(({ holds }) =>
       [...holds.values()].flatMap(({ resources }) => resources),
     );
     const names = new Set([...this.#suspects, ...this.#waiters.keys(), ...held]);
-    for (const { resource } of joinRows(parts)) names.add(resource);
+    for (const { resource } of selected) names.add(resource);
     return forEachInSlices(clock, names, (resource) => {
-      const row = rows.find(resource);
+      const row = locks.find(resource);
       if (row === undefined) this.#suspects.delete(resource);
       else visit(row);
     });
@@ -539,10 +527,6 @@ export class ClientRegistry implements ClientDirectory {
     if (fingerprint === null || clients.size === 0) return undefined;
     return clients.get(owners.get(fingerprint) ?? findTag(fingerprint, states)?.clientId ?? "");
   }
-}
-
-function isUnidentified({ isTagged, client }: LockRow): boolean {
-  return isTagged && client === null;
 }
 
 function findTag(fingerprint: string | null, states: readonly NodeKeyState[]): ClientTag | null {
@@ -556,12 +540,6 @@ function isRenewedSince(before: readonly NodeKeyState[], after: readonly NodeKey
     if (silent !== null || key?.fingerprint !== fingerprint || later?.fingerprint !== fingerprint) return false;
     return later.sentAt > key.sentAt && isRenewed(key, later);
   });
-}
-
-/** Up to `size` items, others in each turn. */
-function rotate<Item>(items: readonly Item[], turn: number, size: number): readonly Item[] {
-  const start = (turn % Math.max(1, Math.ceil(items.length / size))) * size;
-  return items.slice(start, start + size);
 }
 
 function escapeLabel<Call extends { readonly label: string | null }>(call: Call): Call {

@@ -8,6 +8,7 @@ import {
   mayBeListed,
   TELLING_NAME,
 } from "@/lib/masters/layouts";
+import type { Interest } from "../interest";
 import type { DropReason } from "./dropped-keys";
 import { hasOtherExpiry, type KeyContent, type KeyExpiry, type StoredKey } from "./key-state";
 import type { KeyTable, Rank, Row } from "./key-table";
@@ -29,22 +30,13 @@ export const MEMORY_ROOM: Readonly<Record<Rank, number>> = {
   unreadable: 0.5,
 };
 
-interface AdmissionSetup extends AdmissionHints {
+interface AdmissionSetup extends Partial<Pick<Interest, "findCertainty" | "isLockToken" | "isClient">> {
   readonly table: KeyTable;
   readonly patterns: Patterns;
   readonly layouts: Layouts;
   readonly masters: readonly Master[];
   /** Every key that matches the patterns is listed, whatever its value. */
   readonly listsEverything: boolean;
-}
-
-export interface AdmissionHints {
-  /** How a resource is listed now; undefined when it is not. */
-  findCertainty?(resource: string): "confirmed" | "possible" | undefined;
-  /** Whether a client record of the engine, a trace or the name's cycles show that this token is a lock's. */
-  isLockToken?(resource: string, fingerprint: string, content: KeyContent): boolean;
-  /** Whether the engine's client of this ID is known. */
-  isClient?(clientId: string): boolean;
 }
 
 /**

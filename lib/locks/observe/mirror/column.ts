@@ -2,9 +2,8 @@ import type { Scan } from "@/lib/contract";
 import type { Clock, Fault, MonotonicMs } from "@/lib/engine/core";
 import type { KeyReading, KeyTtl, Master, ReadAnswer, ScanAnswer, ScanStep } from "@/lib/masters";
 import { isBeyondNames, isHelperKey, type Layouts, prefixesOf } from "@/lib/masters/layouts";
-import type { Stall } from "../own-delay";
 import { forEachInSlices } from "../../common/timing";
-import { UnreadShards } from "./unread-shards";
+import type { Stall } from "../own-delay";
 import type { Admission } from "./admission";
 import type { Reports } from "./changes";
 import {
@@ -22,6 +21,7 @@ import type { KeyTable, LeftOut, Row } from "./key-table";
 import type { LockNames } from "./lock-names";
 import type { Patterns } from "./patterns";
 import { type Gap, gapIn, gapOf } from "./scan-reasons";
+import { UnreadShards } from "./unread-shards";
 
 /**
  * A node that replied so recently is not reported as unreachable after a timeout: several requests are under way at a time, and one delay
@@ -61,7 +61,7 @@ export interface KeyChange {
   readonly stall?: Stall;
 }
 
-/** Told when what is known of a node changes: see `Monitor`. */
+/** Told when what is known of a node changes: see `loop/reader.ts`. */
 export interface ColumnListener {
   /** Work that nobody waits for has thrown. */
   readonly failed?: (error: unknown) => void;

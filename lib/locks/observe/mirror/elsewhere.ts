@@ -1,15 +1,13 @@
 import { asSighting, type KeyTtl } from "@/lib/masters";
 import { isHelperKey } from "@/lib/masters/layouts";
+import type { Interest } from "../interest";
 import type { ColumnScan, ColumnSetup } from "./column";
 import { describeExample } from "./scan-reasons";
 
 /** Keys read to find out whether some match no pattern. */
 const SAMPLE_KEYS = 250;
 
-export interface ElsewhereSetup extends Pick<ColumnSetup, "master" | "layouts" | "patterns"> {
-  /** A lock was listed since the start, from any node. */
-  hasListed(): boolean;
-}
+export type ElsewhereSetup = Pick<ColumnSetup, "master" | "layouts" | "patterns"> & Pick<Interest, "hasListed">;
 
 /**
  * Keys of one node that the console does not read: those in other databases, and those that match no pattern.

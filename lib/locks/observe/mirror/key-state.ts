@@ -43,6 +43,13 @@ export interface NodeKeyState {
   readonly roundTripMs: number | null;
 }
 
+/** One reading of a key on one node. Times are monotonic milliseconds. */
+export interface Sighting {
+  readonly sentAt: number;
+  readonly receivedAt: number;
+  readonly key: KeyState | null;
+}
+
 /** In place of the Redis type of a key whose content must not be shown. */
 export const HIDDEN_TYPE = "hidden";
 

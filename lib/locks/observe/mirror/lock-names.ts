@@ -1,6 +1,6 @@
 import type { Clock } from "@/lib/engine/core";
 import { hasLockWord, type Layouts, prefixesOf } from "@/lib/masters/layouts";
-import type { LockRules } from "../../recognize/rules";
+import type { DeclaredRules, Interest } from "../interest";
 import type { Patterns } from "./patterns";
 
 /** A server compares each write with every tracked prefix. */
@@ -9,17 +9,11 @@ const UPDATE_EVERY_MS = 500;
 /** The engine's clients keep their records here. */
 const CLIENTS_PREFIX = "redlock:{guard}:";
 
-export interface KnownFamilies {
-  /** The families in which a lock was confirmed, also before the start. */
-  listLockFamilies(): Iterable<string>;
-  familyOf(name: string): string;
-}
-
-interface LockNamesSetup extends KnownFamilies {
+interface LockNamesSetup extends Pick<Interest, "listLockFamilies" | "familyOf"> {
   readonly clock: Clock;
   readonly layouts: Layouts;
   readonly patterns: Patterns;
-  readonly rules?: LockRules;
+  readonly rules?: DeclaredRules;
 }
 
 /** The names that are probably locks, whatever their values: by a word, a layout, a rule or their family. */

@@ -1,12 +1,13 @@
-import type { InventoryOptions } from "../../inventory-options";
+import { waitAtMost } from "../../common/timing";
+import type { Interest } from "../interest";
 import type { Stall } from "../own-delay";
 import type { Pace } from "../pace";
-import { waitAtMost } from "../../common/timing";
-import { Admission, type AdmissionHints } from "./admission";
+import type { Sources } from "../sources";
+import { Admission } from "./admission";
 import type { ColumnListener, NodeColumn } from "./column";
 import { earliestEnd, type NodeKeyState } from "./key-state";
 import { KeyTable } from "./key-table";
-import { type KnownFamilies, LockNames } from "./lock-names";
+import { LockNames } from "./lock-names";
 import { Patterns } from "./patterns";
 import { NodeWatch } from "./watch";
 
@@ -25,11 +26,9 @@ const PROOFS_AWAITED = 20;
 /** Between two scans for missed changes. */
 const VERIFY_EVERY_MS = 30_000;
 
-interface MirrorSetup extends InventoryOptions, AdmissionHints, KnownFamilies {
+interface MirrorSetup extends Sources, Interest {
   readonly pace: Pace;
   readonly listener: ColumnListener;
-  /** Whether any lock was listed since the start. */
-  hasListed(): boolean;
   isTraced(node: string): boolean;
 }
 

@@ -1,5 +1,5 @@
 import { globMatcher, isHelperKey } from "@/lib/masters/layouts";
-import type { LockRules } from "../../recognize/rules";
+import type { DeclaredRules } from "../interest";
 
 /** A pattern that matches every name says nothing about any of them. */
 export function listConfirmingMatchers(patterns: readonly string[]): ((key: string) => boolean)[] {
@@ -13,9 +13,9 @@ export class Patterns {
   readonly #matchesAll: boolean;
   readonly #confirming: readonly ((key: string) => boolean)[];
   readonly #unmatched: Map<string, (key: string) => boolean>;
-  readonly #rules: LockRules | undefined;
+  readonly #rules: DeclaredRules | undefined;
 
-  constructor(patterns: readonly string[], rules?: LockRules) {
+  constructor(patterns: readonly string[], rules?: DeclaredRules) {
     this.#rules = rules;
     this.all = patterns;
     this.#matchesAll = patterns.includes("*");

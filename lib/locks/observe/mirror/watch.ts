@@ -1,11 +1,11 @@
 import type { Scan } from "@/lib/contract";
-import { EARLY_MS, type Pace } from "../pace";
 import { within } from "../../common/timing";
+import type { Interest } from "../interest";
+import { EARLY_MS, type Pace } from "../pace";
 import { type ColumnSetup, NodeColumn } from "./column";
 import type { KeyFate } from "./continuity";
 import { Elsewhere, type ElsewhereSetup } from "./elsewhere";
 import { Follower, type Interruption, PROOF_WITHIN_MS } from "./follower";
-import type { KnownFamilies } from "./lock-names";
 import { NamePoller } from "./name-poller";
 import { type PassEnd, Scanner, STEP_KEYS_MAX } from "./scanner";
 
@@ -30,7 +30,7 @@ const RETRY_MS = 250;
 /** The first scan waits so long for the tracking connection, which would make it start again, milliseconds. */
 const FEED_WITHIN_MS = 200;
 
-export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<KnownFamilies, "familyOf"> {
+export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<Interest, "familyOf"> {
   /** Other programs use the servers, too. */
   readonly isShared: boolean;
   /** Between two scans for missed changes, milliseconds. */

@@ -1,8 +1,9 @@
 import { append } from "@/lib/contract";
 import { isNamedLikeData, prefixesOf } from "@/lib/masters/layouts";
 import { RecentMap } from "../../common/recent-map";
+import type { Interest } from "../interest";
 import type { ColumnSetup, NodeColumn } from "./column";
-import { findPrefix, type KnownFamilies } from "./lock-names";
+import { findPrefix } from "./lock-names";
 
 const SAMPLE_MS = 2000;
 /** A sample reads so many keys of one family, of the names that begin alike, and in all. */
@@ -14,7 +15,7 @@ const WRITES_MAX = 20_000;
 const CANDIDATE_WRITES_MAX = 400;
 const CANDIDATES_MAX = 16;
 
-export interface SamplerSetup extends ColumnSetup, Pick<KnownFamilies, "familyOf"> {
+export interface SamplerSetup extends ColumnSetup, Pick<Interest, "familyOf"> {
   readonly column: NodeColumn;
 }
 

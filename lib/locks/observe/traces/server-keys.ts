@@ -93,7 +93,7 @@ export class ServerKeys {
 
   forgetUnused(now: number): void {
     for (const [resource, key] of this.#keys) {
-      key.retries?.forgetOld(now);
+      key.roles.retries?.forgetOld(now);
       if (now - key.usedAt < FREE_MS) continue;
       if (key.acquirer !== null && key.expiresAt !== null && now < key.expiresAt && this.#interest.isListed(resource))
         continue;

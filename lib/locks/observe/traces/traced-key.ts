@@ -1,14 +1,21 @@
 // Who wrote one key on one server, as far as the model of the key can tell. Times are monotonic milliseconds, except in the model.
 
 import { setBounded } from "@/lib/contract";
-import { hasEffect, isOwnAction, KeyModel, type KeyStep, type KeyUse, mayBeToken, type Tenure } from "@/lib/masters";
-import { Retries } from "./retries";
+import {
+  hasEffect,
+  isOwnAction,
+  KeyModel,
+  KeyRoles,
+  type KeyStep,
+  type KeyUse,
+  listCompared,
+  SECOND_COMMAND_MS,
+  type Tenure,
+} from "@/lib/masters";
 
 const REMEMBERED_MAX = 32;
 /** A server reads its clock once for many commands, so an attempt this close to an expiry may have had either result. */
 const EXPIRY_ERROR_MS = 25;
-/** A refused client's `EXPIRE` follows within this time, possibly over another connection of its pool. */
-const SECOND_COMMAND_MS = 1000;
 const NO_OUTCOMES = new Map();
 
 /** A connection that acquired or renewed the key. Values are as MONITOR prints them. */
@@ -34,10 +41,7 @@ export class TracedKey {
   /** Of the model's latest hold; null where the trace cannot tell. */
   acquirer: Writer | null = null;
   renewer: Writer | null = null;
-  /** The refusals behind that hold that no sample has taken yet. */
-  newRefusals = 0;
-  refusedAt = Number.NEGATIVE_INFINITY;
-  retries: Retries | null = null;
+  readonly roles = new KeyRoles();
   usedAt = Number.NEGATIVE_INFINITY;
   writtenAt = Number.NEGATIVE_INFINITY;
   /** When each recent token was first released after its last acquire. */
@@ -50,8 +54,6 @@ export class TracedKey {
   /** The last expiry that a hold may have followed, and the refusals just before it. */
   #expiredAt = Number.NEGATIVE_INFINITY;
   #refusedNearExpiry: readonly KeyUse[] = [];
-  #refusedWithoutTtlAt = Number.NEGATIVE_INFINITY;
-  #refusedAddresses: Map<string, true> | null = null;
   #isKnownAbsent = false;
   /** When the trace began to follow the model's latest hold; infinite before the first use, and after a reset. */
   #followedSince = Number.POSITIVE_INFINITY;
@@ -151,7 +153,7 @@ export class TracedKey {
     this.#isKnownAbsent = false;
     this.acquirer = null;
     this.renewer = null;
-    this.newRefusals = 0;
+    this.roles.newRefusals = 0;
     if (!(isAcquire || isWrite) || isOwnAction(use)) return;
     const { address } = use;
     this.acquirer = {
@@ -163,8 +165,8 @@ export class TracedKey {
       wasOnlyIfAbsent: hasEffect(use, "create", "probe"),
     };
     for (const value of values) this.releasedAt.delete(value);
-    this.#refusedAddresses?.delete(address);
-    this.retries?.noteAcquire(address, values.find(mayBeToken) ?? null);
+    // The model has no step for a write without any condition.
+    if (!isAcquire) this.roles.noteAcquire(address, values);
     for (const rival of rivals) this.#doubtAcquirer(rival);
   }
 
@@ -175,15 +177,16 @@ export class TracedKey {
     if (isSameValue && rival.address !== address) this.acquirer = null;
   }
 
-  #noteStep({ kind, use, tenure, withdrawsRefusal }: KeyStep, acquirer: Writer | null): KeyEvent | null {
-    if (withdrawsRefusal && this.#refusedAddresses?.delete(use.address)) {
-      this.retries?.noteAcquire(use.address, null);
-      this.newRefusals = Math.max(0, this.newRefusals - 1);
+  #noteStep(step: KeyStep, acquirer: Writer | null): KeyEvent | null {
+    const { kind, use, tenure } = step;
+    const isReentry = kind === "acquired" && this.acquirer?.at !== this.usedAt && use.script !== null;
+    const mayRenew = isReentry && this.roles.mayRenew(use, this.usedAt);
+    const isAccepted = this.roles.add(step, this.usedAt);
+    if (kind === "refused") {
+      this.#noteRefusalNearExpiry(use, tenure);
+      return { kind };
     }
-    if (kind === "refused") this.#noteRefusal(use, tenure);
-    if (kind === "refused") return { kind };
-    if (kind === "renewed" || (kind === "acquired" && this.acquirer?.at !== this.usedAt && use.script !== null))
-      this.#noteRenewal(use);
+    if (mayRenew || (kind === "renewed" && isAccepted)) this.#noteRenewal(use);
     if (kind === "renewed" || kind === "acquired") return null;
     const compared = listCompared(use);
     const token = compared.find((each) => tenure.values.has(each));
@@ -196,39 +199,17 @@ export class TracedKey {
       : null;
   }
 
-  #noteRefusal(use: KeyUse, tenure: Tenure): void {
-    const created = use.effects.find(({ kind }) => kind === "create");
-    const token = (created ? [created.value ?? ""] : use.script?.tokens)?.find(mayBeToken) ?? null;
+  #noteRefusalNearExpiry(use: KeyUse, tenure: Tenure): void {
     if (tenure.until - use.at <= EXPIRY_ERROR_MS)
       this.#refusedNearExpiry = [...this.#refusedNearExpiry.slice(-REMEMBERED_MAX), use];
     if (tenure.from - this.#expiredAt <= EXPIRY_ERROR_MS && use.at - tenure.from <= SECOND_COMMAND_MS)
       this.#doubtAcquirer(use);
-    // Some holders renew by trying to acquire first.
-    if (token !== null && tenure.values.has(token) && tenure.addresses.has(use.address)) return;
-    if (created?.ttlMs === Number.POSITIVE_INFINITY) this.#refusedWithoutTtlAt = this.usedAt;
-    this.#refusedAddresses ??= new Map();
-    setBounded(this.#refusedAddresses, use.address, true, 8 * REMEMBERED_MAX);
-    this.retries ??= new Retries();
-    this.retries.noteRefusal(use.address, token, this.usedAt);
-    this.newRefusals += 1;
-    this.refusedAt = this.usedAt;
   }
 
   #noteRenewal(use: KeyUse): void {
     const { address } = use;
     const values = listCompared(use);
-    const mayBeRefused =
-      hasEffect(use, "create") ||
-      this.#refusedAddresses?.has(address) ||
-      this.usedAt - this.#refusedWithoutTtlAt <= SECOND_COMMAND_MS;
-    if (values.length === 0 && mayBeRefused) return;
     const kind = values.length > 0 ? "renewal" : this.renewer?.address === address ? "plain_renewal" : "ttl_change";
     this.renewer = { kind, address, at: this.usedAt, values, followsDelete: false, wasOnlyIfAbsent: false };
   }
-}
-
-/** The tokens that a command or a script may have compared with the key's value. */
-function listCompared(use: KeyUse): readonly string[] {
-  if (use.script !== null) return hasEffect(use, "compare", "leave") ? use.script.tokens : [];
-  return use.effects.flatMap(({ only }) => (typeof only === "string" && mayBeToken(only) ? only : []));
 }

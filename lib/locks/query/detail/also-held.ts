@@ -1,8 +1,8 @@
 import { type LockDetail, maySeeKey, maySeeLock, type Person, readableKey } from "@/lib/contract";
 import { confirmKey, hasLockWord, isNamedLikeData, looksLikeLock } from "@/lib/masters/layouts";
 import { investigate } from "../../diagnose/assess/phrases";
-import type { Namesake, NamesakeReader } from "../key-search/namesake-reader";
 import type { LockRules } from "../../recognize/rules";
+import type { Namesake, NamesakeReader } from "../key-search/namesake-reader";
 
 const PLACES_MAX = 5;
 const ADVICE = investigate(

@@ -6,24 +6,29 @@ import { assess } from "../../diagnose/assess/assess";
 import { diagnose } from "../../diagnose/assess/diagnose";
 import { isHeld, type LockFacts } from "../../diagnose/assess/facts";
 import { findBaseline, hasBaseline } from "../../diagnose/assess/limits";
-import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context";
+import { type AssessedLock, toLockState } from "../../diagnose/lock-state";
+import { readFairQueues } from "../../diagnose/waits/fair-queues";
 import { dateSharers } from "../../holds/sharers";
 import { isLasting } from "../../holds/state";
 import { describeTimeline } from "../../holds/timeline";
-import type { InventoryOptions } from "../../inventory-options";
-import { type AssessedLock, toLockState } from "../../diagnose/lock-state";
+import { selectDeciding, toEpoch, type ViewContext } from "../../observe/context";
+import type { Sources } from "../../observe/sources";
 import { readTopology } from "../../observe/topology";
-import { readFairQueues } from "../../diagnose/waits/fair-queues";
 import { describeSharing, hintsOf } from "./hints";
 import { nextChanceOf, obstaclesOf } from "./obstacles";
 import { describeQueued, waitersOf } from "./waiters";
+
+export interface DetailSources extends Pick<Sources, "masters" | "layouts"> {
+  /** What this console holds under a name. */
+  readonly ownedByConsole: (resource: string) => LockDetail["ownedByConsole"];
+}
 
 /** A lock with everything its own page shows. Reads its waiters from the nodes. */
 export async function detailOf(
   assessed: AssessedLock,
   holds: readonly HoldRecord[],
   context: ViewContext,
-  { masters, layouts, ownedByConsole }: Pick<InventoryOptions, "masters" | "layouts" | "ownedByConsole">,
+  { masters, layouts, ownedByConsole }: DetailSources,
 ): Promise<LockDetail> {
   const { resource, verdict, hold, nodes } = assessed.facts;
   const { usual, length, lastRenewedAt } = hold;

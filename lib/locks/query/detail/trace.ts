@@ -1,8 +1,8 @@
 import { type HoldRecord, type LockDetail, TRACE_MS_DEFAULT, TRACE_MS_MAX, toConclusion } from "@/lib/contract";
 import type { LockFacts } from "../../diagnose/assess/facts";
 import { investigate } from "../../diagnose/assess/phrases";
-import { toEpoch, type ViewContext } from "../../observe/context";
 import type { Conclusions } from "../../diagnose/waits/conclusions";
+import { toEpoch, type ViewContext } from "../../observe/context";
 
 const MARGIN_MS = 2000;
 const RETRYING = "Clients that keep retrying. Those that wait without sending commands are not counted.";

@@ -1,8 +1,9 @@
 import { type DatabaseSample, type DiscoveryAnswer, type FamilyOf, groupedBy } from "@/lib/contract";
 import { globMatcher } from "@/lib/masters/layouts";
 import { notCountedOf } from "../../observe/context";
-import type { InventoryOptions } from "../../inventory-options";
 import { listConfirmingMatchers } from "../../observe/mirror/patterns";
+import type { Sources } from "../../observe/sources";
+import type { LockRules } from "../../recognize/rules";
 import { sampleDatabases } from "./database-sample";
 import { groupsOf, patternsLine, type Sample } from "./groups";
 import { type NodeSample, readExisting, sampleNode } from "./node-sample";
@@ -10,8 +11,8 @@ import { type NodeSample, readExisting, sampleNode } from "./node-sample";
 /** Groups in one report. */
 const GROUPS_MAX = 200;
 
-export interface DiscoveryOptions
-  extends Pick<InventoryOptions, "masters" | "clock" | "wallClock" | "layouts" | "rules"> {
+export interface DiscoveryOptions extends Pick<Sources, "masters" | "clock" | "wallClock" | "layouts"> {
+  readonly rules?: LockRules;
   /** As the operator set them; null when not set. */
   readonly patternsSet: readonly string[] | null;
   /** The console reads the keys that fit one of these. */

@@ -1,8 +1,8 @@
 import type { KeyReading, Master } from "@/lib/masters";
-import type { InventoryOptions } from "../../inventory-options";
-import { contentOf } from "../../observe/mirror/key-state";
 import { RecentMap } from "../../common/recent-map";
 import { waitAtMost } from "../../common/timing";
+import { contentOf } from "../../observe/mirror/key-state";
+import type { Sources } from "../../observe/sources";
 
 /** What lock libraries put before a name by default. `:1:` is that of Django's cache. */
 const PREFIXES = ["redlock:", "lock:", "locks:", "lock.", "mutex:", "medusa_lock:", ":1:"];
@@ -33,7 +33,7 @@ interface Lookup {
   readonly ready: Promise<void>;
 }
 
-type Options = Pick<InventoryOptions, "masters" | "layouts" | "clock" | "waitsForStatus">;
+type Options = Pick<Sources, "masters" | "layouts" | "clock" | "waitsForStatus">;
 
 /** Reads a lock's namesakes by name, without a scan. What cannot be read in time is left out. */
 export class NamesakeReader {

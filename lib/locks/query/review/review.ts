@@ -8,13 +8,15 @@ import {
   suggestPattern,
 } from "@/lib/contract";
 import { hasLockWord, isLockLibraryToken, suggestsData } from "@/lib/masters/layouts";
+import { RecentMap } from "../../common/recent-map";
 import { has } from "../../diagnose/assess/facts";
-import type { Holds } from "../../holds/holds";
+import type { LockStore } from "../../diagnose/lock-store";
 import type { LockRows } from "../../diagnose/rows/lock-rows";
 import type { LockRow } from "../../diagnose/rows/row";
 import type { RowGroup } from "../../diagnose/rows/row-groups";
 import { isPublic } from "../../diagnose/rows/traits";
-import { RecentMap } from "../../common/recent-map";
+import type { Holds } from "../../holds/holds";
+import { isCoveredByCycles } from "../../recognize/proofs";
 import type { LockRules } from "../../recognize/rules";
 import { type Candidate, ratePattern } from "./evidence";
 
@@ -43,14 +45,15 @@ export class PossibleLocks {
   /** By pattern, so that a stream of one-time names does not push out a lock that is taken once a minute. */
   readonly #recent = new RecentMap<Map<string, Shape & { readonly goneAt: number }>>(RECENT_PATTERNS_MAX);
 
-  constructor(rows: LockRows, holds: Holds, rules: LockRules | undefined) {
-    this.#rows = rows;
-    this.#holds = holds;
+  constructor(store: LockStore, rules: LockRules | undefined) {
+    this.#rows = store.rows;
+    this.#holds = store.holds;
     this.#rules = rules;
+    store.onGone = (row, now) => this.#noteGone(row, now);
   }
 
   /** A lock has left the list. */
-  noteGone(row: LockRow, now: number): void {
+  #noteGone(row: LockRow, now: number): void {
     const { resource, confirmedBy, verdict } = row;
     // Keys on a minority are what a failed attempt leaves, also of a lock that its masters confirm.
     if (confirmedBy !== null || verdict === "leftover" || verdict === "split") return;
@@ -65,8 +68,8 @@ export class PossibleLocks {
 
   /** Whether cycles or a trace have confirmed its family. */
   #isLearned(resource: string): boolean {
-    const { cycled, traced, families } = this.#holds;
-    return cycled.covers(resource) || traced.find(families.find(resource))?.isConfirmed === true;
+    const records = this.#holds.familyRecords;
+    return isCoveredByCycles(records, resource) || records.isConfirmedByTrace(resource);
   }
 
   #suggest(resource: string): string {

@@ -1,8 +1,8 @@
 import { isLockLibraryToken } from "@/lib/masters/layouts";
-import { earliestEnd, type KeyState } from "../../observe/mirror/key-state";
-import type { Sighting } from "../../holds/short-holds/trail";
+import { earliestEnd, type KeyState, type Sighting } from "../../observe/mirror/key-state";
+import { PROOFS } from "../proofs";
 
-const CYCLES_MIN = 10;
+const CYCLES_MIN = PROOFS.cycles.behavior.timesMin;
 const WITHIN_MS = 24 * 3_600_000;
 const TYPICAL_MS_MAX = 60_000;
 /** `SET` and `EXPIRE` look like a handover, so a token of no known library must also be seen to be gone this often. */

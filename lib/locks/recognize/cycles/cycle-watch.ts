@@ -1,13 +1,14 @@
 import type { Clock } from "@/lib/engine/core";
 import { confirmKey, hasLockWord } from "@/lib/masters/layouts";
 import type { Failures } from "../../common/failures";
-import type { Holds } from "../../holds/holds";
-import type { LockRow } from "../../diagnose/rows/row";
-import type { Mirror } from "../../observe/mirror/mirror";
 import { RecentMap } from "../../common/recent-map";
-import type { Sighting } from "../../holds/short-holds/trail";
+import type { Sighting } from "../../observe/mirror/key-state";
+import type { Mirror } from "../../observe/mirror/mirror";
+import type { Proof } from "../confirmations";
+import type { FamilyRecords } from "../family-records";
+import { PROOFS } from "../proofs";
 import { CycleCount } from "./cycle-count";
-import { CYCLED_NAME_LENGTH_MAX, mayConfirmName } from "./names";
+import { CYCLED_NAME_LENGTH_MAX } from "./names";
 import { ProbeBudget } from "./probe-budget";
 
 const NEW_MAX = 10_000;
@@ -37,7 +38,9 @@ interface CycleWatchSetup {
   readonly clock: Clock;
   readonly mirror: Mirror;
   readonly failures: Failures;
-  readonly holds: Holds;
+  readonly records: FamilyRecords;
+  /** Whether few names differ from this masked one only in an ID. */
+  hasFewNames(masked: string): boolean;
   onConfirmed(resource: string): void;
 }
 
@@ -62,11 +65,11 @@ export class CycleWatch {
     candidate.messages += 1;
     if (isKnown || candidate.messages < FIRST_PROBED_MESSAGE) return;
     if (now < candidate.pausedUntil || candidate.probesUnderWay >= PROBES_AT_ONCE) return;
-    const { holds, failures } = this.#setup;
+    const { records, failures } = this.#setup;
     // The key is not read yet, and Laravel keeps its locks under the prefix of its cache.
     if (candidate.messages === FIRST_PROBED_MESSAGE && !this.#isEligible(resource, "laravel"))
       this.#ignore(resource, now);
-    else if (this.#budget.admit(resource, holds.families.mask(resource), candidate.cycles.count, now))
+    else if (this.#budget.admit(resource, records.families.mask(resource), candidate.cycles.count, now))
       void failures.settle("estimates", this.#probe(resource, candidate, now));
   }
 
@@ -94,22 +97,22 @@ export class CycleWatch {
   }
 
   /** A lock that something else confirms needs no count. */
-  noteLock({ resource, confirmedBy }: LockRow): void {
+  noteLock({ resource, confirmedBy }: Proof & { readonly resource: string }): void {
     if (confirmedBy !== null && this.#find(resource) !== undefined) this.#ignore(resource, this.#setup.clock.now());
   }
 
   #noteProgress(resource: string, candidate: Candidate): void {
-    const { holds, onConfirmed } = this.#setup;
+    const { records, hasFewNames, onConfirmed } = this.#setup;
     const { cycles } = candidate;
     if (cycles.isLock) {
       this.#forget(resource);
-      this.#budget.release(resource, holds.families.mask(resource));
-      holds.cycled.add({ name: resource, libraryId: cycles.libraryId });
+      this.#budget.release(resource, records.families.mask(resource));
+      records.noteCycles(resource, cycles.libraryId);
       onConfirmed(resource);
     } else if (cycles.count > candidate.mostCycles) {
       candidate.mostCycles = cycles.count;
       candidate.futileProbes = 0;
-      if (cycles.count === 1 && !holds.expectations.hasFewNames(holds.families.mask(resource))) return;
+      if (cycles.count === 1 && !hasFewNames(records.families.mask(resource))) return;
       this.#new.delete(resource);
       this.#recurring.set(resource, candidate);
     }
@@ -131,7 +134,7 @@ export class CycleWatch {
     const { patterns } = this.#setup.mirror;
     if (hasLockWord(resource) || patterns.confirms(resource) || patterns.isMarkedAs("not_locks", resource))
       return false;
-    return mayConfirmName(resource, layoutId);
+    return !PROOFS.cycles.behavior.excludesName(resource, layoutId);
   }
 
   #find(resource: string): Candidate | undefined {

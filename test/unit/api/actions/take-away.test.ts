@@ -245,10 +245,10 @@ test.each([
   async (status, hasMissedRenewal, identifyHolders, options, isSkipped) => {
     context = { ...context, cluster: { ...context.cluster, config: { ...context.cluster.config, identifyHolders } } };
     const connection = { address: "192.0.2.7:4000", name: null, library: null, status, closedAt: null };
-    const lock = await inventory.detail("stuck");
+    const lock = await inventory.lookup.detail("stuck");
     const evidence = hasMissedRenewal ? [{ kind: "stopped_renewing" as const, text: "", numbers: {} }] : [];
     const traced = { ...lock, evidence, holder: lock.holder && { ...lock.holder, connection } };
-    vi.spyOn(inventory, "detail").mockResolvedValue(traced);
+    vi.spyOn(inventory.lookup, "detail").mockResolvedValue(traced);
     vi.spyOn(inventory, "findListed").mockReturnValue([traced]);
     const preview = await expire({ dryRun: true });
     const kinds = status === "closed" ? ["not_watched"] : ["not_watched", `connection_${status}`];
@@ -266,10 +266,10 @@ test.each([
 );
 
 test("every lock of a crashed client has the same check, whether or not others wait for it", async () => {
-  const lock = await inventory.detail("stuck");
+  const lock = await inventory.lookup.detail("stuck");
   const client = { id: "0a1b2c3d4e5f", name: "worker", host: "web-1", pid: 7, statusSince: 0 };
   const holder = lock.holder && { ...lock.holder, client: { ...client, status: "disconnected" as const } };
-  vi.spyOn(inventory, "detail").mockResolvedValue({ ...lock, holder });
+  vi.spyOn(inventory.lookup, "detail").mockResolvedValue({ ...lock, holder });
   expect(lock.advice.check).toBeNull();
   expect((await expire({ dryRun: true })).check).toMatch(/^Has worker.* exited, and is the lock meant to end with it/);
 });

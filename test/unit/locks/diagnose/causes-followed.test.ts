@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type AuditEntry, createHold, type HoldRecord } from "@/lib/contract";
+import { listActionOutcomes, summarizeActions } from "@/lib/locks/diagnose/issues/action-outcomes";
 import { entriesByLock, readAction } from "@/lib/locks/holds/operator-actions";
 import { createState } from "@/lib/locks/holds/state";
-import { listActionOutcomes, summarizeActions } from "@/lib/locks/diagnose/issues/action-outcomes";
 
 const AT = 1_800_000_000_000;
 

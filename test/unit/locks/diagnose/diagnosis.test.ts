@@ -12,7 +12,7 @@ async function start(settings: Partial<ConstructorParameters<typeof Simulation>[
   const inventory = await simulation.startConsole();
   onTestFinished(() => simulation.stopConsole());
   await simulation.advanceTo(0);
-  return { simulation, inventory, read: () => simulation.clock.until(inventory.detail(LOCK)) };
+  return { simulation, inventory, read: () => simulation.clock.until(inventory.lookup.detail(LOCK)) };
 }
 
 test("a leaked lock with a long TTL opens with its age, and its TTL is a second fact", async () => {
@@ -69,7 +69,7 @@ test("a leader's lock that ends while no console runs becomes critical after 15 
     await simulation.advanceTo(time);
     expect(await readIssues(simulation, inventory)).toMatchObject([{ kind: "no_leader", severity }]);
   }
-  const { diagnosis } = await simulation.clock.until(inventory.detail(LOCK));
+  const { diagnosis } = await simulation.clock.until(inventory.lookup.detail(LOCK));
   expect(diagnosis.facts.join(" ")).toContain("ended while unobserved");
 });
 
@@ -105,7 +105,9 @@ test("the age of a hold from before the console is a lower bound", async () => {
   const inventory = await simulation.startConsole();
   onTestFinished(() => inventory.stop());
   await simulation.advanceTo(170);
-  expect((await simulation.clock.until(inventory.detail(LOCK))).diagnosis.headline).toMatch(/^Held at least 1m,/);
+  expect((await simulation.clock.until(inventory.lookup.detail(LOCK))).diagnosis.headline).toMatch(
+    /^Held at least 1m,/,
+  );
 });
 
 test.each(["unidentified", "engine"] as const)("a holder (%s) keeps renewing until it dies", async (library) => {
@@ -130,7 +132,7 @@ test.each<Record<string, number>>([{ [LOCK]: 600 }, {}])(
     simulation.worker("shop").acquire(LOCK, { ttl: 7200 });
     await simulation.advanceTo(3600);
     const inventory = await simulation.startConsole();
-    const lock = await simulation.clock.until(inventory.detail(LOCK));
+    const lock = await simulation.clock.until(inventory.lookup.detail(LOCK));
     expect(lock.advice.reason).toContain("Its age is unknown");
     expect(labelAdvice(lock.advice, lock)).toBe("Unknown");
   },
@@ -145,6 +147,6 @@ test.each(["unidentified", "engine"] as const)(
     simulation.stopConsole();
     await simulation.advanceTo(150);
     const inventory = await simulation.startConsole();
-    expect(noteRenewing(await simulation.clock.until(inventory.detail(LOCK)))).toBe("Keeps renewing");
+    expect(noteRenewing(await simulation.clock.until(inventory.lookup.detail(LOCK)))).toBe("Keeps renewing");
   },
 );

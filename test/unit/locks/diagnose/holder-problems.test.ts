@@ -4,9 +4,9 @@ import { progress } from "@/lib/alerts/progress";
 import type { StoredAlert } from "@/lib/alerts/state";
 import { type ClientStatus, causeSchema, type HolderClient, type LockHolding } from "@/lib/contract";
 import { advise } from "@/lib/locks/diagnose/assess/advice";
-import type { ClientDirectory } from "@/lib/locks/observe/clients/directory";
 import { Causes } from "@/lib/locks/diagnose/issues/issues";
 import { buildBlockingTree } from "@/lib/locks/diagnose/waits/blocking";
+import type { ClientDirectory } from "@/lib/locks/observe/clients/directory";
 import { clusterOf } from "../../../support/fakes/view-fixtures";
 import { contextAt, newLockStore, onAll, statesAt } from "./lock-store-rig";
 

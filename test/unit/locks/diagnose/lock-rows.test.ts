@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { locksQuerySchema, SEVERITY } from "@/lib/contract";
-import { pageOf } from "@/lib/locks/query/page";
 import type { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { pageOf } from "@/lib/locks/query/page";
 import { runs } from "../../../support/soak";
 import { contextAt, newLockStore, onAll, reassessAll, statesAt } from "./lock-store-rig";
 

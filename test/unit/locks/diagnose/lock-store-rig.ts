@@ -1,8 +1,8 @@
 import { monotonicMs, nodeId } from "@/lib/engine/core";
-import type { ViewContext } from "@/lib/locks/observe/context";
-import { describeTimeline } from "@/lib/locks/holds/timeline";
 import { toLockState } from "@/lib/locks/diagnose/lock-state";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { describeTimeline } from "@/lib/locks/holds/timeline";
+import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
 
 const NODES = ["a", "b", "c", "d", "e"];

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { monotonicMs } from "@/lib/engine/core";
-import type { ViewContext } from "@/lib/locks/observe/context";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import type { ViewContext } from "@/lib/locks/observe/context";
 import type { NodeKeyState } from "@/lib/locks/observe/mirror/key-state";
 import { contextAt, judged, newLockStore, onAll, statesAt, timelineOf } from "./lock-store-rig";
 

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { locksQuerySchema } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { fingerprintOf } from "@/lib/engine/redis";
-import { pageOf } from "@/lib/locks/query/page";
 import { type NodeKeyState, ReplyTimes, storedKeyOf } from "@/lib/locks/observe/mirror/key-state";
+import { pageOf } from "@/lib/locks/query/page";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { contextAt, newLockStore } from "./lock-store-rig";
 

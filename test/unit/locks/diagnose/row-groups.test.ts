@@ -1,10 +1,11 @@
 import { expect, test, vi } from "vitest";
 import type { Rule } from "@/lib/contract";
 import { SeededRandom } from "@/lib/engine/testing";
-import { HeldFamilies } from "@/lib/locks/query/held-families";
 import { Causes } from "@/lib/locks/diagnose/issues/issues";
-import { RowGroups } from "@/lib/locks/diagnose/rows/row-groups";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { RowGroups } from "@/lib/locks/diagnose/rows/row-groups";
+import { HeldFamilies } from "@/lib/locks/query/held-families";
+import { PossibleLocks } from "@/lib/locks/query/review/review";
 import { LockRules } from "@/lib/locks/recognize/rules";
 import { clusterNode, clusterOf, NODE_IDS } from "../../../support/fakes/view-fixtures";
 import { contextAt, statesAt } from "./lock-store-rig";
@@ -37,6 +38,7 @@ test.each([1, 2, 3])("families, issues and the review equal a recount of every l
   const rules = new LockRules([{ pattern: "order:*", kind: "locks", expectedHoldMs: 2000 } as Rule]);
   const store = new LockStore({ listsEverything: true, maxTtlMs: null, rules });
   store.queues.measure = (name) => (name.endsWith("77") ? { count: 2, longestMs: name.length } : null);
+  const possible = new PossibleLocks(store, rules);
   const kinds = new Set<string>();
   let now = 0;
   const judge = (name: string, text: string): void => {
@@ -63,7 +65,7 @@ test.each([1, 2, 3])("families, issues and the review equal a recount of every l
         .map(({ resource }) => resource)
         .sort(),
     })),
-    review: store.possible
+    review: possible
       .review({ role: "operator", patterns: null }, now)
       .groups.map(({ pattern, keys }) => `${pattern} ${keys}`)
       .sort(),

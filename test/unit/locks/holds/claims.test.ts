@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import type { ViewContext } from "@/lib/locks/observe/context";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
+import type { ViewContext } from "@/lib/locks/observe/context";
 import type { LocksOn } from "@/lib/masters/layouts";
 import { contextAt, statesAt, viewOf } from "../diagnose/lock-store-rig";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type RecordedConnection, selectConnection } from "@/lib/contract";
 import { followConnection } from "@/lib/locks/observe/traces/connection-status";
-import { Retries } from "@/lib/locks/observe/traces/retries";
 import { ClientList } from "@/lib/masters/trace/client-list";
+import { Retries } from "@/lib/masters/trace/retries";
 
 const ADDRESS = "10.4.1.17:51844";
 const NEW: RecordedConnection = {

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import type { AuditEntry } from "@/lib/contract";
-import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
 import { HoldBudget } from "@/lib/locks/holds/budget";
 import { Holds } from "@/lib/locks/holds/holds";
 import type { Reading, Sight } from "@/lib/locks/holds/observation";
 import { describeTimeline } from "@/lib/locks/holds/timeline";
+import type { HolderFacts } from "@/lib/locks/observe/clients/directory";
 import { statesAt } from "../diagnose/lock-store-rig";
 
 test("a busy pattern gets a small share of the stored holds, and leaves room for a quiet one and for its own notable ones", () => {
@@ -47,7 +47,8 @@ function seen(more: Partial<Reading> = {}, changes: Partial<Sight> = {}): Readin
       quorum: 1,
     },
     ...{ remainingMs, expiresAt, expiry: null, findHolder: null, isRenewed: false, hasSilentNodes: false },
-    ...{ hasSameKeys: false, isFound: false, isRevoked: false, isUnique: true, namesHolder: true },
+    ...{ hasSameKeys: false, isFound: false, isRevoked: false, scope: "unique", namesHolder: true },
+    fate: more.isRenewed ? "renewed" : "unchanged",
     sight: ["free", "leftover"].includes(verdict) ? gone() : sight(`${fingerprint}@${expiresAt}`, changes),
     ...more,
   };
@@ -99,8 +100,8 @@ describe("how a hold ends", () => {
   });
 
   test("a value that repeats begins a new hold if the key had expired before it was written", () => {
-    const again = (reportedAt: number) => seen({ isUnique: false, isRenewed: true, votes: 1 }, reported(reportedAt));
-    holds.observe("r", seen({ isUnique: false }));
+    const again = (reportedAt: number) => seen({ scope: "reusable", isRenewed: true, votes: 1 }, reported(reportedAt));
+    holds.observe("r", seen({ scope: "reusable" }));
     at = 10_100;
     holds.observe("r", again(9950));
     at = 19_300;

@@ -53,7 +53,7 @@ test("a lock whose handovers all come as one message loses at most a quarter of 
 test.each([0, 2])("on five masters with %i down, only what a quorum had is a hold", async (down) => {
   const world = await open(5, down);
   await expectTrueFigures(world, { ...HOT, name: () => "sku:1", hasFailedAttempts: true });
-  expect(world.inventory.isPartial("sku:*")).toBe(false);
+  expect(world.inventory.record.isPartial("sku:*")).toBe(false);
 });
 
 test("a hold that the record has seen is counted once", async () => {
@@ -87,23 +87,24 @@ test("beside 5,000 cache writes a second, confirmed families stay counted, and o
     for (let write = 0; write < 500; write += 1) masters[0]?.set(`cache:${write}`, "{}", Number.POSITIVE_INFINITY);
     await clock.advance(100);
   }
-  expect(inventory.scan().nodes).toMatchObject([{ mode: "tracking" }]);
+  expect(inventory.progress.scan().nodes).toMatchObject([{ mode: "tracking" }]);
   await expectTrueFigures(world, ORDERS);
-  const listPartial = (): string[] => ["order:*:lock", "mutex:*", "*:lock"].filter((name) => inventory.isPartial(name));
+  const listPartial = (): string[] =>
+    ["order:*:lock", "mutex:*", "*:lock"].filter((name) => inventory.record.isPartial(name));
   expect(listPartial()).toEqual(["mutex:*", "*:lock"]);
 
   for (const name of ["mutex:1", "7:lock"]) masters[0]?.set(name, "0123456789abcdef0123456789abcdef", 60_000);
   await clock.advance(8000);
-  expect(Array.from(inventory.listNames(), ({ resource }) => resource).sort()).toEqual(["7:lock", "mutex:1"]);
+  expect(Array.from(inventory.names.listNames(), ({ resource }) => resource).sort()).toEqual(["7:lock", "mutex:1"]);
   expect(listPartial()).toEqual([]);
 
   masters[0]?.flush("this");
   await clock.advance(3000);
-  const ends = ["mutex:1", "7:lock"].map(async (name) => (await inventory.listHolds(name)).holds[0]?.end);
+  const ends = ["mutex:1", "7:lock"].map(async (name) => (await inventory.lookup.listHolds(name)).holds[0]?.end);
   expect(await clock.until(Promise.all(ends))).toEqual(["lost", "lost"]);
 
   await clock.advance(300_000);
-  expect(inventory.scan().nodes).toMatchObject([{ mode: "tracking", state: "complete" }]);
+  expect(inventory.progress.scan().nodes).toMatchObject([{ mode: "tracking", state: "complete" }]);
 });
 
 test.each(["expiry", "release"])("the pause between two recorded holds is no hold, after each %s", async (end) => {

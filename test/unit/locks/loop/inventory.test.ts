@@ -58,13 +58,13 @@ test("locks renewed since the last reading do not end for the mirror when their 
   for (const name of names) setOn("abcde", name);
   // Before the next reading of everything.
   await until(() => performance.now() - startedAt > 3000, "the old time to be over");
-  const { timeline } = await inventory.detail("jobs:299");
+  const { timeline } = await inventory.lookup.detail("jobs:299");
   expect(timeline.map(({ kind }) => kind)).toEqual(["seen", "renewed"]);
 });
 
 describe("what is usual for a lock", () => {
   const names = Array.from({ length: 6 }, (_, index) => `jobs:${index}`);
-  const usualOfLast = async () => (await inventory.detail("jobs:5")).usualHoldMs;
+  const usualOfLast = async () => (await inventory.lookup.detail("jobs:5")).usualHoldMs;
   const lockAll = () => {
     for (const [index, name] of names.entries()) setOn("abcde", name, `${index}${TOKEN.slice(1)}`);
   };
@@ -79,12 +79,12 @@ describe("what is usual for a lock", () => {
     lockAll();
     await inventory.start();
     await releaseFive();
-    inventory.takeHolds(true);
+    inventory.record.takeHolds(true);
     expect(await usualOfLast()).toBeNull();
     lockAll();
     await until(async () => (await inventory.list(EVERYTHING)).total === 6, "five new ones");
     await releaseFive();
-    inventory.takeHolds(true);
+    inventory.record.takeHolds(true);
     expect(await usualOfLast()).not.toBeNull();
   });
 
@@ -96,7 +96,7 @@ describe("what is usual for a lock", () => {
     for (const master of masters) master.fault = null;
     await until(async () => (await inventory.list(EVERYTHING)).total === 6, "the locks to be found");
     await releaseFive();
-    inventory.takeHolds(true);
+    inventory.record.takeHolds(true);
     expect(await usualOfLast()).toBeNull();
   });
 });
@@ -120,7 +120,7 @@ describe("on servers that others use too", () => {
   test("answers an exact name all the same", async () => {
     setOn("a", "session:1", "some text");
     await inventory.start();
-    expect(await inventory.detail("session:1")).toMatchObject({ verdict: "leftover", layout: null });
+    expect(await inventory.lookup.detail("session:1")).toMatchObject({ verdict: "leftover", layout: null });
     expect(await inventory.list(EVERYTHING)).toMatchObject({ total: 0 });
   });
 });
@@ -146,7 +146,7 @@ describe("where more keys match than are kept", () => {
       nodes: [{ reason: expect.stringMatching(/^more than 5 keys match/) }, {}, {}, {}, {}],
     });
     expect(list.locks.map(({ verdict, votes }) => `${verdict} ${votes}`)).toEqual(Array(7).fill("held 5"));
-    for (const { id } of masters) expect(inventory.lacksOnlyPossibleLocks(id)).toBe(false);
+    for (const { id } of masters) expect(inventory.progress.lacksOnlyPossibleLocks(id)).toBe(false);
   });
 
   test("a lock for which there is room now is asked of every node", async () => {
@@ -174,8 +174,8 @@ test("only the age of a lock that was held before the start is a lower bound", a
   setOn("abcde", "early:lock");
   await inventory.start();
   setOn("abcde", "late:lock");
-  expect((await inventory.detail("early:lock")).isAgeLowerBound).toBe(true);
-  expect(await inventory.detail("late:lock")).toMatchObject({ verdict: "held", isAgeLowerBound: undefined });
+  expect((await inventory.lookup.detail("early:lock")).isAgeLowerBound).toBe(true);
+  expect(await inventory.lookup.detail("late:lock")).toMatchObject({ verdict: "held", isAgeLowerBound: undefined });
   const families = await inventory.listFamilies(true);
   expect(families.filter(({ isAgeLowerBound }) => isAgeLowerBound)).toMatchObject([{ family: "early:lock" }]);
 });

@@ -21,7 +21,7 @@ async function start(nodeCount: number, seed = 1) {
   const releaseAndCount = async (time: number) => {
     simulation.at(time, () => simulation.onNodes("abcde", (master) => master.delete(LOCK)));
     await simulation.advanceTo(time + 15);
-    const { ended, inferred } = inventory.takeHolds();
+    const { ended, inferred } = inventory.record.takeHolds();
     return [...ended.map(({ hold }) => hold.end), ...inferred.map(() => "released")];
   };
   return { simulation, write, releaseAndCount };

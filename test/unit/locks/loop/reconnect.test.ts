@@ -15,7 +15,7 @@ beforeEach(async () => {
   const started = inventory.start();
   for (const { feed } of masters) feed.armed();
   await started;
-  await until(() => inventory.scan().complete === 5, "every node to be read");
+  await until(() => inventory.progress.scan().complete === 5, "every node to be read");
 });
 afterEach(() => inventory.stop());
 

@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { type Reader, toApiHold } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { decodeHold, encodeHold } from "@/lib/history/holds/hold-rows";
-import { pageOf } from "@/lib/locks/query/page";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { readHolderName } from "@/lib/locks/observe/mirror/holder-name";
 import { ReplyTimes, type StoredKey, storedKeyOf } from "@/lib/locks/observe/mirror/key-state";
+import { pageOf } from "@/lib/locks/query/page";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { contextAt } from "../diagnose/lock-store-rig";
 

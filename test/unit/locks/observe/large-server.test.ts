@@ -47,12 +47,12 @@ async function start({ isTracked = true, cache = "cache:" } = {}) {
     }
   };
   const isListed = (name: string) => inventory.findListed([name]).length > 0;
-  const listHolds = async (name: string) => (await clock.until(inventory.listHolds(name))).holds;
+  const listHolds = async (name: string) => (await clock.until(inventory.lookup.listHolds(name))).holds;
   server.set(OLD, createToken(), HOUR_MS);
   await clock.until(inventory.start());
   inventory.subscribe(() => undefined);
   await run(4);
-  const wasListedEarly = isListed(OLD) && inventory.scan().complete === 0;
+  const wasListedEarly = isListed(OLD) && inventory.progress.scan().complete === 0;
   await run(12);
   return { clock, server, inventory, counts, run, isListed, listHolds, wasListedEarly };
 }
@@ -64,7 +64,7 @@ describe.each([true, false])("tracking: %s", (isTracked) => {
     counts.steps = 0;
     await run(30, () => void inventory.list({ q: "", sort: "resource", limit: 10 }));
     expect((counts.steps * STEP_MS) / 30_000).toBeCloseTo(0.02, 3);
-    expect(inventory.scan().nodes).toMatchObject([
+    expect(inventory.progress.scan().nodes).toMatchObject([
       { state: "complete", mode: isTracked ? "tracking" : "polling", discovery: { passAgeMs: expect.any(Number) } },
     ]);
   });
@@ -93,7 +93,11 @@ describe.each([true, false])("tracking: %s", (isTracked) => {
     server.start({ isEmpty: true });
     server.set("shop:lock:export:8", createToken(), HOUR_MS);
     await run(15);
-    expect([isListed(OLD), isListed("shop:lock:export:8"), inventory.scan().complete]).toEqual([false, true, 1]);
+    expect([isListed(OLD), isListed("shop:lock:export:8"), inventory.progress.scan().complete]).toEqual([
+      false,
+      true,
+      1,
+    ]);
     expect(counts.steps).toBeLessThan(1.5 * STEPS);
   });
 });

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { listQuery, locksQuerySchema, nameInSearch, searchedName, splitSearch } from "@/lib/contract";
+import type { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { compareNames } from "@/lib/locks/diagnose/rows/compare-names";
 import { pageOf } from "@/lib/locks/query/page";
-import type { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { contextAt, newLockStore, statesAt } from "../diagnose/lock-store-rig";
 
 const NAMES = ["App\\Jobs\\Sync7", "lock:import:9", "lock:import:10", "old:lock:import:3", "order:1:lock", "what?now"];

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { PageFeed, type PageView } from "@/lib/locks/query/page";
 import type { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { PageFeed, type PageView } from "@/lib/locks/query/page";
 import { contextAt, newLockStore, onAll, statesAt } from "../diagnose/lock-store-rig";
 
 let store: LockStore;

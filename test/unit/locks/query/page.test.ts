@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { AppError, locksQuerySchema } from "@/lib/contract";
-import { pageOf } from "@/lib/locks/query/page";
 import type { LockStore } from "@/lib/locks/diagnose/lock-store";
+import { pageOf } from "@/lib/locks/query/page";
 import { contextAt, newLockStore, onAll, reassessAll, statesAt } from "../diagnose/lock-store-rig";
 
 let store: LockStore;

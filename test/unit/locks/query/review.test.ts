@@ -4,6 +4,7 @@ import type { Reader, ReviewGroup } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
 import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { ReplyTimes, storedKeyOf } from "@/lib/locks/observe/mirror/key-state";
+import { PossibleLocks } from "@/lib/locks/query/review/review";
 import { LockRules } from "@/lib/locks/recognize/rules";
 import { KNOWN_LAYOUTS } from "@/lib/masters/layouts";
 import { contextAt } from "../diagnose/lock-store-rig";
@@ -15,6 +16,7 @@ const token = (seed: number): string => createHash("md5").update(String(seed)).d
 function watchServer() {
   const rules = new LockRules();
   const store = new LockStore({ listsEverything: false, isShared: true, maxTtlMs: null, rules });
+  const possible = new PossibleLocks(store, rules);
   const set = (at: number, resource: string, value: string | null, ttl: number | null = 30): void => {
     const now = monotonicMs(at * 1000);
     const reading = {
@@ -28,8 +30,7 @@ function watchServer() {
     const context = { ...contextAt(now, 1), singleServer: nodeId("a"), readUntil: () => now };
     store.judge(resource, [{ node: nodeId("a"), key, silent: null, roundTripMs: 1 }], context, true);
   };
-  const review = (at: number, reader = OPERATOR): readonly ReviewGroup[] =>
-    store.possible.review(reader, at * 1000).groups;
+  const review = (at: number, reader = OPERATOR): readonly ReviewGroup[] => possible.review(reader, at * 1000).groups;
   return { set, review, rules };
 }
 

@@ -1,9 +1,8 @@
 import { expect, test } from "vitest";
 import type { Rule } from "@/lib/contract";
 import { monotonicMs, nodeId } from "@/lib/engine/core";
+import { LockStore, type LockStoreOptions } from "@/lib/locks/diagnose/lock-store";
 import type { ViewContext } from "@/lib/locks/observe/context";
-import type { LockStoreOptions } from "@/lib/locks/inventory-options";
-import { LockStore } from "@/lib/locks/diagnose/lock-store";
 import { ReplyTimes, storedKeyOf } from "@/lib/locks/observe/mirror/key-state";
 import { LockRules } from "@/lib/locks/recognize/rules";
 import { KNOWN_LAYOUTS, revokedValue } from "@/lib/masters/layouts";

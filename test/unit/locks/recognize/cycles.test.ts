@@ -59,7 +59,7 @@ test("it is never stuck, and a restart keeps the name and the family of a librar
   await first.cycle("import:1", uuid1, 25);
   await first.cycle("export:1", hex, 11);
   const { inventory, leave } = await startWorld();
-  inventory.restoreHolds([], learnedSchema.parse(first.inventory.takeLearned()));
+  inventory.record.restoreHolds([], learnedSchema.parse(first.inventory.record.takeLearned()));
   expect(await leave("import:1", uuid1(), 900_000)).toMatchObject({
     severity: "warning",
     status: expect.not.stringMatching("stuck"),
@@ -162,14 +162,14 @@ test("application data, for a day in the soak, confirms no secret, and raises no
     write("prices:generation", uuid1(), NO_TTL, 0.1);
     write("menu:generation", hex(), NO_TTL, minute < 0.8 * minutes ? 1 : 0);
     await clock.advance(stepMinutes * 60_000);
-    const listed = inventory.findListed(Array.from(inventory.listNames(), ({ resource }) => resource));
+    const listed = inventory.findListed(Array.from(inventory.names.listNames(), ({ resource }) => resource));
     expect(listed.filter(({ severity, status }) => status === "stuck" || severity === "critical")).toEqual([]);
     for (const { resource, confirmedBy } of listed) if (confirmedBy !== null) confirmed.add(resource);
-    for (const { resource } of inventory.takeHolds().inferred) confirmed.add(resource);
+    for (const { resource } of inventory.record.takeHolds().inferred) confirmed.add(resource);
   }
   // A version key that is deleted within seconds cannot be told from a lock.
   expect([...confirmed]).toEqual(["menu:generation"]);
-  expect(inventory.takeLearned()?.cycled).toEqual([{ name: "menu:generation", libraryId: null }]);
+  expect(inventory.record.takeLearned()?.cycled).toEqual([{ name: "menu:generation", libraryId: null }]);
 }, 300_000);
 
 test("a flush and a new token are an incident only for a lock with more proof than its cycles", async () => {

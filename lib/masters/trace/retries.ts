@@ -1,6 +1,6 @@
-// Who keeps retrying one key. Times are monotonic milliseconds.
+// Who keeps retrying one key. Times are milliseconds.
 
-import { setBounded } from "@/lib/contract";
+import { setBounded } from "./set-bounded";
 
 /** A client waits once it was refused this often, with pauses of at most this length. */
 const ATTEMPTS_MIN = 3;

@@ -1,0 +1,5 @@
+/** Up to `size` items, different ones in each turn. */
+export function rotate<Item>(items: readonly Item[], turn: number, size: number): readonly Item[] {
+  const start = (turn % Math.max(1, Math.ceil(items.length / size))) * size;
+  return items.slice(start, start + size);
+}

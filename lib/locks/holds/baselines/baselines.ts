@@ -1,0 +1,110 @@
+// What is normal for a lock's name, and how its current hold compares. Times are monotonic milliseconds.
+
+import { type HoldRecord, PURPOSES, type Purpose } from "@/lib/contract";
+import type { Recognition } from "@/lib/masters/layouts";
+import type { Families } from "../../recognize/families";
+import type { LockRules } from "../../recognize/rules";
+import { findAgeLimits } from "../age-limits";
+import { type Unrenewed, UsualIntervals } from "../renewal-times";
+import type { HoldState } from "../state";
+import { Expectations } from "./expectations";
+import type { Expectation, HoldLimits } from "./hold-limits";
+import { type UsualTtl, UsualTtls } from "./usual-ttls";
+
+/** What an assessment needs of the current hold. */
+export interface ResourceFacts {
+  readonly family: string;
+  readonly usual: Expectation;
+  /** What its purpose and the normal holds allow. */
+  readonly limits: HoldLimits;
+  readonly length: UsualTtl | null;
+  /** Why a TTL is expected: this hold had one, or all of its family had. */
+  readonly hadTtl: "hold" | "family" | null;
+  readonly isStartExact: boolean;
+  /** The hold time that a rule expects. It replaces what is usual as the test of a long hold. */
+  readonly expected?: { readonly holdMs: number; readonly pattern: string } | undefined;
+  /** When the present token, or the oldest holder of a shared lock, was seen first. */
+  readonly firstSeenAt: number | null;
+  readonly renewals: number;
+  /** When the present token was last seen renewed on a quorum; null if it never was. */
+  readonly lastRenewedAt: number | null;
+  /** Set if one of the latest renewals raised the TTL far above the one before. */
+  readonly ttlJump?: { readonly fromMs: number; readonly toMs: number } | undefined;
+  /** Largest remaining time seen of the present token, milliseconds. */
+  readonly fullMs: number | null;
+  /** Null when it is not known how often the lock is renewed. */
+  readonly unrenewed: Unrenewed | null;
+  /** It was stuck and critical before it was resumed. */
+  readonly wasCritical: boolean;
+}
+
+/** Learns the normal hold times, TTLs and renewal intervals. */
+export class Baselines {
+  readonly expectations: Expectations;
+  readonly intervals = new UsualIntervals();
+  readonly #ttls = new UsualTtls();
+  readonly #families: Families;
+  readonly #rules: LockRules | undefined;
+
+  constructor(families: Families, rules: LockRules | undefined) {
+    this.expectations = new Expectations(families);
+    this.#families = families;
+    this.#rules = rules;
+  }
+
+  /** @param isFound only the remaining time of an older lock is known */
+  noteStart(resource: string, ttlMs: number | null, isFound: boolean): void {
+    const masked = this.#families.mask(resource);
+    this.expectations.noteName(resource);
+    this.#ttls.note(masked, ttlMs, isFound);
+    if (masked !== resource && this.expectations.hasFewNames(masked)) this.#ttls.note(resource, ttlMs, isFound);
+  }
+
+  /** A release of a key without a TTL shows that its family needs none. */
+  noteTtlAtEnd({ resource, end, expiresAt }: HoldRecord): void {
+    if (end !== "released" || expiresAt !== null) return;
+    for (const name of [resource, this.#families.mask(resource)]) this.#ttls.noteReleasedWithoutTtl(name);
+  }
+
+  /** @param hold the lock's current one, if it has any */
+  compare(resource: string, hold: HoldState | undefined, purpose: Purpose, layout: Recognition | null): ResourceFacts {
+    const { record, fullMs = null, renewalTimes = null, watched } = hold ?? {};
+    const { renewals = 0 } = record ?? {};
+    const firstSeenAt = record?.sharers[0]?.at ?? record?.firstSeenAt ?? null;
+    const lastRenewedAt = record?.renewedAt.findLast(({ ttlMs }) => ttlMs !== null)?.at ?? null;
+    const family = this.#families.find(resource);
+    // Every holder of a shared lock extends its key, so the intervals are not regular.
+    const unrenewed = renewals === 0 || purpose === "shared" ? null : this.intervals.unrenewed(family, renewalTimes);
+    const wasCritical = watched?.wasCritical === true;
+    const { expectedHoldMs = null, pattern = "" } = this.#rules?.match(resource) ?? {};
+    const { age } = PURPOSES[purpose];
+    const usual = this.expectations.find(resource, age);
+    // The jobs of a learned family may each have their own TTL.
+    const ttlFamily =
+      this.#ttls.find(resource) || age?.byFamily !== "critical" ? resource : this.#families.mask(resource);
+    const isTtlUsual = fullMs === null && !layout?.usage?.setsNoTtl && this.#ttls.isTtlUsual(ttlFamily);
+    return {
+      firstSeenAt,
+      renewals,
+      lastRenewedAt,
+      ttlJump: record && findTtlJump(record),
+      fullMs,
+      unrenewed,
+      wasCritical,
+      family,
+      usual,
+      limits: findAgeLimits(record, usual, age, layout),
+      // A key that is first read with its last TTL would make the full TTL of the others look unusual.
+      length: expectedHoldMs || layout?.usage?.lastTtlMs ? null : this.#ttls.find(ttlFamily),
+      hadTtl: record?.renewedAt.length ? "hold" : isTtlUsual ? "family" : null,
+      isStartExact: record?.isStartExact === true,
+      // With too many holders to read, the age of the key is not that of any of them.
+      expected: expectedHoldMs && layout?.sharers?.length !== 0 ? { holdMs: expectedHoldMs, pattern } : undefined,
+    };
+  }
+}
+
+function findTtlJump({ renewedAt }: HoldRecord): ResourceFacts["ttlJump"] {
+  const jump = renewedAt.findLast(({ fromMs }) => fromMs !== undefined);
+  return jump?.fromMs && jump.ttlMs ? { fromMs: jump.fromMs, toMs: jump.ttlMs } : undefined;
+}

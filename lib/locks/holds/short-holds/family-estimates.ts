@@ -1,0 +1,82 @@
+// What counting short holds keeps for each family. Times are monotonic milliseconds.
+
+import type { InferredHold } from "@/lib/contract";
+import { RecentMap } from "../../common/recent-map";
+import type { FamilyRecord, FamilyRecords } from "../../recognize/family-records";
+import { Rhythm } from "./rhythm";
+
+/** Holds of all families that wait for a confirmation. */
+const PENDING_MAX = 20_000;
+const PENDING_PER_FAMILY_MAX = 2000;
+
+export interface Estimates {
+  readonly rhythm: Rhythm;
+  /** One of its keys seems to have come and gone. */
+  isShortLived: boolean;
+  /** Its messages are ignored until then, because one of its keys held data. */
+  ignoredUntil: number;
+  /** Readings that were made only to learn about it. */
+  probes: number;
+  probedAt: number;
+  anchors: number;
+  /** So many more pairs of messages are followed by a reading, which shows whether they were the two writes of one acquire. */
+  pairsToVerify: number;
+}
+
+/** The holds of an unconfirmed family wait here, since a short lock is rarely read the first time. */
+export class FamilyEstimates {
+  readonly #records: FamilyRecords;
+  readonly #estimates = new WeakMap<FamilyRecord, Estimates>();
+  readonly #pending = new RecentMap<readonly InferredHold[]>(PENDING_MAX, ({ length }) => length + 10);
+
+  constructor(records: FamilyRecords) {
+    this.#records = records;
+    records.onMerge((from, into) => this.#estimates.set(into, { ...this.of(from) }));
+  }
+
+  of(family: FamilyRecord): Estimates {
+    const known = this.#estimates.get(family);
+    if (known !== undefined) return known;
+    const created = createEstimates();
+    this.#estimates.set(family, created);
+    return created;
+  }
+
+  defer(resource: string, holds: readonly InferredHold[]): void {
+    const name = this.#records.families.note(resource);
+    this.#pending.set(name, (this.#pending.get(name) ?? []).concat(holds).slice(-PENDING_PER_FAMILY_MAX));
+  }
+
+  /** The deferred holds of one name. */
+  takeDeferred(resource: string): readonly InferredHold[] {
+    const name = this.#records.families.find(resource);
+    const holds = this.#pending.get(name) ?? [];
+    this.#pending.set(
+      name,
+      holds.filter((hold) => hold.resource !== resource),
+    );
+    return holds.filter((hold) => hold.resource === resource);
+  }
+
+  /** The deferred holds whose families have been confirmed. @param since those that ended before are dropped */
+  takeConfirmed(since: number, isClient: (clientId: string) => boolean): InferredHold[] {
+    return [...this.#pending.entries()].flatMap(([name, holds]) => {
+      const family = this.#records.find(name);
+      if (family?.clientId && isClient(family.clientId)) this.#records.open(name, true).isConfirmed = true;
+      if (family?.isConfirmed || (holds.at(-1)?.endedAt ?? 0) < since) this.#pending.delete(name);
+      return family?.isConfirmed ? holds.filter(({ endedAt }) => endedAt >= since) : [];
+    });
+  }
+}
+
+function createEstimates(): Estimates {
+  return {
+    rhythm: new Rhythm(),
+    isShortLived: false,
+    ignoredUntil: Number.NEGATIVE_INFINITY,
+    probes: 0,
+    probedAt: Number.NEGATIVE_INFINITY,
+    anchors: 0,
+    pairsToVerify: 3,
+  };
+}

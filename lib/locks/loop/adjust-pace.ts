@@ -1,0 +1,40 @@
+import type { LockRow } from "../diagnose/rows/row";
+import type { Parts } from "./wiring";
+
+/** Locks that an idle console reads again to learn whether they last. */
+const VERIFIED_MAX = 250;
+/** A lock that stays listed for this time keeps the console active. */
+const LASTING_MS = 400;
+
+/** The console is active while a page is open, a node is in trouble, or a confirmed lock is held for more than a moment. */
+export async function adjustPace({
+  options,
+  mirror,
+  store,
+  publisher,
+  assessor,
+  pace,
+  failures,
+}: Parts): Promise<void> {
+  const isTroubled = mirror.columns.some(({ isSilent, master }) => {
+    const { state, condition } = master.status();
+    return isSilent || state !== "up" || condition === "quarantined";
+  });
+  if (isTroubled || publisher.hasListeners || failures.isVital) return pace.noteActivity();
+  const seenBefore = options.clock.now() - LASTING_MS;
+  const findLasting = (max: number): readonly LockRow[] => store.rows.findConfirmed(seenBefore, max);
+  const unverified = pace.isIdle ? findLasting(VERIFIED_MAX).map(({ resource }) => resource) : [];
+  // A polled node has not reported their release.
+  if (unverified.length > 0) await assessor.refresh(unverified, false);
+  if (findLasting(1).length > 0) pace.noteActivity();
+  else pace.update();
+}
+
+/** Passes a change of the pace on to the nodes. */
+export function applyPace({ mirror, pace, phase }: Parts): void {
+  if (phase.current === "stopped") return;
+  for (const watch of mirror.watches) {
+    watch.column.master.setProbeInterval?.(pace.isIdle ? pace.intervalMs("status") : null);
+    if (!pace.isIdle && !watch.isFollowing) watch.wake();
+  }
+}

@@ -1,0 +1,164 @@
+import { shareRuns } from "../common/shared-work";
+import { sleep } from "../common/timing";
+import { recordOverlaps } from "../diagnose/incidents/record-overlaps";
+import { Rotation } from "../diagnose/rows/rotation";
+import type { LockRow } from "../diagnose/rows/row";
+import { membershipOf } from "../observe/context";
+import { TURN_MS } from "../observe/pace";
+import type { Parts } from "./wiring";
+
+/** This many locks are assessed at a time, in a few milliseconds. Requests are answered in between. */
+const SLICE = 100;
+/** Locks on too few nodes are read again while the console is behind: so many in a turn, and each at most at this interval. */
+const REREAD_MAX = 500;
+const REREAD_EVERY_MS = 1000;
+
+/** Decides which locks are assessed when. `Publisher` passes each of them to `LockStore.judge`. */
+export class Assessor {
+  readonly #parts: Parts;
+  #minorities: Rotation | undefined;
+  /** A text that changes when the nodes change in a way that affects every lock. */
+  #nodesSignature = "";
+  /** Since when the backlog has been longer than one slice. */
+  #busySince = Number.POSITIVE_INFINITY;
+  /** Whether any lock was listed since the start. */
+  hasListed = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** For how long the backlog has been longer than one slice. */
+  get busyMs(): number {
+    return Math.max(0, this.#parts.options.clock.now() - this.#busySince);
+  }
+
+  /** Something other than its keys has changed for a lock. */
+  reassess(resource: string): void {
+    const row = this.#parts.store.rows.all.get(resource);
+    if (row !== undefined) row.isOutdated = true;
+    this.#parts.backlog.add(resource);
+  }
+
+  /** Reads locks and publishes them at once. @param isCertain without a second reading, because the console itself has just acted */
+  async refresh(resources: readonly string[], isCertain: boolean): Promise<void> {
+    const { mirror, reader, publisher } = this.#parts;
+    await mirror.reread(resources).catch((error) => reader.noteFailure(error));
+    publisher.publish(resources, () => isCertain);
+  }
+
+  /** Assesses the waiting locks for at most one turn. Never rejects. */
+  readonly assessBacklog = shareRuns(() =>
+    this.#assessSlices().catch((error) => {
+      const { backlog, failures, publisher } = this.#parts;
+      // The locks that were taken from the backlog are not known here.
+      backlog.addAll();
+      failures.note("assessment", error);
+      // Open pages learn of the failure from an empty difference.
+      failures.attempt("listeners", () => publisher.publish([]));
+    }),
+  );
+
+  async #assessSlices(): Promise<void> {
+    const { options, phase, backlog, mirror, publisher, store } = this.#parts;
+    if (phase.current !== "open") return;
+    const { clock } = options;
+    const startedAt = clock.now();
+    this.#addDue();
+    for (;;) {
+      // A flush is one event: its locks are judged when every flushed node has dropped them, not once for each node.
+      if (backlog.size > SLICE) await Promise.allSettled(mirror.columns.map(({ removal }) => removal));
+      const { changed, others } = backlog.take(SLICE);
+      await mirror.complete(changed, others);
+      for (const resource of changed) backlog.drop(resource);
+      publisher.publish([...changed, ...others]);
+      this.handleHoldNews();
+      this.hasListed ||= store.rows.all.size > 0;
+      const isDone = changed.length + others.length < SLICE;
+      this.#busySince = isDone ? Number.POSITIVE_INFINITY : Math.min(this.#busySince, clock.now());
+      if (isDone || clock.now() - startedAt >= TURN_MS || this.#parts.phase.current !== "open") return;
+      await sleep(clock, 0);
+    }
+  }
+
+  /** Adds the locks that time or the states of the nodes have changed. */
+  #addDue(): void {
+    const { mirror, view, backlog, publisher, store } = this.#parts;
+    const context = view.context();
+    const nodes = mirror.columns.map(({ master }) => ({ node: master.id }));
+    const problems = mirror.columns.map(({ isSilent, scan }) => isSilent && scan.problem);
+    const signature = `${membershipOf(nodes, context)} ${problems}`;
+    if (signature !== this.#nodesSignature) backlog.addAll();
+    this.#nodesSignature = signature;
+    this.handleHoldNews();
+    for (const resource of publisher.takeFailed()) this.reassess(resource);
+    for (const resource of mirror.expire(view.recentGap)) backlog.add(resource);
+    for (const resource of store.takeDue(context.now)) backlog.add(resource);
+  }
+
+  /** Passes on what has happened to the holds: losses to their clients and to the server events, and overlaps to the incidents. */
+  handleHoldNews(): void {
+    const { options, store, mirror, serverEvents, poller, view, failures } = this.#parts;
+    const { lost, forgotten, claimed, revised, overlapping } = store.holds.takeNews();
+    for (const resource of forgotten) if (!store.rows.all.has(resource)) store.rows.remove(resource);
+    for (const hold of lost) failures.attempt("incidents", () => serverEvents.noteLost(hold));
+    poller.notifyHolders([...lost, ...claimed]);
+    for (const resource of revised) this.reassess(resource);
+    const { rules, incidents, clock } = options;
+    const moment = { now: clock.now(), epochOffsetMs: view.epochOffsetMs };
+    recordOverlaps({ store, patterns: mirror.patterns, rules, failures, incidents }, overlapping, moment);
+  }
+
+  /** Reads locks a second time where the nodes disagree. */
+  async recheck(): Promise<void> {
+    const { publisher, progress } = this.#parts;
+    await Promise.all([publisher.resolveDoubts(), progress.lagMs > 0 && this.#rereadMinorities()]);
+  }
+
+  /** The change that completes such a lock may wait behind many others, so the nodes are asked directly. */
+  readonly #rereadMinorities = shareRuns(async (): Promise<void> => {
+    const { options, store } = this.#parts;
+    const isMinority = ({ verdict }: LockRow): boolean => verdict === "leftover" || verdict === "split";
+    this.#minorities ??= new Rotation(store.rows, REREAD_MAX, REREAD_EVERY_MS);
+    const rows = this.#minorities.take(options.clock.now(), () => store.rows.groups.select(isMinority));
+    const resources = rows.map(({ resource }) => resource);
+    if (resources.length > 0) await this.refresh(resources, false);
+  });
+
+  /** The store counts a few ended holds each second. After an event that ended many, the rest follows here. */
+  async settleHolds(): Promise<void> {
+    const { options, store, progress, phase, failures } = this.#parts;
+    const { clock } = options;
+    // The list comes first.
+    const until = clock.now() + (progress.hasLongBacklog ? TURN_MS / 25 : TURN_MS / 2);
+    while (store.holds.isBehind && phase.current === "open" && clock.now() < until) {
+      failures.attempt("assessment", () => store.holds.settle(clock.now()));
+      await sleep(clock, 0);
+    }
+  }
+
+  /** A trace has confirmed the family of this name. */
+  confirmFamily(resource: string): void {
+    const { holds, rows } = this.#parts.store;
+    const family = holds.familyRecords.open(resource, true);
+    family.isConfirmed = true;
+    const isAffected = (row: LockRow): boolean =>
+      (row.confirmedBy ?? "cycles") === "cycles" && row.family === family.name;
+    for (const row of rows.groups.select(isAffected)) this.reassess(row.resource);
+  }
+
+  /** Call it when the rules have changed. */
+  applyRules(): void {
+    const { store, mirror, publisher, backlog, failures } = this.#parts;
+    const hidden: string[] = [];
+    for (const row of store.rows.all.values()) {
+      row.isOutdated = true;
+      if (mirror.patterns.isMarkedAs("not_locks", row.resource)) hidden.push(row.resource);
+    }
+    // Streams do not wait for the next turn, so hidden locks leave the list at once, as far as that delays no request.
+    if (hidden.length > 0) failures.attempt("assessment", () => publisher.publish(hidden.slice(0, SLICE)));
+    for (const resource of hidden) backlog.add(resource);
+    for (const watch of mirror.watches) watch.rescan("the rules changed");
+    backlog.addAll();
+  }
+}

@@ -1,0 +1,145 @@
+import type { HoldRecord, ServerEvent } from "@/lib/contract";
+import { waitAtMost } from "../common/timing";
+import type { QueueReader } from "../diagnose/waits/queues";
+import type { HoldState } from "../holds/state";
+import { listFormerHolders } from "../holds/validity";
+import { CLIENTS_MS_MAX, type HoldReport } from "../observe/clients/directory";
+import { TURN_MS } from "../observe/pace";
+import { createQueueReader } from "../query/detail/waiters";
+import type { Parts } from "./wiring";
+
+/** Holders that are asked at a time to verify their locks. The others are asked when they report them. */
+const NOTICES_MAX = 1000;
+/** Clients are expected to report lost locks for this time after a restart, a flush or a failover. */
+const AFTER_EVENT_MS = 10_000;
+/** Waiters are sampled for this time after a lock was taken again at once. */
+const RETAKEN_FOR_MS = 10_000;
+const CLIENTS_PER_TURN = 10;
+
+/** Asks the engine's clients and the libraries' queues who holds and who waits, and has the affected locks assessed again. */
+export class ClientPoller {
+  readonly #parts: Parts;
+  readonly #queueReader: QueueReader;
+  #polledAt = Number.NEGATIVE_INFINITY;
+  #poll: Promise<unknown> = Promise.resolve();
+  #nextSampleAt = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#queueReader = createQueueReader(parts.options.masters, parts.options.layouts);
+  }
+
+  /** Starts to read the clients, the queues and the idle times, unless that was done within the current interval. */
+  async pollIfDue(): Promise<void> {
+    const { options, pace, clients, store, assessor, view, failures } = this.#parts;
+    const now = options.clock.now();
+    if (now - this.#polledAt < pace.intervalMs("status") - TURN_MS / 2) return this.#sampleShortWaits(now);
+    this.#polledAt = now;
+    const polled = clients.poll().then(() => {
+      this.#compareLists();
+      assessor.handleHoldNews();
+      this.#updateWaits();
+      store.sampleWaiters(view.context());
+    });
+    this.#poll = failures.settle("clients", polled);
+    void failures.settle("clients", this.#pollQueues());
+    if (pace.isIdle || options.waitsForStatus) return;
+    for (const resource of await store.accesses.poll(options.masters, now)) assessor.reassess(resource);
+  }
+
+  pollNeighbors(): Promise<void> {
+    const { store, options } = this.#parts;
+    return store.neighbors.poll(store.rows.all, options.masters, options.clock.now());
+  }
+
+  /** For a request, which waits only a moment. */
+  async catchUpOnClients(): Promise<void> {
+    void this.#parts.failures.settle("clients", this.pollIfDue());
+    await waitAtMost(this.#parts.options.clock, CLIENTS_MS_MAX, this.#poll);
+  }
+
+  /** For a command, which cannot wait for the next turn. The first poll may have begun before the locks were read. */
+  async catchUpOnWaiters(): Promise<void> {
+    await this.#pollQueues();
+    await this.#pollQueues();
+    await this.#parts.holders.checkConnections();
+    this.#compareLists();
+    this.#updateWaits();
+  }
+
+  /** Reads the records of the clients that have appeared since the last poll. */
+  async nameNewClients(): Promise<void> {
+    const { options, clients, failures } = this.#parts;
+    if (clients.records.hasUnread)
+      await waitAtMost(options.clock, CLIENTS_MS_MAX, failures.settle("clients", clients.catchUp()));
+  }
+
+  /** Asks the clients of lost holds to verify them. Their next reports show whether they know. */
+  notifyHolders(holds: readonly HoldRecord[]): void {
+    const { options, pace, clients, failures } = this.#parts;
+    for (const { client, fingerprint } of holds.slice(0, NOTICES_MAX)) {
+      if (client === null || fingerprint === null) continue;
+      pace.noteActivity();
+      if (options.notifiesHolders)
+        void failures.settle("clients", clients.send(client.id, { kind: "verify", fingerprint }));
+    }
+  }
+
+  /** Adds a client's report to its hold. One that began during a failover may have been on the former master only. */
+  noteReport(resource: string, fingerprint: string, report: HoldReport): void {
+    const { options, store, serverEvents, view } = this.#parts;
+    const startedAt = report.startedAt + view.epochOffsetMs;
+    const isInGap = ({ gap }: ServerEvent): boolean =>
+      gap !== undefined && gap.from <= startedAt && startedAt <= gap.until;
+    const failover = report.kind === "late_release" && report.isExact ? serverEvents.list().find(isInGap) : undefined;
+    if (failover) store.holds.noteUnseenLoss(resource, fingerprint, report, failover.id, options.clock.now());
+    store.holds.noteReport(resource, fingerprint, report, options.clock.now());
+  }
+
+  /** Whether a client may still report a hold that has lost its keys. A server event can also take the records by which clients are found. */
+  expectsReports(): boolean {
+    const { options, store, serverEvents, clients } = this.#parts;
+    const { clock, wallClock, notifiesHolders } = options;
+    if (notifiesHolders && serverEvents.list().some(({ at }) => Math.abs(wallClock() - at) < AFTER_EVENT_MS))
+      return true;
+    if (clients.records.clients.size === 0) return false;
+    const isResponsive = ({ record }: HoldState): boolean =>
+      clients.findById(record.client?.id ?? "")?.status === "responsive";
+    for (const resource of store.holds.table.listTakenFromClients()) {
+      const states = store.holds.listStates(resource);
+      if (states.some(isResponsive) && listFormerHolders(states, clock.now()).some(isResponsive)) return true;
+    }
+    return false;
+  }
+
+  /** Waits behind short holds come and go between two polls, and the console may be idle meanwhile. */
+  async #sampleShortWaits(now: number): Promise<void> {
+    const { clients, store, view, failures } = this.#parts;
+    const count = clients.records.clients.size;
+    if (count === 0 || now < this.#nextSampleAt || now - store.holds.retakenAt > RETAKEN_FOR_MS) return;
+    this.#nextSampleAt = Number.POSITIVE_INFINITY;
+    const sampled = clients.pollWaiters().then(() => store.sampleWaiters(view.context()));
+    await failures.settle("clients", sampled);
+    // Many clients give as many samples with fewer polls.
+    const turns = clients.isContended ? Math.min(4, Math.ceil(count / CLIENTS_PER_TURN)) : 4;
+    this.#nextSampleAt = now + (turns - 0.5) * TURN_MS;
+  }
+
+  async #pollQueues(): Promise<void> {
+    const { store, options, assessor } = this.#parts;
+    for (const resource of await store.queues.poll(this.#queueReader, options.clock.now())) assessor.reassess(resource);
+  }
+
+  /** Compares the clients' lists of masters. */
+  #compareLists(): void {
+    const { store, clients, mirror, options, assessor } = this.#parts;
+    const isVisible = (resource: string): boolean => mirror.patterns.keeps(resource, false);
+    for (const resource of store.compareLists(clients.records.clients.values(), isVisible, options.clock.now()))
+      assessor.reassess(resource);
+  }
+
+  #updateWaits(): void {
+    const { store, view, assessor } = this.#parts;
+    for (const resource of store.waits.update(view.context())) assessor.reassess(resource);
+  }
+}

@@ -1,0 +1,19 @@
+import type { LockDetail } from "@/lib/contract";
+import type { IncidentLog } from "../diagnose/incidents/incident-log";
+import type { LockStoreOptions } from "../diagnose/lock-store";
+import type { ViewContext } from "../observe/context";
+import type { Sources } from "../observe/sources";
+
+export interface InventoryOptions extends Omit<Sources, "rules">, Omit<LockStoreOptions, "patterns"> {
+  /** Gets the overlaps of holds; null when nobody reads them. */
+  readonly incidents: IncidentLog | null;
+  /** The client of a lost lock is asked to verify it. */
+  readonly notifiesHolders?: boolean;
+  /** Logs an exception that the loop has survived. Without it, the exception is thrown again, so that a test fails. */
+  readonly onFailure?: (message: string, error: unknown) => void;
+  /** The time between two checks of an idle console, milliseconds. */
+  readonly idleCheckMs?: number;
+  /** What this console holds under a name. */
+  readonly ownedByConsole: (resource: string) => LockDetail["ownedByConsole"];
+  readonly ownerOf?: ViewContext["ownerOf"];
+}

@@ -1,0 +1,64 @@
+import type { Scan } from "@/lib/contract";
+import type { Parts } from "./wiring";
+
+/** The list says that it is behind when more locks than this wait, or when it has taken longer than this to assess them. */
+const BEHIND_LOCKS = 1000;
+const BEHIND_MS = 100;
+/** No scan counts as complete while changes have waited for this long. */
+const LAGGING_MS = 2000;
+const LAGGING = "the console is behind, so recent changes are missing";
+
+/** How complete and how current the list is. */
+export class Progress {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  scan(): Scan {
+    const { mirror, failures } = this.#parts;
+    const isLagging = this.lagMs >= LAGGING_MS;
+    const nodes = mirror.watches.map(({ scan }) =>
+      isLagging && scan.state === "complete" && scan.problem === undefined
+        ? { ...scan, state: "running" as const, reason: LAGGING }
+        : scan,
+    );
+    const complete = nodes.filter(({ state }) => state === "complete").length;
+    const failure = failures.describe();
+    const unjudged = Math.max(this.unjudged, Number(failures.isVital));
+    return { complete, n: nodes.length, nodes, ...(unjudged > 0 ? { unjudged } : {}), ...(failure && { failure }) };
+  }
+
+  /** Whether the scan of a node is incomplete only because possible locks were left out. */
+  lacksOnlyPossibleLocks(node: string): boolean {
+    return this.#parts.mirror.columns.some((column) => column.master.id === node && column.lacksOnlyPossibleLocks);
+  }
+
+  get hasLongBacklog(): boolean {
+    return this.#parts.backlog.size > BEHIND_LOCKS;
+  }
+
+  /** How many locks wait to be read or assessed; 0 when they are few. */
+  get unjudged(): number {
+    const { backlog, mirror, assessor } = this.#parts;
+    const waiting = Math.max(backlog.size, ...mirror.watches.map(({ overdue }) => overdue));
+    return waiting > BEHIND_LOCKS || assessor.busyMs >= BEHIND_MS ? waiting : 0;
+  }
+
+  /** For how long reported changes have waited to be read or assessed; 0 while the loop keeps up. */
+  get lagMs(): number {
+    const { assessor, mirror } = this.#parts;
+    return Math.max(assessor.busyMs, ...mirror.watches.map(({ lagMs }) => lagMs));
+  }
+
+  /** The age of the oldest change that may be missing from the list, also on polled nodes; 0 while the loop keeps up. */
+  get behindMs(): number {
+    const { options, mirror, delay } = this.#parts;
+    const now = options.clock.now();
+    const unread = mirror.watches.flatMap(({ column, isTracked, followedUntil, overdue }) =>
+      column.isSilent || (isTracked && overdue <= BEHIND_LOCKS) ? [] : (followedUntil ?? []),
+    );
+    return Math.round(Math.max(this.lagMs, delay.overdueMs, now - Math.min(now, ...unread)));
+  }
+}

@@ -1,0 +1,56 @@
+import { contextOf, type ViewContext } from "../observe/context";
+import type { NodeWatch } from "../observe/mirror/watch";
+import type { Stall } from "../observe/own-delay";
+import type { Parts } from "./wiring";
+
+/** A smaller difference between two readings of both clocks is not a step of the wall clock. */
+const CLOCK_STEP_MS = 50;
+/** The console has connected again and caught up within this time of a gap. */
+const AFTER_GAP_MS = 10_000;
+
+/** The present time and the states of the nodes, on which every assessment depends. */
+export class View {
+  readonly #parts: Parts;
+  #epochOffsetMs = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  context(): ViewContext {
+    const { options, mirror, progress, clients, holders } = this.#parts;
+    const { masters, clock, wallClock, ownerOf } = options;
+    const now = clock.now();
+    const watches = new Map<string, NodeWatch>(mirror.watches.map((watch) => [watch.column.master.id, watch]));
+    return {
+      ...contextOf(masters, { now, readAt: Math.round(wallClock()) }),
+      epochOffsetMs: this.epochOffsetMs,
+      ownerOf,
+      readUntil: (node, resource) => Math.min(now, watches.get(node)?.readUntil(resource) ?? Number.NEGATIVE_INFINITY),
+      stall: this.stall,
+      isBehind: progress.hasLongBacklog,
+      clients,
+      holders,
+    };
+  }
+
+  /** The wall clock minus the monotonic one. */
+  get epochOffsetMs(): number {
+    const { clock, wallClock } = this.#parts.options;
+    const offsetMs = wallClock() - clock.now();
+    if (Math.abs(offsetMs - this.#epochOffsetMs) > CLOCK_STEP_MS) this.#epochOffsetMs = offsetMs;
+    return this.#epochOffsetMs;
+  }
+
+  /** The long stall from which the console is still catching up. */
+  get recentGap(): Stall | undefined {
+    const { delay, options } = this.#parts;
+    const { gap } = delay;
+    return gap !== undefined && options.clock.now() - gap.until <= AFTER_GAP_MS ? gap : undefined;
+  }
+
+  /** That gap, or else the latest stall. */
+  get stall(): Stall | undefined {
+    return this.recentGap ?? this.#parts.delay.stall;
+  }
+}

@@ -1,0 +1,164 @@
+import type { Clock } from "@/lib/engine/core";
+import { Failures } from "../common/failures";
+import { LockStore } from "../diagnose/lock-store";
+import { toListedLocks } from "../diagnose/rows/client-locks";
+import { Holders } from "../holds/holders/holders";
+import { ShortHolds } from "../holds/short-holds/short-holds";
+import { ClientRegistry } from "../observe/clients/registry";
+import type { Interest } from "../observe/interest";
+import { Mirror } from "../observe/mirror/mirror";
+import { OwnDelay } from "../observe/own-delay";
+import { IDLE_CHECK_MS, Pace } from "../observe/pace";
+import { ServerEvents } from "../observe/servers/server-events";
+import { PossibleLocks } from "../query/review/review";
+import { CycleWatch } from "../recognize/cycles/cycle-watch";
+import { isConfirmedByCycles } from "../recognize/proofs";
+import { applyPace } from "./adjust-pace";
+import { Assessor } from "./assessor";
+import { Backlog } from "./backlog";
+import { ClientPoller } from "./client-poller";
+import type { InventoryOptions } from "./options";
+import { Progress } from "./progress";
+import { Publisher } from "./publisher";
+import { Reader } from "./reader";
+import { View } from "./view";
+
+/** Creates the objects of one cluster and connects them. They refer to each other, so none may use another before all exist. */
+export class Parts {
+  /** Its clock reports an exception in a timer to `failures`. */
+  readonly options: InventoryOptions;
+  readonly failures: Failures;
+  /** Nothing is assessed before `open`, so that the nodes have time to answer. */
+  readonly phase: { current: "starting" | "open" | "stopped" } = { current: "starting" };
+
+  // observe
+  readonly delay: OwnDelay;
+  readonly pace: Pace;
+  readonly mirror: Mirror;
+  readonly serverEvents = new ServerEvents();
+  readonly clients: ClientRegistry;
+  // recognize
+  readonly cycles: CycleWatch;
+  // holds
+  readonly shortHolds: ShortHolds;
+  readonly holders: Holders;
+  // diagnose
+  readonly store: LockStore;
+  // query
+  readonly possible: PossibleLocks;
+  // loop
+  readonly view = new View(this);
+  readonly progress = new Progress(this);
+  readonly reader = new Reader(this);
+  readonly assessor = new Assessor(this);
+  readonly poller: ClientPoller;
+  readonly backlog: Backlog;
+  readonly publisher: Publisher;
+
+  constructor(given: InventoryOptions) {
+    const failures = new Failures(given.clock, given.onFailure ?? rethrow);
+    const clock: Clock = {
+      now: () => given.clock.now(),
+      schedule: (delayMs, run, keepsAlive) =>
+        given.clock.schedule(delayMs, () => failures.attempt("timers", run), keepsAlive),
+    };
+    const options = { ...given, clock };
+    const { view, reader, assessor } = this;
+    const reassess = (resource: string): void => assessor.reassess(resource);
+    this.options = options;
+    this.failures = failures;
+    this.delay = new OwnDelay(clock);
+    this.pace = new Pace(clock, options.idleCheckMs ?? IDLE_CHECK_MS, () => applyPace(this));
+    this.poller = new ClientPoller(this);
+
+    const store = new LockStore(options, failures);
+    const { holds, rows } = store;
+    this.store = store;
+    this.possible = new PossibleLocks(store, options.rules);
+
+    const interest = this.#createInterest();
+    const { isClient } = interest;
+    const isTraced = (node: string): boolean => this.holders.isTraced(node);
+    const mirror = new Mirror({ ...options, ...interest, pace: this.pace, listener: reader.listener, isTraced });
+    this.mirror = mirror;
+
+    this.shortHolds = new ShortHolds({
+      clock,
+      delay: this.delay,
+      mirror,
+      holds,
+      isClient,
+      failures,
+      readNewClients: () => this.poller.nameNewClients(),
+    });
+    this.cycles = new CycleWatch({
+      clock,
+      mirror,
+      failures,
+      records: holds.familyRecords,
+      hasFewNames: (masked) => holds.baselines.expectations.hasFewNames(masked),
+      onConfirmed: (resource) => this.shortHolds.noteCycled(resource),
+    });
+    this.holders = new Holders({
+      ...options,
+      holds,
+      mirror,
+      failures,
+      isClient,
+      reassess,
+      epochOffsetMs: () => view.epochOffsetMs,
+      onConfirmed: (resource) => assessor.confirmFamily(resource),
+    });
+    this.clients = new ClientRegistry({
+      ...options,
+      locks: toListedLocks(rows),
+      failures,
+      isVisible: (resource) => mirror.patterns.keeps(resource, false),
+      readLocks: (resources) => mirror.readNow(resources),
+      onChange: reassess,
+      onReport: (...report) => this.poller.noteReport(...report),
+      expectsReports: () => this.poller.expectsReports(),
+    });
+    this.backlog = new Backlog(
+      function* listAll() {
+        yield* mirror.table.resources();
+        for (const { resource } of rows.groups.select(() => true))
+          if (mirror.table.find(resource) === undefined) yield resource;
+      },
+      () => Math.max(mirror.table.size, rows.all.size),
+    );
+    this.publisher = new Publisher({
+      clock,
+      mirror,
+      store,
+      failures,
+      context: () => view.context(),
+      checkServers: () => failures.attempt("servers", () => reader.checkServers()),
+      scan: () => this.progress.scan(),
+      postpone: (resource) => this.backlog.add(resource),
+      onChanged: (row) =>
+        failures.attempt("estimates", () => {
+          for (const part of [this.clients, this.shortHolds, this.cycles]) part.noteLock(row);
+        }),
+    });
+  }
+
+  #createInterest(): Interest {
+    const { holds, rows, traces } = this.store;
+    return {
+      findCertainty: (resource) => rows.all.get(resource)?.certainty,
+      hasListed: () => this.assessor.hasListed || rows.all.size > 0,
+      isLockToken: (resource, fingerprint, content) =>
+        this.clients.records.owners.has(fingerprint) ||
+        traces.confirms(resource, fingerprint) ||
+        isConfirmedByCycles(holds.familyRecords, resource, content),
+      isClient: (clientId) => this.clients.records.clients.has(clientId),
+      listLockFamilies: () => this.failures.attempt("estimates", () => holds.familyRecords.listLocks()) ?? [],
+      familyOf: (name) => holds.families.find(name),
+    };
+  }
+}
+
+function rethrow(_: string, error: unknown): never {
+  throw error;
+}

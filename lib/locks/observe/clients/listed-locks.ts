@@ -1,0 +1,28 @@
+import type { NodeKeyState } from "../mirror/key-state";
+import type { ClientDirectory } from "./directory";
+
+/** A listed lock, as far as the registry compares it with the clients. */
+export interface ListedLock {
+  readonly resource: string;
+  readonly fingerprint: string | null;
+  readonly states: readonly NodeKeyState[];
+  /** Whether its holder and waiters are still those that it was assessed with. */
+  hasSameClients(clients: ClientDirectory): boolean;
+}
+
+/** What has changed in the clients' records since the last poll. */
+export interface RecordNews {
+  readonly hasNewClient: boolean;
+  readonly hasNewOwner: boolean;
+}
+
+/** The locks that the registry looks at. There can be a hundred thousand, so the list selects those that matter. */
+export interface ListedLocks {
+  readonly all: ReadonlyMap<string, ListedLock>;
+  /** Also finds a free lock that is listed because of its issue. */
+  find(resource: string): ListedLock | undefined;
+  /** The locks whose clients may have changed, and some others of each client, different ones in each `turn`. */
+  selectToCompare(clients: ClientDirectory, news: RecordNews, turn: number): readonly ListedLock[];
+  /** The next lock whose token may name a client that is not known. */
+  takeUnidentified(now: number, matches: (lock: ListedLock) => boolean): ListedLock | undefined;
+}

@@ -1,0 +1,23 @@
+import type { Certainty, Rule } from "@/lib/contract";
+import type { KeyContent } from "./mirror/key-state";
+
+/** What admins have declared about name patterns. */
+export interface DeclaredRules {
+  readonly all: readonly Rule[];
+  match(resource: string): Rule | null;
+}
+
+/** What the later parts have found out, so that the mirror reads and keeps the keys that matter. `loop/wiring.ts` provides it. */
+export interface Interest {
+  /** How a resource is listed now; undefined when it is not. */
+  findCertainty(resource: string): Certainty | undefined;
+  /** Whether any lock was listed since the start. */
+  hasListed(): boolean;
+  /** Whether a client record of the engine, a trace or the name's cycles show that this token is a lock's. */
+  isLockToken(resource: string, fingerprint: string, content: KeyContent): boolean;
+  /** Whether the engine's client of this ID is known. */
+  isClient(clientId: string): boolean;
+  /** The families in which a lock was confirmed, also before the start. */
+  listLockFamilies(): Iterable<string>;
+  familyOf(name: string): string;
+}

@@ -1,0 +1,239 @@
+import {
+  type HolderConnection,
+  type HoldRecord,
+  type LockDetail,
+  type LockState,
+  maySeeKey,
+  mergeHolds,
+  type Reader,
+  selectConnection,
+  toApiConnection,
+} from "@/lib/contract";
+import { findNeighbor } from "@/lib/masters/layouts";
+import { waitAtMost } from "../../common/timing";
+import { listActionOutcomes } from "../../diagnose/issues/action-outcomes";
+import { type AssessedLock, nameHolder, toLockState } from "../../diagnose/lock-state";
+import { LockStore } from "../../diagnose/lock-store";
+import { buildBlockingTree } from "../../diagnose/waits/blocking";
+import { findForceExpire, listForced } from "../../holds/forced-tokens";
+import type { Holders } from "../../holds/holders/holders";
+import { hasSharerOf } from "../../holds/sharers";
+import { CLIENTS_MS_MAX, type HolderFacts } from "../../observe/clients/directory";
+import type { ClientRegistry } from "../../observe/clients/registry";
+import { epochOffsetOf, type ViewContext } from "../../observe/context";
+import { type NodeKeyState, withoutContent } from "../../observe/mirror/key-state";
+import type { Mirror } from "../../observe/mirror/mirror";
+import type { Sources } from "../../observe/sources";
+import type { Freshness } from "../freshness";
+import type { KnownNames } from "../known-names";
+import { type DetailSources, detailOf } from "./detail";
+import { describeForcedLeftovers } from "./hints";
+import { addTracedWaiters, adviseAfterTrace, describeTrace, suggestTraceMs } from "./trace";
+import { describeUnknownHolder } from "./unknown-holder";
+import { addWaitingClients } from "./waiters";
+
+const READ_KEYS_MAX = 500;
+const NO_HOLDS: Promise<readonly HoldRecord[]> = Promise.resolve([]);
+
+interface LookupSetup {
+  readonly options: DetailSources & Pick<Sources, "clock" | "isShared" | "waitsForStatus">;
+  readonly mirror: Mirror;
+  readonly clients: ClientRegistry;
+  readonly holders: Holders;
+  readonly store: LockStore;
+  readonly names: KnownNames;
+  readonly freshness: Freshness;
+}
+
+/** Reads single locks by name, whether they are listed or not. */
+export class LockLookup {
+  readonly #setup: LookupSetup;
+  /** A command has polled the holders and waiters of all locks, and the loop keeps them current from then on. */
+  hasPolledAll = false;
+
+  constructor(setup: LookupSetup) {
+    this.#setup = setup;
+  }
+
+  /**
+   * One lock as it is on every node now; also when it is free.
+   *
+   * @param stored its holds in the database, for the timeline
+   * @param shownTo see `nameHolder`; a command conceals no key, since its user has the nodes' passwords
+   */
+  async detail(
+    resource: string,
+    reader?: Reader,
+    stored: Promise<readonly HoldRecord[]> = NO_HOLDS,
+    shownTo: Reader | undefined = reader,
+  ): Promise<LockDetail> {
+    const { options, store, clients, holders, freshness } = this.#setup;
+    freshness.noteRequest();
+    let states = (await this.#findUntouched(resource)) ?? (await this.#readKeys(resource));
+    const { verdict, layout } = store.inspect(resource, freshness.context(), states).facts;
+    const { fingerprint } = verdict;
+    if (fingerprint !== null) await this.#identify(resource, fingerprint, states);
+    // A poll visits every listed lock, so one for each lock of a bulk action would take quadratic time.
+    const mustPoll = options.waitsForStatus && !this.hasPolledAll;
+    if (mustPoll) {
+      await clients.decide((client) => client.view === clients.findClient(fingerprint, states));
+      // That can take seconds, in which the lock may have been renewed or released.
+      if (clients.records.clients.size > 0) states = await this.#readKeys(resource);
+    }
+    const earlier = await stored;
+    this.#resumeStoredHold(resource, states);
+    freshness.publish(resource);
+    if (mustPoll) await freshness.catchUpOnWaiters();
+    else if (store.holds.findCurrent(resource)?.connections.length)
+      await waitAtMost(options.clock, CLIENTS_MS_MAX, holders.checkConnections());
+    if (findNeighbor(layout?.id)) await this.#readNeighbor(resource, states);
+    const context = freshness.context();
+    const assessed = store.inspect(resource, context, states);
+    const lock = toLockState(assessed, context);
+    if (reader !== undefined && !this.#mayOpen(reader, lock, states)) return this.#conceal(resource, states);
+    const holds = mergeHolds(earlier, store.listHolds(resource, context));
+    return this.#describe(assessed, lock, holds, context, { reader, shownTo });
+  }
+
+  async #describe(
+    assessed: AssessedLock,
+    lock: LockState,
+    holds: readonly HoldRecord[],
+    context: ViewContext,
+    { reader, shownTo }: Record<"reader" | "shownTo", Reader | undefined>,
+  ): Promise<LockDetail> {
+    const { options, store, clients, holders } = this.#setup;
+    const { states } = assessed;
+    const { resource, holder } = assessed.facts;
+    const statusReason = clients.records.clients.get(holder?.client.id ?? "")?.statusReason;
+    const mayHaveClient = holder !== null || states.some(({ key }) => key?.clientTag);
+    const notes = mayHaveClient ? [statusReason ?? [], clients.listNotes()].flat() : [];
+    const outcomes = listActionOutcomes(assessed.facts.holds, context.now);
+    const hasSleepers = outcomes.some(({ stillBlocked }) => stillBlocked.includes("waiters_not_woken"));
+    const showsAddresses = shownTo !== undefined && maySeeKey(shownTo, resource);
+    const facts = { ...assessed.facts, hasSleepers, showsAddresses };
+    const wasForced = (token: string): boolean => findForceExpire(listForced(facts.holds), token) !== undefined;
+    const detail = await detailOf({ ...assessed, facts }, holds, context, options);
+    const maySeeAddresses = reader === undefined || maySeeKey(reader, resource);
+    const identifications = options.masters.map(({ id }) => holders.describe(id));
+    const lastTrace = describeTrace(facts, store.conclusions, context, maySeeAddresses);
+    return {
+      ...nameHolder(detail, states, facts.connection, shownTo),
+      unknownHolder: describeUnknownHolder(facts, identifications),
+      refusals: facts.refusals
+        ? { count: facts.refusals.count, hosts: showsAddresses ? [...facts.refusals.hosts] : [] }
+        : undefined,
+      hints: [...detail.hints, ...describeForcedLeftovers(lock, wasForced)],
+      blocking: buildBlockingTree(lock, store.rows.all, clients),
+      identityNote: notes.join(" ") || null,
+      waiters: addTracedWaiters(
+        addWaitingClients(detail.waiters, clients.listWaiters(resource), holder?.client),
+        facts,
+        identifications.some((node) => node?.state === "on"),
+      ),
+      trace: lastTrace,
+      advice: adviseAfterTrace(detail.advice, lastTrace),
+      traceMs: suggestTraceMs(holds.at(-1)),
+    };
+  }
+
+  /** Reads locks from every node, without their holders and waiters. */
+  async readLocks(resources: readonly string[]): Promise<ReadonlyMap<string, LockState>> {
+    const { mirror, store, freshness } = this.#setup;
+    const locks = new Map<string, LockState>();
+    for (let from = 0; from < resources.length; from += READ_KEYS_MAX) {
+      const read = await mirror.readNow(resources.slice(from, from + READ_KEYS_MAX));
+      const context = freshness.context();
+      for (const [resource, states] of read)
+        locks.set(resource, toLockState(store.inspect(resource, context, states), context));
+    }
+    return locks;
+  }
+
+  /** The holds of a confirmed lock that are in memory, oldest first, and the pattern that counts them. */
+  async listHolds(resource: string): Promise<{ readonly holds: readonly HoldRecord[]; readonly pattern: string }> {
+    const { store, freshness } = this.#setup;
+    if (freshness.isOpen) await freshness.freshen();
+    else this.#resumeStoredHold(resource, await this.#readKeys(resource));
+    const holds = store.listHolds(resource, freshness.context(), true);
+    return { holds, pattern: store.holds.families.find(holds.at(-1)?.pattern || resource) };
+  }
+
+  /** The client that holds a lock under this fingerprint now. */
+  async findHolder(resource: string, fingerprint: string): Promise<HolderFacts | null> {
+    const listed = this.#setup.store.statesOf(resource);
+    const states = listed.some(({ key }) => key?.fingerprint === fingerprint) ? listed : await this.#readKeys(resource);
+    await this.#identify(resource, fingerprint, states);
+    return this.#setup.clients.findHolder(fingerprint, states);
+  }
+
+  /** The connection of a lock's current hold, with its address. The caller decides who may see that. */
+  findConnection(resource: string): HolderConnection | null {
+    const { store, freshness } = this.#setup;
+    const hold = store.holds.findCurrent(resource);
+    if (hold?.end !== null || hold.connections.length === 0) return null;
+    return toApiConnection(selectConnection(hold.connections), true, epochOffsetOf(freshness.context()));
+  }
+
+  /** How long a timed trace must run to see the lock's next renewal. */
+  suggestTraceMs(resource: string): number {
+    return suggestTraceMs(this.#setup.store.holds.list(resource).at(-1));
+  }
+
+  async #readKeys(resource: string): Promise<readonly NodeKeyState[]> {
+    return (await this.#setup.mirror.readNow([resource])).get(resource) ?? [];
+  }
+
+  #identify(resource: string, fingerprint: string, states: readonly NodeKeyState[]): Promise<void> {
+    const { options, clients } = this.#setup;
+    const done = clients.identify(resource, fingerprint, states);
+    return options.waitsForStatus ? done : waitAtMost(options.clock, CLIENTS_MS_MAX, done);
+  }
+
+  #readNeighbor(resource: string, states: readonly NodeKeyState[]): Promise<void> {
+    const { options, store, freshness } = this.#setup;
+    const { verdict, layout, hold, now } = store.inspect(resource, freshness.context(), states).facts;
+    const { fingerprint } = verdict;
+    const lock = { resource, states, fingerprint, firstSeenAt: hold.firstSeenAt, recognition: layout };
+    return store.neighbors.read(lock, options.masters, now);
+  }
+
+  /** The keys of a lock whose idle time is being sampled, if tracking proves them current. A page that read them each second would hide its waiters. */
+  async #findUntouched(resource: string): Promise<readonly NodeKeyState[] | null> {
+    const { options, mirror, store } = this.#setup;
+    if (!store.accesses.isSampled(resource)) return null;
+    const askedAt = options.clock.now();
+    await mirror.freshen();
+    const isProven = mirror.watches.every(
+      (watch) => watch.column.isSilent || (watch.isCurrent(resource) && watch.changesReadUntil >= askedAt),
+    );
+    if (!isProven) return null;
+    return mirror.columns.map((column) => column.stateOf(resource, column.master.status().roundTripMs));
+  }
+
+  /** A command that reads one lock runs no loop, which would do this. */
+  #resumeStoredHold(resource: string, states: readonly NodeKeyState[]): void {
+    const { store, freshness } = this.#setup;
+    const last = store.holds.list(resource).at(-1);
+    if (freshness.isOpen || last?.end !== "unknown") return;
+    if (states.some(({ key }) => key?.fingerprint === last.fingerprint || hasSharerOf(last, key?.recognition?.sharers)))
+      store.judge(resource, states, freshness.context(), true);
+  }
+
+  #mayOpen(reader: Reader, { resource, certainty }: LockState, states: readonly NodeKeyState[]): boolean {
+    const { names } = this.#setup;
+    if (certainty === "confirmed") return names.maySee(reader, resource, certainty);
+    return names.createKeyFilter(reader, states.every(({ key }) => key === null) ? "possible" : "data")(resource);
+  }
+
+  /** Shows only that the name is taken, and until when. A store without a past judges it, so that no earlier reading shows either. */
+  async #conceal(resource: string, states: readonly NodeKeyState[]): Promise<LockDetail> {
+    const { options, freshness } = this.#setup;
+    const store = new LockStore({ isShared: options.isShared, listsEverything: false, maxTtlMs: null });
+    const context = { ...freshness.context(), clients: undefined };
+    const detail = await detailOf(store.inspect(resource, context, states.map(withoutContent)), [], context, options);
+    const reason = "This key is not a lock that you have permission to inspect. Ask an operator to open it.";
+    if (!detail.mayNotBeLock) return detail;
+    return { ...detail, advisedAction: undefined, advice: { action: "investigate", reason, check: null } };
+  }
+}

@@ -1,0 +1,72 @@
+import type { Clock, NodeId } from "@/lib/engine/core";
+import type { Master } from "@/lib/masters";
+import type { LockStore } from "../diagnose/lock-store";
+import type { Holders } from "../holds/holders/holders";
+import { measurePromiseMs } from "../holds/validity";
+import type { KeyFate, KeyQuery } from "../observe/mirror/continuity";
+import { earliestEnd } from "../observe/mirror/key-state";
+import type { Mirror } from "../observe/mirror/mirror";
+import type { NodeWatch } from "../observe/mirror/watch";
+
+interface KeyHistorySetup {
+  readonly clock: Clock;
+  readonly mirror: Mirror;
+  readonly store: LockStore;
+  readonly holders: Holders;
+}
+
+/** What a force-expire or a revoke needs to know about the past of a lock's keys. */
+export class KeyHistory {
+  readonly #setup: KeyHistorySetup;
+  /** A command is meant to watch keys only from its start, and a console always. Monotonic milliseconds. */
+  watchesFrom = Number.POSITIVE_INFINITY;
+
+  constructor(setup: KeyHistorySetup) {
+    this.#setup = setup;
+  }
+
+  /** Prepares `readKeyFate` for a key that was just read. @returns on how many of these nodes each of its changes will be seen */
+  async watchKey(resource: string, masters: readonly Master[]): Promise<number> {
+    const watched = await Promise.all(masters.map(({ id }) => this.#findWatch(id)?.watchKey(resource)));
+    return watched.filter(Boolean).length;
+  }
+
+  /** What became of a key on one node within the last `periodMs`. An unbroken trace decides where tracking leaves that open. */
+  async readKeyFate(query: KeyQuery, periodMs: number): Promise<KeyFate> {
+    const since = this.#setup.clock.now() - periodMs;
+    const tracked = (await this.#findWatch(query.node)?.readKeyFate(query.resource, since)) ?? "gap";
+    if (tracked === "ended" || tracked === "unchanged") return tracked;
+    const fate = (await this.#setup.holders.readKeyFate(query, since)) ?? tracked;
+    return fate === "gap" && since < this.watchesFrom ? "unwatched" : fate;
+  }
+
+  /** When the last known key of a node expires, milliseconds from now; null if never, or unknown. */
+  lastKnownRemaining(node: NodeId, resource: string): number | null {
+    const key = this.#findWatch(node)?.column.stateOf(resource, null).key ?? null;
+    if (key === null || key.remainingMs === null) return null;
+    return Math.max(0, earliestEnd(key) - this.#setup.clock.now());
+  }
+
+  /** What the keys of one lock have in common where each node has another owner for it, also by unreachable nodes. */
+  lastKnownGroup(resource: string, fingerprint: string): string | null {
+    const { store, mirror } = this.#setup;
+    const shown = store.statesOf(resource).map(({ key }) => key);
+    const known = [...shown, ...mirror.table.row(resource)].find((one) => one?.fingerprint === fingerprint);
+    return known?.recognition?.group ?? null;
+  }
+
+  /**
+   * How long a token's holder may still rely on the lock, whatever became of its keys, milliseconds; null if its past is not known.
+   *
+   * @param fingerprint also that of one node, where each has another owner for the lock
+   */
+  promisedForMs(resource: string, fingerprint: string): number | null {
+    const { store, clock } = this.#setup;
+    const shown = store.statesOf(resource).find(({ key }) => key?.ownFingerprint === fingerprint)?.key?.fingerprint;
+    return measurePromiseMs(store.holds.listStates(resource), shown ?? fingerprint, clock.now());
+  }
+
+  #findWatch(node: string): NodeWatch | undefined {
+    return this.#setup.mirror.watches.find(({ column }) => column.master.id === node);
+  }
+}

@@ -1,0 +1,212 @@
+import { CYCLED_MAX, type HoldRecord, type Learned, type Purpose, suggestPattern } from "@/lib/contract";
+import { RecentMap } from "../common/recent-map";
+import { Families } from "./families";
+import { TraceHabits } from "./trace-habits";
+
+/** What is known about a family, or about one name where its family may differ. The normal hold times are in `holds/baselines`. */
+export interface FamilyRecord {
+  readonly name: string;
+  /** One of its keys was a confirmed lock, whatever the rules say. */
+  isConfirmed: boolean;
+  isOnOneServer: boolean;
+  /** The client that one of its tokens named. That client's own record may be read later. */
+  clientId: string | null;
+  /** What a layout said about its keys, for the holds whose keys are never read. */
+  layoutPurpose: Purpose | null;
+  /** Set if its cycles have confirmed this name. `libraryId` is the lock library whose token format they all had. */
+  cycles: { readonly libraryId: string | null } | null;
+  habits: TraceHabits | null;
+}
+
+type Lock = Pick<HoldRecord, "resource" | "purpose">;
+
+/** The part of `Learned` that the records provide. */
+type StoredRecords = Required<Pick<Learned, "families" | "cycled" | "traced">>;
+
+/** Keeps one record for each family, follows the merges of families, and converts the records to their stored form. */
+export class FamilyRecords {
+  readonly families = new Families();
+  /** The reasons to keep a record. Each has its own bound, so that a stream of cache keys displaces nothing that was learned. */
+  readonly #kept = {
+    lock: new RecentMap<FamilyRecord>(4000),
+    other: new RecentMap<FamilyRecord>(4000),
+    traced: new RecentMap<FamilyRecord>(4000),
+    cycled: new RecentMap<FamilyRecord>(2 * CYCLED_MAX),
+    purpose: new RecentMap<FamilyRecord>(2000),
+  };
+  /** The lock library of each pattern that has a name with cycles; null until one has a library. */
+  #libraries: RecentMap<string> | null = null;
+  #mergedVersion = 0;
+  #onMerge: (from: FamilyRecord, into: FamilyRecord) => void = () => undefined;
+  #hasChanged = false;
+
+  /** Calls back when a record takes over from that of a family that has become a part of it. */
+  onMerge(listener: (from: FamilyRecord, into: FamilyRecord) => void): void {
+    this.#onMerge = listener;
+  }
+
+  /** The record of a name's family. */
+  find(resource: string): FamilyRecord | undefined {
+    this.#followMerges();
+    const name = this.families.find(resource);
+    return this.#kept.lock.get(name) ?? this.#kept.other.get(name);
+  }
+
+  /** As `find`, but creates a missing record. @param isLock by any proof, also by a rule */
+  open(resource: string, isLock: boolean = false): FamilyRecord {
+    const known = this.find(resource);
+    if (known === undefined) return this.#keep(isLock ? "lock" : "other", this.families.find(resource));
+    if (isLock) this.#kept.lock.set(known.name, known);
+    return known;
+  }
+
+  /** The families in which a lock was confirmed, also before the start. */
+  listLocks(): string[] {
+    return Array.from(this.#kept.lock.entries(), ([name]) => name);
+  }
+
+  /** Names that differ only in an ID share a purpose. A learned family may have several. */
+  findLayoutPurpose(resource: string): Purpose | null {
+    return this.#kept.purpose.get(this.families.mask(resource))?.layoutPurpose ?? null;
+  }
+
+  noteLayoutPurpose(resource: string, purpose: Purpose): void {
+    this.#keep("purpose", this.families.mask(resource)).layoutPurpose = purpose;
+  }
+
+  findHabits(lock: Lock): TraceHabits | null {
+    return this.#kept.traced.get(this.#nameHabits(lock))?.habits ?? null;
+  }
+
+  openHabits(lock: Lock): TraceHabits {
+    return this.#openHabits(this.#nameHabits(lock));
+  }
+
+  /** Whether releases in a trace have confirmed the family of a name. */
+  isConfirmedByTrace(resource: string): boolean {
+    return this.findHabits({ resource, purpose: "mutex" })?.isConfirmed === true;
+  }
+
+  /** Some scheduled tasks of one family run in the background and others do not, so each of them has its own habits. */
+  #nameHabits({ resource, purpose }: Lock): string {
+    return purpose === "schedule" ? resource : this.families.find(resource);
+  }
+
+  #openHabits(name: string): TraceHabits {
+    const record = this.#keep("traced", name);
+    record.habits ??= new TraceHabits(() => {
+      this.#hasChanged = true;
+    });
+    return record.habits;
+  }
+
+  /** Its cycles have confirmed a name. */
+  noteCycles(resource: string, libraryId: string | null): void {
+    this.#addCycles(resource, libraryId);
+    this.#hasChanged = true;
+  }
+
+  hasCycles(resource: string): boolean {
+    return this.#kept.cycled.get(resource) !== undefined;
+  }
+
+  /** The lock library whose tokens a name of the same pattern had in its cycles. */
+  findCycledLibrary(resource: string): string | undefined {
+    if (this.#libraries === null) return undefined;
+    this.#followMerges();
+    return this.#libraries.get(this.#findPattern(resource));
+  }
+
+  #addCycles(name: string, libraryId: string | null): void {
+    this.#keep("cycled", name).cycles = { libraryId };
+    this.#indexLibrary(name, libraryId);
+  }
+
+  #indexLibrary(name: string, libraryId: string | null): void {
+    if (libraryId === null) return;
+    this.#libraries ??= new RecentMap(2 * CYCLED_MAX);
+    this.#libraries.set(this.#findPattern(name), libraryId);
+  }
+
+  #findPattern(resource: string): string {
+    return suggestPattern(resource, this.families.find(resource));
+  }
+
+  /** Whether something worth storing was learned since the last call. */
+  takeChanged(): boolean {
+    const hasChanged = this.#hasChanged;
+    this.#hasChanged = false;
+    return hasChanged;
+  }
+
+  /** Only the names of confirmed locks are stored. */
+  toStored(epochOffsetMs: number): StoredRecords {
+    return {
+      families: this.families.listConfirmed(),
+      cycled: Array.from(this.#kept.cycled.entries(), ([name, { cycles }]) => ({
+        name,
+        libraryId: cycles?.libraryId ?? null,
+      })),
+      traced: [...this.#kept.traced.entries()].flatMap(([name, { habits }]) => {
+        const stored = habits?.toStored(epochOffsetMs);
+        return stored ? { name, ...stored } : [];
+      }),
+    };
+  }
+
+  restore({ families = [], cycled = [], traced = [] }: Partial<StoredRecords>, epochOffsetMs: number): void {
+    this.families.add(families);
+    for (const { name, ...stored } of traced) this.#openHabits(name).restore(stored, epochOffsetMs);
+    for (const { name, libraryId } of cycled) {
+      this.#addCycles(name, libraryId);
+      this.open(name, true);
+    }
+  }
+
+  /** Finds or creates the record of this exact name, and marks it as recent for one reason. */
+  #keep(reason: "lock" | "other" | "traced" | "cycled" | "purpose", name: string): FamilyRecord {
+    const { lock, other, traced, cycled, purpose } = this.#kept;
+    const record =
+      this.#kept[reason].get(name) ??
+      lock.get(name) ??
+      other.get(name) ??
+      traced.get(name) ??
+      cycled.get(name) ??
+      purpose.get(name) ??
+      createRecord(name);
+    this.#kept[reason].set(name, record);
+    return record;
+  }
+
+  /** Habits and cycles stay with their old names, because they must not confirm the other names of a wider family. */
+  #followMerges(): void {
+    if (this.#mergedVersion === this.families.version) return;
+    this.#mergedVersion = this.families.version;
+    const { lock, cycled } = this.#kept;
+    for (const [before, from] of [...lock.entries()]) {
+      const name = this.families.find(before);
+      if (name === before) continue;
+      lock.delete(before);
+      if (lock.get(name)?.isConfirmed) continue;
+      const into = this.#keep("lock", name);
+      into.isConfirmed = from.isConfirmed;
+      into.isOnOneServer = from.isOnOneServer;
+      into.clientId = from.clientId;
+      this.#onMerge(from, into);
+    }
+    this.#libraries &&= new RecentMap(2 * CYCLED_MAX);
+    for (const [name, { cycles }] of cycled.entries()) this.#indexLibrary(name, cycles?.libraryId ?? null);
+  }
+}
+
+function createRecord(name: string): FamilyRecord {
+  return {
+    name,
+    isConfirmed: false,
+    isOnOneServer: false,
+    clientId: null,
+    layoutPurpose: null,
+    cycles: null,
+    habits: null,
+  };
+}
