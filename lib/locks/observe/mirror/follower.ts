@@ -2,21 +2,21 @@ import { countDrops } from "@/lib/contract";
 import { type MonotonicMs, monotonicMs } from "@/lib/engine/core";
 import type { ChangeFeed, Master, ReadAnswer } from "@/lib/masters";
 import { prefixesOf } from "@/lib/masters/layouts";
-import { EARLY_MS, type Pace } from "../pace";
 import { within } from "../../common/timing";
-import { AverageRate, ChangeQueue, type ChangeQueueSetup, MOMENT_MS, type Reports } from "./changes";
+import { EARLY_MS, type Pace } from "../pace";
+import { ChangeQueue, type ChangeQueueSetup, MOMENT_MS, type Reports } from "./changes";
 import { Continuity } from "./continuity";
 import { coverWithPrefixes } from "./lock-names";
 import { refusalSentence, retryAfterMs } from "./scan-reasons";
+import {
+  CHANGES_PER_SECOND_MAX,
+  OTHER_BYTES_PER_SECOND_MAX,
+  OTHER_BYTES_WINDOW_MS,
+  OTHERS_PER_SECOND_MAX,
+  TrackingLoad,
+} from "./tracking-load";
 import { type SamplerSetup, WriteSampler } from "./write-sampler";
 
-/** From so many changes a second on, averaged over some seconds, tracking ends. */
-const CHANGES_PER_SECOND_MAX = 25_000;
-/** From so many changes of other keys on, tracking on a shared server is narrowed to the prefixes of locks. */
-const OTHERS_PER_SECOND_MAX = 2000;
-/** The same from so many bytes of their names, where the server would buffer them without limit for a suspended console. */
-const OTHER_BYTES_PER_SECOND_MAX = 10_000;
-const OTHER_BYTES_WINDOW_MS = 5000;
 /** Tracking that was ended or narrowed is tried again after this time. */
 const TRY_AGAIN_MS = 5 * 60_000;
 /** An idle console waits at least so many of its checks before it tries again. */
@@ -48,6 +48,36 @@ interface FollowerSetup extends Pick<ChangeQueueSetup, "waitingMax" | "isStored"
   onChange(): void;
 }
 
+interface Feeds {
+  readonly feed: ChangeFeed;
+  /** A feed with other prefixes, which takes over when the server has confirmed it. */
+  readonly successor: ChangeFeed | null;
+}
+
+/** A `reason` says why changes are not followed, in a sentence without its full stop. */
+type FollowerState =
+  /** There is no feed: before `open`, and after tracking was refused or cost too much. */
+  | { readonly kind: "waiting"; readonly reason: string; cancelRetry(): void }
+  /** The server has not confirmed the feed yet, or the feed is reconnecting. */
+  | ({ readonly kind: "connecting"; readonly reason: string } & Feeds)
+  /** The server reports changes. */
+  | ({ readonly kind: "tracking" } & Feeds)
+  /** The connection is open, but a ping on it is overdue. No change is lost if it responds again. */
+  | ({ readonly kind: "unresponsive" } & Feeds)
+  | { readonly kind: "stopped" };
+
+type ConfirmedState = Extract<FollowerState, { kind: "tracking" | "unresponsive" }>;
+
+/** The decision to track only the prefixes of locks. Times are monotonic milliseconds. */
+interface Narrowing {
+  readonly why: string;
+  readonly since: number;
+  prefixesCheckedAt: number;
+  nextSampleAt: number;
+  /** A family without a literal prefix may still make the server report every key. */
+  allowsAll: boolean;
+}
+
 /** Follows the changes on one node by client-side caching (`CLIENT TRACKING`), and gives the reason where that is not possible. */
 export class Follower {
   readonly #setup: FollowerSetup;
@@ -57,41 +87,26 @@ export class Follower {
   verifying: Promise<void> = Promise.resolve();
   interruption: Interruption | null = null;
   readonly #master: Master;
-  #feed: ChangeFeed | null = null;
-  #isArmed = false;
-  /** A feed with other prefixes, which takes over when it is armed. */
-  #successor: ChangeFeed | null = null;
-  /** Null while every mirrored key is tracked. */
+  readonly #sampler: WriteSampler;
+  readonly #load = new TrackingLoad();
+  #state: FollowerState = { kind: "waiting", reason: "connecting", cancelRetry: () => undefined };
+  #narrowed: Narrowing | null = null;
+  /** The prefixes of the last confirmed feed; null while every mirrored key is tracked. */
   #prefixes: readonly string[] | null = null;
   /** Since when the present prefixes have been tracked, monotonic milliseconds. */
   trackedSince = Number.POSITIVE_INFINITY;
-  readonly #sampler: WriteSampler;
-  /** Why changes are not followed; null when they are. */
-  #reason: string | null = "connecting";
+  /** Whether the server limits the output buffer of the tracking connection. */
+  #isBufferBounded = true;
+  #lastReportAt = Number.NEGATIVE_INFINITY;
   /** When the last proof that succeeded began. */
   #provedAt: MonotonicMs | null = null;
   #proving: Promise<boolean> | null = null;
   /** When the oldest proof began that has not succeeded, or the last one if it was slow; null while they keep up. */
   #unreadSince: number | null = null;
-  #swapCheckAt = Number.NEGATIVE_INFINITY;
-  #cancelRetry: () => void = () => undefined;
-  #rate = new AverageRate(0);
-  #othersRate = new AverageRate(0);
-  #isBufferBounded = true;
-  #otherNames = { since: 0, bytes: 0 };
-  /** `allowsAll`: a family without a literal prefix may still make the server report every key. */
-  #narrowed: {
-    readonly why: string;
-    readonly since: number;
-    checkedAt: number;
-    sampleAt: number;
-    allowsAll: boolean;
-  } | null = null;
-  #toldAt = Number.NEGATIVE_INFINITY;
-  #swaps: number | null = null;
+  /** The server's count of SWAPDB commands, and when it was last asked for. */
+  readonly #swaps: { count: number | null; checkedAt: number } = { count: null, checkedAt: Number.NEGATIVE_INFINITY };
   /** Keys that a scan found changed and that were not reported so far. */
   readonly #missed = new Set<string>();
-  #isStopped = false;
 
   constructor(setup: FollowerSetup) {
     this.#setup = setup;
@@ -108,11 +123,30 @@ export class Follower {
 
   /** Why changes are not followed, a sentence without its full stop; null when they are. */
   get reason(): string | null {
-    return this.#reason;
+    const state = this.#state;
+    if (state.kind === "tracking") return null;
+    if (state.kind === "unresponsive") return "the tracking connection does not respond";
+    return state.kind === "stopped" ? "the console has stopped" : state.reason;
   }
 
   get isFollowing(): boolean {
-    return this.#reason === null;
+    return this.#state.kind === "tracking";
+  }
+
+  get #feeds(): Feeds | null {
+    return "feed" in this.#state ? this.#state : null;
+  }
+
+  /** The state if the server has confirmed its feed, so that it reports every change; else null. */
+  get #confirmed(): ConfirmedState | null {
+    const state = this.#state;
+    return state.kind === "tracking" || state.kind === "unresponsive" ? state : null;
+  }
+
+  #enter(state: FollowerState): void {
+    const { reason } = this;
+    this.#state = state;
+    if (this.reason !== reason) this.#setup.onChange();
   }
 
   /** Why only the prefixes of locks are tracked; null unless that is so. */
@@ -137,14 +171,14 @@ export class Follower {
 
   /** Keeps narrowed tracking on the known families, and looks for new ones. */
   updatePrefixes(): void {
-    const [narrowed, now] = [this.#narrowed, this.#setup.clock.now()];
-    if (narrowed === null || !this.#isArmed || now - narrowed.checkedAt < PREFIXES_EVERY_MS) return;
-    narrowed.checkedAt = now;
+    const [narrowed, confirmed, now] = [this.#narrowed, this.#confirmed, this.#setup.clock.now()];
+    if (narrowed === null || confirmed === null || now - narrowed.prefixesCheckedAt < PREFIXES_EVERY_MS) return;
+    narrowed.prefixesCheckedAt = now;
     const wanted = [...this.#setup.lockNames.prefixes, ...this.#sampler.prefixes];
     const prefixes = coverWithPrefixes(wanted.filter((prefix) => prefix !== "" || narrowed.allowsAll));
-    if (this.#successor === null && prefixes.join("\n") !== this.#prefixes?.join("\n")) this.#follow(prefixes);
-    if (now < narrowed.sampleAt) return;
-    narrowed.sampleAt = now + (this.#isBufferBounded ? SAMPLE_EVERY_MS : TRY_AGAIN_MS);
+    if (confirmed.successor === null && prefixes.join("\n") !== this.#prefixes?.join("\n")) this.#follow(prefixes);
+    if (now < narrowed.nextSampleAt) return;
+    narrowed.nextSampleAt = now + (this.#isBufferBounded ? SAMPLE_EVERY_MS : TRY_AGAIN_MS);
     this.#sampler.start(
       (name) => this.isReported(name),
       ({ writesPerSecond, bytesPerSecond }) => {
@@ -155,48 +189,56 @@ export class Follower {
     );
   }
 
-  #close(): void {
-    const feeds = [this.#feed, this.#successor];
-    this.#feed = null;
-    this.#successor = null;
-    this.#isArmed = false;
+  /** Ends what the present state has started, and enters one without its feeds. */
+  #replace(state: FollowerState): void {
+    const [previous, feeds] = [this.#state, this.#feeds];
+    if (previous.kind === "waiting") previous.cancelRetry();
     this.#sampler.stop();
-    for (const feed of feeds) void feed?.close();
+    this.#state = state;
+    void feeds?.feed.close();
+    void feeds?.successor?.close();
   }
 
-  /** A feed that works is closed only after its successor is armed, so that a change of the prefixes leaves no gap. */
+  /** A feed that works is closed only after its successor is confirmed, so that a change of the prefixes leaves no gap. */
   #follow(prefixes: readonly string[] | null): void {
-    if (this.#isStopped) return;
-    const isSuccessor = this.#isArmed;
-    if (isSuccessor) void this.#successor?.close();
-    else this.#close();
+    const state = this.#state;
+    if (state.kind === "stopped") return;
+    const feed = this.#openFeed(prefixes);
+    if (state.kind === "waiting" || state.kind === "connecting")
+      this.#replace({ kind: "connecting", reason: state.reason, feed, successor: null });
+    else {
+      this.#state = { ...state, successor: feed };
+      void state.successor?.close();
+    }
+  }
+
+  #openFeed(prefixes: readonly string[] | null): ChangeFeed {
+    const isCurrent = (): boolean => feed === this.#feeds?.feed;
+    const isSuccessor = (): boolean => feed === this.#feeds?.successor;
     const tracked = prefixes === null || prefixes.includes("") ? prefixesOf(this.#setup.patterns.all) : prefixes;
     const feed: ChangeFeed = this.#master.follow(tracked, {
       armed: () => {
-        if (feed === this.#feed || feed === this.#successor) this.#armed(feed, prefixes);
+        if (isCurrent() || isSuccessor()) this.#armed(feed, prefixes);
       },
       changed: (resources) => {
-        if (feed === this.#feed) this.#changed(resources);
+        if (isCurrent()) this.#changed(resources);
         // Both feeds may report this change, so it is read but not counted.
-        else if (this.#isArmed) this.#enqueue(resources);
+        else if (this.#confirmed !== null) this.#enqueue(resources);
       },
       dropped: (keys) => countDrops("tracking_messages", keys),
       bufferChecked: (warning) => {
-        if (feed === this.#feed) this.#isBufferBounded = warning === null;
+        if (isCurrent()) this.#isBufferBounded = warning === null;
       },
       lost: (reason, isRefused) => {
-        if (feed === this.#feed || (feed === this.#successor && isRefused)) this.#lost(reason, isRefused);
+        if (isCurrent() || (isSuccessor() && isRefused)) this.#lost(reason, isRefused);
       },
     });
-    if (isSuccessor) this.#successor = feed;
-    else this.#feed = feed;
+    return feed;
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#cancelRetry();
     this.queue.clear();
-    this.#close();
+    this.#replace({ kind: "stopped" });
   }
 
   /**
@@ -224,7 +266,7 @@ export class Follower {
   }
 
   noteInterruption(kind: Interruption["kind"]): void {
-    if (!this.#isArmed) return;
+    if (this.#confirmed === null) return;
     const prefixes = this.#prefixes ?? undefined;
     this.interruption = { kind, at: this.#setup.clock.now(), unread: this.queue.listUnread(), prefixes };
   }
@@ -232,15 +274,15 @@ export class Follower {
   /** SWAPDB is not reported. */
   checkForSwap(): void {
     const { clock, pace } = this.#setup;
-    if (!this.#isArmed || clock.now() - this.#swapCheckAt < pace.intervalMs("status") - EARLY_MS) return;
+    const [swaps, startedAt] = [this.#swaps, clock.now()];
+    if (this.#confirmed === null || startedAt - swaps.checkedAt < pace.intervalMs("status") - EARLY_MS) return;
     // One at a time, also on a node that hangs.
-    const startedAt = clock.now();
-    this.#swapCheckAt = Number.POSITIVE_INFINITY;
-    void this.#master.swaps().then((swaps) => {
-      this.#swapCheckAt = startedAt;
-      if (swaps === null) return;
-      if (this.#swaps !== null && swaps !== this.#swaps) this.#setup.onStale("databases were swapped", "now");
-      this.#swaps = swaps;
+    swaps.checkedAt = Number.POSITIVE_INFINITY;
+    void this.#master.swaps().then((count) => {
+      swaps.checkedAt = startedAt;
+      if (count === null) return;
+      if (swaps.count !== null && count !== swaps.count) this.#setup.onStale("databases were swapped", "now");
+      swaps.count = count;
     });
   }
 
@@ -265,28 +307,27 @@ export class Follower {
 
   async #read(resources: readonly string[], reports: ReadonlyMap<string, Reports>): Promise<ReadAnswer> {
     const answer = await this.#setup.column.read(resources, reports);
-    const feed = this.#feed;
-    if (answer.kind !== "readings" || feed === null || !this.isFollowing) return answer;
+    const state = this.#state;
+    if (answer.kind !== "readings" || state.kind !== "tracking") return answer;
     const settled = resources.filter((resource) => !this.queue.isWaiting(resource));
-    const verified = this.continuity.verify(settled, reports, () => feed.fence());
+    const verified = this.continuity.verify(settled, reports, () => state.feed.fence());
     this.verifying = this.verifying.then(() => verified);
     return answer;
   }
 
   #armed(feed: ChangeFeed, prefixes: readonly string[] | null): void {
     const { clock, onStale, onChange } = this.#setup;
-    const predecessor = feed === this.#feed ? null : this.#feed;
-    const isUninterrupted = predecessor !== null && this.#isArmed;
-    if (feed === this.#successor) this.#successor = null;
-    this.#feed = feed;
+    const feeds = this.#feeds;
+    const predecessor = feeds === null || feed === feeds.feed ? null : feeds.feed;
+    const successor = feeds === null || feed === feeds.successor ? null : feeds.successor;
+    const confirmed = this.#confirmed;
     this.#prefixes = prefixes;
-    this.#isArmed = true;
     this.trackedSince = clock.now();
-    this.#otherNames = { since: clock.now(), bytes: 0 };
-    if (isUninterrupted) {
+    this.#load.resetBytes(clock.now());
+    if (predecessor !== null && confirmed !== null) {
+      this.#state = { kind: confirmed.kind, feed, successor };
       // After a reconnection the rates go on, since too many messages may have caused it.
-      this.#rate = new AverageRate(clock.now());
-      this.#othersRate = new AverageRate(clock.now());
+      this.#load.resetRates(clock.now());
       this.continuity.interrupt();
       void within(clock, PROOF_WITHIN_MS, predecessor.fence()).then((hasDelivered) => {
         void predecessor.close();
@@ -296,9 +337,9 @@ export class Follower {
       return;
     }
     void predecessor?.close();
-    this.#swaps = null;
+    this.#swaps.count = null;
     this.#unreadSince = null;
-    this.#setReason(null);
+    this.#enter({ kind: "tracking", feed, successor });
     this.queue.clear();
     onStale("the tracking connection is new", "now");
   }
@@ -327,36 +368,40 @@ export class Follower {
 
   #changed(resources: readonly string[] | null): void {
     const { clock, listener, nodeIndex } = this.#setup;
-    this.#toldAt = clock.now();
-    const locks = this.#enqueue(resources).filter((name) => listener.keyReported?.(name, nodeIndex, this.#toldAt));
+    this.#lastReportAt = clock.now();
+    const locks = this.#enqueue(resources).filter((name) =>
+      listener.keyReported?.(name, nodeIndex, this.#lastReportAt),
+    );
     if (resources === null) return;
-    if (!this.#isBufferBounded) this.#countOtherBytes(measureNames(resources) - measureNames(locks));
-    if (this.#isArmed) this.#count(resources.length, resources.length - locks.length);
+    if (!this.#isBufferBounded && this.#load.countOtherNames(this.#lastReportAt, resources, locks))
+      this.#relieveBuffer();
+    if (this.#confirmed !== null) this.#count(resources.length, resources.length - locks.length);
   }
 
   #lost(reason: string, isRefused: boolean): void {
+    const feeds = this.#feeds;
     this.noteInterruption("gap");
-    this.#isArmed = false;
     this.queue.clear();
     if (isRefused) this.#giveUp(refusalSentence(reason), retryAfterMs(reason));
-    else this.#setReason(`the tracking connection was lost (${reason})`);
+    else if (feeds !== null)
+      this.#enter({ ...feeds, kind: "connecting", reason: `the tracking connection was lost (${reason})` });
   }
 
   #giveUp(reason: string, retryMs: number = TRY_AGAIN_MS): void {
-    const { clock, pace } = this.#setup;
-    this.#close();
+    const { clock, pace, onChange } = this.#setup;
+    if (this.#state.kind === "stopped") return;
+    const isNewReason = reason !== this.reason;
+    const idleMs = pace.isIdle ? IDLE_CHECKS_PER_RETRY * pace.idleCheckMs : 0;
+    const cancelRetry = clock.schedule(Math.max(retryMs, idleMs), () => this.open());
+    this.#replace({ kind: "waiting", reason, cancelRetry });
     this.#narrowed = null;
     this.#prefixes = null;
     this.queue.clear();
-    this.#setReason(reason);
-    this.#cancelRetry();
-    const idleMs = pace.isIdle ? IDLE_CHECKS_PER_RETRY * pace.idleCheckMs : 0;
-    this.#cancelRetry = clock.schedule(Math.max(retryMs, idleMs), () => this.open());
+    if (isNewReason) onChange();
   }
 
   #count(changes: number, others: number): void {
-    const perSecond = this.#rate.note(this.#toldAt, changes);
-    const othersPerSecond = this.#othersRate.note(this.#toldAt, others);
+    const { perSecond, othersPerSecond } = this.#load.countChanges(this.#lastReportAt, changes, others);
     if (perSecond <= OTHERS_PER_SECOND_MAX) return;
     const { isShared, patterns } = this.#setup;
     const tellsOthers = isShared && this.#narrowed === null && prefixesOf(patterns.all).length === 0;
@@ -365,12 +410,7 @@ export class Follower {
     else if (perSecond > CHANGES_PER_SECOND_MAX) this.#reduce(`${perSecond} changes per second: polling is cheaper`);
   }
 
-  /** Does not wait for the end of the window, since the console may be suspended before that. */
-  #countOtherBytes(bytes: number): void {
-    if (this.#toldAt - this.#otherNames.since >= OTHER_BYTES_WINDOW_MS)
-      this.#otherNames = { since: this.#toldAt, bytes: 0 };
-    this.#otherNames.bytes += bytes;
-    if (this.#otherNames.bytes <= (OTHER_BYTES_PER_SECOND_MAX * OTHER_BYTES_WINDOW_MS) / 1000) return;
+  #relieveBuffer(): void {
     const why = "other keys change too often for a tracking connection whose output buffer has no limit";
     if (this.#narrowed === null) this.#narrow(why);
     else this.#reduce(why);
@@ -379,15 +419,15 @@ export class Follower {
   #narrow(why: string): void {
     const since = this.#setup.clock.now();
     const allowsAll = this.#isBufferBounded;
-    const sampleAt = since + (allowsAll ? PREFIXES_EVERY_MS : TRY_AGAIN_MS);
-    this.#narrowed = { why, since, sampleAt, allowsAll, checkedAt: Number.NEGATIVE_INFINITY };
+    const nextSampleAt = since + (allowsAll ? PREFIXES_EVERY_MS : TRY_AGAIN_MS);
+    this.#narrowed = { why, since, nextSampleAt, allowsAll, prefixesCheckedAt: Number.NEGATIVE_INFINITY };
     this.updatePrefixes();
   }
 
   /** Stops tracking the families without a prefix, or else all. Narrowing that has only just begun gets time to take effect. */
   #reduce(why: string): void {
     const narrowed = this.#narrowed;
-    if (narrowed && this.#successor && this.#toldAt - narrowed.since < OTHER_BYTES_WINDOW_MS) return;
+    if (narrowed && this.#feeds?.successor && this.#lastReportAt - narrowed.since < OTHER_BYTES_WINDOW_MS) return;
     if (narrowed?.allowsAll && this.#prefixes?.includes("")) narrowed.allowsAll = false;
     else this.#giveUp(why);
   }
@@ -395,35 +435,30 @@ export class Follower {
   async #prove(putsOff: boolean): Promise<boolean> {
     const { clock } = this.#setup;
     const startedAt = clock.now();
-    const feed = this.#feed;
-    if (feed === null || !this.#isArmed) return false;
+    const feed = this.#confirmed?.feed;
+    if (feed === undefined) return false;
     this.#unreadSince ??= startedAt;
     const fence = feed.fence();
     const answered = fence.then(() => true);
     while (!(await within(clock, PROOF_WITHIN_MS, answered))) {
       // The reply comes after all changes, which may be very many.
-      if (clock.now() - this.#toldAt < PROOF_WITHIN_MS) continue;
+      if (clock.now() - this.#lastReportAt < PROOF_WITHIN_MS) continue;
       // Polling the node then shows whether the node or only this connection hangs.
-      if (feed === this.#feed && this.#isArmed) this.#setReason("the tracking connection does not respond");
+      this.#noteResponsiveness(feed, "unresponsive");
       break;
     }
-    const isCurrent = await fence;
-    if (!isCurrent || feed !== this.#feed || !this.#isArmed) return false;
-    this.#setReason(null);
+    if (!(await fence) || !this.#noteResponsiveness(feed, "tracking")) return false;
     if (!(await (putsOff ? this.queue.readSettled() : this.queue.readAll()))) return false;
     this.#unreadSince = clock.now() - startedAt < PROOF_WITHIN_MS ? null : startedAt;
     this.#provedAt = putsOff ? monotonicMs(startedAt - MOMENT_MS) : startedAt;
     return true;
   }
 
-  #setReason(reason: string | null): void {
-    if (reason === this.#reason) return;
-    this.#reason = reason;
-    this.#setup.onChange();
+  /** @returns false if the feed was lost or replaced meanwhile */
+  #noteResponsiveness(feed: ChangeFeed, kind: ConfirmedState["kind"]): boolean {
+    const confirmed = this.#confirmed;
+    if (confirmed?.feed !== feed) return false;
+    this.#enter({ ...confirmed, kind });
+    return true;
   }
-}
-
-/** Their total size in bytes. */
-function measureNames(names: readonly string[]): number {
-  return names.reduce((bytes, name) => bytes + Buffer.byteLength(name), 0);
 }

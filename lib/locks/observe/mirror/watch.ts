@@ -39,6 +39,18 @@ export interface WatchSetup extends ColumnSetup, ElsewhereSetup, Pick<Interest, 
   isTraced?(node: string): boolean;
 }
 
+/** How well the stored keys match the node. */
+type WatchState =
+  /** Changes may have been missed, so a scan is due. `isUrgent`: the scan under way starts again; otherwise another follows it. */
+  | { readonly kind: "outdated"; readonly isUrgent: boolean }
+  /** That scan is under way, at full speed. */
+  | { readonly kind: "recovering" }
+  /** Known locks are current. Scans within the budget look for others, since tracking is off or narrowed, or began after the last scan. */
+  | { readonly kind: "discovering" }
+  /** Every key was read since tracking of all keys began. Rare scans only verify that tracking misses nothing. */
+  | { readonly kind: "read" }
+  | { readonly kind: "stopped" };
+
 /**
  * Keeps the keys of one node current. Known locks are followed by tracking or by name, and others are discovered by scans. A node that hangs delays
  * no other.
@@ -51,22 +63,15 @@ export class NodeWatch {
   readonly #follower: Follower;
   readonly #poller: NamePoller;
   readonly #elsewhere: Elsewhere;
-  /** `now`: the scan under way must start again; `again`: another one must follow it. */
-  #stale: "no" | "again" | "now" = "now";
+  #state: WatchState = { kind: "outdated", isUrgent: true };
+  /** Why and when the stored keys last became outdated. */
   #staleWhy = "";
   #staleAt = Number.NEGATIVE_INFINITY;
-  /** The first scan, or the one after a gap, is under way. */
-  #isRecovering = false;
-  /** The scan before this one was abandoned. */
-  #wasVoid = false;
-  /** Every key is tracked, and was read since tracking began. */
-  #isRead = false;
   #verifications = 0;
   #proofAt = Number.NEGATIVE_INFINITY;
   #wake: () => void = () => undefined;
   /** Oldest first. */
   readonly #waiting: { readonly since: number; readonly resolve: () => void }[] = [];
-  #isStopped = false;
 
   constructor(setup: WatchSetup) {
     const { clock } = setup;
@@ -87,7 +92,7 @@ export class NodeWatch {
       onStale: (why, when) => this.#noteStale(why, when),
       onChange: () => {
         if (this.#follower.narrowedBecause !== null) {
-          this.#isRead = false;
+          if (this.#isRead) this.#enter({ kind: "discovering" });
           this.#staleWhy = "not every key was tracked for a while";
         }
         this.#poller.update(this.#isRead);
@@ -130,7 +135,7 @@ export class NodeWatch {
     return this.#follower.isReported(name);
   }
 
-  /** See `ChangeQueue.hurry`. */
+  /** Includes a key in the next reading, if it has changed. */
   hurry(resource: string): void {
     this.#follower.queue.hurry(resource);
   }
@@ -138,6 +143,30 @@ export class NodeWatch {
   /** Whether tracking keeps any locks current. */
   get isTracked(): boolean {
     return this.isFollowing && !this.#poller.areAllPending;
+  }
+
+  #enter(state: WatchState): void {
+    if (!this.#isStopped) this.#state = state;
+  }
+
+  get #isStopped(): boolean {
+    return this.#state.kind === "stopped";
+  }
+
+  get #isOutdated(): boolean {
+    return this.#state.kind === "outdated";
+  }
+
+  get #needsRecovery(): boolean {
+    return this.#isOutdated || this.#state.kind === "recovering";
+  }
+
+  get #isUrgent(): boolean {
+    return this.#state.kind === "outdated" && this.#state.isUrgent;
+  }
+
+  get #isRead(): boolean {
+    return this.#state.kind === "read";
   }
 
   /** Nothing is left to discover, since every key was read and is tracked. */
@@ -179,12 +208,12 @@ export class NodeWatch {
     this.#noteStale("the server changed", "now");
   }
 
-  /** See `ChangeQueue`. */
+  /** How many changed keys were asked for and are not read yet. */
   get overdue(): number {
     return this.column.isSilent ? 0 : this.#follower.queue.overdue;
   }
 
-  /** See `Follower.lagMs`. */
+  /** The age of the oldest change that may still be unread. */
   get lagMs(): number {
     return this.#follower.lagMs;
   }
@@ -193,15 +222,16 @@ export class NodeWatch {
   async run(): Promise<void> {
     this.#follower.open();
     if (!this.isFollowing) await this.#pause(FEED_WITHIN_MS);
+    let isRestart = false;
     while (!this.#isStopped) {
       const startedAt = this.#setup.clock.now();
-      const isRecovery = this.#stale !== "no";
-      const end = await this.#pass().catch(async (error): Promise<PassEnd> => {
+      const isRecovery = this.#needsRecovery;
+      const end: PassEnd = await this.#pass(isRestart).catch(async (error): Promise<PassEnd> => {
         this.#setup.listener.failed?.(error);
         await this.#pause(RETRY_MS);
         return "failed";
       });
-      this.#wasVoid = isRecovery && end === "void" && this.#stale === "now";
+      isRestart = isRecovery && end === "void" && this.#isUrgent;
       if (end === "void") continue;
       for (const { resolve } of this.#waiting.splice(0)) resolve();
       await this.#pause(this.#delayAfter(isRecovery ? this.#setup.clock.now() - startedAt : 0));
@@ -211,12 +241,12 @@ export class NodeWatch {
 
   #mayPutOffScan(lastScanAt: number): boolean {
     const { clock, pace } = this.#setup;
-    if (this.#isStopped || !pace.isIdle || !this.#isWhole || this.#stale !== "no") return false;
+    if (!pace.isIdle || !this.#isWhole) return false;
     return clock.now() - lastScanAt < IDLE_CHECKS_PER_VERIFICATION * pace.idleCheckMs;
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#enter({ kind: "stopped" });
     this.#follower.stop();
     this.#wake();
   }
@@ -249,10 +279,9 @@ export class NodeWatch {
   async #pollNames(): Promise<void> {
     const { pace, table } = this.#setup;
     const { size } = this.#scanner;
-    const isRecovering = this.#isRecovering || this.#stale !== "no";
-    if (this.#isWhole || size <= STEP_KEYS_MAX || (isRecovering && size < 4 * table.size)) return;
+    if (this.#isWhole || size <= STEP_KEYS_MAX || (this.#needsRecovery && size < 4 * table.size)) return;
     if (!(await this.#poller.poll(pace.intervalMs("poll") - EARLY_MS)) || this.column.asOf === null) return;
-    if (!this.#isRecovering && this.#stale === "no") this.column.noteReachable();
+    if (!this.#needsRecovery) this.column.noteReachable();
     this.#resolveWaiting(this.#poller.readAt);
   }
 
@@ -274,7 +303,7 @@ export class NodeWatch {
     return false;
   }
 
-  /** See `Continuity.watch`. @returns whether each change of the key will be seen */
+  /** Keeps the continuity of a key for an action. @returns whether each change of the key will be seen */
   async watchKey(resource: string): Promise<boolean> {
     return this.isReported(resource) && this.#follower.continuity.watch(resource) && this.#verifyChanges();
   }
@@ -312,29 +341,31 @@ export class NodeWatch {
     return new Promise((resolve) => this.#waiting.push({ since: this.#setup.clock.now(), resolve }));
   }
 
-  async #pass(): Promise<PassEnd> {
-    this.#isRecovering = this.#stale !== "no" || this.column.hasReturnedShard;
-    this.#stale = "no";
+  /** @param isRestart the previous scan was abandoned. This one is not: with FLUSHDB on another database every second, no scan would ever end. */
+  async #pass(isRestart: boolean): Promise<PassEnd> {
+    const isRecovery = this.#needsRecovery || this.column.hasReturnedShard;
+    if (isRecovery && !this.#isRead) this.#enter({ kind: "recovering" });
     const checking = this.#elsewhere.look();
-    const end = await (this.#isRecovering ? this.#recover() : this.#discover());
-    if (end === "failed" && this.#isRecovering) this.#stale = "now";
-    this.#isRecovering = false;
+    const end = await (isRecovery ? this.#recover(isRestart) : this.#discover());
+    if (end === "failed" && isRecovery) this.#enter({ kind: "outdated", isUrgent: true });
+    else if (this.#state.kind === "recovering") this.#enter({ kind: "discovering" });
+    else if (isRestart && this.#isOutdated) this.#enter({ kind: "outdated", isUrgent: false });
     if (end !== "ended") return end;
     await checking;
     const since = Math.max(this.#staleAt, this.#follower.trackedSince);
-    if (this.#stale !== "no") this.column.markStale(`rescanning: ${this.#staleWhy}`);
+    if (this.#isOutdated) this.column.markStale(`rescanning: ${this.#staleWhy}`);
     else if (this.isFollowing && this.readUntil() >= since) {
       this.#poller.update(true);
-      this.#isRead =
-        this.#follower.narrowedBecause === null && (this.#scanner.completeFrom ?? Number.NEGATIVE_INFINITY) >= since;
+      const isComplete = (this.#scanner.completeFrom ?? Number.NEGATIVE_INFINITY) >= since;
+      this.#enter({ kind: isComplete && this.#follower.narrowedBecause === null ? "read" : "discovering" });
     }
     return end;
   }
 
   /** The first scan, and the one after a gap, are not limited by the budget. */
-  async #recover(): Promise<PassEnd> {
+  async #recover(isRestart: boolean): Promise<PassEnd> {
     const { patterns, lockNames } = this.#setup;
-    const isVoid = (): boolean => this.#isStopped || this.#stale === "now";
+    const isVoid = (): boolean => this.#isStopped || (this.#isUrgent && !isRestart);
     const plan = { isVoid, notBefore: this.#staleAt };
     if (this.#scanner.size < LARGE_KEYS || !patterns.all.includes("*")) return this.#scanner.pass(plan);
     lockNames.update();
@@ -350,7 +381,7 @@ export class NodeWatch {
     const end = await this.#scanner.pass({
       share: () => (isVerification || this.#setup.isTraced?.(this.column.master.id) ? REDUCED_SHARE : DISCOVERY_SHARE),
       isVoid: () =>
-        this.#isStopped || this.#stale !== "no" || this.column.hasReturnedShard || isVerification !== this.#isWhole,
+        this.#isStopped || this.#isOutdated || this.column.hasReturnedShard || isVerification !== this.#isWhole,
       onOthers: (others) => isVerification && this.#follower.noteMissedChanges(others),
     });
     if (end === "ended" && isVerification) {
@@ -362,19 +393,17 @@ export class NodeWatch {
 
   #delayAfter(tookMs: number): number {
     const { verifyEveryMs, pace } = this.#setup;
-    if (this.isFollowing && this.#stale === "again") return PAUSE_FACTOR * tookMs;
-    if (this.isFollowing && this.#stale === "now") return this.column.isSilent ? RETRY_MS : 0;
+    if (this.isFollowing && this.#isUrgent) return this.column.isSilent ? RETRY_MS : 0;
+    if (this.isFollowing && this.#isOutdated) return PAUSE_FACTOR * tookMs;
     if (!this.#isWhole) return pace.intervalMs("poll");
     return this.#verifications === 0 ? verifyEveryMs / FIRST_VERIFY_SOONER : verifyEveryMs;
   }
 
   #noteStale(why: string, when: "now" | "again"): void {
     this.#follower.continuity.interrupt();
-    // With FLUSHDB on another database every second, no scan would ever end.
-    if (this.#stale !== "now") this.#stale = this.#wasVoid ? "again" : when;
+    this.#enter({ kind: "outdated", isUrgent: this.#isUrgent || when === "now" });
     this.#staleAt = this.#setup.clock.now();
     this.#poller.reset();
-    this.#isRead = false;
     this.#staleWhy = why;
     this.column.markStale(`rescanning: ${why}`);
     this.#wake();
@@ -384,7 +413,7 @@ export class NodeWatch {
   #confirm(): void {
     const { provedAt } = this.#follower;
     const { asOf } = this.column;
-    if (!this.isFollowing || !this.#isRead || this.#stale !== "no" || provedAt === null) return;
+    if (!this.#isWhole || provedAt === null) return;
     if (asOf === null || provedAt > asOf) this.column.confirm(provedAt);
     this.#resolveWaiting(provedAt);
   }

@@ -1,0 +1,42 @@
+import { AverageRate } from "./changes";
+
+/** From so many changes a second on, averaged over some seconds, tracking ends. */
+export const CHANGES_PER_SECOND_MAX = 25_000;
+/** From so many changes of other keys on, tracking on a shared server is narrowed to the prefixes of locks. */
+export const OTHERS_PER_SECOND_MAX = 2000;
+/** The same from so many bytes of their names, where the server would buffer them without limit for a suspended console. */
+export const OTHER_BYTES_PER_SECOND_MAX = 10_000;
+export const OTHER_BYTES_WINDOW_MS = 5000;
+
+/** Measures how much a tracking connection reports. "Other" keys are those that are no locks. Times are monotonic milliseconds. */
+export class TrackingLoad {
+  #changes = new AverageRate(0);
+  #others = new AverageRate(0);
+  #window = { since: 0, bytes: 0 };
+
+  /** Begins a new window for the bytes of names. */
+  resetBytes(now: number): void {
+    this.#window = { since: now, bytes: 0 };
+  }
+
+  resetRates(now: number): void {
+    this.#changes = new AverageRate(now);
+    this.#others = new AverageRate(now);
+  }
+
+  /** @returns the average rates a second */
+  countChanges(now: number, changes: number, others: number): { perSecond: number; othersPerSecond: number } {
+    return { perSecond: this.#changes.note(now, changes), othersPerSecond: this.#others.note(now, others) };
+  }
+
+  /** @returns whether the window's limit is exceeded. It does not wait for the window's end, since the console may be suspended before that. */
+  countOtherNames(now: number, all: readonly string[], locks: readonly string[]): boolean {
+    if (now - this.#window.since >= OTHER_BYTES_WINDOW_MS) this.resetBytes(now);
+    this.#window.bytes += measureBytes(all) - measureBytes(locks);
+    return this.#window.bytes > (OTHER_BYTES_PER_SECOND_MAX * OTHER_BYTES_WINDOW_MS) / 1000;
+  }
+}
+
+function measureBytes(names: readonly string[]): number {
+  return names.reduce((bytes, name) => bytes + Buffer.byteLength(name), 0);
+}
