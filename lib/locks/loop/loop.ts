@@ -39,7 +39,8 @@ export class Loop {
     const parts = this.#parts;
     for (const stage of [...READ, ...ASSESS]) {
       if (parts.phase.current !== "open" && !READ.includes(stage)) return;
-      const done = parts.failures.settle(stage.area, stage.run(parts));
+      const run = async (): Promise<unknown> => stage.run(parts);
+      const done = parts.failures.settle(stage.area, run());
       if (!stage.isBackground) await done;
     }
   }
