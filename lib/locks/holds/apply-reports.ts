@@ -22,7 +22,7 @@ export function applyAssessment(hold: Draft, assessed: Assessed): void {
   hold.isConfirmed ||= assessed.isConfirmed;
   record.label = assessed.label ?? record.label;
   record.holderName = assessed.holderName ?? record.holderName;
-  // Every other proof can be read from the keys again.
+  // The other proofs are read again from the keys or the family's record. That of a timed trace is lost at a restart.
   if (assessed.observedBy === "behavior" || assessed.observedBy === "cycles") record.observedBy = assessed.observedBy;
   else if (assessed.observedBy !== null && record.observedBy === "cycles") record.observedBy = null;
   record.isExempt ||= assessed.isExempt;

@@ -3,7 +3,7 @@
 import type { KeyFate } from "../observe/mirror/continuity";
 import type { ValueScope } from "../recognize/value-scope";
 
-/** Whether the key is still in the same hold. The record accepts `probably`; removing a lock needs `yes`. */
+/** Whether the key is still in the same hold. The record accepts `probably`. For `decideHold`, which guards a removal, only `yes` is evidence. */
 export type SameHold = "yes" | "probably" | "unknown" | "probably_not" | "no";
 
 type ByScope = Readonly<Record<ValueScope, SameHold>>;

@@ -1,4 +1,4 @@
-// The record of holds is this one function. A hold ends once: later observations may explain its end, but never reopen it.
+// Each observation changes a recorded hold through this one function. A hold ends once: later observations may explain its end, but never reopen it.
 
 import type { Hold, HoldRecord } from "@/lib/contract";
 import type { Upset } from "../observe/servers/upset";

@@ -62,8 +62,8 @@ export class RecordExchange {
   listPossibleHolders(max: number): PossibleHolder[] {
     const { epochOffsetMs } = this.#parts.view;
     const traced: LockRow[] = [];
-    for (const row of this.#parts.store.rows.all.values())
-      if (row.connection && row.confirmedBy === null) traced.push(row);
+    for (const row of this.#parts.store.rows.groups.select(({ confirmedBy }) => confirmedBy === null))
+      if (row.connection) traced.push(row);
     return selectFirst(traced, max, compareAges).flatMap((row) => {
       const { resource, fingerprint, renewals, noExpiry, endAt } = row;
       const connection = toApiConnection(row.connection, true, epochOffsetMs);

@@ -83,7 +83,7 @@ export class FamilyRecords {
   }
 
   /** Whether releases in a trace have confirmed the family of a name. */
-  isConfirmedByTrace(resource: string): boolean {
+  isConfirmedByReleases(resource: string): boolean {
     return this.findHabits({ resource, purpose: "mutex" })?.isConfirmed === true;
   }
 

@@ -1,4 +1,4 @@
-// The table of proofs that a key is a lock. Viewers see the names of confirmed locks, so a proof by behavior must exclude what may be private data.
+// The table of proofs that a key is a lock. Viewers see the name of every confirmed lock, even one that looks like data, so a proof by behavior must exclude what may be private data.
 
 import type { Confirmation } from "@/lib/contract";
 import {
@@ -85,7 +85,7 @@ export const PROOFS = {
   /** Tokens of the family were set only if absent, and deleted after a comparison. Observed in holds/holders/learning.ts. */
   releases: {
     find: ({ resource, states, records }): Confirmation | null =>
-      records.isConfirmedByTrace(resource) && states.some(({ key }) => mayProve("releases", resource, key))
+      records.isConfirmedByReleases(resource) && states.some(({ key }) => mayProve("releases", resource, key))
         ? "trace"
         : null,
     behavior: { timesMin: 5, excludesName: isNamedLikeData },

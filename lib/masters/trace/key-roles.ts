@@ -1,4 +1,4 @@
-// Decides which connections hold one key and which wait for it, for timed and continuous traces alike.
+// Decides which acquires, renewals and refusals of one key count, and so who holds and who waits. Timed and continuous traces both use it.
 
 import type { Step, Tenure } from "./key-model";
 import { hasEffect, type KeyUse, mayBeToken } from "./key-uses";

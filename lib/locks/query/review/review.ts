@@ -69,7 +69,7 @@ export class PossibleLocks {
   /** Whether cycles or a trace have confirmed its family. */
   #isLearned(resource: string): boolean {
     const records = this.#holds.familyRecords;
-    return isCoveredByCycles(records, resource) || records.isConfirmedByTrace(resource);
+    return isCoveredByCycles(records, resource) || records.isConfirmedByReleases(resource);
   }
 
   #suggest(resource: string): string {
