@@ -6,6 +6,7 @@ export { explainFairQueue, processExited, workStopped } from "./diagnose/assess/
 export { IncidentLog } from "./diagnose/incidents/incident-log";
 export { concealName } from "./diagnose/waits/conclusions";
 export { type FairQueue, readFairQueues } from "./diagnose/waits/fair-queues";
+export { deriveHolderMarks } from "./holds/holders/holder-marks";
 export { entriesByLock } from "./holds/operator-actions";
 export { judgeSameHold } from "./holds/same-hold";
 export { Inventory } from "./inventory";
@@ -18,7 +19,6 @@ export { readTopology, type Topology } from "./observe/topology";
 export { addAlsoHeld } from "./query/detail/also-held";
 export { Discovery } from "./query/discovery/discovery";
 export type { HeldFamily } from "./query/held-families";
-export { deriveHolderMarks } from "./holds/holders/holder-marks";
 export { findDataKeys } from "./query/key-search/find-data-keys";
 export { searchKeys } from "./query/key-search/search-keys";
 export type { PageFeed, PageView } from "./query/page";

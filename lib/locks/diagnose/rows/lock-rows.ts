@@ -16,8 +16,8 @@ import {
   VERDICTS,
 } from "@/lib/contract";
 import { DueHeap } from "../../common/due-heap";
-import type { ViewContext } from "../../observe/context";
 import { deriveHolderMarks } from "../../holds/holders/holder-marks";
+import type { ViewContext } from "../../observe/context";
 import type { Families } from "../../recognize/families";
 import { compareNames } from "./compare-names";
 import { KeptOrders } from "./kept-orders";
