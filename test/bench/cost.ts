@@ -58,9 +58,10 @@ async function withConsole<Result>(
 function withPage(
   setup: Setup,
   work: (running: RunningConsole, servers: readonly TestServer[], page: OpenPage) => Promise<readonly BenchRow[]>,
+  lockRows?: string,
 ): Promise<readonly BenchRow[]> {
   const tracked: Work<readonly BenchRow[]> = async (running, servers) => {
-    const rows = await during(await openOverview(running), (page) => work(running, servers, page));
+    const rows = await during(await openOverview(running, lockRows), (page) => work(running, servers, page));
     const { scan } = await running.get<LockList>("/api/v1/locks?limit=1");
     const polled = scan.nodes.find(({ mode }) => mode !== "tracking");
     return polled === undefined ? rows : [...rows, { stoppedTracking: polled.modeReason }];
@@ -95,7 +96,7 @@ function cpu(setup: Setup): Promise<readonly BenchRow[]> {
 
 /** Until the page's stream has the event: from an application's acquire, and from an operator's request to force-expire that lock. */
 function change(setup: Setup): Promise<readonly BenchRow[]> {
-  return withPage(setup, async (running, servers, page) => {
+  const measure = async (running: RunningConsole, servers: readonly TestServer[], page: OpenPage) => {
     const [changes, actions]: [number[], number[]] = [[], []];
     await during(startLoad(servers, 100, setup.holdMs), async () => {
       for (const endAt = performance.now() + setup.forMs; performance.now() < endAt; ) {
@@ -122,7 +123,8 @@ function change(setup: Setup): Promise<readonly BenchRow[]> {
       p50Ms: rounded(median(times)),
       worstMs: rounded(Math.max(...times)),
     }));
-  });
+  };
+  return withPage(setup, measure, "q=lock:shown&limit=100");
 }
 
 async function post<Data>(running: RunningConsole, path: string, input: unknown): Promise<Data> {

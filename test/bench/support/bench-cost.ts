@@ -13,7 +13,7 @@ import { numberOf } from "./bench-words";
 const REPORT_USAGE = `--import=${pathToFileURL(resolve("test/bench/support/usage-report.mjs"))}`;
 
 /** The stream of an open Overview, and the requests that it repeats, with their intervals in milliseconds. */
-const OVERVIEW_STREAM = "/api/v1/events?limit=0&figures=slow&with=alerts,causes,families,review";
+const OVERVIEW_STREAM = "/api/v1/events?figures=slow&with=alerts,causes,families,review";
 const OVERVIEW_REQUESTS = { "/readyz": 5000, "/api/v1/incidents": 15_000 };
 
 export type Measured = Pick<RunningConsole, "process" | "output" | "stop">;
@@ -124,9 +124,9 @@ export interface OpenPage {
   stop(): Promise<void>;
 }
 
-/** Does to a console what an open Overview does. */
-export async function openOverview({ url }: RunningConsole): Promise<OpenPage> {
-  const { body } = await fetch(url + OVERVIEW_STREAM);
+/** Does to a console what an open Overview does. @param rows the query for the locks of its stream; the Overview itself follows none */
+export async function openOverview({ url }: RunningConsole, rows: string = "limit=0"): Promise<OpenPage> {
+  const { body } = await fetch(`${url}${OVERVIEW_STREAM}&${rows}`);
   if (body === null) throw new Error("the event stream has no body");
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   const awaited = new Map<RegExp, (event: StreamEvents["locks"]) => void>();
