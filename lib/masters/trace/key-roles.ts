@@ -59,7 +59,9 @@ export class KeyRoles {
     const isWaiting = this.#refused?.get(address) === true;
     // Threads can share a connection, so an accepted holder may also be refused.
     const isAccepted = this.#holders?.tenure === current && this.#holders?.addresses.has(address);
-    if (current?.addresses.has(address) && (isAccepted || !isWaiting)) return "holder";
+    // All connections over a Unix socket have one address, so the renewal need not be the refused client's.
+    const isShared = address.startsWith("unix:");
+    if (current?.addresses.has(address) && (isAccepted || isShared || !isWaiting)) return "holder";
     return isWaiting ? "waiter" : "other";
   }
 

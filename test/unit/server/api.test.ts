@@ -12,7 +12,7 @@ let logged: string;
 function useRuntime(config: { readonly readOnly: boolean } | null): void {
   const runtime = {
     config,
-    clusters: [{ config, inventory: { noteRequest() {} } }],
+    clusters: [{ config, inventory: { freshness: { noteRequest() {} } } }],
     access: openAccess,
     accessLog: new AccessLog(),
     requests: { begin: () => () => undefined },

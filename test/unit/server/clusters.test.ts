@@ -13,7 +13,7 @@ function haveClusters(...ids: readonly string[]): void {
   const runtimes = ids.map((id) => ({
     config: { id, readOnly: id === "reader" },
     ready: id === "hung" ? never : Promise.resolve(),
-    inventory: { noteRequest() {} },
+    inventory: { freshness: { noteRequest() {} } },
   }));
   vi.stubGlobal(
     "__redlockInstance",

@@ -10,7 +10,7 @@ beforeEach(() => {
   nodes = [];
   const runtime = {
     config: { readOnly: false },
-    inventory: { scan: () => ({ nodes }) },
+    inventory: { progress: { scan: () => ({ nodes }) } },
     audit: { problem: async () => null },
   };
   vi.stubGlobal(
