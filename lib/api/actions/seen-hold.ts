@@ -128,12 +128,13 @@ async function collectEvidence(context: ActionContext, check: Check): Promise<Ho
     })),
   );
   const isDated = context.cluster.masters.some((master) => nameClock(master) === previewed?.clock);
-  const periodMs = previewed && isDated ? measureAgeMs(context, previewed) : null;
+  const history = context.cluster.inventory.keys;
+  const since = previewed && isDated ? history.dateBack(() => measureAgeMs(context, previewed) + CLOCK_ERROR_MS) : null;
   const nodes = await Promise.all(
     keys.map(async ({ master, expiresAt }): Promise<NodeEvidence> => {
-      if (periodMs === null) return { fate: "unwatched", expiresAt };
+      if (since === null) return { fate: "unwatched", expiresAt };
       const query = { node: master.id, resource: chosen.resource, expiresAt };
-      return { fate: await context.cluster.inventory.keys.readKeyFate(query, periodMs + CLOCK_ERROR_MS), expiresAt };
+      return { fate: await history.readKeyFate(query, since), expiresAt };
     }),
   );
   return { scope, nodes, quorum, seenExpiry, wasWatched: previewed?.isWatched === true };

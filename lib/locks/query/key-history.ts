@@ -25,15 +25,19 @@ export class KeyHistory {
     this.#setup = setup;
   }
 
+  /** The monotonic time of some age. The own clock is read first, so that a pause of the process can only make that time earlier. */
+  dateBack(measureAgeMs: () => number): number {
+    return this.#setup.clock.now() - measureAgeMs();
+  }
+
   /** Prepares `readKeyFate` for a key that was just read. @returns on how many of these nodes each of its changes will be seen */
   async watchKey(resource: string, masters: readonly Master[]): Promise<number> {
     const watched = await Promise.all(masters.map(({ id }) => this.#findWatch(id)?.watchKey(resource)));
     return watched.filter(Boolean).length;
   }
 
-  /** What became of a key on one node within the last `periodMs`. An unbroken trace decides where tracking leaves that open. */
-  async readKeyFate(query: KeyQuery, periodMs: number): Promise<KeyFate> {
-    const since = this.#setup.clock.now() - periodMs;
+  /** What became of a key on one node since a monotonic time. An unbroken trace decides where tracking leaves that open. */
+  async readKeyFate(query: KeyQuery, since: number): Promise<KeyFate> {
     const tracked = (await this.#findWatch(query.node)?.readKeyFate(query.resource, since)) ?? "gap";
     if (tracked === "ended" || tracked === "unchanged") return tracked;
     const fate = (await this.#setup.holders.readKeyFate(query, since)) ?? tracked;

@@ -115,9 +115,28 @@ test("ignoring the expiry does not remove a hold that is known to be a later one
   await everywhere(redisson);
   const body = await preview();
   await release();
-  await detail(job());
+  await settled();
   await everywhere(redisson);
   expect(await errorOf(act(job(), "force-expire", { ...body, expiry: "any" }))).toMatchObject(CHANGED);
+});
+
+test("a pause of the process while it dates the preview hides no later hold", async () => {
+  const acquire = (client: Redis) => client.set(job(), `worker-${UUID}`);
+  await everywhere(acquire);
+  const body = await preview();
+  await release();
+  await everywhere(acquire);
+  await settled();
+  const [master] = (await getCluster()).masters;
+  const estimateTime = master?.estimateTime?.bind(master);
+  if (master === undefined || estimateTime === undefined) throw new Error("The console has no master with a clock");
+  const spy = vi.spyOn(master, "estimateTime").mockImplementation(() => {
+    const time = estimateTime();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+    return time;
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await errorOf(act(job(), "force-expire", body))).toMatchObject(CHANGED);
 });
 
 describe("a reading of the nodes' clocks that waits in a busy console", () => {
