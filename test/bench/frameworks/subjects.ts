@@ -4,6 +4,9 @@ import type { ProgramName } from "@/lib/setup/programs/table.mjs";
 
 export type Command = readonly [program: ProgramName | "node", file: string, ...words: string[]];
 
+/** What a job does once it has removed the file `SUBJECT.KIND`. */
+export type RequestKind = "fault" | "slow" | "overrun" | "burst" | "leak" | "deadlock" | "surge";
+
 export interface Subject {
   /** Its name in the applications' log, and that of its recording. */
   readonly id: string;
@@ -19,6 +22,8 @@ export interface Subject {
   readonly fault: "worker killed" | "worker hangs" | "leader killed" | "queue cleared";
   /** False if its holds are not its jobs. */
   readonly locksEachJob?: false;
+  /** All that it supports. By default `fault` and `slow`. */
+  readonly requests?: readonly RequestKind[];
 }
 
 const laravel = (role: string): Command => ["php", "laravel.php", role];

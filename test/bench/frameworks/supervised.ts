@@ -1,14 +1,19 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { requireProgram } from "@/lib/setup/programs/find.mjs";
 import type { Command } from "./subjects";
 
 const RESTART_MS = 2000;
+/** How long a process runs beside its replacement. */
+const OVERLAP_MS = 5000;
 
 export interface Environment {
   /** The working directory, where output is appended to `output`. */
   readonly folder: string;
+  /** Of the servers; 127.0.0.1 by default. */
+  readonly host?: string;
   readonly ports: readonly number[];
   /** Divides the pauses between jobs. */
   readonly speed: number;
@@ -18,12 +23,20 @@ export interface Environment {
 export class Supervised {
   readonly #spawn: () => ChildProcess;
   #child: ChildProcess | null = null;
+  /** Replaced processes that are finishing their jobs. */
+  readonly #leaving = new Set<ChildProcess>();
   #restart: NodeJS.Timeout | undefined;
 
-  constructor([program, file, ...words]: Command, { folder, ports, speed }: Environment) {
+  constructor([program, file, ...words]: Command, { folder, host = "127.0.0.1", ports, speed }: Environment) {
     const command = program === "node" ? process.execPath : requireProgram(program);
     const args = [resolve("test/bench/frameworks/applications", file), ...words];
-    const env = { ...process.env, REDIS_PORT: ports.join(","), SPEED: String(speed), PYTHONPYCACHEPREFIX: folder };
+    const env = {
+      ...process.env,
+      REDIS_HOST: host,
+      REDIS_PORT: ports.join(","),
+      SPEED: String(speed),
+      PYTHONPYCACHEPREFIX: folder,
+    };
     // Laravel starts further PHP processes, which need the same extensions.
     if (program === "php") Object.assign(env, { PHP_BINARY: command });
     this.#spawn = () => {
@@ -34,6 +47,11 @@ export class Supervised {
     };
   }
 
+  /** Undefined while it does not run. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
   start(): void {
     this.#child = this.#spawn().once("exit", () => {
       this.#child = null;
@@ -41,10 +59,24 @@ export class Supervised {
     });
   }
 
+  /** A rolling deployment: starts a new process, and ends the old one with SIGTERM. Resolves once that has exited. */
+  async replace(): Promise<void> {
+    clearTimeout(this.#restart);
+    const old = this.#child?.removeAllListeners("exit");
+    this.start();
+    if (old === undefined) return;
+    this.#leaving.add(old);
+    const signal = setTimeout(() => old.kill("SIGTERM"), OVERLAP_MS);
+    await once(old, "exit");
+    clearTimeout(signal);
+    this.#leaving.delete(old);
+  }
+
   stop(): void {
     clearTimeout(this.#restart);
-    const pid = this.#child?.removeAllListeners("exit").pid;
+    const children = [this.#child?.removeAllListeners("exit"), ...this.#leaving];
     this.#child = null;
-    if (pid !== undefined) process.kill(-pid, "SIGKILL");
+    this.#leaving.clear();
+    for (const child of children) if (child?.pid !== undefined) process.kill(-child.pid, "SIGKILL");
   }
 }
