@@ -22,7 +22,7 @@ const REDIS = ["redis", "redis-cli"];
 /** @type {Programs} Without one of these, `npm test` skips the tests that need it. */
 const OPTIONAL_TEST_PROGRAMS = ["redis-7", "postgres", "chromium"];
 /** @type {Programs} The tests replay recordings of these. */
-const FRAMEWORKS = ["python-frameworks", "sidekiq"];
+const FRAMEWORKS = ["python-frameworks", "python-pip", "sidekiq", "java-frameworks", "maven", "go-frameworks"];
 /** @type {Record<string, Programs>} What a benchmark needs besides Redis. */
 const BENCH_PROGRAMS = {
   page: ["chromium"],

@@ -2,6 +2,7 @@
 
 import type { ProgramName } from "@/lib/setup/programs/table.mjs";
 
+/** `applications/prepare.ts` says what `file` is for each program. */
 export type Command = readonly [program: ProgramName | "node", file: string, ...words: string[]];
 
 /** What a job does once it has removed the file `SUBJECT.KIND`. */
@@ -29,6 +30,54 @@ export interface Subject {
 const laravel = (role: string): Command => ["php", "laravel.php", role];
 const python = (file: string, ...words: string[]): Command => ["python-frameworks", file, ...words];
 const times = (count: number, command: Command): Command[] => Array.from({ length: count }, () => command);
+
+/** A job that takes long would overrun a short TTL, so these subjects have no `slow`. */
+const SHORT_TTL: readonly RequestKind[] = ["fault", "overrun", "burst", "surge"];
+const LONG_TTL: readonly RequestKind[] = ["fault", "slow", "burst", "surge"];
+
+type Use = Omit<Subject, "commands" | "runsIn" | "fault">;
+
+/** Subjects that share two processes, which belong to the first of them. */
+function inTwoProcesses(command: Command, host: Use, ...others: Use[]): Subject[] {
+  const common = { fault: "worker killed", requests: LONG_TTL } as const;
+  return [
+    { ...common, ...host, commands: times(2, command) },
+    ...others.map((use) => ({ ...common, ...use, commands: [], runsIn: host.id })),
+  ];
+}
+
+/** @param suffix of the subjects' IDs and of the Maven profile */
+function redisson(version: string, suffix: string, keys: readonly string[]): Subject[] {
+  const [watchdog, lease, reentrant, fair, readWrite, ...pair] = keys;
+  const use = (kind: string, label: string, key: string | undefined): Use => ({
+    id: `redisson-${kind}${suffix}`,
+    label: `Redisson ${version}, ${label}`,
+    keys: new RegExp(`^(?:${key})$`),
+  });
+  return inTwoProcesses(
+    ["java-frameworks", `redisson${suffix}`, "RedissonApp", suffix, ...keys],
+    use("watchdog", "watchdog", watchdog),
+    { ...use("lease", "6s lease", lease), requests: SHORT_TTL },
+    { ...use("reentrant", "reentrant", reentrant), requests: [...LONG_TTL, "leak"] },
+    use("fair", "fair", fair),
+    { ...use("read-write", "read-write", readWrite), locksEachJob: false },
+    { ...use("deadlock", "two locks", pair.join("|")), requests: ["deadlock"] },
+  );
+}
+
+function redsync(id: string, label: string, key: string, masters: number): Subject[] {
+  return inTwoProcesses(
+    ["go-frameworks", "go", "redsync", id, key],
+    { id, label, masters, keys: new RegExp(`^${key}$`) },
+    {
+      id: `${id}-short`,
+      label: `${label}, 6s TTL`,
+      masters,
+      keys: new RegExp(`^${key}-preview$`),
+      requests: SHORT_TTL,
+    },
+  );
+}
 
 export const SUBJECTS: readonly Subject[] = [
   {
@@ -141,6 +190,56 @@ export const SUBJECTS: readonly Subject[] = [
     commands: times(3, ["node", "redlock-main.mjs", "node-redlock-five", "120000", "1"]),
     masters: 5,
     keys: /^locks:account:/,
+    fault: "worker killed",
+  },
+  ...redisson("4.8", "", [
+    "inventory:sync",
+    "invoice:export",
+    "account:rebalance",
+    "payout:batch",
+    "catalog:prices",
+    "ledger:debit",
+    "ledger:credit",
+  ]),
+  ...redisson("3.27", "-3", [
+    "warehouse:sync",
+    "report:export",
+    "wallet:rebalance",
+    "refund:batch",
+    "tariff:rates",
+    "stock:inbound",
+    "stock:outbound",
+  ]),
+  ...inTwoProcesses(
+    ["java-frameworks", "spring", "SpringApp"],
+    { id: "shedlock", label: "ShedLock", keys: /^job-lock:default:sendReminders$/ },
+    { id: "shedlock-at-least", label: "ShedLock, lockAtLeastFor", keys: /^job-lock:default:purgeSessions$/ },
+    { id: "shedlock-short", label: "ShedLock, 6s TTL", keys: /^job-lock:default:refreshRates$/, requests: SHORT_TTL },
+    { id: "spring-registry", label: "Spring RedisLockRegistry", keys: /^billing:close$/ },
+    { id: "spring-set", label: "Spring setIfAbsent", keys: /^lock:settlement$/ },
+    { id: "spring-set-short", label: "Spring setIfAbsent, 6s TTL", keys: /^lock:reconciliation$/, requests: SHORT_TTL },
+    { id: "spring-set-order", label: "Spring setIfAbsent, a key for each order", keys: /^lock:order:(\d+)$/ },
+  ),
+  ...inTwoProcesses(
+    ["java-frameworks", "jedis", "JedisApp"],
+    { id: "jedis", label: "Jedis pool", keys: /^lock:shipment$/ },
+    { id: "jedis-short", label: "Jedis pool, 6s TTL", keys: /^lock:manifest$/, requests: SHORT_TTL },
+  ),
+  ...redsync("redsync", "redsync, one master", "lock:payroll", 1),
+  ...redsync("redsync-five", "redsync, five masters", "lock:statement", 5),
+  ...inTwoProcesses(["go-frameworks", "go", "redislock", "redislock", "lock:transcode"], {
+    id: "redislock",
+    label: "bsm/redislock",
+    keys: /^lock:transcode$/,
+  }),
+  {
+    id: "celery-once",
+    label: "celery-once",
+    commands: [
+      ["python-pip", "celery_once_app.py", "web"],
+      ["python-pip", "celery_once_app.py", "worker"],
+    ],
+    keys: /^qo_shop\.tasks\.sync$/,
     fault: "worker killed",
   },
 ];

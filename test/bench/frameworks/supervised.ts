@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { requireProgram } from "@/lib/setup/programs/find.mjs";
+import { join } from "node:path";
+import { prepare } from "./applications/prepare";
 import type { Command } from "./subjects";
 
 const RESTART_MS = 2000;
@@ -27,21 +27,19 @@ export class Supervised {
   readonly #leaving = new Set<ChildProcess>();
   #restart: NodeJS.Timeout | undefined;
 
-  constructor([program, file, ...words]: Command, { folder, host = "127.0.0.1", ports, speed }: Environment) {
-    const command = program === "node" ? process.execPath : requireProgram(program);
-    const args = [resolve("test/bench/frameworks/applications", file), ...words];
+  constructor(command: Command, { folder, host = "127.0.0.1", ports, speed }: Environment) {
+    const { file, args, variables } = prepare(command);
     const env = {
       ...process.env,
+      ...variables,
       REDIS_HOST: host,
       REDIS_PORT: ports.join(","),
       SPEED: String(speed),
       PYTHONPYCACHEPREFIX: folder,
     };
-    // Laravel starts further PHP processes, which need the same extensions.
-    if (program === "php") Object.assign(env, { PHP_BINARY: command });
     this.#spawn = () => {
       const output = openSync(join(folder, "output"), "a");
-      const child = spawn(command, args, { cwd: folder, env, detached: true, stdio: ["ignore", output, output] });
+      const child = spawn(file, args, { cwd: folder, env, detached: true, stdio: ["ignore", output, output] });
       closeSync(output);
       return child;
     };

@@ -8,7 +8,7 @@ export const subject = process.argv[2];
 /** One to each master. */
 export const connections = String(process.env.REDIS_PORT)
   .split(",")
-  .map((port) => new Redis(Number(port), "127.0.0.1", { maxRetriesPerRequest: null }));
+  .map((port) => new Redis(Number(port), process.env.REDIS_HOST ?? "127.0.0.1", { maxRetriesPerRequest: null }));
 
 const listAddresses = () => connections.map(({ stream }) => `${stream?.localAddress}:${stream?.localPort}`);
 

@@ -7,7 +7,7 @@ import time
 
 from redis.connection import Connection
 
-URL = f"redis://127.0.0.1:{os.environ['REDIS_PORT']}"
+URL = f"redis://{os.environ.get('REDIS_HOST', '127.0.0.1')}:{os.environ['REDIS_PORT']}"
 SPEED = float(os.environ["SPEED"])
 
 last_used = threading.local()
@@ -30,6 +30,10 @@ def note(subject: str, event: str, job: object) -> None:
 
 def work(subject: str, job: object) -> None:
     note(subject, "start", job)
+    finish(subject, job)
+
+
+def finish(subject: str, job: object) -> None:
     for request, seconds in [("fault", 86400), ("slow", 20)]:
         try:
             os.unlink(f"{subject}.{request}")

@@ -57,7 +57,7 @@ $app->instance('config', new Illuminate\Config\Repository([
     'cache' => ['default' => 'redis', 'prefix' => 'laravel_cache', 'stores' => ['redis' => ['driver' => 'redis']]],
     'database' => ['redis' => [
         'options' => ['prefix' => 'laravel_database_'],
-        'default' => ['host' => '127.0.0.1', 'port' => (int) getenv('REDIS_PORT')],
+        'default' => ['host' => getenv('REDIS_HOST') ?: '127.0.0.1', 'port' => (int) getenv('REDIS_PORT')],
     ]],
     'queue' => [
         'default' => 'redis',

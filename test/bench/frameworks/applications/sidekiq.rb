@@ -1,6 +1,6 @@
 # A Sidekiq server that also enqueues its jobs. Sidekiq takes no locks, so none of its keys may be listed as one.
 
-ENV["REDIS_URL"] = "redis://127.0.0.1:#{ENV.fetch("REDIS_PORT")}"
+ENV["REDIS_URL"] = "redis://#{ENV.fetch("REDIS_HOST", "127.0.0.1")}:#{ENV.fetch("REDIS_PORT")}"
 require "sidekiq/cli"
 Redis.silence_deprecations = true if defined?(Redis)
 

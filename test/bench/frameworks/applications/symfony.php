@@ -12,7 +12,7 @@ function getRedis(): Redis
     return $redis ??= new Redis();
 }
 
-getRedis()->connect('127.0.0.1', (int) getenv('REDIS_PORT'));
+getRedis()->connect(getenv('REDIS_HOST') ?: '127.0.0.1', (int) getenv('REDIS_PORT'));
 $factory = new LockFactory(new RedisStore(getRedis()));
 while (true) {
     $lock = $factory->createLock('pdf-creation');

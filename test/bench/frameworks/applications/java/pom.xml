@@ -1,0 +1,47 @@
+<!-- Only lists libraries. Each profile is the class path of one application. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>bench</groupId>
+  <artifactId>frameworks</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+
+  <profiles>
+    <profile>
+      <id>redisson</id>
+      <dependencies>
+        <dependency><groupId>org.redisson</groupId><artifactId>redisson</artifactId><version>4.8.0</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>redisson-3</id>
+      <dependencies>
+        <dependency><groupId>org.redisson</groupId><artifactId>redisson</artifactId><version>3.27.2</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>jedis</id>
+      <dependencies>
+        <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>5.2.0</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>spring</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency>
+            <groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>3.5.16</version>
+            <type>pom</type><scope>import</scope>
+          </dependency>
+        </dependencies>
+      </dependencyManagement>
+      <dependencies>
+        <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-data-redis</artifactId></dependency>
+        <dependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-redis</artifactId></dependency>
+        <dependency>
+          <groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-provider-redis-spring</artifactId><version>7.10.1</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
