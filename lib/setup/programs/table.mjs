@@ -244,7 +244,7 @@ const TABLE = {
     sources: [conda("python=3.13", "pip")],
   },
   "java-frameworks": {
-    label: "A Java Development Kit",
+    label: "Java Development Kit",
     commands: ["java"],
     check: ["-m", "jdk.compiler/com.sun.tools.javac.Main", "-version"],
     minimum: "17.0",
@@ -262,7 +262,6 @@ const TABLE = {
   "go-frameworks": {
     label: "Go",
     commands: ["go"],
-    folders: ["/usr/local/go/bin"],
     check: ["version"],
     minimum: "1.26",
     sources: [conda("go-nocgo=1.26")],

@@ -7,7 +7,7 @@ import threading
 
 from celery import Celery
 from celery_once import AlreadyQueued, QueueOnce
-from jobs import SPEED, URL, finish, note
+from jobs import SPEED, URL, finish, last_used, note
 
 KEY = "qo_shop.tasks.sync"
 
@@ -32,5 +32,7 @@ else:
             sync.delay()
         except AlreadyQueued:
             continue
+        # The last connection was the broker's, not the lock's.
+        del last_used.address
         # The task has its lock from the moment it is queued.
         note("celery-once", "start", KEY)
