@@ -1,8 +1,12 @@
-// Compares the connections in the console's record of holds with those that the applications have logged.
+// Compares what the console has recorded with what the applications have logged.
 
 import type { LocalCall } from "@/lib/api/run-endpoint";
-import { type Hold, resourceIdOf } from "@/lib/contract";
-import type { LoggedHold } from "./log";
+import { type DoubleHolder, type Hold, isExpectedOverlap, isPossibleOverlap, resourceIdOf } from "@/lib/contract";
+import { type Entry, type LoggedHold, listLoggedHolds } from "./log";
+
+/** How far the time of an incident may be from the logged start of its second hold. */
+const INCIDENT_ERROR_MS = 1500;
+const BURST_HOLDS = 155;
 
 export async function readHolds(call: LocalCall, key: string): Promise<Hold[]> {
   const { holds } = await call("GET /locks/{id}/holds", { params: { id: resourceIdOf(key) }, query: { limit: 1000 } });
@@ -25,4 +29,36 @@ export function judgeHolder(logged: LoggedHold, hold: Hold | undefined): "right"
   if (hold === undefined) return "notRecorded";
   if (!hold.connection?.address) return "unknown";
   return logged.addresses.includes(hold.connection.address) ? "right" : "wrong";
+}
+
+/** An overlap is caused if another job starts during an overrun. A force-expired holder that stays silent makes no false report. */
+export function compareOverlaps(entries: readonly Entry[], incidents: readonly DoubleHolder[]) {
+  const holds = listLoggedHolds(entries);
+  const starts = entries.filter(({ event }) => event === "start");
+  const listSuccessors = (hold: LoggedHold): Entry[] =>
+    starts.filter(({ job, at }) => job === hold.job && hold.at < at && at < hold.endedAt);
+  const isAbout = (hold: LoggedHold, incident: DoubleHolder): boolean =>
+    listSuccessors(hold).some(({ at }) => Math.abs(at - incident.at) < INCIDENT_ERROR_MS);
+  const overruns = entries.filter(({ event }) => event === "overrun");
+  const reports = overruns
+    .flatMap((overrun) => holds.findLast(({ pid, at }) => pid === overrun.pid && at <= overrun.at) ?? [])
+    .filter((hold) => listSuccessors(hold).length > 0)
+    .map((hold) => incidents.filter((incident) => isAbout(hold, incident)));
+  // Readers hold a lock together, so without an overrun no two jobs count as an overlap.
+  const isReal = (incident: DoubleHolder): boolean =>
+    overruns.length > 0 && holds.some((hold) => isAbout(hold, incident));
+  return {
+    overlapsCaused: reports.length,
+    reported: reports.filter((found) => !found.every(isPossibleOverlap)).length,
+    reportedAsPossible: reports.filter((found) => found.length > 0 && found.every(isPossibleOverlap)).length,
+    falseOverlaps: incidents.filter((incident) => !isExpectedOverlap(incident) && !isReal(incident)).length,
+  };
+}
+
+/** The time from the first hold of the burst to its last; null until that has ended. */
+export function findBurst(entries: readonly Entry[]): { readonly from: number; readonly until: number } | null {
+  const burst = entries.find(({ event }) => event === "burst");
+  const ends = entries.filter(({ event, pid, at }) => event === "end" && pid === burst?.pid && at > burst.at);
+  const last = ends[BURST_HOLDS - 1];
+  return burst && last ? { from: burst.at, until: last.at } : null;
 }

@@ -1,9 +1,10 @@
-// Applications append `SUBJECT EVENT JOB PID TIME ADDRESS…` to the file `log`. A job logs `wait` if it may have to, then `start` and `end`.
-// The job that removes `SUBJECT.fault` logs `fault` and never ends. The one that removes `SUBJECT.slow` logs `slow` and takes 20s longer.
+// Applications append `SUBJECT EVENT JOB PID TIME ADDRESS…` to the file `log`; the addresses are optional. A job logs `wait` if it may have to, then
+// `start` and `end`, or `skip` if it gave up. The job that removes the file `SUBJECT.KIND` logs KIND and does what `RequestKind` says.
 // A leader logs `lead` whenever it has written its lock. The benchmark adds `lost` for a job that it has ended.
 
-import { readFileSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
+import { append } from "@/lib/contract";
 
 export interface Entry {
   readonly event: string;
@@ -19,28 +20,51 @@ export interface LoggedHold extends Entry {
   readonly endedAt: number;
 }
 
+/** By folder. The console runs in this process, so each line is parsed only once. */
+const parsed = new Map<string, { bytes: number; readonly bySubject: Map<string, Entry[]> }>();
+
 export function readLog(folder: string, subject: string): Entry[] {
-  return readFileSync(join(folder, "log"), "utf8")
-    .split("\n")
-    .filter((line) => line.startsWith(`${subject} `))
-    .map((line) => {
-      const [, event = "", job = "", pid, at, ...addresses] = line.split(" ");
-      return { event, job, pid: Number(pid), at: Number(at), addresses };
-    });
+  const log = parsed.get(folder) ?? { bytes: 0, bySubject: new Map() };
+  parsed.set(folder, log);
+  const file = openSync(join(folder, "log"), "r");
+  const added = Buffer.alloc(fstatSync(file).size - log.bytes);
+  readSync(file, added, 0, added.length, log.bytes);
+  closeSync(file);
+  log.bytes += added.lastIndexOf("\n") + 1;
+  for (const line of added.toString().split("\n").slice(0, -1)) {
+    const [id = "", event = "", job = "", pid, at, ...addresses] = line.trimEnd().split(" ");
+    append(log.bySubject, id, { event, job, pid: Number(pid), at: Number(at), addresses });
+  }
+  return [...(log.bySubject.get(subject) ?? [])];
 }
 
 /** The jobs that have finished, or else the one hold of a leader. */
 export function listLoggedHolds(entries: readonly Entry[]): LoggedHold[] {
   const leads = entries.filter(({ event }) => event === "lead");
   if (leads[0]) return [{ ...leads[0], addresses: leads.flatMap(({ addresses }) => addresses), endedAt: Date.now() }];
-  return entries.flatMap((start, index) => {
-    if (start.event !== "start") return [];
-    const ends = entries.slice(index).filter(({ event, job }) => event === "end" && job === start.job);
+  return pairEntries(entries).finished.sort((a, b) => a.at - b.at);
+}
+
+/** The starts of the jobs that have neither finished nor been lost. */
+export function listRunning(entries: readonly Entry[]): Entry[] {
+  return pairEntries(entries).running;
+}
+
+function pairEntries(entries: readonly Entry[]): { finished: LoggedHold[]; running: Entry[] } {
+  const workers = new Set(entries.filter(({ event }) => event === "end").map(({ pid }) => pid));
+  const finished: LoggedHold[] = [];
+  let running: Entry[] = [];
+  for (const entry of entries) {
+    if (entry.event === "start") running.push(entry);
+    if (entry.event !== "end" && entry.event !== "lost") continue;
+    const starts = running.filter(({ job }) => job === entry.job);
+    const own = starts.findLast(({ pid }) => pid === entry.pid);
     // A unique job starts in the process that queues it.
-    const isWorker = entries.some(({ event, pid }) => pid === start.pid && event !== "start");
-    const end = isWorker ? ends.find(({ pid }) => pid === start.pid) : ends[0];
-    return end ? { ...start, endedAt: end.at } : [];
-  });
+    const ended = own ? [own] : starts.filter(({ pid }) => !workers.has(pid));
+    running = running.filter((start) => !ended.includes(start));
+    if (entry.event === "end") finished.push(...ended.map((start) => ({ ...start, endedAt: entry.at })));
+  }
+  return { finished, running };
 }
 
 export function countWaiting(entries: readonly Entry[]): number {
@@ -48,7 +72,7 @@ export function countWaiting(entries: readonly Entry[]): number {
   for (const { event, pid } of entries) {
     const count = byProcess.get(pid) ?? 0;
     if (event === "wait") byProcess.set(pid, count + 1);
-    else if (event === "start") byProcess.set(pid, Math.max(0, count - 1));
+    else if (event === "start" || event === "skip") byProcess.set(pid, Math.max(0, count - 1));
     else if (event === "lost") byProcess.delete(pid);
   }
   return [...byProcess.values()].reduce((a, b) => a + b, 0);

@@ -1,25 +1,31 @@
 // Whether the console names each holder's connection, and tells a slow holder from a killed one.
 
 import { type LockDetail, resourceIdOf } from "@/lib/contract";
+import type { TestServer } from "../../support/servers/redis-server";
 import { type BenchRow, rounded, sleep } from "../support/bench";
 import { findRecorded, judgeHolder, readHolds } from "./attribution";
+import { type Bench, forceExpire, listKeys, type Trial, waitFor, watchDuring } from "./bench";
 import { countWaiting, type Entry, listLoggedHolds } from "./log";
-import { type Bench, type Trial, watch } from "./measure";
 
 const SHORT_HOLD_MS = 1000;
 const POLL_MS = 500;
 /** Both count from the start of the slow job, which takes over 20s. */
-const KILL_AFTER_MS = 1500;
+const SLOW_WATCH_FROM_MS = 1500;
 const SLOW_WATCH_MS = 18_000;
-const KILLED_WATCH_MS = 35_000;
+const KILL_AFTER_MS = [1000, 30_000];
+const KILLED_WATCH_MS = 45_000;
+/** The lock of a killed holder is left to expire if it does so within this time. */
+const EXPIRY_WAIT_MS = 31_000;
+/** Between two faults, for the slow jobs to end and the next holds to be ordinary ones. */
+const RECOVERY_MS = 8000;
 
 export async function measureAttribution(bench: Bench): Promise<BenchRow[]> {
   const rows: BenchRow[] = [];
   const until = bench.observer.sampledAt;
   for (const trial of bench.trials.filter(({ keys }) => keys !== null)) {
-    const all = listLoggedHolds(trial.application.read()).filter(
-      ({ event, endedAt }) => event === "lead" || endedAt < until,
-    );
+    const all = listLoggedHolds(trial.application.read())
+      .filter(({ event, endedAt }) => event === "lead" || endedAt < until)
+      .map((hold) => (hold.addresses.length > 0 ? hold : { ...hold, addresses: listAddresses(bench, hold.pid) }));
     const logged = all.filter(({ at, endedAt }) => endedAt - at > SHORT_HOLD_MS);
     const counts = { right: 0, wrong: 0, unknown: 0, notRecorded: 0 };
     for (const job of new Set(logged.map(({ job }) => job))) {
@@ -40,42 +46,64 @@ export async function measureAttribution(bench: Bench): Promise<BenchRow[]> {
   return rows;
 }
 
-/** @param minutes the limit for both jobs to start */
-export async function measurePairs(bench: Bench, minutes: number): Promise<BenchRow[]> {
-  const deadline = Date.now() + 60_000 * minutes;
-  let isDone = false;
-  const pairs = bench.trials.filter(({ keys }) => keys !== null).map((trial) => measurePair(bench, trial, deadline));
-  const [rows] = await Promise.all([
-    Promise.all(pairs).finally(() => {
-      isDone = true;
-    }),
-    watch(bench, Number.POSITIVE_INFINITY, () => isDone),
-  ]);
-  return rows;
+function listAddresses({ recorders }: Bench, pid: number): string[] {
+  return recorders.flatMap(({ connections }) => connections.flatMap((each) => (each.pid === pid ? each.address : [])));
 }
 
-async function measurePair(bench: Bench, trial: Trial, deadline: number): Promise<BenchRow> {
-  const { application } = trial;
-  const slowJob = await startSlowJob(bench, trial, deadline);
-  const slow = slowJob ? await followLock(bench, trial, slowJob, slowJob.at + SLOW_WATCH_MS) : [];
-  const waitersInLog = countWaiting(application.read());
-  const killedJob = slowJob && (await startSlowJob(bench, trial, deadline));
-  if (killedJob) application.kill(killedJob);
-  const killedAt = Date.now();
-  const killed = killedJob ? await followLock(bench, trial, killedJob, killedAt + KILLED_WATCH_MS) : [];
-  const closed = killed.find((lock) => statusOf(lock) === "closed");
-  const isToldApart = closed !== undefined && slow.every((lock) => statusOf(lock) === "open");
-  const secondsUntil = (lock?: LockDetail): number | null => (lock ? rounded((lock.readAt - killedAt) / 1000) : null);
+/** A slow holder, then one that is killed early in its hold, and one that is killed late. @param minutes the limit for each job to start */
+export function measurePairs(bench: Bench, minutes: number): Promise<BenchRow[]> {
+  // A lock that a job can overrun expires before anything is due.
+  const trials = bench.trials.filter(({ keys, application }) => keys !== null && !application.supports("overrun"));
+  const measureEach = (kind: "slow" | "fault", measure: (trial: Trial) => Promise<BenchRow>): Promise<BenchRow[]> =>
+    Promise.all(trials.filter(({ application }) => application.supports(kind)).map(measure));
+  const measureAll = async (): Promise<BenchRow[]> => {
+    const rows = await measureEach("slow", (trial) => measureSlow(bench, trial, minutes));
+    for (const afterMs of KILL_AFTER_MS) {
+      await sleep(RECOVERY_MS);
+      rows.push(...(await measureEach("fault", (trial) => measureKill(bench, trial, afterMs, minutes))));
+      for (const { fault, application } of trials) if (fault === "leader killed") application.processes.start();
+      await Promise.all(bench.trials.map((trial) => waitFor(bench, 1, () => clearLostLocks(bench, trial))));
+    }
+    await sleep(RECOVERY_MS);
+    return rows;
+  };
+  return watchDuring(bench, measureAll());
+}
+
+async function measureSlow(bench: Bench, trial: Trial, minutes: number): Promise<BenchRow> {
+  const job = await startJob(bench, trial, "slow", minutes);
+  if (job) await sleep(job.at + SLOW_WATCH_FROM_MS - Date.now());
+  const shown = job ? await followLock(bench, trial, job, () => Date.now() > job.at + SLOW_WATCH_MS) : [];
   return {
     framework: trial.label,
-    slowHolder: [...new Set(slow.map(statusOf))].join(", ") || null,
-    killedHolder: killed[0] ? statusOf(closed ?? killed[0]) : null,
-    toldApart: killedJob ? (isToldApart ? "yes" : "no") : null,
-    afterSeconds: secondsUntil(isToldApart ? closed : undefined),
-    waiters: slow.at(-1)?.waiting?.count ?? null,
-    waitersInLog,
-    issueAfterSeconds: secondsUntil(killed.find(({ severity }) => severity === "warning" || severity === "critical")),
-    criticalAfterSeconds: secondsUntil(killed.find(({ severity }) => severity === "critical")),
+    slowHolder: [...new Set(shown.map(statusOf))].join(", ") || null,
+    waiters: shown.at(-1)?.waiting?.count ?? null,
+    waitersInLog: countWaiting(trial.application.read()),
+  };
+}
+
+/** Subjects share processes, so the kill for another one may come first. */
+async function measureKill(bench: Bench, trial: Trial, afterMs: number, minutes: number): Promise<BenchRow> {
+  const { application, label } = trial;
+  const job = await startJob(bench, trial, "fault", minutes);
+  if (job === null) return { framework: label, killed: "no job has started" };
+  await waitFor(bench, 1, () => Date.now() >= job.at + afterMs || application.findLoss(job) !== undefined);
+  application.kill(job);
+  const killedAt = application.findLoss(job)?.at ?? Date.now();
+  const isOver = (lock?: LockDetail): boolean =>
+    lock?.severity === "critical" || Date.now() > killedAt + KILLED_WATCH_MS || application.hasStartedAfter(job);
+  const shown = await followLock(bench, trial, job, isOver);
+  const closed = shown.find((lock) => statusOf(lock) === "closed");
+  const withIssue = shown.filter(({ severity }) => severity === "warning" || severity === "critical");
+  const secondsUntil = (lock?: LockDetail): number | null => (lock ? rounded((lock.readAt - killedAt) / 1000) : null);
+  return {
+    framework: label,
+    killedAfterSeconds: rounded((killedAt - job.at) / 1000),
+    closedAfterSeconds: secondsUntil(closed),
+    issueAfterSeconds: secondsUntil(withIssue[0]),
+    criticalAfterSeconds: secondsUntil(withIssue.find(({ severity }) => severity === "critical")),
+    watchedSeconds: secondsUntil(shown.at(-1)),
+    headline: withIssue.at(-1)?.diagnosis.headline ?? null,
     note: closed?.holder?.connection?.note ?? null,
   };
 }
@@ -84,29 +112,54 @@ function statusOf({ holder }: LockDetail): string {
   return holder?.connection?.status ?? "not identified";
 }
 
-/** @returns null if no job has started in time */
-async function startSlowJob({ signal }: Bench, { application }: Trial, deadline: number): Promise<Entry | null> {
-  const known = application.read().length;
-  application.request("slow");
-  for (; Date.now() < deadline; await sleep(POLL_MS)) {
-    signal.throwIfAborted();
-    const job = application.read().find(({ event }, index) => index >= known && event === "slow");
-    if (job && Date.now() - job.at >= KILL_AFTER_MS) return job;
-  }
-  return null;
+/** @returns null if no job has taken the request in time */
+async function startJob(bench: Bench, trial: Trial, kind: "slow" | "fault", minutes: number): Promise<Entry | null> {
+  const { application } = trial;
+  const requestedAt = Date.now();
+  application.request(kind);
+  const job = await waitFor(bench, minutes, async () => {
+    const taken = application.read().find(({ event, at }) => event === kind && at >= requestedAt);
+    if (taken === undefined) await clearLostLocks(bench, trial);
+    return taken;
+  });
+  application.withdraw(kind);
+  return job;
 }
 
-/** What the page of the job's lock shows until that time. */
-async function followLock(bench: Bench, trial: Trial, { job }: Entry, until: number): Promise<LockDetail[]> {
+/** Force-expires what killed jobs have left, unless it expires soon. @returns whether all of it is gone */
+async function clearLostLocks(bench: Bench, trial: Trial): Promise<boolean> {
+  const { application } = trial;
+  const { client } = bench.servers[0] as TestServer;
+  const lost = application.read().filter((entry) => entry.event === "lost" && !application.hasStartedAfter(entry));
+  let isClear = true;
+  for (const entry of lost)
+    for (const key of listKeys(bench, trial, entry.job)) {
+      const ttlMs = await client.pttl(key);
+      if (ttlMs === -2) continue;
+      isClear = false;
+      // A job that has just acquired the lock logs that a moment later.
+      await sleep(POLL_MS);
+      if ((ttlMs >= 0 && ttlMs < EXPIRY_WAIT_MS) || application.hasStartedAfter(entry)) continue;
+      const result = await forceExpire(bench, key);
+      if (result === "force-expire") continue;
+      console.error(`Deleting ${key}, whose force-expire was ${result}`);
+      await Promise.all(bench.servers.map((server) => server.client.del(key)));
+    }
+  return isClear;
+}
+
+/** What the page of the job's lock shows. */
+async function followLock(
+  bench: Bench,
+  trial: Trial,
+  { job }: Entry,
+  isOver: (last?: LockDetail) => boolean,
+): Promise<LockDetail[]> {
   const key = listKeys(bench, trial, job).at(-1);
   const shown: LockDetail[] = [];
-  for (; key !== undefined && Date.now() < until; await sleep(POLL_MS)) {
+  for (; key !== undefined && !isOver(shown.at(-1)); await sleep(POLL_MS)) {
     bench.signal.throwIfAborted();
     shown.push(await bench.call("GET /locks/{id}", { params: { id: resourceIdOf(key) } }));
   }
   return shown;
-}
-
-function listKeys({ observer }: Bench, { isOwn, keys }: Trial, job: string): string[] {
-  return [...observer.listed.keys()].filter((key) => isOwn(key) && (keys?.exec(key)?.[1] ?? job) === job);
 }

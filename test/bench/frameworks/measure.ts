@@ -1,37 +1,34 @@
 // Three phases of the benchmark: healthy work, a fault in every application, and the repair.
 
-import { join } from "node:path";
 import { formatAdvice, labelAdvice, resourceIdOf } from "@/lib/contract";
-import { writeRecording } from "../../support/frameworks/recording";
-import { type BenchRow, sleep } from "../support/bench";
-import type { Application } from "./application";
-import type { KeyTest, Observer } from "./observer";
-import type { Rig } from "./rig";
-import type { Subject } from "./subjects";
+import { type BenchRow, rounded } from "../support/bench";
+import { readHolds } from "./attribution";
+import { type Bench, forceExpire, type Trial, waitFor, watch } from "./bench";
+import type { KeyTest } from "./observer";
 
 /** BullMQ takes up to 90 seconds to run the job of a stopped worker again. */
 const RECOVERY_MINUTES = 2;
+/** Redisson's watchdog renews every ten seconds, so at least once between the preview and the force-expire. */
+const CONFIRM_AFTER_MS = 11_000;
+/** A waiter that was not woken tries again after the TTL of 30 seconds. */
+const NEXT_CLIENT_MINUTES = 0.6;
+/** The statistics have a hold this long after its end. */
+const COUNTED_WITHIN_MS = 10_000;
 
-export interface Trial extends Subject {
-  readonly application: Application;
-  readonly isOwn: KeyTest;
-}
-
-export interface Bench extends Rig {
-  readonly observer: Observer;
-  readonly trials: readonly Trial[];
-  readonly signal: AbortSignal;
-}
-
-export async function measureHealthy(bench: Bench, minutes: number): Promise<BenchRow[]> {
+/** Holds are counted in the whole steps of the statistics that follow the confirmation of their family. */
+export async function measureHealthy(bench: Bench): Promise<BenchRow[]> {
   const { runtime, call, observer, trials } = bench;
-  await watch(bench, minutes);
-  const { patterns } = await call("GET /stats", { query: { from: String(observer.startedAt) } });
+  const { patterns, stepMs } = await call("GET /stats", { query: { from: String(observer.startedAt) } });
   const families = new Map<string, string>();
   for (const key of observer.listed.keys())
     families.set(key, (await runtime.cluster.inventory.lookup.listHolds(key)).pattern);
   const listFamilies = (isOwn: KeyTest): string[] => [...families].flatMap(([key, name]) => (isOwn(key) ? name : []));
-  const summarize = ({ label, isOwn, locksEachJob }: Pick<Trial, "label" | "isOwn" | "locksEachJob">): BenchRow => {
+  const until = stepMs * Math.floor((observer.sampledAt - COUNTED_WITHIN_MS) / stepMs);
+  const summarize = async ({
+    label,
+    isOwn,
+    locksEachJob,
+  }: Pick<Trial, "label" | "isOwn" | "locksEachJob">): Promise<BenchRow> => {
     const found = [...observer.listed].filter(([key]) => isOwn(key));
     const possible = found.filter(([, certainty]) => certainty === "possible").length;
     // The console counts by family, so subjects that share one are added up on both sides.
@@ -40,14 +37,22 @@ export async function measureHealthy(bench: Bench, minutes: number): Promise<Ben
     const sharing = trials.filter(
       (each) => each.label === label || listFamilies(each.isOwn).some((name) => own.includes(name)),
     );
-    const total = (counts: number[]): number | null =>
-      locksEachJob === false ? null : counts.reduce((a, b) => a + b, 0);
+    const keys = [...families].flatMap(([key, name]) => (own.includes(name) ? key : []));
+    const confirmedAt = Math.min(...keys.flatMap((key) => observer.confirmedAt.get(key) ?? []));
+    const from = stepMs * Math.ceil(confirmedAt / stepMs);
+    const count = (ends: (number | null)[]): number | null =>
+      locksEachJob === false || from >= until
+        ? null
+        : ends.filter((at) => at !== null && from <= at && at < until).length;
+    const recorded = (await Promise.all(keys.map((key) => readHolds(call, key)))).flat();
+    const logged = sharing.flatMap(({ application }) => application.read()).filter(({ event }) => event === "end");
     return {
       framework: label,
       locksFound: found.length - possible,
       possibleLocks: possible,
-      holds: total(shown.map(({ holds }) => holds)),
-      holdsInLog: total(sharing.map(({ application }) => application.countFinished())),
+      holds: count(shown.flatMap(({ steps }) => steps).flatMap(({ at, holds }) => Array(holds).fill(at))),
+      holdsInRecord: count(recorded.map(({ endedAt }) => endedAt)),
+      holdsInLog: count(logged.map(({ at }) => at)),
       warningPercent: observer.percentWith(isOwn, "warning"),
       criticalPercent: observer.percentWith(isOwn, "critical"),
       alerts: countAlerts(bench, isOwn),
@@ -55,100 +60,111 @@ export async function measureHealthy(bench: Bench, minutes: number): Promise<Ben
   };
   const isOther: KeyTest = (key) => !trials.some(({ isOwn }) => isOwn(key));
   const label = bench.servers.length === 1 ? "Their other keys" : `Other keys on ${bench.servers.length} masters`;
-  return [...trials.map(summarize), summarize({ label, isOwn: isOther, locksEachJob: false })];
+  return Promise.all([...trials.map(summarize), summarize({ label, isOwn: isOther, locksEachJob: false })]);
 }
 
 export async function causeFaults(bench: Bench, minutes: number): Promise<void> {
-  for (const { application } of bench.trials) application.request("fault");
-  await watch(bench, minutes);
-}
-
-export function saveRecordings({ trials, observer }: Bench, folder: string): void {
-  const { startedAt } = observer;
-  for (const { id, isOwn, application } of trials) {
-    const writes = observer.writes.filter(([, , key]) => isOwn(key));
-    if (writes.length > 0 && application.faultAt !== null)
-      writeRecording(join(folder, `${id}.jsonl`), { startedAt, faultAtMs: application.faultAt - startedAt, writes });
-  }
+  const { trials, observer } = bench;
+  for (const { application } of trials) application.requestFault();
+  const isKnown = ({ application, isOwn }: Trial): boolean =>
+    application.faultAt !== null &&
+    ((application.supports("overrun") && application.hasContinued()) ||
+      observer
+        .listIssues(isOwn, observer.sampledAt)
+        .some(({ issues }) => issues.some(({ severity }) => severity === "critical")));
+  await watch(bench, minutes, () => trials.every(isKnown));
 }
 
 /** @returns a row for each fault, then the advice that was shown, for comparison with the repair */
 export async function measureRepairs(bench: Bench): Promise<BenchRow[]> {
   const { trials } = bench;
   const findings = trials.map((trial) => describeFinding(bench, trial));
-  const repairs = await Promise.all(trials.map((trial) => repair(bench, trial)));
-  await watch(bench, RECOVERY_MINUTES, () => trials.every(({ application }) => application.hasContinued()));
+  const plans = await Promise.all(trials.map((trial) => planRepair(bench, trial)));
+  const actions = new Map<Repair, string | null>();
+  // Stopping a worker would also end the other hung jobs of its process.
+  for (const stopsWorker of [false, true]) {
+    const due = plans.filter((plan) => (plan.stopsWorker ?? false) === stopsWorker);
+    await Promise.all(due.map(async (plan) => actions.set(plan, await plan.run())));
+  }
+  const faulty = trials.filter(({ application }) => application.faultAt !== null);
+  await watch(bench, RECOVERY_MINUTES, () => faulty.every(({ application }) => application.hasContinued()));
   return [
     ...trials.map(({ application }, at) => ({
       ...findings[at],
-      repair: repairs[at]?.action ?? null,
+      repair: actions.get(plans[at] as Repair) ?? null,
       continued: application.hasContinued() ? "yes" : "no",
       duplicates: application.countDuplicates(),
     })),
-    ...repairs.flatMap(({ shown }) => (shown ? [shown] : [])),
+    ...plans.flatMap(({ shown }) => (shown ? [shown] : [])),
   ];
 }
 
-export async function watch(
-  { runtime, observer, trials, signal }: Bench,
-  minutes: number,
-  isDone = () => false,
-): Promise<void> {
-  for (const endAt = Date.now() + 60_000 * minutes; Date.now() < endAt && !isDone(); await sleep(500)) {
-    signal.throwIfAborted();
-    for (const { application } of trials) application.checkFault();
-    await observer.sample(runtime);
-  }
-}
-
-function countAlerts({ webhook, observer }: Bench, isOwn: KeyTest): number {
+function countAlerts({ webhook, observer }: Bench, isOwn: KeyTest, from = 0): number {
   const keys = [...observer.listed.keys()].filter(isOwn);
-  const fired = webhook.received.filter(({ event }) => event === "began").map((body) => JSON.stringify(body));
-  return fired.filter((body) => keys.some((key) => body.includes(key))).length;
+  const fired = webhook.received.filter(({ event, at }) => event === "began" && Date.parse(String(at)) >= from);
+  return fired.filter((body) => keys.some((key) => JSON.stringify(body).includes(key))).length;
 }
 
-function describeFinding(bench: Bench, { label, fault, isOwn, application: { faultAt } }: Trial): BenchRow {
+function describeFinding(bench: Bench, { label, isOwn, application }: Trial): BenchRow {
+  const { fault, faultAt, faultKind } = application;
   const samples = faultAt === null ? [] : bench.observer.listIssues(isOwn, faultAt);
   const critical = samples.find(({ issues }) => issues.some(({ severity }) => severity === "critical"));
+  const deadlock = samples.find(({ issues }) => issues.some(({ kind }) => kind === "deadlock"));
   const secondsUntil = (at?: number): number | null => (at && faultAt ? Math.round((at - faultAt) / 1000) : null);
+  const name = faultKind === "fault" ? fault : faultKind;
   return {
     framework: label,
-    fault: faultAt === null ? null : fault,
+    fault: faultAt === null ? null : name,
     issueAfterSeconds: secondsUntil(samples[0]?.at),
     criticalAfterSeconds: secondsUntil(critical?.at),
-    alerts: countAlerts(bench, isOwn),
+    deadlockAfterSeconds: secondsUntil(deadlock?.at),
+    alerts: faultAt === null ? null : countAlerts(bench, isOwn, faultAt),
   };
+}
+
+interface Repair {
+  readonly shown?: BenchRow;
+  readonly stopsWorker?: boolean;
+  /** @returns what was done */
+  run(): Promise<string | null> | string | null;
 }
 
 /** Acts as an operator who has made the advised check, and so knows whether the holder hangs or is gone. */
-async function repair(
-  { runtime, call, observer }: Bench,
-  trial: Trial,
-): Promise<{ action: string | null; shown?: BenchRow }> {
-  const { application, fault, isOwn } = trial;
-  if (application.faultAt === null) return { action: null };
-  if (application.hasContinued()) return { action: "not needed" };
-  const reported = observer.listIssues(isOwn, application.faultAt).at(-1)?.issues[0]?.items ?? [];
+async function planRepair(bench: Bench, trial: Trial): Promise<Repair> {
+  const { runtime, call, observer } = bench;
+  const { application, isOwn } = trial;
+  const { fault, faultAt } = application;
+  if (faultAt === null) return { run: () => null };
+  if (application.hasContinued()) return { run: () => "not needed" };
+  const reported = observer.listIssues(isOwn, faultAt).at(-1)?.issues[0]?.items ?? [];
   const key = [...reported, ...runtime.cluster.inventory.names.listNames()].map(({ resource }) => resource).find(isOwn);
-  if (key === undefined) return { action: null };
-  const params = { id: resourceIdOf(key) };
-  const lock = await call("GET /locks/{id}", { params });
-  const { advice, holder } = lock;
-  const shown = { lock: key, advice: formatAdvice(advice, labelAdvice(advice, lock)) };
-  if (fault === "leader killed") {
-    application.start();
-    return { action: "start it", shown };
-  }
-  // If the advice is to remove the lock of a live worker, the duplicate that follows must be counted.
-  if (fault === "worker hangs" && advice.action !== "force_expire") {
-    application.endFaultyJob();
-    return { action: "stop the worker", shown };
-  }
-  const body = { fingerprint: holder?.fingerprint ?? "", reason: "Its job is gone." };
-  const expire = async (): Promise<string> => {
-    const { expiry } = await call("POST /locks/{id}/force-expire", { params, body: { ...body, dryRun: true } });
-    await call("POST /locks/{id}/force-expire", { params, body: { ...body, expiry } });
-    return "force-expire";
+  if (key === undefined) return { run: () => null };
+  const lock = await call("GET /locks/{id}", { params: { id: resourceIdOf(key) } });
+  const { advice, diagnosis } = lock;
+  const shown = { lock: key, headline: diagnosis.headline, advice: formatAdvice(advice, labelAdvice(advice, lock)) };
+  const start = (): string => {
+    application.processes.start();
+    return "start it";
   };
-  return { action: await expire().catch((error: Error) => `refused: ${error.message}`), shown };
+  const stop = async (): Promise<string> => {
+    application.endFaultyJob();
+    // A lock with a long TTL outlasts its process.
+    if (await waitFor(bench, NEXT_CLIENT_MINUTES, () => application.hasContinued())) return "stop the worker";
+    return trial.requests ? `stop the worker, then ${await forceExpire(bench, key)}` : "stop the worker";
+  };
+  if (fault === "leader killed") return { shown, run: start };
+  if (trial.id.startsWith("redisson")) return { shown, run: () => expireRenewed(bench, trial, key) };
+  // If the advice is to remove the lock of a live worker, the duplicate that follows must be counted.
+  if (fault === "worker hangs" && advice.action !== "force_expire") return { shown, stopsWorker: true, run: stop };
+  return { shown, run: () => forceExpire(bench, key) };
+}
+
+/** Whatever the advice is, a force-expire must work while a watchdog renews the lock. */
+async function expireRenewed(bench: Bench, { application }: Trial, key: string): Promise<string> {
+  const result = await forceExpire(bench, key, CONFIRM_AFTER_MS);
+  if (result !== "force-expire") return result;
+  const expiredAt = Date.now();
+  const hasContinued = await waitFor(bench, NEXT_CLIENT_MINUTES, () => application.hasContinued());
+  const next = hasContinued ? `the next client after ${rounded((Date.now() - expiredAt) / 1000)}s` : "no next client";
+  return `force-expire while renewed; ${next}`;
 }

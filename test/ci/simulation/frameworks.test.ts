@@ -1,7 +1,6 @@
 import { readdirSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import type { Purpose } from "@/lib/contract";
-import { generateRedisson, generateShedLock } from "@/test/support/frameworks/java-libraries";
 import { RECORDINGS, type Recording, readRecording } from "@/test/support/frameworks/recording";
 import { type Replayed, replay, type Sample } from "@/test/support/frameworks/replay";
 
@@ -34,13 +33,9 @@ const EXPECTED: Readonly<Record<string, Expected>> = {
   redbeat: { purpose: "leader", issueBy: 750, criticalBy: 750 },
   "sidekiq-unique-jobs": { purpose: "unique", issueBy: 900 },
   semaphore: { purpose: "shared" },
-  redisson: { purpose: "mutex", ...RUNNING_WORK },
-  shedlock: { purpose: "schedule", ...RUNNING_WORK },
 };
 
-const GENERATED: Readonly<Record<string, () => Recording>> = { redisson: generateRedisson, shedlock: generateShedLock };
-
-const load = (name: string): Recording => GENERATED[name]?.() ?? readRecording(`${RECORDINGS}/${name}.jsonl`);
+const load = (name: string): Recording => readRecording(`${RECORDINGS}/${name}.jsonl`);
 const hasIssue = ({ issues }: Sample): boolean => issues.length > 0;
 const isCritical = ({ issues }: Sample): boolean => issues.some(({ severity }) => severity === "critical");
 const secondsOf = ({ issueBy, criticalBy }: Expected): number => (criticalBy ?? issueBy ?? RECORDED) + SLACK;
@@ -52,7 +47,7 @@ beforeAll(async () => {
 
 test("every recording has an expectation", () => {
   const recorded = readdirSync(RECORDINGS).map((file) => file.replace(".jsonl", ""));
-  expect([...recorded, ...Object.keys(GENERATED)].sort()).toEqual(Object.keys(EXPECTED).sort());
+  expect(recorded.sort()).toEqual(Object.keys(EXPECTED).sort());
 });
 
 test.each(Object.entries(EXPECTED))(

@@ -1,6 +1,6 @@
-// The writes to a framework's lock keys, as MONITOR showed them. A script appears only as the commands that it called.
+// The writes to a framework's lock keys, without connections. A script appears only as the commands that it called.
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 
 export type Write = readonly [atMs: number, command: string, key: string, ...words: string[]];
 
@@ -14,12 +14,6 @@ export interface Recording {
 export const RECORDINGS = "test/support/frameworks/recordings";
 
 /** The first line lists the keys. Each further line is a write, with the number of its key. */
-export function writeRecording(file: string, { writes, ...times }: Recording): void {
-  const keys = [...new Set(writes.map(([, , key]) => key))];
-  const lines = writes.map(([atMs, command, key, ...words]) => [atMs, command, keys.indexOf(key), ...words]);
-  writeFileSync(file, [{ ...times, keys }, ...lines].map((line) => `${JSON.stringify(line)}\n`).join(""));
-}
-
 export function readRecording(file: string): Recording {
   const [{ keys, ...times }, ...lines] = readFileSync(file, "utf8")
     .trim()

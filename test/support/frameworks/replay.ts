@@ -62,7 +62,7 @@ function scheduleWrites(simulation: Simulation, { startedAt, writes }: Recording
 }
 
 /** Libraries store the time as epoch milliseconds, as epoch seconds with a fraction, or in ISO 8601. */
-function shiftTimestamp(word: string, shiftMs: number): string {
+export function shiftTimestamp(word: string, shiftMs: number): string {
   if (/^\d{13}$/.test(word)) return String(Number(word) + shiftMs);
   if (/^\d{10}\.\d+$/.test(word)) return String(Number(word) + shiftMs / 1000);
   return word.replace(/\d{4}-[\d-]+T[\d:.]+Z/, (time) => new Date(Date.parse(time) + shiftMs).toISOString());
