@@ -9,9 +9,12 @@ export const LIMITING_CHANNEL = "__redis__:invalidate";
 
 const MEGABYTE = 2 ** 20;
 const DEFAULT_LIMIT_BYTES = 32 * MEGABYTE;
-/** The limit must fit this many times into the free memory. A cache is always full, so there it must be a small part of the whole. */
+/** The limit must fit this many times into the free memory. A cache is always full, so there it must be a small part of what can be evicted. */
 const FITS_INTO_FREE = 2;
 const FITS_INTO_CACHE = 20;
+/** These evict only keys with a TTL. INFO counts such keys but not their bytes, so nearly all keys must have one. */
+const VOLATILE_CACHE_POLICIES = ["volatile-lru", "volatile-lfu"];
+const TTL_SHARE_MIN = 0.9;
 
 export const NOT_SUBSCRIBED = `the server does not limit what it buffers for the console, because SUBSCRIBE is refused (the ACL rule is +subscribe &${LIMITING_CHANNEL})`;
 
@@ -25,16 +28,17 @@ export interface MonitorBuffer {
 export function checkMonitorBuffer(master: Master, createClient: ClientFactory): Promise<MonitorBuffer | null> {
   return withConnection(master, createClient, async ({ send }, socket) => {
     if (socket === null) return null;
-    const [info, limits] = await Promise.all([
-      send("INFO", "memory"),
+    const [limits, ...sections] = await Promise.all([
       send("CONFIG", "GET", "client-output-buffer-limit"),
+      send("INFO", "memory"),
+      send("INFO", "keyspace"),
     ]);
     if ((await send("subscribe", LIMITING_CHANNEL)).kind !== "answer")
       return { maySubscribe: false, risk: NOT_SUBSCRIBED };
-    const [memory = "", setting = ""] = [info, limits].map((reply) =>
+    const [setting = "", ...info] = [limits, ...sections].map((reply) =>
       reply.kind === "answer" ? String(reply.value) : "",
     );
-    return { maySubscribe: true, risk: findBufferRisk(memory, setting) };
+    return { maySubscribe: true, risk: findBufferRisk(info.join("\n"), setting) };
   });
 }
 
@@ -46,8 +50,18 @@ export function findBufferRisk(info: string, setting: string): string | null {
     return "the server does not limit what it buffers for the console (set a hard limit for pubsub in client-output-buffer-limit)";
   const maxBytes = Number(read("maxmemory"));
   const freeBytes = Math.max(0, maxBytes - Number(read("used_memory")));
-  const fitsCache = read("maxmemory_policy").startsWith("allkeys-") && FITS_INTO_CACHE * limitBytes <= maxBytes;
+  const fitsCache = FITS_INTO_CACHE * limitBytes <= maxBytes * estimateEvictableShare(read("maxmemory_policy"), info);
   if (!maxBytes || fitsCache || FITS_INTO_FREE * limitBytes <= freeBytes) return null;
   const [limit, free] = [limitBytes, freeBytes].map((bytes) => `${Math.round(bytes / MEGABYTE)} MB`);
   return `the server buffers up to ${limit} for the console, and has only ${free} of memory free (raise maxmemory, or lower the limit for pubsub in client-output-buffer-limit)`;
+}
+
+/** The part of the memory that the server treats as a cache, from 0 to 1. All databases share the memory. */
+function estimateEvictableShare(policy: string, info: string): number {
+  if (policy.startsWith("allkeys-")) return 1;
+  if (!VOLATILE_CACHE_POLICIES.includes(policy)) return 0;
+  const databases = [...info.matchAll(/^db\d+:keys=(\d+),expires=(\d+)/gm)];
+  const sum = (group: number): number => databases.reduce((total, match) => total + Number(match[group]), 0);
+  const share = sum(2) / Math.max(1, sum(1));
+  return share >= TTL_SHARE_MIN ? share : 0;
 }

@@ -85,7 +85,8 @@ test("docs/connecting.md has the table of these profiles; `--update` writes it",
     const missing = Object.entries(labels).flatMap(([key, label]) =>
       supports[key as keyof typeof labels] ? [] : label,
     );
-    return `| [${name}](${sources[0]}) | ${missing.join("; ") || "nothing"} | ${evictionPolicy ? "yes" : "no"} |`;
+    const otherwise = evictionPolicy ? "Identify holders on some full servers" : "nothing";
+    return `| [${name}](${sources[0]}) | ${missing.join("; ") || otherwise} | ${evictionPolicy ? "yes" : "no"} |`;
   });
   const table = ["| Service | Missing | Evicts locks when full |", "|---|---|---|", ...rows].join("\n");
   await expect(withMarkedText(readFileSync(page, "utf8"), "providers", table)).toMatchFileSnapshot(page);

@@ -24,3 +24,18 @@ test.for([
   const info = `used_memory:${used * 2 ** 20}\r\nmaxmemory:${max * 2 ** 20}\r\nmaxmemory_policy:${policy}\r\n`;
   expect(findBufferRisk(info, "") === null).toBe(fits);
 });
+
+test.for([
+  [1000, "volatile-lru", ["keys=100,expires=90"], true],
+  [1000, "volatile-lfu", ["keys=100,expires=100"], true],
+  [1000, "volatile-lru", ["keys=100,expires=89"], false],
+  [1000, "volatile-lru", ["keys=100,expires=100", "keys=50,expires=0"], false],
+  [640, "volatile-lru", ["keys=100,expires=100"], true],
+  [640, "volatile-lru", ["keys=100,expires=95"], false],
+  [1000, "volatile-ttl", ["keys=100,expires=100"], false],
+  [1000, "noeviction", ["keys=100,expires=100"], false],
+] as const)("in a full cache of %i MB under %s with %j, the default buffer fits: %s", ([max, policy, counts, fits]) => {
+  const memory = [`used_memory:${max * 2 ** 20}`, `maxmemory:${max * 2 ** 20}`, `maxmemory_policy:${policy}`];
+  const keyspace = counts.map((count, index) => `db${index}:${count},avg_ttl=0`);
+  expect(findBufferRisk([...memory, ...keyspace].join("\r\n"), "") === null).toBe(fits);
+});
