@@ -21,6 +21,7 @@ import { Link } from "../ui/link";
 import { PanelLink } from "../ui/panel";
 import { assessAllClear, mayHideLocks } from "./all-clear";
 import { scaleRate } from "./family-row";
+import { TracePauseNote } from "./trace-pause-note";
 
 type Props = {
   readonly cluster: Cluster;
@@ -55,7 +56,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
   return (
     <section
       aria-label="State"
-      className="flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-2.5"
+      className="relative flex flex-wrap items-center gap-x-4 gap-y-2 rounded-xl border border-line bg-panel px-4 py-2.5"
     >
       <h2
         className={`flex items-center gap-1.5 font-semibold text-[18px] ${worst ? SEVERITY_COLORS[worst.severity].text : isClear ? "text-ok" : ""}`}
@@ -81,6 +82,7 @@ export function StateLine({ cluster, list, total, candidates, children }: Props)
       </ul>
       <AcquireButton>Acquire</AcquireButton>
       {children}
+      <TracePauseNote cluster={cluster} />
     </section>
   );
 }

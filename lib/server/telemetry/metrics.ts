@@ -101,7 +101,20 @@ function nodeFamilies(nodes: readonly ClusterNode[]): Family[] {
     seconds("redlock_node_quarantine_seconds", "Time until the node may vote again.", "quarantinedForMs"),
     seconds("redlock_node_round_trip_seconds", "Latest round-trip time; absent while the node is down.", "roundTripMs"),
     seconds("redlock_node_clock_offset_seconds", "Node clock minus console clock.", "clockOffsetMs"),
+    identificationFamily(nodes),
   ];
+}
+
+function identificationFamily(nodes: readonly ClusterNode[]): Family {
+  const { options } = nodeSchema.shape.identification.unwrap().shape.state;
+  return {
+    name: "redlock_node_identify_holders",
+    type: "gauge",
+    help: `1 for the current state of Identify holders: ${options.join(", ")}.`,
+    series: nodes.flatMap(({ id, identification }) =>
+      options.map((state) => ({ labels: { node: id, state }, value: Number(identification?.state === state) })),
+    ),
+  };
 }
 
 function readingFamilies({ complete, problems }: Cluster["reading"]): Family[] {

@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { resourceIdOf } from "@/lib/contract";
+import { metricsOf } from "@/lib/server/telemetry/metrics";
 import { RUNNING_LOCKS } from "../../support/applications/queues";
 import { AlertWorld } from "../../support/console/alert-world";
 import { connectWorker, IDENTIFY, keepSending, newToken, startWatching } from "../../support/console/holder-world";
@@ -11,6 +12,11 @@ import type { TestServer } from "../../support/servers/redis-server";
 import { until } from "../../support/until";
 
 const [KILLED, SLOW] = ["lock:invoice:101", "lock:invoice:102"];
+
+function listMetricStates(cluster: Parameters<typeof metricsOf>[0][number]): string[] {
+  const series = metricsOf([cluster]).matchAll(/^redlock_node_identify_holders\{.*node=.*state="(\w+)"\} 1$/gm);
+  return Array.from(series, ([, state = ""]) => state);
+}
 
 async function start(nodes = 1, down = 0, settings: Record<string, string> = IDENTIFY) {
   const world = await AlertWorld.start(nodes, ["stuck", "two_holders"]);
@@ -174,14 +180,30 @@ test.for([
     state: "refused",
     reason: expect.stringMatching(reason),
   });
+  expect(listMetricStates(cluster)).toEqual(["refused"]);
   expect(await read(SLOW)).toMatchObject({ status: "held", unknownHolder: { text: expect.stringMatching(reason) } });
   expect((await call("GET /causes", {})).causes).toEqual([]);
   expect(await world.redis.client("LIST")).not.toContain("flags=O");
 });
 
+test("the trace runs on a full volatile-lru cache whose keys have a TTL", async () => {
+  const world = await AlertWorld.start();
+  await world.redis.config("SET", "client-output-buffer-limit", "pubsub 1mb 0 0");
+  await world.redis.config("SET", "maxmemory-policy", "volatile-lru");
+  await world.redis.config("SET", "maxmemory", "24mb");
+  for (let page = 0; page < 600; page++) {
+    // SETRANGE fills the memory without the traffic that would pause a trace.
+    await world.redis.setrange(`page:${page}`, 50_000, "x");
+    await world.redis.expire(`page:${page}`, 600);
+  }
+  expect(await world.redis.info("stats")).toMatch(/evicted_keys:[1-9]/);
+  const { cluster } = await startWatching(world);
+  expect(listMetricStates(cluster)).toEqual(["on"]);
+});
+
 test("too much traffic pauses the trace, unique tokens keep their connection, and no value is kept", async () => {
   const printed = [vi.spyOn(process.stdout, "write"), vi.spyOn(process.stderr, "write")];
-  const { world, connect, call, read, readConnection, listStates, stop, dataDir } = await start(1, 0, {
+  const { world, cluster, connect, call, read, readConnection, listStates, stop, dataDir } = await start(1, 0, {
     ...IDENTIFY,
     REDLOCK_LOG_LEVEL: "info",
   });
@@ -193,6 +215,7 @@ test("too much traffic pauses the trace, unique tokens keep their connection, an
   for (const name of [SLOW, "lock:flag"])
     await expect.poll(() => readConnection(name)).toMatchObject({ status: "open" });
   while (!listStates().includes("paused")) await world.redis.set("page", marker.repeat(20_000));
+  expect(listMetricStates(cluster)).toEqual(["paused"]);
   await expect.poll(() => readConnection("lock:flag")).toBeNull();
   worker.kill();
   await expect.poll(() => readConnection(SLOW)).toMatchObject({ status: "closed" });

@@ -9,6 +9,7 @@ import { clearBrowser, show, stubApi } from "../../support/browser/browser-rig";
 import {
   causeList,
   causeOf,
+  clusterNode,
   clusterOf,
   HELD_SPECS,
   incidentOf,
@@ -71,6 +72,32 @@ async function open(
 }
 
 describe("the Overview", () => {
+  it.each(["paused", "refused"] as const)("says since when and why Identify holders is %s", async (state) => {
+    const nodes = [
+      clusterNode("a", { identification: { state: "on", since: null, reason: null } }),
+      clusterNode("b", { identification: { state, since: 9000, reason: "a later reason" } }),
+      clusterNode("c", { identification: { state, since: 1000, reason: "too much traffic" } }),
+    ];
+    await open({ now: [] }, { cluster: { ...clusterOf(), nodes } });
+    const note = screen.getByText(`Identify holders ${state}`).parentElement;
+    expect(note?.textContent).toMatch(/ since .+ on c and 1 more: too much traffic$/);
+    expect(note?.querySelector("time")?.dateTime).toBe(new Date(1000).toISOString());
+    expect(screen.queryByRole("alert")).toBeNull();
+  });
+
+  it.each([
+    ["off", {}, false],
+    ["starting", {}, false],
+    ["on", {}, false],
+    ["paused", { state: "down" }, false],
+    ["refused", { replicaOf: "primary:6379", isCopy: true }, false],
+    ["refused", { replicaOf: "primary:6379" }, true],
+  ] as const)("mentions Identify holders that is %s from the start on %o: %s", async (state, node, isShown) => {
+    const nodes = [clusterNode("a", { ...node, identification: { state, since: null, reason: "why" } })];
+    await open({ now: [] }, { cluster: { ...clusterOf(), nodes } });
+    expect(screen.queryByText(/Identify holders/) !== null).toBe(isShown);
+  });
+
   it("shows each family with its locks, its rate and what is wrong, and the votes of its oldest lock", async () => {
     const stuck = { held: 9, problems: 3, worst: 2, status: "stuck", severity: "critical" } as const;
     const now = [
